@@ -98,6 +98,8 @@ export function nodeOf(
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
     isControllerListener: (name) => listeners.isController(name),
     answersByConnection: (name) => listeners.answersByConnection(name),
+    ownEndpoint: (listener) =>
+      listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
     configLayers: on.layers,
     groupConfig: groupConfigs(on.layers, () => parts.metadata.image()),

@@ -3,7 +3,7 @@ import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
-import { controllerEndpoints, registeredEndpoints } from './endpoints.ts'
+import { answeringNode, controllerEndpoints, registeredEndpoints } from './endpoints.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { CLUSTER_REFUSED } from './refused-calls.ts'
 import { mayOnCluster, operationsOn } from './rights.ts'
@@ -31,9 +31,12 @@ export const describeCluster = handle(
       return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] }
     }
     const all = own === CONTROLLERS ? controllerEndpoints(context) : registeredEndpoints(context)
-    const brokers = all
-      .filter(({ isFenced }) => !isFenced || request.includeFencedBrokers)
-      .map(({ nodeId: brokerId, ...rest }) => ({ brokerId, ...rest }))
+    const listed = all.filter(({ isFenced }) => !isFenced || request.includeFencedBrokers)
+    const live = listed.find(({ isFenced }) => !isFenced)
+    if (live === undefined && !listed.some(({ nodeId }) => nodeId === node.id)) {
+      listed.push({ ...answeringNode(context), isFenced: false })
+    }
+    const brokers = listed.map(({ nodeId: brokerId, ...rest }) => ({ brokerId, ...rest }))
     return {
       throttleTimeMs: 0,
       errorCode: errors.NONE,
@@ -41,9 +44,7 @@ export const describeCluster = handle(
       clusterId: context.node.clusterId,
       // Clients may ask any broker for what the controller does, but of the controllers only one.
       controllerId:
-        own === CONTROLLERS
-          ? node.quorum.driver.quorum.leaderId
-          : (all.find(({ isFenced }) => !isFenced)?.nodeId ?? -1),
+        own === CONTROLLERS ? node.quorum.driver.quorum.leaderId : (live?.nodeId ?? node.id),
       brokers,
       ...(request.includeClusterAuthorizedOperations
         ? { clusterAuthorizedOperations: ownOperations(context) }

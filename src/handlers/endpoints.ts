@@ -13,13 +13,24 @@ export interface BrokerEndpoint {
   readonly rack: string | null
 }
 
-/** Every live broker as this client may reach it, by ascending id. */
+/** Every live broker as this client may reach it, by ascending id; never none. */
 export function liveEndpoints(context: RequestContext<unknown>): BrokerEndpoint[] {
   const brokers = [...context.node.metadata.image().brokers.values()]
-  return brokers
+  const live = brokers
     .filter((broker) => !broker.fenced)
     .toSorted((left, right) => left.id - right.id)
     .flatMap((broker) => nodeEndpoint(context, broker.id) ?? [])
+  return live.length > 0 ? live : [answeringNode(context)]
+}
+
+/** This node, for an answer that would name no live one: clients fail on that, or have nobody to
+ * ask again. The metadata has none while a cluster starts or stops, and a broker's image may learn
+ * later than the broker that it is unfenced. */
+export function answeringNode(context: RequestContext<unknown>): BrokerEndpoint {
+  const { node, connection } = context
+  const { host, port } = ownAddress(context, node.ownEndpoint(connection.listenerName))
+  const isController = node.isControllerListener(connection.listenerName)
+  return { nodeId: node.id, host, port, rack: isController ? null : node.config.get('broker.rack') }
 }
 
 /** Every registered broker on this listener, fenced ones too, by ascending id. */

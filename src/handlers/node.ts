@@ -11,7 +11,7 @@ import type {
   DescribeQuorumRequest,
   DescribeQuorumResponse,
 } from '../controller/describe-quorum.ts'
-import type { MetadataImage } from '../controller/image.ts'
+import type { EndpointImage, MetadataImage } from '../controller/image.ts'
 import type { Asker } from '../controller/active-controller.ts'
 import type { QuorumCalls } from '../controller/remote-controller.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
@@ -160,6 +160,8 @@ export interface Node {
   readonly imageCache: ImageCache
   /** Is the listener bound to a wildcard and not advertised, so that the client's way decides? */
   answersByConnection(listener: string): boolean
+  /** The address that this node registers for one of its listeners. */
+  ownEndpoint(listener: string): EndpointImage
   readonly notices: Notices
   /** undefined where nobody looks at it. */
   readonly telemetry?: Telemetry | undefined
