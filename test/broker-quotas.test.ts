@@ -1,8 +1,10 @@
 // Quotas of a whole broker, on virtual time: what a client is told, and when its next request is
 // served.
 import { beforeEach, expect, test } from 'vitest'
+import { ZERO_UUID } from '../base/uuid.ts'
 import { Produce } from '../protocol/api/00-produce.ts'
 import { Fetch } from '../protocol/api/01-fetch.ts'
+import { Metadata } from '../protocol/api/03-metadata.ts'
 import { ApiVersions } from '../protocol/api/18-api-versions.ts'
 import { CreateTopics } from '../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../protocol/api/20-delete-topics.ts'
@@ -121,6 +123,21 @@ test('a quota counts from its next request on, and ends as soon', () => {
   bench.advance(throttleTimeMs + 10)
   limit({ producer_byte_rate: null }, { user: null })
   expect(produce()).toBe(0)
+})
+
+test('topics that are created by their first use count too', () => {
+  limit({ controller_mutation_rate: 1 }, { user: 'ANONYMOUS', 'client-id': 'shop' })
+  const shop = bench.link({ clientId: 'shop' })
+  const exists = (allowAutoTopicCreation) => {
+    const topics = [{ name: 'used', topicId: ZERO_UUID }]
+    return shop.ask(Metadata, 12, { topics, allowAutoTopicCreation }).topics[0].errorCode === 0
+  }
+  shop.ask(CreateTopics, 7, { topics: [newTopic('a', 13)], timeoutMs: 1000 })
+  exists(true)
+  expect(exists(false)).toBe(false)
+  bench.advance(2010)
+  exists(true)
+  expect(exists(false)).toBe(true)
 })
 
 test('topics that are created or deleted too quickly', () => {

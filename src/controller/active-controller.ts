@@ -18,7 +18,7 @@ export type Answer<Reply> = (reply: Reply | { readonly refused: number }) => voi
 export interface Asker extends CallRights {
   /** Of a client's request; absent where this node asks for itself. */
   readonly version?: number | undefined
-  /** Whose rights another controller checks; absent where everyone may do everything. */
+  /** Whose rights another controller checks; absent where this node asks for itself. */
   readonly client?: Client | undefined
 }
 

@@ -5,7 +5,7 @@ import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
-import { autoCreate } from './auto-create.ts'
+import { autoCreate, type Refusals } from './auto-create.ts'
 import { liveEndpoints, liveIds } from './endpoints.ts'
 import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
@@ -33,12 +33,11 @@ function serve(context: Context, request: Request): Reply | Later<Reply> {
   const creates =
     request.allowAutoTopicCreation && context.node.config.get('auto.create.topics.enable')
   const notMade = new Set(creates ? missing.filter((name) => !mayCreate(context, name)) : [])
-  const finish = (invalid?: ReadonlySet<string>): Reply => {
+  const finish = (refusals?: Refusals): Reply => {
     const named = allowed.map((name) => {
       if (notMade.has(name)) return topicReply(errors.TOPIC_AUTHORIZATION_FAILED, name, ZERO_UUID)
-      return invalid?.has(name) === true
-        ? topicReply(errors.INVALID_TOPIC_EXCEPTION, name, ZERO_UUID)
-        : byName(context, name)
+      const refusal = refusals?.get(name)
+      return refusal === undefined ? byName(context, name) : topicReply(refusal, name, ZERO_UUID)
     })
     const isAsked = asksForRights(context.version, request)
     const known = [...ids, ...named].map((topic) => withRights(context, isAsked, topic))
@@ -47,7 +46,7 @@ function serve(context: Context, request: Request): Reply | Later<Reply> {
   if (!creates || missing.length === notMade.size) return finish()
   const later = context.later()
   const made = missing.filter((name) => !notMade.has(name))
-  autoCreate(context, made, (invalid) => later.answer(finish(invalid)))
+  autoCreate(context, made, (refusals) => later.answer(finish(refusals)))
   return later
 }
 
@@ -144,7 +143,7 @@ function reply(context: Context, request: Request, topics: Reply['topics']): Rep
     brokers,
     clusterId: node.clusterId,
     // Admin clients send controller requests there, and any live broker passes them on.
-    controllerId: brokers[0]?.nodeId ?? -1,
+    controllerId: brokers[0]!.nodeId,
     topics,
     ...(version >= 8 && describeCluster
       ? { clusterAuthorizedOperations: clusterOperations(context) }

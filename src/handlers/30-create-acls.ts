@@ -2,7 +2,7 @@
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
-import { askController } from './ask-controller.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
 
 type Request = RequestOf<typeof CreateAcls>
@@ -16,7 +16,9 @@ export const createAcls = handle(
       return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
     })
     if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null) return askController(context, 'createAcls', request)
+    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+      return askController(context, 'createAcls', request)
+    }
     return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }
   },
 )

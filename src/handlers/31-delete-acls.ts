@@ -2,7 +2,7 @@
 import { DeleteAcls } from '../../protocol/api/31-delete-acls.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
-import { askController } from './ask-controller.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
 
 type Request = RequestOf<typeof DeleteAcls>
@@ -17,7 +17,9 @@ export const deleteAcls = handle(
       return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
     })
     if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null) return askController(context, 'deleteAcls', request)
+    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+      return askController(context, 'deleteAcls', request)
+    }
     const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))
     return { throttleTimeMs: 0, filterResults }
   },

@@ -3,7 +3,7 @@ import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { PREFERRED, UNCLEAN } from '../controller/elections.ts'
-import { askController } from './ask-controller.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
 import { CLUSTER_REFUSED } from './refused-calls.ts'
 import { mayOnCluster } from './rights.ts'
@@ -15,7 +15,8 @@ export const electLeaders = handle(
   ElectLeaders,
   '0-2',
   (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
-    const reply = replyAtOnce(request)
+    const isPassedOn = isDecidedElsewhere(context) && request.timeoutMs > 0
+    const reply = isPassedOn ? undefined : replyAtOnce(request)
     if (reply === undefined) return askController(context, 'electLeaders', request)
     const isAllowed = mayOnCluster(context, 'ALTER')
     const { errorCode, errorMessage } = CLUSTER_REFUSED

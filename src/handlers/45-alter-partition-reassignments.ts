@@ -2,7 +2,7 @@
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
-import { askController } from './ask-controller.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { CLUSTER_REFUSED } from './refused-calls.ts'
 import { mayOnCluster } from './rights.ts'
@@ -16,7 +16,8 @@ export const alterPartitionReassignments = handle(
   AlterPartitionReassignments,
   '0-1',
   (context: RequestContext<Reply>, request: Request) => {
-    if (request.topics.length > 0) {
+    const isPassedOn = isDecidedElsewhere(context) && request.timeoutMs > 0
+    if (request.topics.length > 0 || isPassedOn) {
       return askController(context, 'alterPartitionReassignments', request)
     }
     const { errorCode, errorMessage } = mayOnCluster(context, 'ALTER') ? WELL : CLUSTER_REFUSED

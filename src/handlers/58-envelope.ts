@@ -17,7 +17,7 @@ type Reply = ResponseDraft<typeof Envelope>
 type Context = RequestContext<Reply>
 
 /** The requests of clients that only the active controller decides. */
-const PASSED_ON: readonly string[] = [
+export const PASSED_ON: readonly string[] = [
   'CreateTopics',
   'DeleteTopics',
   'CreateAcls',

@@ -5,11 +5,11 @@
 // The active controller checks what the client may do, wherever the request arrived: only there
 // is an ACL known as soon as CreateAcls is answered. This file checks rights on the whole cluster;
 // what a request names is checked where it is decided (`src/controller/`).
+import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
 import type { Operation } from '../controller/authorizer.ts'
 import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
-import { ANONYMOUS } from '../net/session.ts'
 import type { Later, RequestContext } from './handler.ts'
 import {
   CLUSTER_REFUSED,
@@ -65,20 +65,36 @@ export function askController<Kind extends CallKind, Reply>(
     else refuse(TIMED_OUT)
   }
   const mutations = context.meter?.mutations({ kind, version: context.version })
-  const asker = askerOf(context)
-  // Another controller has to know whose quota it is.
-  const by = mutations === undefined ? asker : { ...asker, client: context.client, mutations }
+  const by = { ...askerOf(context), mutations }
   if (isFromBroker) metadata.callHere(kind, request, answer, by)
   else metadata.call(kind, request, answer, by)
   return later
 }
 
-/** Another controller gets to know the client where its name matters. */
+/** The client is always named, an anonymous one too: this broker cannot know whether the controller
+ * has an authorizer, and a request without a name would have the rights of the broker. */
 export function askerOf(
-  context: Pick<RequestContext<unknown>, 'client' | 'node' | 'rights' | 'version'>,
+  context: Pick<RequestContext<unknown>, 'client' | 'rights' | 'version'>,
 ): Asker {
-  const { client, node, rights, version } = context
-  const isNamed = node.authorizer !== null || client.principal !== ANONYMOUS
+  const { client, rights, version } = context
   const { may, has } = rights ?? ALL_RIGHTS
-  return { may, has, version, client: isNamed ? client : undefined }
+  return { may, has, version, client }
+}
+
+/** For topics that a broker creates because of another request of the client: the controller sees
+ * a CreateTopics of that client, with its rights and its quota. */
+export function creatorOf(
+  context: Pick<RequestContext<unknown>, 'client' | 'node' | 'rights'>,
+): Asker {
+  const { client, node, rights } = context
+  const version = CreateTopics.versions.max
+  const named = { user: client.principal.name, clientId: client.clientId ?? '' }
+  const meter = node.quotas.meterPassedOn(named, CreateTopics.key)
+  const mutations = meter?.mutations({ kind: 'createTopics', version })
+  return { ...askerOf({ client, rights, version }), mutations }
+}
+
+/** The request goes on to another node, whose settings and ACLs decide it. */
+export function isDecidedElsewhere({ node, connection }: RequestContext<never>): boolean {
+  return !node.metadata.isActive() && !node.isControllerListener(connection.listenerName)
 }

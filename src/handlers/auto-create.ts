@@ -1,30 +1,39 @@
 // Creates topics that nobody made: those that a Metadata request names, and the internal ones that
 // coordinators need. With Apache Kafka's profile the reply does not wait for it (the client asks
 // again); with samsa.auto.create.wait it does, and names the leader.
-import { errors } from '../../protocol/errors.ts'
+import { errorName, errors } from '../../protocol/errors.ts'
+import type { Answer, Asker } from '../controller/active-controller.ts'
+import type { ReplyTo } from '../controller/controller.ts'
 import type { CreateTopicsRequest } from '../controller/messages.ts'
+import { creatorOf } from './ask-controller.ts'
 import { internalTopic } from './internal-topics.ts'
 import type { RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
-/** `done` gets the names that no topic may have beside those that are there; none when the reply
- * does not wait for the creation. */
+/** Error codes by topic, of refusals that asking again does not change. */
+export type Refusals = ReadonlyMap<string, number>
+
+const LASTING: ReadonlySet<number> = new Set([
+  errors.INVALID_TOPIC_EXCEPTION,
+  errors.TOPIC_AUTHORIZATION_FAILED,
+])
+
+/** With the rights of the client. `done` gets no refusals when the reply does not wait for the
+ * creation. */
 export function autoCreate(
-  { node, clientId }: Pick<RequestContext<unknown>, 'node' | 'clientId'>,
+  context: Pick<RequestContext<unknown>, 'client' | 'clientId' | 'node' | 'rights'>,
   names: readonly string[],
-  done: (invalid: ReadonlySet<string>) => void,
+  done: (refusals: Refusals) => void,
 ): void {
+  const { node, clientId } = context
   for (const name of names) node.notices.topicWanted(name, clientId)
-  create(
-    node,
-    names.map((name) => newTopic(node, name)),
-    done,
-  )
+  const topics = names.map((name) => newTopic(node, name))
+  create(node, topics, done, creatorOf(context))
 }
 
-/** Makes a coordinator's topic. */
+/** Makes a coordinator's topic, with the rights of this broker: a member of a group needs none. */
 export function createInternalTopic(node: Node, name: string, done: () => void): void {
   create(node, [newTopic(node, name)], done)
 }
@@ -57,20 +66,22 @@ function isAlone({ config, metadata }: Node): boolean {
 function create(
   node: Node,
   topics: readonly NewTopic[],
-  done: (invalid: ReadonlySet<string>) => void,
+  done: (refusals: Refusals) => void,
+  by?: Asker,
 ): void {
   const waits = node.config.get('samsa.auto.create.wait')
   const timeoutMs = node.config.get('request.timeout.ms')
-  node.metadata.call('createTopics', { topics, timeoutMs, validateOnly: false }, (reply) => {
+  const answered: Answer<ReplyTo<'createTopics'>> = (reply) => {
     const results = 'refused' in reply ? [] : reply.topics
-    const invalid = new Set<string>()
+    const refusals = new Map<string, number>()
     for (const { name, errorCode, errorMessage } of results) {
       // Somebody else asked for it as well, and was first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
-      if (errorCode === errors.INVALID_TOPIC_EXCEPTION) invalid.add(name)
-      node.notices.once(`topic ${name} was not created: ${errorMessage}`)
+      if (LASTING.has(errorCode)) refusals.set(name, errorCode)
+      node.notices.once(`topic ${name} was not created: ${errorMessage ?? errorName(errorCode)}`)
     }
-    if (waits) done(invalid)
-  })
-  if (!waits) done(new Set())
+    if (waits) done(refusals)
+  }
+  node.metadata.call('createTopics', { topics, timeoutMs, validateOnly: false }, answered, by)
+  if (!waits) done(new Map())
 }

@@ -1,10 +1,13 @@
 // Internal topics of streams groups: the broker makes them when a member that may create topics
 // asks for its tasks. What went wrong is told with the next heartbeats.
 import { errors } from '../../protocol/errors.ts'
+import type { Answer, Asker } from '../controller/active-controller.ts'
+import type { ReplyTo } from '../controller/controller.ts'
 import { STREAMS_VERSION } from '../controller/features.ts'
 import type { StreamsHeartbeatResponse } from '../coordinator/group/messages.ts'
 import type { NewTopic } from '../coordinator/group/streams/internal-topics.ts'
 import { type GroupStatus, STATUS, status } from '../coordinator/group/streams/status.ts'
+import { creatorOf } from './ask-controller.ts'
 import type { RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { hasOnCluster, splitTopics } from './rights.ts'
@@ -30,7 +33,7 @@ export function createStreamsTopics(
     return withDetail(told, `not authorized to create ${names}`)
   }
   const creation = creationOf(node)
-  creation.start(topics, 2 * heartbeatIntervalMs)
+  creation.start(topics, 2 * heartbeatIntervalMs, creatorOf(context))
   const failures = creation.failures(topics)
   return failures.length === 0 ? (told ?? []) : withDetail(told, failures.join('; '))
 }
@@ -69,7 +72,7 @@ class TopicCreation {
     this.#node = node
   }
 
-  start(topics: readonly NewTopic[], pauseMs: number): void {
+  start(topics: readonly NewTopic[], pauseMs: number, by: Asker): void {
     const { config, metadata, clock } = this.#node
     const now = clock.monotonic()
     const wanted = topics.filter(({ name }) => {
@@ -83,7 +86,7 @@ class TopicCreation {
     }
     const timeoutMs = config.get('request.timeout.ms')
     const request = { topics: wanted, timeoutMs, validateOnly: false }
-    metadata.call('createTopics', request, (reply) => {
+    const answered: Answer<ReplyTo<'createTopics'>> = (reply) => {
       const until = clock.monotonic() + pauseMs
       const failed = (name: string, sentence: string): void => this.#failed(name, sentence, until)
       if ('refused' in reply) {
@@ -95,7 +98,8 @@ class TopicCreation {
         }
       }
       for (const { name } of wanted) this.#running.delete(name)
-    })
+    }
+    metadata.call('createTopics', request, answered, by)
   }
 
   /** At most three sentences, so that the answer stays short. */

@@ -17,6 +17,7 @@ import {
   securityClients,
   type Settings,
 } from './clients.ts'
+import { checkPassedOn, PASSED_ON } from './passed-on.ts'
 
 const NAMES = ['localhost', '127.0.0.1']
 const YEAR_MS = 365 * 86_400_000
@@ -94,6 +95,8 @@ export const security: Check = {
     const clients = securityClients.filter(({ name }) => wanted?.includes(name) ?? true)
     const scenario = trial.settings.get('scenario') ?? ''
     const cases = CASES.filter(({ name }) => name.includes(scenario))
+    if (PASSED_ON.includes(scenario)) await checkPassedOn(trial)
+    if (cases.length === 0 && PASSED_ON.includes(scenario)) return
     const prepared = clients.map((client) => ({ client, play: client.prepare() }))
     const directory = trial.directory()
     const files = certificates(directory)
