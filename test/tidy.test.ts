@@ -96,7 +96,8 @@ const SEAMS: Record<string, RegExp> = {
   'src/net/scratch-socket.ts': /node:net/,
   'src/testing/remote.ts': /process\.env/,
   'src/net/tls-network.ts': /node:(tls|net)/,
-  'src/net/tls-server.ts': /node:tls/,
+  'src/net/tls-server.ts': /node:(tls|net)/,
+  'src/net/tls-socket.ts': /node:net/,
 }
 
 /** Runs in a browser, which has no seams: the simulated machine ends at the server. */

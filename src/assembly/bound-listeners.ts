@@ -20,18 +20,10 @@ export interface ListenerSurroundings {
   readonly count: ConnectionCount
   readonly rates: ConnectionRates
   readonly context: ConnectionContext
+  /** Time that a client has for its TLS handshake. */
+  readonly handshakeMs: number
   /** Told of every connection that has closed. */
   readonly closed: (connection: Connection) => void
-}
-
-/** Too many connections came in a second. */
-function holdUp(connection: Connection, { rates, context }: ListenerSurroundings): void {
-  const { socket, listenerName } = connection
-  const { waitMs, refusal } = rates.arrived(socket.remote.host, listenerName)
-  if (waitMs > 0) connection.throttle(waitMs)
-  if (refusal === undefined) return
-  const at = context.clock.monotonic() + waitMs
-  context.deadlines.set(at, () => connection.refuse(refusal))
 }
 
 export class BoundListeners {
@@ -51,11 +43,9 @@ export class BoundListeners {
           ...around,
           name,
           address,
-          tls: door?.tls,
-          admit(connection) {
-            door?.admit(connection)
-            if (!config.isController) holdUp(connection, around)
-          },
+          tls: door?.tls && { ...door.tls, patienceMs: around.handshakeMs },
+          admit: (connection) => door?.admit(connection),
+          pace: (from) => around.rates.arrived(from, name, config.isController),
         })
         this.#listeners.push({ config, listener })
       } catch (error) {

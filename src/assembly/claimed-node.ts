@@ -74,6 +74,7 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
         ...on,
         onRequest: (slot, frame, start, end) => server!.onRequest(slot, frame, start, end),
       }),
+      handshakeMs: config.get('samsa.login.timeout.ms'),
       closed: (connection) => server?.closed(connection),
     })
   // Some of them may be bound when the next one cannot be.

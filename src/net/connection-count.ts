@@ -1,7 +1,18 @@
 // Counts the connections of all listeners of a broker against max.connections and its like. As in
 // Apache Kafka a client too many waits until another one leaves, and is refused only where its
 // address has too many. Brokers and controllers do not wait for clients: one of these goes.
-import type { Connection } from './connection.ts'
+
+/** Descriptors that nodes may take beyond those for connections, which clients may have used up. */
+const DESCRIPTORS_OF_NODES = 16
+
+/** A connection that has a place. */
+export interface Occupant {
+  /** Monotonic time at which it was last heard of. */
+  readonly lastActiveMs: number
+  isServing(): boolean
+  /** Closes at once, with a log line. */
+  refuse(reason: string): void
+}
 
 /** As they are now: they may change while connections live. */
 export interface ConnectionLimits {
@@ -38,7 +49,7 @@ export class ConnectionCount {
   readonly #byHost = new Map<string, number>()
   readonly #byListener = new Map<string, number>()
   /** By listener, whose sets these are. */
-  readonly #connections = new Map<string, ReadonlySet<Connection>>()
+  readonly #connections = new Map<string, ReadonlySet<Occupant>>()
   /** In the order in which they came. */
   readonly #waiting = new Set<Waiting>()
   #total = 0
@@ -50,7 +61,7 @@ export class ConnectionCount {
   }
 
   /** Tells which connections a listener has, from now on. */
-  watch(listener: string, connections: ReadonlySet<Connection>): void {
+  watch(listener: string, connections: ReadonlySet<Occupant>): void {
     this.#connections.set(listener, connections)
   }
 
@@ -104,9 +115,14 @@ export class ConnectionCount {
     return this.#total
   }
 
+  waiting(): number {
+    return this.#waiting.size
+  }
+
   #denial(host: string, listener: string, limits: ConnectionLimits): Denial | undefined {
     const { total, ofListeners, ofNodes, usualPerHost, exceptions } = limits
-    if (this.#total + this.#waiting.size >= this.#descriptors) {
+    const reserve = ofNodes?.has(listener) === true ? DESCRIPTORS_OF_NODES : 0
+    if (this.#total + this.#waiting.size >= this.#descriptors + reserve) {
       const left = `leave ${this.#descriptors}`
       return forGood(`the open files that the process may have (ulimit -n) ${left}`)
     }
@@ -126,7 +142,7 @@ export class ConnectionCount {
   /** A node came although all places were taken, or there are fewer than before: the clients go
    * that were silent for longest. */
   #closeExcess({ total, ofNodes }: ConnectionLimits): void {
-    const clients: Connection[] = []
+    const clients: Occupant[] = []
     let leaving = 0
     for (const [listener, connections] of this.#connections) {
       for (const connection of connections) {

@@ -109,6 +109,8 @@ class MemorySocket implements Socket {
   #arriving: Buffer[] = []
   #arrivingBytes = 0
   #isPaused = false
+  /** No byte has come yet: the peer's end is told although the socket is paused. */
+  #isSilent = true
   #isScheduled = false
   #owesDrained = false
   /** This side will send no more. */
@@ -240,7 +242,7 @@ class MemorySocket implements Socket {
     this.#deliver()
     if (this.#isClosed) return
     const peer = this.#peer!
-    if (this.#arrivingBytes === 0 && !this.#sawEnd && !this.#isPaused) {
+    if (this.#arrivingBytes === 0 && !this.#sawEnd && (!this.#isPaused || this.#isSilent)) {
       if (peer.#isClosed || (peer.#isEnding && peer.unsent === 0)) this.#seeEnd()
     }
     if (this.#isClosed) return
@@ -259,6 +261,7 @@ class MemorySocket implements Socket {
     const rest = all.subarray(chunk.length)
     this.#arriving = rest.length === 0 ? [] : [rest]
     this.#arrivingBytes = rest.length
+    this.#isSilent = false
     this.#events!.bytes(chunk)
     // Whoever kept a view of a borrowed chunk shall notice.
     chunk.fill(0xdd)

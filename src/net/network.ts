@@ -45,8 +45,12 @@ export interface SocketEvents {
 
 export interface Socket {
   readonly id: number
-  /** Subject of the certificate that the peer has shown, a line for each part. */
+  /** Subject of the certificate that the peer has shown, a line for each part. Known when the
+   * socket is secured. */
   readonly peerSubject?: string
+  /** Of a TLS listener, which hands a socket over before its handshake: `run` is called behind the
+   * handshake and before the first bytes, or never. A paused socket begins no handshake. */
+  whenSecured?(run: () => void): void
   /** Who the peer is where the network knows it: nothing else is asked of it then. */
   readonly principal?: Principal
   readonly local: Address
@@ -55,6 +59,7 @@ export interface Socket {
   readonly unsent: number
   /** Sends parts in order; they are borrowed until `sent` is called (once, also on failure). */
   send(parts: readonly Part[], sent?: () => void): void
+  /** No bytes are told until resume(). The end of a peer that has sent nothing is told still. */
   pause(): void
   resume(): void
   /** Sends what is queued, then closes. */

@@ -66,6 +66,12 @@ interface TlsHandle {
   useUserBuffer?(buffer: Buffer): void
 }
 
+/** The TCP connection under a TLS socket, which knows its addresses also when it is closed; the
+ * socket itself where this Node does not say. */
+export function carrierOf(socket: Socket): Socket {
+  return (socket as { readonly _parent?: Socket | null })._parent ?? socket
+}
+
 /** The descriptor of a plain socket, to which bytes may be given past Node when `writableLength` is 0;
  * -1: it is closed, or this Node does not say. */
 export function descriptorOf(socket: Socket): number {

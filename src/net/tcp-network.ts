@@ -3,7 +3,7 @@
 import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
 import { hostname } from 'node:os'
-import type { Server as TlsServer, TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import { type Clock, systemClock } from '../../base/clock.ts'
 import { BufferPool } from './buffer-pool.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from './network.ts'
@@ -16,7 +16,8 @@ import {
 } from './scratch-socket.ts'
 import { TcpSocket, type TcpSurroundings } from './tcp-socket.ts'
 import type { ClientTls } from './tls-network.ts'
-import type { TlsListening } from './tls-server.ts'
+import type { TlsListening, TlsServer } from './tls-server.ts'
+import { type Secured, TlsSocket } from './tls-socket.ts'
 import { TurnBudget } from './turn-budget.ts'
 
 type Accept = (socket: Socket) => SocketEvents | undefined
@@ -36,10 +37,13 @@ export function tcpNetwork(options: TcpNetworkOptions = {}): Network {
 
 /** With port 0 the other loopback family may find the port taken: then another one is tried. */
 const PORT_ATTEMPTS = 10
+/** With keepAlive, as in Apache Kafka, the system ends a connection whose peer has vanished. */
+const ACCEPTING = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true, keepAlive: true }
 
 class TcpNetwork implements Network {
   readonly hostName = hostname()
   readonly #reading: 'scratch' | 'data'
+  readonly #clock: Clock
   readonly #around: TcpSurroundings
   #scratch: Buffer | null = null
   #tlsScratch: Buffer | null = null
@@ -48,6 +52,7 @@ class TcpNetwork implements Network {
   constructor(options: TcpNetworkOptions) {
     this.#reading = options.reading ?? 'scratch'
     const clock = options.clock ?? systemClock()
+    this.#clock = clock
     const pool = options.pool ?? new BufferPool()
     this.#around = {
       pool,
@@ -59,13 +64,21 @@ class TcpNetwork implements Network {
 
   async listen(address: Address, accept: Accept, tls?: TlsListening): Promise<Listening> {
     const hosts = address.host === 'localhost' ? ['127.0.0.1', '::1'] : [address.host]
+    // Loaded where it is used: node:tls costs each start some milliseconds.
+    const secure = tls && { ...tls, server: new (await import('./tls-server.ts')).TlsServer(tls) }
+    const take = (accepted: NodeSocket): void => {
+      // The system names no peer that has reset its connection already.
+      if (accepted.remoteAddress === undefined) accepted.destroy()
+      else if (secure === undefined) this.#accepted(accepted, accept)
+      else this.#acceptedTls(accepted, accept, secure)
+    }
     for (let attempt = 1; ; attempt++) {
-      const first = await this.#listenOn(hosts[0]!, address.port, accept, tls)
+      const first = await listenOn(hosts[0]!, address.port, take)
       const port = portOf(first)
       const servers = [first]
       try {
         for (const host of hosts.slice(1)) {
-          servers.push(await this.#listenOn(host, port, accept, tls))
+          servers.push(await listenOn(host, port, take))
         }
       } catch (error) {
         if (!isFamilyMissing(error)) {
@@ -79,13 +92,7 @@ class TcpNetwork implements Network {
         address: { host: address.host, port },
         close: () => closeAll(servers),
         unref: () => servers.forEach((server) => server.unref()),
-        renew: (changed) => {
-          void import('./tls-server.ts').then(({ renewCertificate }) => {
-            for (const server of servers) {
-              if ('setSecureContext' in server) renewCertificate(server, changed)
-            }
-          })
-        },
+        renew: (changed) => secure?.server.renew(changed),
       }
     }
   }
@@ -135,31 +142,6 @@ class TcpNetwork implements Network {
     })
   }
 
-  async #listenOn(
-    host: string,
-    port: number,
-    accept: Accept,
-    tls: TlsListening | undefined,
-  ): Promise<Server | TlsServer> {
-    const server =
-      tls === undefined
-        ? createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: true }, (accepted) =>
-            this.#accepted(accepted, accept),
-          )
-        : (await import('./tls-server.ts')).tlsServer(tls, (accepted) =>
-            this.#acceptedTls(accepted, accept),
-          )
-    return new Promise((resolve, reject) => {
-      server.once('error', reject)
-      server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
-        server.off('error', reject)
-        // What fails later is one accept (too many open files); the listener goes on.
-        server.on('error', () => undefined)
-        resolve(server)
-      })
-    })
-  }
-
   #accepted(accepted: NodeSocket, accept: Accept): void {
     const scratch = this.#scratchBuffer()
     let socket: TcpSocket | null = null
@@ -180,17 +162,26 @@ class TcpNetwork implements Network {
     receiver.begin()
   }
 
-  #acceptedTls(accepted: TLSSocket, accept: Accept): void {
-    const socket = this.#overTls(accepted)
-    const subject = accepted.getPeerX509Certificate()?.subject
-    if (subject !== undefined) socket.peerSubject = subject
+  #acceptedTls(
+    accepted: NodeSocket,
+    accept: Accept,
+    { server, patienceMs, refused }: TlsListening & { readonly server: TlsServer },
+  ): void {
+    const socket = new TlsSocket(this.#nextId++, accepted, {
+      clock: this.#clock,
+      patienceMs,
+      refused,
+      shake: (carrier, done) => server.shake(carrier, (raw) => done(this.#secured(raw))),
+    })
     const events = accept(socket)
-    if (events === undefined) {
-      accepted.on('error', () => undefined)
-      accepted.destroy()
-      return
-    }
-    this.#begin(socket, accepted, events)
+    if (events === undefined) accepted.destroy()
+    else socket.attach(events)
+  }
+
+  #secured(raw: TLSSocket): Secured {
+    const socket = this.#overTls(raw)
+    const peerSubject = raw.getPeerX509Certificate()?.subject
+    return { socket, peerSubject, begin: (events) => this.#begin(socket, raw, events) }
   }
 
   #overTls(raw: TLSSocket): TcpSocket {
@@ -218,7 +209,20 @@ class TcpNetwork implements Network {
   }
 }
 
-function portOf(server: Server | TlsServer): number {
+function listenOn(host: string, port: number, take: (socket: NodeSocket) => void): Promise<Server> {
+  const server = createServer(ACCEPTING, take)
+  return new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
+      server.off('error', reject)
+      // What fails later is one accept (too many open files); the listener goes on.
+      server.on('error', () => undefined)
+      resolve(server)
+    })
+  })
+}
+
+function portOf(server: Server): number {
   const bound = server.address()
   return bound !== null && typeof bound === 'object' ? bound.port : 0
 }
@@ -229,7 +233,7 @@ function isFamilyMissing(error: unknown): boolean {
 }
 
 /** The ports are free when it returns; the servers' own 'close' would wait for their sockets. */
-function closeAll(servers: readonly (Server | TlsServer)[]): Promise<void> {
+function closeAll(servers: readonly Server[]): Promise<void> {
   for (const server of servers) server.close()
   return Promise.resolve()
 }

@@ -45,7 +45,6 @@ interface Sending {
 
 export class TcpSocket implements Socket {
   readonly id: number
-  peerSubject?: string
   readonly local: Address
   readonly remote: Address
   readonly #socket: NodeSocket
@@ -76,8 +75,12 @@ export class TcpSocket implements Socket {
   #awaitsTurn = false
   #hasBegun = false
   #isPaused = false
-  /** Decrypted together with what made the owner pause: at most one read of the socket. */
+  /** A paused socket is read until its first bytes: a peer that leaves without any is seen. */
+  #isSilent = true
+  /** Came while the socket was paused: at most one read of it. */
   readonly #late: Buffer[] = []
+  /** The peer's end came behind late bytes, and is told behind them. */
+  #owesEnded = false
   #isEnding = false
   #isClosed = false
   /** Something had to wait since drained() was last told. */
@@ -90,8 +93,9 @@ export class TcpSocket implements Socket {
     this.#monotonic = around.monotonic
     this.#turn = around.turn
     this.#descriptorOf = around.descriptorOf
-    this.local = { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 }
-    this.remote = { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 }
+    const { local, remote } = endsOf(socket)
+    this.local = local
+    this.remote = remote
   }
 
   /** Tells `events` from now on. */
@@ -102,8 +106,8 @@ export class TcpSocket implements Socket {
       failure = error
     })
     this.#socket.on('end', () => {
-      if (events.ended === undefined) this.end()
-      else events.ended()
+      if (this.#late.length > 0) this.#owesEnded = true
+      else this.#tellEnded()
     })
     this.#socket.on('finish', () => this.#socket.destroy())
     this.#socket.on('close', () => {
@@ -113,9 +117,17 @@ export class TcpSocket implements Socket {
     })
   }
 
+  #tellEnded(): void {
+    this.#owesEnded = false
+    if (this.#events!.ended === undefined) this.end()
+    else this.#events!.ended()
+  }
+
   /** For the reader: bytes have come. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return
+    this.#isSilent = false
+    if (this.#isPaused) this.#socket.pause()
     if (this.#isPaused || this.#late.length > 0) this.#late.push(Buffer.from(chunk))
     else this.#events!.bytes(chunk)
   }
@@ -146,15 +158,15 @@ export class TcpSocket implements Socket {
     return this.#queue.length === 0 && this.#heldByWrite === 0 && !this.#socket.destroyed
   }
 
-  /** For the network: reading may begin, unless the owner paused it. */
+  /** For the network: reading may begin. */
   begin(): void {
     this.#hasBegun = true
-    if (!this.#isPaused) this.resume()
+    this.#read()
   }
 
   pause(): void {
     this.#isPaused = true
-    if (this.#hasBegun) this.#socket.pause()
+    if (!this.#isSilent) this.#socket.pause()
   }
 
   resume(): void {
@@ -165,6 +177,10 @@ export class TcpSocket implements Socket {
       process.nextTick(this.#tellLate)
       return
     }
+    this.#read()
+  }
+
+  #read(): void {
     this.#socket.resume()
     this.#socket.read(0)
   }
@@ -173,7 +189,9 @@ export class TcpSocket implements Socket {
     while (this.#late.length > 0 && !this.#isPaused && !this.#isClosed) {
       this.#events!.bytes(this.#late.shift()!)
     }
-    if (!this.#isPaused && this.#late.length === 0) this.resume()
+    if (this.#late.length > 0 || this.#isClosed) return
+    if (this.#owesEnded) this.#tellEnded()
+    else if (!this.#isPaused) this.resume()
   }
 
   end(): void {
@@ -426,6 +444,14 @@ export class TcpSocket implements Socket {
     if (this.#reader === undefined) tell()
     else this.#reader.abandon(tell)
     this.#reader = undefined
+  }
+}
+
+/** Node remembers the addresses from the first question on. */
+export function endsOf(socket: NodeSocket): { readonly local: Address; readonly remote: Address } {
+  return {
+    local: { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 },
+    remote: { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 },
   }
 }
 

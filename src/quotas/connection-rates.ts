@@ -4,10 +4,14 @@
 import type { Clock } from '../../base/clock.ts'
 import { quotaKey } from '../controller/access.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import type { Admission } from '../net/gate.ts'
 import { type RateWindow, WindowedRate } from './windowed-rate.ts'
 
 /** Addresses whose connections are counted; of more, the one that came first starts anew. */
 const MOST_ADDRESSES = 10_000
+/** A connection that would wait longer is refused: clients give up by then, and the turns of those
+ * that have left would pile up without end. */
+const LONGEST_WAIT_MS = 30_000
 
 export interface ConnectionRatesOptions {
   readonly clock: Clock
@@ -16,13 +20,6 @@ export interface ConnectionRatesOptions {
    * Infinity: no limit. */
   limits(listener: string): { readonly ofBroker: number; readonly ofListener: number }
   quotas(): MetadataImage['quotas']
-}
-
-export interface Admission {
-  /** Nothing is read for so long. */
-  readonly waitMs: number
-  /** Why the connection is closed then. */
-  readonly refusal?: string
 }
 
 const AT_ONCE: Admission = { waitMs: 0 }
@@ -37,10 +34,10 @@ export class ConnectionRates {
     this.#options = options
   }
 
-  /** A connection from `host` was accepted. */
-  arrived(host: string, listener: string): Admission {
+  /** A connection from `host` was accepted. Quotas of addresses do not hold up controllers. */
+  arrived(host: string, listener: string, isController = false): Admission {
     const quotas = this.#options.quotas()
-    const ofAddress = quotas.size === 0 ? undefined : addressQuota(quotas, host)
+    const ofAddress = quotas.size === 0 || isController ? undefined : addressQuota(quotas, host)
     const tooSoonMs = ofAddress === undefined ? 0 : this.#countAddress(host, ofAddress)
     if (tooSoonMs > 0) {
       const refusal = `connection_creation_rate is ${ofAddress} for ${host}`
@@ -48,8 +45,14 @@ export class ConnectionRates {
     }
     const { ofBroker, ofListener } = this.#options.limits(listener)
     if (ofBroker === Infinity && ofListener === Infinity) return AT_ONCE
-    const waitMs = Math.max(this.#pace('', ofBroker), this.#pace(listener, ofListener))
-    return { waitMs }
+    const now = this.#options.clock.monotonic()
+    const paces = [this.#pace('', ofBroker), this.#pace(listener, ofListener)].flat()
+    const jammed = paces.find(({ pace }) => pace.queuedMs(now) > LONGEST_WAIT_MS)
+    if (jammed === undefined) {
+      return { waitMs: Math.max(...paces.map(({ pace, perSecond }) => pace.next(perSecond, now))) }
+    }
+    const refusal = `max.connection.creation.rate is ${jammed.perSecond}, and too many wait`
+    return { waitMs: 0, refusal }
   }
 
   /** Milliseconds too early; a connection that is refused does not count. */
@@ -69,15 +72,15 @@ export class ConnectionRates {
     return ms
   }
 
-  #pace(scope: string, perSecond: number): number {
-    if (perSecond === Infinity) return 0
-    const { clock, window } = this.#options
+  /** None where there is no limit. */
+  #pace(scope: string, perSecond: number): { pace: Pace; perSecond: number }[] {
+    if (perSecond === Infinity) return []
     let pace = this.#paces.get(scope)
     if (pace === undefined) {
-      pace = new Pace(window)
+      pace = new Pace(this.#options.window)
       this.#paces.set(scope, pace)
     }
-    return pace.next(perSecond, clock.monotonic())
+    return [{ pace, perSecond }]
   }
 }
 
@@ -91,6 +94,11 @@ class Pace {
   constructor(window: RateWindow) {
     this.#window = window
     this.#rate = new WindowedRate(window)
+  }
+
+  /** Milliseconds until all that wait are served. */
+  queuedMs(now: number): number {
+    return this.#lastAt - now
   }
 
   /** Milliseconds until one more may be served. */

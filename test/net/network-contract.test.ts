@@ -198,7 +198,9 @@ describe.each([
   })
 
   test('a socket paused while accepted delivers nothing until resumed', async () => {
-    onAccept = (socket) => socket.pause()
+    // Paused before its handshake, the client of a TLS listener would not be connected at all.
+    onAccept = (socket) =>
+      socket.whenSecured === undefined ? socket.pause() : socket.whenSecured(() => socket.pause())
     await connect()
     let sent = 0
     client.socket!.send([Buffer.from('early')], () => sent++)

@@ -70,19 +70,17 @@ export class Device {
   readonly link: PacketLink
   readonly #around: Surroundings
   readonly #intake: Intake
-  readonly #peerSubject: string | undefined
-  readonly #host: string
+  readonly #socket: Socket
   /** It is told so after a while. */
   #isRefused = false
   #will: IConnectPacket['will'] | null = null
   #keepAliveMs = 0
   #heardAt: number
-  #deadline: Deadline
+  #deadline: Deadline | undefined
 
   constructor(socket: Socket, around: Surroundings) {
     this.#around = around
-    this.#peerSubject = socket.peerSubject
-    this.#host = socket.remote.host
+    this.#socket = socket
     this.remote = `${socket.remote.host}:${socket.remote.port}`
     this.link = new PacketLink({
       clock: around.clock,
@@ -94,9 +92,20 @@ export class Device {
     })
     this.#intake = new Intake(this.link, around.forwarder)
     this.#heardAt = around.clock.monotonic()
-    const late = (): void => this.link.destroy(`no CONNECT within ${CONNECT_TIMEOUT_MS / 1000} s`)
-    this.#deadline = around.deadlines.set(this.#heardAt + CONNECT_TIMEOUT_MS, late)
+    // A TLS handshake has a time of its own.
+    if (socket.whenSecured === undefined) this.#awaitConnect()
+    else socket.whenSecured(() => this.#awaitConnect())
     this.link.attach(socket)
+  }
+
+  #awaitConnect(): void {
+    const { clock, deadlines } = this.#around
+    const late = (): void => this.link.destroy(`no CONNECT within ${CONNECT_TIMEOUT_MS / 1000} s`)
+    this.#deadline = deadlines.set(clock.monotonic() + CONNECT_TIMEOUT_MS, late)
+  }
+
+  #cancelDeadline(): void {
+    if (this.#deadline !== undefined) this.#around.deadlines.cancel(this.#deadline)
   }
 
   /** Another connection has taken the client id over. */
@@ -191,7 +200,7 @@ export class Device {
     this.#will = packet.will ?? null
     // The payload is a view of what arrived.
     if (this.#will !== null) this.#will.payload = Buffer.from(this.#will.payload)
-    around.deadlines.cancel(this.#deadline)
+    this.#cancelDeadline()
     this.#keepAliveMs = (packet.keepalive ?? 0) * 1500
     this.#watch()
     const { session, isPresent } = opened
@@ -204,11 +213,12 @@ export class Device {
   #logIn({ username, password }: IConnectPacket): boolean {
     const { guard } = this.#around
     if (guard === undefined) return true
-    const login = { username, password: password?.toString(), peerSubject: this.#peerSubject }
+    const { peerSubject, remote } = this.#socket
+    const login = { username, password: password?.toString(), peerSubject }
     const principal = guard.identify(login)
     if (principal !== undefined) {
       this.principal = principal
-      this.rights = guard.rightsOf(principal, this.#host)
+      this.rights = guard.rightsOf(principal, remote.host)
       return true
     }
     const isNamed = username !== undefined
@@ -221,7 +231,7 @@ export class Device {
     const { clock, deadlines, note } = this.#around
     this.#isRefused = true
     note(this, line)
-    deadlines.cancel(this.#deadline)
+    this.#cancelDeadline()
     this.#deadline = deadlines.set(clock.monotonic() + REFUSAL_DELAY_MS, () => {
       this.link.send({ cmd: 'connack', returnCode, sessionPresent: false })
       this.link.end()
@@ -303,8 +313,8 @@ export class Device {
   }
 
   #closed(reason: string | null): void {
-    const { deadlines, forwarder, closed, note } = this.#around
-    deadlines.cancel(this.#deadline)
+    const { forwarder, closed, note } = this.#around
+    this.#cancelDeadline()
     const will = this.#will
     this.#will = null
     if (will !== null && will !== undefined) {

@@ -31,7 +31,7 @@ export const samsaKeys = {
   }),
   'samsa.login.timeout.ms': int(30_000, {
     min: 1,
-    doc: 'Time that a client has to log in on a listener with SASL.',
+    doc: 'Time that a client has for a TLS handshake, and again for a login by SASL.',
   }),
   'samsa.token': password({
     doc: 'Password of the control port and the console; by default they have none, except in a container, where each start makes one and prints it.',

@@ -1,0 +1,190 @@
+// Connections as they really come to a listener, with and without TLS: those that say nothing,
+// stop in the handshake or leave while they wait. Real sockets, virtual time.
+import { connect as connectTls } from 'node:tls'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { ConnectionCount } from '../../src/net/connection-count.ts'
+import { Listener } from '../../src/net/listener.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { ownCertificates } from '../../src/security/own-authority.ts'
+import { bodies, reply, request, World } from './kit.ts'
+import { eventually, HALF_A_HELLO, isLetGo, peerAt } from './real-peers.ts'
+
+const { broker, authority } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
+const [key, ...chain] = broker.match(/-----BEGIN[^]+?-----END[^\n]+/g)!
+
+async function start(options: Record<string, object | boolean> = {}) {
+  const { hasTls = true, isOpen = true, limits = {}, shows = {}, ...more } = options
+  const world = new World({}, (slot, frame, begin, end) => {
+    slot.fill([reply(frame.toString('latin1', begin + 2, end))])
+    return 'answered'
+  })
+  const count = new ConnectionCount(() => ({
+    total: 100,
+    usualPerHost: 100,
+    exceptions: new Map(),
+    ...(limits as object),
+  }))
+  const tls = {
+    key: key!,
+    chain,
+    trusted: [],
+    clientCertificate: 'none' as const,
+    minVersion: 'TLSv1.2' as const,
+    maxVersion: 'TLSv1.3' as const,
+    ciphers: [],
+    ...(shows as object),
+  }
+  const refused = (host, why) => void world.lines.push(`${host}: ${why}`)
+  const listener = await Listener.bind({
+    name: 'DOOR',
+    address: { host: '127.0.0.1', port: 0 },
+    network: tcpNetwork({ clock: world.clock }),
+    count,
+    context: world.context,
+    tls: hasTls ? { tls, refused } : undefined,
+    ...more,
+  })
+  if (isOpen) listener.open()
+  onTestFinished(() => void listener.close())
+  const { port } = listener.address()
+  const until = (condition) => eventually(condition, () => world.clock.settle())
+  /** A proper client, which asks once and ends its side at once. */
+  const ask = (options = {}) => {
+    const asked = { isSecured: false, isClosed: false, replies: [] as string[] }
+    const socket = connectTls({ port, host: '127.0.0.1', ca: authority, ...options }, () => {
+      asked.isSecured = true
+      socket.end(request(3, 'hello'))
+    })
+    socket.on('data', (bytes) => asked.replies.push(...bodies(bytes)))
+    socket.on('error', () => undefined).on('close', () => (asked.isClosed = true))
+    onTestFinished(() => void socket.destroy())
+    return asked
+  }
+  return { world, count, listener, until, ask, peer: () => peerAt(port) }
+}
+
+describe.each([
+  ['plain', false],
+  ['TLS', true],
+])('a health check at a %s listener', (_name, hasTls) => {
+  test.each([
+    ['is open', true],
+    ['is not open yet', false],
+  ])('that %s is closed at once, without a line', async (_when, isOpen) => {
+    const { world, count, peer, until } = await start({ hasTls, isOpen })
+    const [polite, rude] = [await peer(), await peer()]
+    await until(() => count.total() === 2)
+    polite.end()
+    rude.resetAndDestroy()
+    await until(() => isLetGo(polite) && count.total() === 0)
+    expect(world.lines.filter((line) => !line.includes('ECONNRESET'))).toEqual([])
+  })
+
+  test('does not keep a place among those that wait', async () => {
+    const { count, peer, until } = await start({ hasTls, limits: { total: 1, waiting: 1 } })
+    await peer()
+    await until(() => count.total() === 1)
+    const check = (await peer()).end()
+    await until(() => isLetGo(check))
+  })
+})
+
+test('a client that ends its side in the middle of the handshake is closed at once', async () => {
+  const { world, count, peer, until } = await start()
+  const client = (await peer()).end(HALF_A_HELLO)
+  await until(() => isLetGo(client) && count.total() === 0)
+  expect(world.lines).toEqual(['127.0.0.1: it left in the middle of the TLS handshake'])
+})
+
+test('a client that speaks no TLS is closed, and named', async () => {
+  const { world, count, peer, until } = await start()
+  const client = await peer()
+  client.write('GET / HTTP/1.1\r\n\r\n')
+  await until(() => isLetGo(client) && count.total() === 0)
+  expect(world.lines).toEqual(['127.0.0.1: http request'])
+})
+
+test('the handshake has thirty seconds, however its bytes drip', async () => {
+  const { world, count, peer, until } = await start()
+  const [silent, dripping] = [await peer(), await peer()]
+  await until(() => count.total() === 2)
+  for (const byte of HALF_A_HELLO.subarray(0, 10)) {
+    await new Promise((resolve) => dripping.write(Buffer.of(byte), resolve))
+    world.clock.advance(2999)
+  }
+  expect(count.total()).toBe(2)
+  world.clock.advance(20)
+  await until(() => isLetGo(silent) && isLetGo(dripping) && count.total() === 0)
+  expect(world.lines.join()).toContain('did not finish the TLS handshake within 30000 ms')
+})
+
+test('silent connections count against max.connections.per.ip before any handshake', async () => {
+  const { count, peer, until } = await start({ limits: { usualPerHost: 2 } })
+  const peers = await Promise.all(Array.from({ length: 6 }, peer))
+  await until(() => peers.filter(isLetGo).length === 4)
+  expect(count.total()).toBe(2)
+})
+
+test('a client too many has its handshake when it gets a place, however late', async () => {
+  const { world, count, listener, peer, ask, until } = await start({
+    limits: { total: 1, waiting: 1 },
+    isOpen: false,
+  })
+  const first = await peer()
+  await until(() => count.total() === 1)
+  const second = ask()
+  await until(() => count.waiting() === 1)
+  world.clock.advance(60_000)
+  listener.open()
+  expect(second.isSecured).toBe(false)
+  first.end()
+  await until(() => second.isClosed)
+  expect(second.replies).toEqual(['hello'])
+})
+
+test('a creation rate holds the handshake up, and a refusal spares it', async () => {
+  const admissions = [{ waitMs: 500 }, { waitMs: 500, refusal: 'too many' }]
+  const { world, count, ask, until } = await start({ pace: () => admissions.shift() })
+  const slowed = ask()
+  await until(() => count.total() === 1)
+  const refused = ask()
+  await until(() => count.total() === 2)
+  expect(slowed.isSecured).toBe(false)
+  world.clock.advance(510)
+  await until(() => slowed.isClosed && refused.isClosed && count.total() === 0)
+  expect([slowed.replies, refused.isSecured]).toEqual([['hello'], false])
+})
+
+test('a listener that closes takes unfinished handshakes with it', async () => {
+  const { count, listener, peer, until } = await start()
+  const client = await peer()
+  client.write(HALF_A_HELLO)
+  await until(() => count.total() === 1)
+  void listener.close()
+  await until(() => isLetGo(client) && count.total() === 0)
+})
+
+describe.each(['requested', 'required'])('where a certificate is %s', (clientCertificate) => {
+  const shown = { key, cert: chain.join('\n') }
+
+  test('its subject is known when the connection is admitted', async () => {
+    const subjects: string[] = []
+    const { ask, until } = await start({
+      shows: { clientCertificate, trusted: [authority] },
+      admit: ({ socket }) => subjects.push(socket.peerSubject),
+    })
+    const client = ask(shown)
+    await until(() => client.isClosed)
+    expect([client.replies, subjects]).toEqual([['hello'], [expect.stringContaining('CN=')]])
+  })
+
+  test('one of another authority is refused, with the reason', async () => {
+    const trusted = [ownCertificates(['other'], systemClock().now()).authority]
+    const { world, count, ask, until } = await start({ shows: { clientCertificate, trusted } })
+    const client = ask(shown)
+    await until(() => client.isClosed && count.total() === 0)
+    expect(client.replies).toEqual([])
+    expect(world.lines).toEqual([expect.stringMatching(/^127.0.0.1: its certificate is not acc/)])
+  })
+})
