@@ -27,7 +27,7 @@ import {
 import type { Partition } from '../partition/partition.ts'
 import type { AppendWaiter } from '../partition/waiters.ts'
 import { lacksReplicas } from '../partition/settings.ts'
-import { type Admission, admitWrites, type TxnWrite } from './admit-writes.ts'
+import { type Admission, admitWrites, COORDINATOR_IS_BUSY, type TxnWrite } from './admit-writes.ts'
 import { copyOf } from './frame-copy.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
 import { nodeEndpoint } from './endpoints.ts'
@@ -145,7 +145,7 @@ function transactionOf(context: RequestContext<Reply>, request: Request): TxnWri
 
 /** Producers know few errors of coordinators. This one makes them try again at once. */
 function refuseWrite(reply: PartitionReply, errorCode: number): void {
-  const isPassing = PASSING.has(errorCode)
+  const isPassing = COORDINATOR_IS_BUSY.has(errorCode)
   reply.refuse(isPassing ? errors.NOT_ENOUGH_REPLICAS : errorCode)
   if (isPassing) {
     reply.errorMessage = `The transaction coordinator cannot answer: ${errorName(errorCode)}.`
@@ -153,14 +153,6 @@ function refuseWrite(reply: PartitionReply, errorCode: number): void {
     reply.errorMessage = 'The partition does not belong to the transaction.'
   }
 }
-
-const PASSING: ReadonlySet<number> = new Set([
-  errors.CONCURRENT_TRANSACTIONS,
-  errors.NETWORK_EXCEPTION,
-  errors.COORDINATOR_LOAD_IN_PROGRESS,
-  errors.COORDINATOR_NOT_AVAILABLE,
-  errors.NOT_COORDINATOR,
-])
 
 /** One Produce request between its appends and its reply. */
 class PendingProduce {

@@ -7,10 +7,10 @@ import { errors } from '../../protocol/errors.ts'
 import { effectiveValue } from '../config/layers.ts'
 import type { PartitionsRequest } from '../coordinator/txn/messages.ts'
 import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
-import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
+import type { Partition } from '../partition/partition.ts'
 import { TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
 import type { Node } from './node.ts'
-import type { Check } from './verifications.ts'
+import type { Check, WaitingWrite } from './verifications.ts'
 
 export interface TxnWrite {
   readonly transactionalId: string
@@ -42,35 +42,116 @@ export function admitWrites(
   const adds = write.support === 'add'
   const verifies = effectiveValue(node.configLayers(), 'transaction.partition.verification.enable')
   if (!adds && !verifies) return admitted(ADMITTED)
-  const checks = new Map<string, Check>()
-  const partitions: TopicPartitions[] = []
-  const { producerId, producerEpoch: epoch } = write
-  for (const { topic, index, baseSequence } of write.places) {
+  const places = unopened(node, write)
+  if (places.length === 0) admitted(ADMITTED)
+  else new PendingAdmission(node, write, admitted).start(places)
+}
+
+/** Errors of a coordinator that cannot answer now: the producer sends its write again. */
+export const COORDINATOR_IS_BUSY: ReadonlySet<number> = new Set([
+  errors.CONCURRENT_TRANSACTIONS,
+  errors.NETWORK_EXCEPTION,
+  errors.COORDINATOR_LOAD_IN_PROGRESS,
+  errors.COORDINATOR_NOT_AVAILABLE,
+  errors.NOT_COORDINATOR,
+])
+
+interface Place {
+  readonly partition: Partition
+  readonly baseSequence: number
+}
+
+/** The partitions in which this write would open a transaction. */
+function unopened(node: Node, { places, producerId, producerEpoch }: TxnWrite): Place[] {
+  const found: Place[] = []
+  for (const { topic, index, baseSequence } of places) {
     const partition = node.partitions.get(topic, index)
     if (partition === undefined || partition.check(-1) !== errors.NONE) continue
     const known = partition.log.producers.get(producerId)
-    if (known?.currentTxnFirstOffset !== undefined && known.epoch === epoch) continue
-    const batch = { producerId, epoch, baseSequence }
-    checks.set(partition.name, node.verifications.begin(partition, batch, adds))
-    partitions.push({ topic, partitions: [index] })
+    if (known?.currentTxnFirstOffset !== undefined && known.epoch === producerEpoch) continue
+    found.push({ partition, baseSequence })
   }
-  if (partitions.length === 0) return admitted(ADMITTED)
-  const { transactionalId, producerEpoch } = write
-  const clientVersion = adds ? 2 : 0
-  const request = { transactionalId, producerId, producerEpoch, partitions, clientVersion }
-  askCoordinator(node, request, adds, (outcome) => {
-    // The end of the last transaction came in between: the answer may be about that one.
-    const isOutdated = [...checks.values()].some((check) => !node.verifications.holds(check))
-    if (isOutdated) return admitWrites(node, write, admitted)
-    admitted({
-      of(topic, index) {
-        const check = checks.get(`${topic}-${index}`)
-        if (check === undefined) return undefined
-        const errorCode = asProducersKnowIt(outcome(topic, index), write.support)
-        return errorCode === errors.NONE ? check : errorCode
+  return found
+}
+
+/** One write, until the coordinator has answered or a later epoch of its producer has come. */
+class PendingAdmission implements WaitingWrite {
+  readonly producerId: number
+  readonly epoch: number
+  readonly supportsEpochBump: boolean
+  readonly #node: Node
+  readonly #write: TxnWrite
+  readonly #admitted: (admission: Admission) => void
+  /** By the name of the partition; undefined where the write was fenced before its check began. */
+  readonly #checks = new Map<string, Check | undefined>()
+  #isOver = false
+
+  constructor(node: Node, write: TxnWrite, admitted: (admission: Admission) => void) {
+    this.producerId = write.producerId
+    this.epoch = write.producerEpoch
+    this.supportsEpochBump = write.support === 'add'
+    this.#node = node
+    this.#write = write
+    this.#admitted = admitted
+  }
+
+  start(places: readonly Place[]): void {
+    const { transactionalId, producerId, producerEpoch } = this.#write
+    for (const { partition } of places) this.#checks.set(partition.name, undefined)
+    for (const { partition, baseSequence } of places) {
+      const logged = partition.log.producers.get(producerId)?.epoch ?? producerEpoch
+      if (logged > producerEpoch) return this.fenced()
+      const check = this.#node.verifications.begin(partition, this, baseSequence)
+      if (check === undefined) return this.fenced()
+      this.#checks.set(partition.name, check)
+    }
+    const partitions = places.map(({ partition: { topic, index } }) => ({
+      topic,
+      partitions: [index],
+    }))
+    const adds = this.supportsEpochBump
+    const clientVersion = adds ? 2 : 0
+    const request = { transactionalId, producerId, producerEpoch, partitions, clientVersion }
+    askCoordinator(this.#node, request, adds, (outcome) => this.#answered(places, outcome))
+  }
+
+  fenced(): void {
+    if (this.#isOver) return
+    this.#release()
+    this.#admit(() => errors.INVALID_PRODUCER_EPOCH)
+  }
+
+  #answered(places: readonly Place[], outcome: MarkerOutcome): void {
+    if (this.#isOver) return
+    // The end of the last transaction came in between: the answer may be about that one. A busy
+    // coordinator is asked again by the producer, which pauses first.
+    const isOutdated = places.some(
+      ({ partition: { name, topic, index } }) =>
+        !this.#node.verifications.holds(this.#checks.get(name)!) &&
+        !COORDINATOR_IS_BUSY.has(outcome(topic, index)),
+    )
+    this.#release()
+    if (isOutdated) admitWrites(this.#node, this.#write, this.#admitted)
+    else this.#admit(outcome)
+  }
+
+  #release(): void {
+    this.#isOver = true
+    for (const check of this.#checks.values()) {
+      if (check !== undefined) this.#node.verifications.release(check, this)
+    }
+  }
+
+  #admit(outcome: MarkerOutcome): void {
+    this.#admitted({
+      of: (topic, index) => {
+        const name = `${topic}-${index}`
+        if (!this.#checks.has(name)) return undefined
+        const errorCode = asProducersKnowIt(outcome(topic, index), this.#write.support)
+        return errorCode === errors.NONE ? this.#checks.get(name) : errorCode
       },
     })
-  })
+  }
 }
 
 function asProducersKnowIt(errorCode: number, support: TxnWrite['support']): number {

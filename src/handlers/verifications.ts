@@ -4,45 +4,89 @@
 import type { Verification } from '../../storage/producers/producers.ts'
 import type { Partition } from '../partition/partition.ts'
 
-export interface Check extends Verification {
-  readonly partition: Partition
+/** One request that waits for the coordinator. */
+export interface WaitingWrite {
   readonly producerId: number
   readonly epoch: number
+  readonly supportsEpochBump: boolean
+  /** A write with a later epoch of its producer has come. */
+  fenced(): void
+}
+
+export interface Check extends Verification {
+  readonly producerId: number
+  readonly epoch: number
+  readonly guard: Guard
+}
+
+/** All checks of one producer in one partition, until it writes there or a marker does. */
+interface Guard {
+  readonly key: string
+  readonly partition: Partition
+  readonly waiting: Set<WaitingWrite>
+  /** Of the highest epoch; all its writes share it. */
+  newest: (Check & { lowestSequence: number }) | undefined
 }
 
 /** A check that fails is kept, so that no later batch overtakes the one that is sent again. */
-const MOST_KEPT = 10_000
+const MOST_FAILED = 10_000
 
 export class Verifications {
-  readonly #kept = new Map<string, Check & { lowestSequence: number }>()
+  readonly #guards = new Map<string, Guard>()
+  /** Keys of the guards without a waiting write, the oldest first. */
+  readonly #failed = new Set<string>()
 
-  begin(
-    partition: Partition,
-    batch: { readonly producerId: number; readonly epoch: number; readonly baseSequence: number },
-    supportsEpochBump: boolean,
-  ): Check {
-    const { producerId, epoch, baseSequence: lowestSequence } = batch
-    const key = keyOf(partition, producerId)
-    const known = this.#kept.get(key)
-    if (known?.epoch === epoch && known.partition === partition) {
-      known.lowestSequence = Math.min(known.lowestSequence, lowestSequence)
-      return known
+  /** undefined where a later epoch is waiting. The epoch of a failed check fences no write: the
+   * coordinator may never have given it out. */
+  begin(partition: Partition, write: WaitingWrite, baseSequence: number): Check | undefined {
+    const { producerId, epoch, supportsEpochBump } = write
+    const guard = this.#guardOf(partition, producerId)
+    const others = [...guard.waiting].filter((other) => other.epoch !== epoch)
+    if (others.some((other) => other.epoch > epoch)) return undefined
+    guard.waiting.add(write)
+    this.#failed.delete(guard.key)
+    for (const other of others) other.fenced()
+    const { newest } = guard
+    if (newest?.epoch === epoch) {
+      newest.lowestSequence = Math.min(newest.lowestSequence, baseSequence)
+      return newest
     }
-    const check = { partition, producerId, epoch, lowestSequence, supportsEpochBump }
-    this.#kept.delete(key)
-    this.#kept.set(key, check)
-    if (this.#kept.size > MOST_KEPT) this.#kept.delete(this.#kept.keys().next().value!)
+    const check = { producerId, epoch, supportsEpochBump, lowestSequence: baseSequence, guard }
+    if (newest === undefined || newest.epoch < epoch) guard.newest = check
     return check
   }
 
   /** No marker came in between. */
-  holds(check: Check): boolean {
-    return this.#kept.get(keyOf(check.partition, check.producerId)) === check
+  holds({ guard }: Check): boolean {
+    return this.#guards.get(guard.key) === guard
+  }
+
+  /** `write` waits no longer. */
+  release(check: Check, write: WaitingWrite): void {
+    const { key, waiting } = check.guard
+    waiting.delete(write)
+    if (waiting.size > 0 || !this.holds(check)) return
+    this.#failed.add(key)
+    if (this.#failed.size > MOST_FAILED) this.#forget(this.#failed.values().next().value!)
   }
 
   /** The producer has written, or its transaction has ended. */
   end(partition: Partition, producerId: number): void {
-    if (this.#kept.size > 0) this.#kept.delete(keyOf(partition, producerId))
+    if (this.#guards.size > 0) this.#forget(keyOf(partition, producerId))
+  }
+
+  #guardOf(partition: Partition, producerId: number): Guard {
+    const key = keyOf(partition, producerId)
+    const known = this.#guards.get(key)
+    if (known?.partition === partition) return known
+    const guard = { key, partition, waiting: new Set<WaitingWrite>(), newest: undefined }
+    this.#guards.set(key, guard)
+    return guard
+  }
+
+  #forget(key: string): void {
+    this.#guards.delete(key)
+    this.#failed.delete(key)
   }
 }
 
