@@ -35,6 +35,8 @@ export interface LedPartition extends SharePartitionKey {
   endOffset(): number
   /** Where the group begins, when its state does not say so. */
   findStart(found: (offset: number | PersisterError) => void): void
+  /** The next leader would find a later start, as with `latest`. */
+  startMoves(): boolean
   /** Its state belongs to a later leader, or is gone: this one is of no use any more. */
   lost(): void
 }
@@ -46,17 +48,24 @@ export interface ShareWaiter {
 
 export type Acknowledged = (refused: PersisterError | null) => void
 
+/** Before a change that holds in any case is written again. */
+const RESTATE_MS = 1000
+
 export class ShareLeader {
   readonly #partition: LedPartition
   readonly #around: ShareSurroundings
   /** undefined while its state is read. */
   #records: SharePartition | undefined
   #stateEpoch = 0
+  /** A start that moves is written before the first record leaves: else the next leader would begin
+   * behind records that no member has acknowledged. */
+  #start: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
   /** Why its state could not be read. */
   #failure: PersisterError | null = null
   #alarm: Deadline | null = null
   #alarmAt = Infinity
+  #restating: Deadline | null = null
   readonly #waiting = new Set<ShareWaiter>()
 
   constructor(partition: LedPartition, around: ShareSurroundings) {
@@ -75,7 +84,7 @@ export class ShareLeader {
   get records():
     | Pick<SharePartition, 'nextFetchOffset' | 'canAcquire' | 'startOffset' | 'endOffset'>
     | undefined {
-    return this.#isStopped ? undefined : this.#records
+    return this.#isStopped || this.#start === 'on its way' ? undefined : this.#records
   }
 
   /** Why it gives out no records any more. */
@@ -131,6 +140,7 @@ export class ShareLeader {
   /** The log has changed: more records, or less after it was cleared. */
   logChanged(): void {
     this.#records?.logWasCut(this.#partition.endOffset())
+    this.#keepStart()
     this.wake()
   }
 
@@ -143,14 +153,25 @@ export class ShareLeader {
     this.#isStopped = true
     if (this.#alarm !== null) this.#around.deadlines.cancel(this.#alarm)
     this.#alarm = null
+    if (this.#restating !== null) this.#around.deadlines.cancel(this.#restating)
     this.wake()
   }
 
   #findStart(state: ShareState): void {
+    if (this.#partition.startMoves()) this.#start = 'unwritten'
     this.#partition.findStart((start) => {
       if (typeof start === 'number') this.#begin({ ...state, startOffset: start })
       else this.#fail(start)
     })
+  }
+
+  /** Not before there is a record: until then another `share.auto.offset.reset` still counts, as in
+   * Apache Kafka. */
+  #keepStart(): void {
+    if (this.#start !== 'unwritten' || this.#records === undefined || this.#isStopped) return
+    if (this.#partition.endOffset() <= this.#records.startOffset) return
+    this.#start = 'on its way'
+    this.#write(this.#records.restate())
   }
 
   #begin({ stateEpoch, startOffset, batches }: ShareState): void {
@@ -161,6 +182,7 @@ export class ShareLeader {
     // An unclean election may have taken records that an earlier leader had given out.
     this.#records.logWasCut(this.#partition.endOffset())
     this.#bring(this.#records.unfinished())
+    this.#keepStart()
     this.wake()
   }
 
@@ -176,13 +198,25 @@ export class ShareLeader {
     const state = { stateEpoch: this.#stateEpoch, startOffset, deliveryCompleteCount, batches }
     const key = { groupId, topicId, partition, leaderEpoch }
     this.#around.persister.write({ ...key, ...state }, (refused) => {
-      const letters = this.#records!.settled(change, refused === null, this.#now())
+      const letters = this.#records!.settled(change, refused === null)
       const error = refused === null ? null : toldToClients(refused)
       done?.(error)
       if (error !== null && LOST.has(error.errorCode)) this.#fail(refused!)
       if (this.#isStopped) return
+      if (refused === null) this.#start = 'kept'
+      else if (change.isFinal) this.#restateLater()
+      // The alarm does not count locks whose records are being written.
+      else this.#arm(this.#records!.nextExpiry())
       this.#bring(letters)
       this.wake()
+    })
+  }
+
+  /** On a quiet partition no other write would tell the coordinator. */
+  #restateLater(): void {
+    this.#restating ??= this.#around.deadlines.set(this.#now() + RESTATE_MS, () => {
+      this.#restating = null
+      this.#write(this.#records!.restate())
     })
   }
 

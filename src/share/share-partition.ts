@@ -168,20 +168,34 @@ export class SharePartition {
     return this.#heldRuns().reduce((next, { lockedUntil }) => Math.min(next, lockedUntil), Infinity)
   }
 
-  /** The write of `change` has ended. Returns what belongs into the dead letter topic now. */
-  settled(change: StateChange, isWritten: boolean, now: number): readonly DeadLetters[] {
+  /** The write of `change` has ended. Returns what belongs into the dead letter topic now. Where it
+   * failed, members hold their records as before: the caller has to `expire` those locks too. */
+  settled(change: StateChange, isWritten: boolean): readonly DeadLetters[] {
     const { id, isFinal, deadLetters, batches } = change
     if (!isFinal) {
       for (const { firstOffset, lastOffset } of batches) {
         this.#records.change(firstOffset, lastOffset, (run) => {
           if (run.write !== id) return run
-          if (isWritten) return { ...run, ...HELD_BY_NOBODY }
-          return this.#restored(run, now)
+          return isWritten ? { ...run, ...HELD_BY_NOBODY } : { ...run, state: 'acquired', write: 0 }
         })
       }
     }
     this.#advance()
     return isWritten || isFinal ? deadLetters.filter((one) => this.#isOpen(one)) : []
+  }
+
+  /** The start, and the records behind it that were given up: all that a failed write of a final
+   * change may have left unwritten. */
+  restate(): StateChange {
+    const batches = this.#records
+      .runs()
+      .filter(({ state, write }) => (state === 'archiving' || state === 'archived') && write === 0)
+      .filter(({ deliveryCount }) => deliveryCount > 0)
+      .map(({ firstOffset, lastOffset, state, deliveryCount }) => {
+        return { firstOffset, lastOffset, deliveryState: PERSISTED[state], deliveryCount }
+      })
+    const { deliveryCompleteCount } = this.#records
+    return { ...this.#begin(true), batches, deliveryCompleteCount }
   }
 
   /** What an earlier leader had begun to bring to the dead letter topic. */
@@ -273,14 +287,6 @@ export class SharePartition {
         // The client found no record there.
         return 'archived'
     }
-  }
-
-  /** A write of this acquired record has failed. */
-  #restored(run: Run, now: number): Run {
-    if (run.lockedUntil > now) return { ...run, state: 'acquired', write: 0 }
-    const { deliveryCountLimit } = this.#rules()
-    const state = run.deliveryCount >= deliveryCountLimit ? 'archived' : 'available'
-    return { ...run, ...HELD_BY_NOBODY, state }
   }
 
   #begin(isFinal: boolean): Draft {

@@ -69,9 +69,11 @@ export class SharePartitions {
         leaderEpoch,
         endOffset: () => partition.log.logEndOffset,
         findStart: (found) => this.#findStart(groupId, partition, found),
+        startMoves: () => this.#options.resetOf(groupId) !== 'earliest',
         lost: () => {
           isLost = true
-          this.#end(groupId, key)
+          // The answer to a write may come when a successor has its place.
+          if (this.find(groupId, topicId, index)?.failure !== null) this.#end(groupId, key)
         },
       },
       this.#options,

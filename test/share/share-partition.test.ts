@@ -47,7 +47,7 @@ function say(to, [firstOffset, lastOffset], types, { memberId = 'a', now = 0 } =
 
 /** Says it, and it is written. */
 function done(to, span, types) {
-  return to.settled(say(to, span, types), true, 0)
+  return to.settled(say(to, span, types), true)
 }
 
 describe('acquiring', () => {
@@ -122,18 +122,19 @@ describe('acknowledging', () => {
       { firstOffset: 4, lastOffset: 4, deliveryState: 0, deliveryCount: 1 },
     ])
     expect([records.startOffset, records.nextFetchOffset()]).toEqual([0, 10])
-    records.settled(change, true, 0)
+    records.settled(change, true)
     expect([records.startOffset, records.nextFetchOffset()]).toEqual([4, 4])
   })
 
-  test('a write that fails leaves the records with their member, unless their lock has run out', () => {
+  test('a write that fails leaves the records with their member, until their lock runs out', () => {
     const records = partition()
     take(records, logged('0-9'))
-    records.settled(say(records, [0, 9], accept), false, 999)
+    records.settled(say(records, [0, 9], accept), false)
     const again = say(records, [0, 9], accept)
     expect(again.batches).toHaveLength(1)
     expect(records.expire(1000)).toBe(null)
-    records.settled(again, false, 1000)
+    records.settled(again, false)
+    expect(records.expire(1000)?.batches).toMatchObject([{ deliveryState: 0, deliveryCount: 1 }])
     expect(take(records, logged('0-9'), { memberId: 'b', now: 1000 })).toEqual(['0-9 x2'])
   })
 
@@ -177,7 +178,7 @@ describe('records that fail again and again', () => {
     expect(take(records, log, { now: 1000 })).toEqual(['0-0 x2'])
     const last = records.expire(2000)
     expect(last.batches).toMatchObject([{ deliveryState: 4, deliveryCount: 2 }])
-    expect(records.settled(last, false, 2000)).toEqual([])
+    expect(records.settled(last, false)).toEqual([])
     expect(records.startOffset).toBe(1)
   })
 
@@ -217,7 +218,7 @@ describe('records that fail again and again', () => {
     expect(records.startOffset).toBe(0)
     const archived = records.archive(letters[0])
     expect(archived.batches).toMatchObject([{ lastOffset: 1, deliveryState: 4 }])
-    records.settled(archived, true, 0)
+    records.settled(archived, true)
     expect(records.startOffset).toBe(10)
   })
 })
@@ -254,7 +255,7 @@ test("records that are deleted are nobody's any more", () => {
   take(records, logged('0-9'))
   const change = say(records, [0, 3], accept)
   records.logStartMoved(6)
-  records.settled(change, true, 0)
+  records.settled(change, true)
   expect(records.startOffset).toBe(6)
   expect(say(records, [0, 5], accept)).toBe(null)
   expect(say(records, [0, 9], accept).batches).toMatchObject([{ firstOffset: 6 }])

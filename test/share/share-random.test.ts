@@ -185,9 +185,9 @@ class Run {
 
   #settle(record, { deliveryState }, refused) {
     record.isPending = false
-    if (refused !== null && record.until > this.#clock.monotonic()) return
+    if (refused !== null) return
     record.holder = null
-    record.isDone = refused === null ? deliveryState !== 0 : record.count >= LIMIT
+    record.isDone = deliveryState !== 0
   }
 
   #leave(memberId) {
@@ -218,6 +218,7 @@ class Run {
         leaderEpoch: this.#epoch++,
         endOffset: () => this.#records.length,
         findStart: () => undefined,
+        startMoves: () => false,
         lost: () => undefined,
       },
       {
