@@ -42,7 +42,7 @@ async function setUp() {
   const { brokers } = bench.node(leader).parts as Node
   const call = brokers.call.bind(brokers)
   brokers.call = (to, request, done) => {
-    if (request.api === AddPartitionsToTxn) asked.push(bench.clock.monotonic())
+    if (request.api.key === AddPartitionsToTxn.key) asked.push(bench.clock.monotonic())
     call(to, request, done)
   }
   return { bench, leader, coordinator, nextEpoch, asked }

@@ -4,7 +4,6 @@ import { Deadlines } from '../../base/deadlines.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Partition } from '../../src/partition/partition.ts'
-import type { ReadWaiter } from '../../src/partition/waiters.ts'
 import { ACKNOWLEDGE } from '../../src/share/share-partition.ts'
 import { SharePartitions } from '../../src/share/share-partitions.ts'
 import { MemoryPersister } from './memory-persister.ts'
@@ -39,7 +38,7 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
     resetOf: () => reset,
     searches: { add: () => undefined },
   })
-  const readers = new Set<ReadWaiter>()
+  const readers = new Set<{ readable(): void }>()
   const partition = {
     topicId: KEY.topicId,
     index: 0,
