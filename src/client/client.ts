@@ -116,11 +116,22 @@ export class Client {
     if (!this.#brokers.has(to === 'controller' ? this.#controllerId : to)) await this.metadata([])
     const nodeId = to === 'controller' ? this.#controllerId : to
     const address = this.#brokers.get(nodeId)
-    if (address === undefined) throw new ClientError('NO_BROKER', `no broker has node id ${nodeId}`)
+    if (address === undefined) {
+      this.#forgetLeader(nodeId)
+      throw new ClientError('NO_BROKER', `no broker has node id ${nodeId}`)
+    }
     try {
       return await this.#link(address)
     } catch (error) {
+      this.#forgetLeader(nodeId)
       throw this.#unreachable(address, error)
+    }
+  }
+
+  /** A broker that is down never answers NOT_LEADER_OR_FOLLOWER: its topics are asked for anew. */
+  #forgetLeader(nodeId: number): void {
+    for (const [name, { partitions }] of this.#topics) {
+      if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.forget(name)
     }
   }
 

@@ -12,12 +12,13 @@ import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
 import { partitionAssigner } from './runtime/assignor.ts'
 import { connect, createProducer, receivedFrom, RETRY } from './runtime/connection.ts'
-import { isFromKafkaJs, persist } from './runtime/failures.ts'
+import { isFenced, isFromKafkaJs, isOfRebalance, persist, rejoin } from './runtime/failures.ts'
 import { loadKafkaJs } from './runtime/kafkajs.ts'
 import { wayTo } from './runtime/login.ts'
 import { Names, type Plan } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
+import { Placement } from './runtime/placement.ts'
 import { follow } from './runtime/restore.ts'
 import { Turns } from './runtime/turns.ts'
 import { Worker } from './runtime/worker.ts'
@@ -45,7 +46,7 @@ export interface KafkaStreamsOptions {
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
   /** Time after which the group drops an instance that does not answer. Default: 30,000. */
   readonly sessionTimeoutMs?: number
-  /** Time within which new partitions of a source topic are found. Default: 300,000. */
+  /** Time within which new partitions of a topic are found. Default: 300,000. */
   readonly metadataMaxAgeMs?: number
   /** Called when the application stopped after an error. Default: the error is thrown and ends the
    * process. */
@@ -183,6 +184,7 @@ export class KafkaStreams {
     if (this.#topology.globalTables.length > 0) {
       await this.#followGlobalTables(await this.#connectClient(brokers))
     }
+    const placement = new Placement(client, this.#metadataMaxAgeMs())
     const worker = new Worker({
       topology,
       plan: planner.plan(),
@@ -195,11 +197,10 @@ export class KafkaStreams {
       failed: this.#options.failedRecords ?? 'fail',
       openOutlet:
         this.#options.processingGuarantee === 'exactly_once_v2'
-          ? exactlyOnce(kafka, group)
+          ? exactlyOnce((id) => createProducer(kafka, id), placement, group)
           : atLeastOnce(
-              producer,
+              { producer, placement, persist: (work) => this.#persist('producing', work) },
               () => consumer,
-              (work) => this.#persist('producing', work),
             ),
       warn: (message, error) => this.#warn(message, error),
     })
@@ -280,7 +281,7 @@ export class KafkaStreams {
         )
       }
       this.#state = 'REBALANCING'
-      void this.#turn(assign).then(() => {
+      void this.#ownTurn(assign).then(() => {
         if (this.#state === 'REBALANCING') this.#state = 'RUNNING'
         this.#assigned?.()
       })
@@ -289,7 +290,7 @@ export class KafkaStreams {
       const { topic, partition, batchSize, lastOffset } = payload
       if (batchSize > 0) return
       const pass = () => worker.pass(topic, partition, Number(lastOffset) + 1)
-      void this.#turn(pass).catch(() => undefined)
+      void this.#ownTurn(pass)
     })
     consumer.on(consumer.events.CRASH, ({ payload }) => {
       if (!payload.restart) this.#fail(payload.error)
@@ -299,7 +300,10 @@ export class KafkaStreams {
     await consumer.run({
       autoCommit: false,
       eachBatchAutoResolve: false,
-      eachBatch: (payload) => this.#receive(payload),
+      eachBatch: (payload) =>
+        this.#receive(payload).catch((error: unknown) => {
+          throw isFenced(error) ? rejoin(error) : error
+        }),
     })
   }
 
@@ -332,6 +336,16 @@ export class KafkaStreams {
       if (isFromKafkaJs(error)) throw error
       this.#fail(error)
       return undefined
+    }
+  }
+
+  /** A turn outside the consumer's loop, which would not hear of its failure. */
+  async #ownTurn(work: () => Promise<void>): Promise<void> {
+    try {
+      await this.#turn(work)
+    } catch (error) {
+      if (isOfRebalance(error)) this.#settle()
+      else this.#fail(error)
     }
   }
 
@@ -371,7 +385,7 @@ export class KafkaStreams {
     this.#alarm?.cancel()
     const wait = Math.min(30_000, Math.max(0, worker.nextPunctuation() - this.#clock.now()))
     this.#alarm = this.#clock.at(this.#clock.monotonic() + wait, () => {
-      void this.#turn(() => worker.punctuate()).catch(() => undefined)
+      void this.#ownTurn(() => worker.punctuate())
     })
   }
 

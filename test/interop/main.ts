@@ -33,6 +33,7 @@ import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
 import { security } from './security/check.ts'
 import { shareGroups } from './share-groups.ts'
+import { streamsCluster } from './streams-cluster.ts'
 import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
 import { Trial, type Check } from './trial.ts'
@@ -62,6 +63,7 @@ const checks: readonly Check[] = [
   exactlyOnce,
   exactlyOnceCluster,
   exactlyOnceStreams,
+  streamsCluster,
   packed,
 ]
 

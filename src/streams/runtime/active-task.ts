@@ -1,7 +1,7 @@
 // A task on a cluster: its stores, restored from their changelogs, and its place in each topic.
 // Knows when a record may be processed: when no other topic can still bring an earlier one.
 import type { Codecs } from '../../../protocol/records/index.ts'
-import type { Client } from '../../client/index.ts'
+import { type Client, consume } from '../../client/index.ts'
 import type { RawRecord } from '../record-queue.ts'
 import type { Task } from '../task.ts'
 import type { Names, PlannedTask } from './plan.ts'
@@ -72,6 +72,23 @@ export class ActiveTask {
       this.places.set(topic, { name, next: start, done: start, committed: start, end })
     }
     task.start()
+  }
+
+  /** Takes in the records before `next`, which an earlier life of this task has received and not
+   * committed: the consumer does not bring them again. */
+  async catchUp(topic: string, next: number): Promise<void> {
+    const { client, codecs } = this.#options
+    const place = this.places.get(topic)!
+    if (place.next >= next) return
+    const { partition } = this
+    const from = new Map([[partition, place.next]])
+    const options = { codecs, partitions: [partition], from, committed: true }
+    for await (const records of consume(client, topic, options)) {
+      const missed = records.filter(({ offset }) => offset < next)
+      for (const record of missed) this.task.add({ ...record, topic: place.name })
+      if (missed.length < records.length) break
+    }
+    this.add(topic, [], next, place.end)
   }
 
   /** True when nobody else wrote to the changelogs since this instance did: the state is the

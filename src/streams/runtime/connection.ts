@@ -1,18 +1,11 @@
 // kafkajs as the worker needs it: records as bytes, each request tried until the broker has it, and
 // batches that wait for their turn without losing the membership.
-import type {
-  Consumer,
-  EachBatchPayload,
-  IHeaders,
-  Kafka,
-  KafkaConfig,
-  Message,
-  Producer,
-} from 'kafkajs'
-import { partitionOfKey } from '../../client/index.ts'
+import type { Consumer, EachBatchPayload, IHeaders, Kafka, KafkaConfig, Producer } from 'kafkajs'
+import { errors } from '../../../protocol/errors.ts'
+import { KafkaError } from '../../client/index.ts'
 import type { Headers } from '../record.ts'
-import type { OutgoingRecord } from '../task.ts'
 import type { KafkaJs } from './kafkajs.ts'
+import type { PartitionRecords } from './placement.ts'
 import type { Received, TopicPartitionOffset } from './worker.ts'
 
 export interface ConnectionOptions {
@@ -37,54 +30,44 @@ export function connect({ kafkaJs, brokers, clientId, login }: ConnectionOptions
   })
 }
 
-/** Keys meet their partitions whoever produced them; records without a key take turns. */
+/** Each record names its partition (`Placement`). */
 export function createProducer(kafka: Kafka, transactionalId?: string): Producer {
-  let turn = 0
   return kafka.producer({
-    maxInFlightRequests: 1,
     ...(transactionalId !== undefined && { transactionalId, idempotent: true }),
     createPartitioner:
       () =>
-      ({ partitionMetadata, message }) => {
-        if (typeof message.partition === 'number') return message.partition
-        const count = partitionMetadata.length
-        return message.key === null || message.key === undefined
-          ? turn++ % count
-          : partitionOfKey(Buffer.from(message.key), count)
+      ({ topic, partitionMetadata, message: { partition } }) => {
+        if (partitionMetadata.some(({ partitionId }) => partitionId === partition))
+          return partition!
+        // kafkajs drops records for a partition that it has not heard of, and reports success.
+        // This error makes it ask for metadata and try again.
+        const error = new Error(`${topic} has no partition ${partition}`)
+        throw Object.assign(error, { name: 'KafkaJSMetadataNotLoaded', retriable: true })
       },
   })
 }
 
-/** The offset behind the last record, of each partition that the caller chose. */
-export async function sendAll(
-  producer: Pick<Producer, 'sendBatch'>,
-  records: readonly OutgoingRecord[],
-): Promise<TopicPartitionOffset[]> {
-  const byTopic = new Map<string, Message[]>()
-  const chosen = new Map<string, number>()
-  for (const { topic, partition, key, value, timestamp, headers } of records) {
-    const message: Message = {
-      key: asBuffer(key),
-      value: asBuffer(value),
-      timestamp: String(timestamp),
-      headers: headersOf(headers),
-    }
-    if (partition !== null) {
-      message.partition = partition
-      const place = `${topic} ${partition}`
-      chosen.set(place, (chosen.get(place) ?? 0) + 1)
-    }
-    const messages = byTopic.get(topic)
-    if (messages === undefined) byTopic.set(topic, [message])
-    else messages.push(message)
+/**
+ * Resolves with the offset behind the last record. One partition a call: kafkajs repeats a call
+ * only for brokers that have not answered, so it drops the records of a partition whose leadership
+ * has moved to a broker that has, and reports success.
+ */
+export async function sendTo(
+  producer: Pick<Producer, 'send'>,
+  { topic, partition, records }: PartitionRecords,
+): Promise<TopicPartitionOffset> {
+  const messages = records.map(({ key, value, timestamp, headers }) => ({
+    partition,
+    key: asBuffer(key),
+    value: asBuffer(value),
+    timestamp: String(timestamp),
+    headers: headersOf(headers),
+  }))
+  const [answer] = await producer.send({ acks: -1, topic, messages })
+  if (answer?.baseOffset === undefined) {
+    throw new KafkaError(errors.LEADER_NOT_AVAILABLE, `produce to ${topic}-${partition}`)
   }
-  const topicMessages = Array.from(byTopic, ([topic, messages]) => ({ topic, messages }))
-  const answers = await producer.sendBatch({ acks: -1, topicMessages })
-  return answers.flatMap(({ topicName: topic, partition, baseOffset }) => {
-    const count = chosen.get(`${topic} ${partition}`)
-    if (count === undefined || baseOffset === undefined) return []
-    return [{ topic, partition, offset: Number(baseOffset) + count }]
-  })
+  return { topic, partition, offset: Number(answer.baseOffset) + records.length }
 }
 
 export function receivedFrom({ batch }: EachBatchPayload): Received {

@@ -7,13 +7,36 @@ export function isFromKafkaJs(error: unknown): error is Error {
   return error instanceof Error && error.name.startsWith('KafkaJS')
 }
 
+/** The producer of a task was fenced: another instance has it, or its transaction timed out. */
+export function isFenced(error: unknown): boolean {
+  return hasType(error, ['INVALID_PRODUCER_EPOCH'])
+}
+
+/** Only the next assignment of the group says how it goes on. */
+export function isOfRebalance(error: unknown): boolean {
+  const types = ['REBALANCE_IN_PROGRESS', 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION']
+  return hasType(error, types) || isFenced(error)
+}
+
+/** Thrown into the loop of a kafkajs consumer, it makes the consumer join its group again. */
+export function rejoin(cause: unknown): Error {
+  const error = new Error('a task was fenced', { cause })
+  return Object.assign(error, { type: 'REBALANCE_IN_PROGRESS' })
+}
+
+function hasType(error: unknown, types: readonly string[]): boolean {
+  if (!isFromKafkaJs(error)) return false
+  const { type = '', cause } = error as Error & { type?: string }
+  return types.includes(type) || hasType(cause, types)
+}
+
 /** Errors of a cluster that may be better in a moment. */
 export function isPassing(error: unknown): boolean {
   if (error instanceof PeerError || error instanceof ClientError) return true
   if (error instanceof KafkaError) return error.isRetriable
   if (!isFromKafkaJs(error)) return false
   const { name, retriable, cause } = error as Error & { retriable?: boolean }
-  if (/Rebalanc|Protocol/.test(name)) return false
+  if (isOfRebalance(error)) return false
   // kafkajs gives up at once when no broker that it knows can name a coordinator, as during the
   // restart of a single one, and wraps that.
   if (name === 'KafkaJSGroupCoordinatorNotFound') return true

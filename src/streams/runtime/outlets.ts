@@ -2,39 +2,42 @@
 // once: records first, then offsets, so that a crash in between repeats records. Exactly once: both
 // in one transaction. Its id is that of the task, so that whoever has the task next ends what was
 // left open.
-import type { Consumer, Kafka, Producer } from 'kafkajs'
+import type { Consumer, Producer } from 'kafkajs'
 import type { OutgoingRecord } from '../task.ts'
-import { commitAll, createProducer, sendAll } from './connection.ts'
+import { commitAll, sendTo } from './connection.ts'
+import type { Placement } from './placement.ts'
 import type { TopicPartitionOffset } from './worker.ts'
 
 export interface Delivery {
   /** To be sent one after the other. */
   readonly requests: readonly (readonly OutgoingRecord[])[]
   readonly offsets: readonly TopicPartitionOffset[]
-  /** Told where partitions end that were written to, as far as the records named them. */
+  /** Told once, when all records count: where the partitions end that were written to. A delivery
+   * that fails before leaves the task ahead of its output. */
   readonly wrote: (ends: readonly TopicPartitionOffset[]) => void
 }
 
 export interface Outlet {
-  /** What a failed delivery has put into topics does not count, and neither does the task's
-   * state. */
-  readonly isExact: boolean
   deliver(delivery: Delivery): Promise<void>
   close(): Promise<void>
 }
 
 export type OpenOutlet = (task: string) => Promise<Outlet>
 
-/** One producer for all tasks. `persist` tries again while it is the cluster that fails. */
-export function atLeastOnce(
-  producer: Producer,
-  consumer: () => Consumer,
-  persist: <T>(work: () => Promise<T>) => Promise<T>,
-): OpenOutlet {
+/** Tries again while it is the cluster that fails. */
+type Persist = <T>(work: () => Promise<T>) => Promise<T>
+
+interface Way {
+  readonly producer: Pick<Producer, 'send'>
+  readonly placement: Placement
+  readonly persist: Persist
+}
+
+/** One producer for all tasks. */
+export function atLeastOnce(way: Way, consumer: () => Consumer): OpenOutlet {
   const outlet: Outlet = {
-    isExact: false,
     async deliver({ requests, offsets, wrote }) {
-      for (const request of requests) wrote(await persist(() => sendAll(producer, request)))
+      wrote(await sendAll(way, requests))
       if (offsets.length > 0) await commitAll(consumer(), offsets)
     },
     close: () => Promise.resolve(),
@@ -43,29 +46,38 @@ export function atLeastOnce(
 }
 
 /** A producer for each task. */
-export function exactlyOnce(kafka: Kafka, group: string): OpenOutlet {
+export function exactlyOnce(
+  producerWith: (transactionalId: string) => Producer,
+  placement: Placement,
+  group: string,
+): OpenOutlet {
   return async (task) => {
-    const producer = createProducer(kafka, `${group}-${task}`)
-    await producer.connect()
-    // The first transaction fences the task's last owner, and waits until its own has ended.
-    await (await producer.transaction()).abort()
+    const producer = producerWith(`${group}-${task}`)
+    try {
+      await producer.connect()
+      // The first transaction fences the task's last owner, and waits until its own has ended.
+      await (await producer.transaction()).abort()
+    } catch (error) {
+      await producer.disconnect()
+      throw error
+    }
     return {
-      isExact: true,
-      deliver: (delivery) => deliverInTransaction(producer, group, delivery),
+      deliver: (delivery) => deliverInTransaction({ producer, placement }, group, delivery),
       close: () => producer.disconnect(),
     }
   }
 }
 
 async function deliverInTransaction(
-  producer: Producer,
+  { producer, placement }: { readonly producer: Producer; readonly placement: Placement },
   consumerGroupId: string,
   { requests, offsets, wrote }: Delivery,
 ): Promise<void> {
   const transaction = await producer.transaction()
   try {
-    const ends: TopicPartitionOffset[] = []
-    for (const request of requests) ends.push(...(await sendAll(transaction, request)))
+    // A failure ends the transaction, and the task begins again from its last one.
+    const persist: Persist = (work) => work()
+    const ends = await sendAll({ producer: transaction, placement, persist }, requests)
     if (offsets.length > 0) {
       const topics = offsets.map(({ topic, partition, offset }) => {
         return { topic, partitions: [{ partition, offset: String(offset) }] }
@@ -80,4 +92,20 @@ async function deliverInTransaction(
     await transaction.abort().catch(() => undefined)
     throw error
   }
+}
+
+/** The partitions of a request go side by side. All have answered before a failure is thrown: a
+ * write that is still on its way would land behind the end of its transaction. */
+async function sendAll(
+  { producer, placement, persist }: Way,
+  requests: Delivery['requests'],
+): Promise<TopicPartitionOffset[]> {
+  const ends: TopicPartitionOffset[] = []
+  for (const request of requests) {
+    const places = await persist(() => placement.byPartition(request))
+    const sent = places.map((place) => persist(() => sendTo(producer, place)))
+    await Promise.allSettled(sent)
+    ends.push(...(await Promise.all(sent)))
+  }
+  return ends
 }

@@ -8,6 +8,7 @@ import type { StateStore } from '../state/state-store.ts'
 import { type ErrorPolicy, Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
+import { isFenced } from './failures.ts'
 import { Outbox } from './outbox.ts'
 import type { OpenOutlet, Outlet } from './outlets.ts'
 import type { Names, Plan, PlannedTask } from './plan.ts'
@@ -61,6 +62,12 @@ export class Worker {
   readonly #codecs = new Codecs()
   /** Tasks that have to show that nobody else had them meanwhile. */
   readonly #unproven = new Set<string>()
+  /** By task: the error with which its producer was fenced. Opening the task before the group has
+   * confirmed it would fence its new owner. */
+  readonly #fenced = new Map<string, unknown>()
+  /** By 'topic partition': the offset behind all that the consumer has handed over. It does not go
+   * back when a task is opened anew. */
+  readonly #handedOver = new Map<string, number>()
   #purgedAt: number
 
   constructor(options: WorkerOptions) {
@@ -82,6 +89,9 @@ export class Worker {
   async assign(plan: Plan, ids: readonly string[]): Promise<void> {
     this.#plan = plan
     this.#assigned = new Set(ids)
+    // After a rebalance the consumer begins at the committed offsets.
+    this.#handedOver.clear()
+    this.#fenced.clear()
     for (const id of this.#tasks.keys()) if (!ids.includes(id)) await this.#drop(id)
     for (const id of this.#tasks.keys()) this.#unproven.add(id)
     for (const id of ids) await this.#task(this.#plan.tasks.get(id)!)
@@ -104,25 +114,29 @@ export class Worker {
     const { topic, partition, records, from, next, end } = received
     const planned = this.#plannedFor(topic, partition)
     if (planned === undefined || !this.#assigned.has(planned.id)) return null
+    if (this.#fenced.has(planned.id)) throw this.#fenced.get(planned.id)
     const task = await this.#task(planned)
     const expected = task.places.get(topic)!.next
     if (from > expected) {
       const starts = await listOffsets(this.#options.client, topic, [partition], EARLIEST)
       const start = starts.get(partition) ?? 0
-      if (start <= expected) return expected
+      if (start < from) return Math.max(start, expected)
       const what = `records ${expected} to ${start - 1} of ${topic}-${partition} are gone`
       this.#options.warn(`${what}: retention was quicker than the application`, null)
     }
     task.add(topic, records, next, end)
     await this.#work(task)
+    this.#handedOver.set(`${topic} ${partition}`, next)
     return null
   }
 
   /** Only markers of transactions stand before `next`: nothing is to be waited for there. */
   async pass(topic: string, partition: number, next: number): Promise<void> {
     const planned = this.#plannedFor(topic, partition)
-    const task = planned === undefined ? undefined : this.#tasks.get(planned.id)
-    if (task === undefined) return
+    if (planned === undefined || !this.#assigned.has(planned.id)) return
+    this.#handedOver.set(`${topic} ${partition}`, next)
+    if (this.#fenced.has(planned.id)) return
+    const task = await this.#task(planned)
     task.add(topic, [], next, next)
     await this.#work(task)
   }
@@ -133,9 +147,12 @@ export class Worker {
     )
   }
 
-  /** Runs the punctuators that are due, and whatever can be processed. */
+  /** Runs the punctuators that are due, and whatever can be processed. Opens the tasks anew that a
+   * failure has closed: their topics may be silent. */
   async punctuate(): Promise<void> {
-    for (const task of this.#tasks.values()) {
+    for (const id of this.#assigned) {
+      if (this.#fenced.has(id)) continue
+      const task = await this.#task(this.#plan.tasks.get(id)!)
       task.task.punctuate()
       await this.#work(task)
     }
@@ -162,15 +179,17 @@ export class Worker {
     const requests = this.#outbox.take()
     const offsets = Array.from(task.progress(), ([topic, offset]) => ({ topic, partition, offset }))
     if (requests.length === 0 && offsets.length === 0) return
-    const outlet = this.#outlets.get(task.id)!
+    let isWritten = false
+    const wrote = (ends: readonly TopicPartitionOffset[]): void => {
+      isWritten = true
+      for (const end of ends) if (end.partition === partition) task.wrote(end.topic, end.offset)
+    }
     try {
-      const wrote = (ends: readonly TopicPartitionOffset[]): void => {
-        for (const end of ends) if (end.partition === partition) task.wrote(end.topic, end.offset)
-      }
-      await outlet.deliver({ requests, offsets, wrote })
+      await this.#outlets.get(task.id)!.deliver({ requests, offsets, wrote })
     } catch (error) {
-      // Nothing of it counts, so the state of the task is read again.
-      if (outlet.isExact) await this.#drop(task.id)
+      if (isFenced(error)) this.#fenced.set(task.id, error)
+      // The next flush of this task would commit offsets behind results that are missing.
+      if (!isWritten) await this.#drop(task.id)
       throw error
     }
     for (const { topic, offset } of offsets) task.committed(topic, offset)
@@ -180,8 +199,11 @@ export class Worker {
     const found = this.#tasks.get(planned.id)
     // With a topic that has grown its task may read one more.
     const known = found?.topics.length === planned.topics.length ? found : undefined
-    const isProven = !this.#unproven.delete(planned.id)
-    if (known !== undefined && (isProven || (await known.isCurrent()))) return known
+    const isCurrent =
+      known !== undefined && (!this.#unproven.has(planned.id) || (await known.isCurrent()))
+    // Only after the answer: a question that failed has proven nothing.
+    this.#unproven.delete(planned.id)
+    if (isCurrent) return known
     await this.#drop(planned.id)
     // Whoever had the task before can write no more when its state is read.
     this.#outlets.set(planned.id, await this.#options.openOutlet(planned.id))
@@ -203,6 +225,9 @@ export class Worker {
     })
     const active = new ActiveTask({ planned, task, names, client, codecs: this.#codecs, group })
     await active.open()
+    for (const topic of active.topics) {
+      await active.catchUp(topic, this.#handedOver.get(`${topic} ${partition}`) ?? 0)
+    }
     this.#tasks.set(planned.id, active)
     return active
   }

@@ -1,0 +1,158 @@
+// What tasks send reaches its topics, whatever the cluster answers meanwhile.
+import { Kafka, logLevel } from 'kafkajs'
+import { expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { partitionOfKey } from '../../src/client/partitioner.ts'
+import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
+import { startKafka } from '../../src/testing/index.ts'
+
+const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
+const PATIENT = { timeoutMs: 300_000 }
+const text = { key: Serdes.string, value: Serdes.string }
+
+async function cluster(options) {
+  const kafka = await startKafka(options)
+  onTestFinished(() => kafka.stop())
+  return kafka
+}
+
+/** `stopped` tells why the application ended by itself. */
+async function run({ bootstrapServers }, builder, options = {}) {
+  let failed
+  const stopped = new Promise((resolve) => (failed = resolve))
+  const all = { applicationId: 'app', bootstrapServers, failed, ...options }
+  const streams = new KafkaStreams(builder.build(), all)
+  onTestFinished(() => streams.close())
+  await streams.start()
+  return { streams, stopped }
+}
+
+function keyFor(partition, partitions) {
+  const keys = Array.from({ length: 50 }, (_, i) => `key ${i}`)
+  return keys.find((key) => partitionOfKey(Buffer.from(key), partitions) === partition)
+}
+
+async function valuesOf(kafka, topic, count) {
+  await kafka.waitFor(topic, (_record, all) => all.length >= count, PATIENT)
+  return (await kafka.records(topic)).map(({ value }) => value)
+}
+
+test.each(GUARANTEES)(
+  'results for two partitions arrive when one has moved to the leader of the other (%s)',
+  async (processingGuarantee) => {
+    const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 2 } })
+    await kafka.moveLeader('out', 0, 1)
+    await kafka.moveLeader('out', 1, 2)
+    const builder = new StreamsBuilder()
+    builder
+      .stream('in', text)
+      .flatMap((_key, value) => [0, 1].map((to) => [keyFor(to, 2), `${value} ${to}`]), text)
+      .to('out')
+    await run(kafka, builder, { processingGuarantee })
+    await kafka.produce('in', 'before')
+    await kafka.waitForNoLag('app', PATIENT)
+    await kafka.moveLeader('out', 1, 1)
+    await kafka.produce('in', 'after')
+    await kafka.waitForNoLag('app', PATIENT)
+    expect(await valuesOf(kafka, 'out', 4)).toEqual(['before 0', 'after 0', 'before 1', 'after 1'])
+  },
+)
+
+test('results reach a partition that their topic got while the application ran', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  let skipped = 0
+  const monotonic = () => performance.now() + skipped
+  const clock = systemClock({ now: Date.now, monotonic, setImmediate })
+  await run(kafka, builder, { clock })
+  const key = keyFor(1, 2)
+  await kafka.produce('in', { key, value: 'before' })
+  await valuesOf(kafka, 'out', 1)
+  const admin = new Kafka({ ...kafka.clientSettings().kafkajs, logLevel: logLevel.NOTHING }).admin()
+  await admin.createPartitions({ topicPartitions: [{ topic: 'out', count: 2 }] })
+  await admin.disconnect()
+  // The application's metadata is old now, that of kafkajs is not.
+  skipped = 300_000
+  await kafka.produce('in', { key, value: 'after' })
+  await kafka.waitForNoLag('app', PATIENT)
+  expect((await kafka.records('out')).map(({ partition }) => partition)).toEqual([0, 1])
+})
+
+test('records that waited for another topic are read again after a failed transaction', async () => {
+  const kafka = await cluster({ topics: { left: 1, right: 1, out: 1 } })
+  const now = Date.now()
+  await kafka.produce('left', { value: 'first', timestamp: now })
+  await kafka.produce('right', { value: 'second', timestamp: now + 1 })
+  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error: 'NOT_COORDINATOR' } })
+  const builder = new StreamsBuilder()
+  builder.stream('left', text).merge(builder.stream('right', text)).to('out')
+  await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+  expect(await valuesOf(kafka, 'out', 2)).toEqual(['first', 'second'])
+  expect(fault.fired).toBe(1)
+})
+
+test('a task whose transaction has timed out is taken up again', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  const { stopped } = await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+  const then = { error: 'INVALID_PRODUCER_EPOCH' } as const
+  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then })
+  await kafka.produce('in', 'once')
+  expect(await Promise.race([valuesOf(kafka, 'out', 1), stopped])).toEqual(['once'])
+  expect(fault.fired).toBe(1)
+})
+
+/** Sends `value` once, by the clock and not for a record. */
+function punctuating(value) {
+  const builder = new StreamsBuilder()
+  const processor = (context) => {
+    const schedule = context.schedule(1, 'wall-clock-time', (timestamp) => {
+      schedule.cancel()
+      context.forward({ key: null, value, timestamp, headers: [] })
+    })
+    return () => undefined
+  }
+  builder.stream('in', text).process(processor).to('out', text)
+  return builder
+}
+
+test.each(GUARANTEES)(
+  'a result of a punctuator that Kafka refuses stops the application (%s)',
+  async (processingGuarantee) => {
+    const out = { config: { 'max.message.bytes': '100' } }
+    const kafka = await cluster({ topics: { in: 1, out } })
+    const { stopped } = await run(kafka, punctuating('x'.repeat(200)), { processingGuarantee })
+    expect(await stopped).toMatchObject({ type: 'MESSAGE_TOO_LARGE' })
+  },
+)
+
+test('a task goes on after a failed transaction of its punctuator, without a record', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error: 'NOT_COORDINATOR' } })
+  await run(kafka, punctuating('tick'), { processingGuarantee: 'exactly_once_v2' })
+  expect(await valuesOf(kafka, 'out', 1)).toEqual(['tick'])
+  expect(fault.fired).toBe(1)
+})
+
+test('a task is opened anew while the node that led its changelog stays away', async () => {
+  const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 1 } })
+  const builder = new StreamsBuilder()
+  builder
+    .stream('in', text)
+    .groupByKey()
+    .count({ as: 'counts' })
+    .toStream()
+    .mapValues(String, Serdes.string)
+    .to('out')
+  await kafka.createTopic('app-counts-changelog', { config: { 'cleanup.policy': 'compact' } })
+  await kafka.moveLeader('app-counts-changelog', 0, 3)
+  await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+  await kafka.stopBroker(3)
+  const then = { error: 'NOT_COORDINATOR' } as const
+  const fault = kafka.faults.add({ api: 'AddOffsetsToTxn', times: 1, then })
+  await kafka.produce('in', { key: 'word', value: 'once' })
+  expect(await valuesOf(kafka, 'out', 1)).toEqual(['1'])
+  expect(fault.fired).toBe(1)
+})
