@@ -47,7 +47,16 @@ export type { BoundListener, RunningBroker } from './assembly/running.ts'
 /** What a simulation or a test looks at while the broker runs. */
 export type BrokerParts = Pick<
   Node,
-  'authorizer' | 'clock' | 'groupConfig' | 'id' | 'metadata' | 'partitions' | 'quorum' | 'shares'
+  | 'authorizer'
+  | 'clock'
+  | 'gateOptions'
+  | 'quotas'
+  | 'groupConfig'
+  | 'id'
+  | 'metadata'
+  | 'partitions'
+  | 'quorum'
+  | 'shares'
 >
 
 /** Starts a broker. `watch` is called when its parts are made and before they start, which may take
@@ -316,6 +325,7 @@ function partsOf(broker: Broker): Part[] {
       name: 'the clients',
       async start() {
         await fromOthers(member.serve())
+        await listeners.resolveNames()
         listeners.open('clients')
       },
       published: () => listeners.limitsChanged(),

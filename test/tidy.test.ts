@@ -91,7 +91,7 @@ const SEAMS: Record<string, RegExp> = {
   'storage/fs/node-lock.ts': /node:(fs|net)/,
   'src/console/start-search.ts': /node:worker_threads/,
   'src/console/search-thread.ts': /node:worker_threads/,
-  'src/net/tcp-network.ts': /node:net/,
+  'src/net/tcp-network.ts': /node:(net|dns)/,
   'src/net/tcp-socket.ts': /node:net/,
   'src/net/scratch-socket.ts': /node:net/,
   'src/testing/remote.ts': /process\.env/,

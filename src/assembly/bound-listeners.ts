@@ -2,6 +2,8 @@
 // it is, and closed first. Owns what the configuration says of each by its name.
 import type { Connection, ConnectionContext } from '../net/connection.ts'
 import type { ConnectionCount } from '../net/connection-count.ts'
+import type { GateOptions } from '../net/gate.ts'
+import type { HostNames } from '../net/host-names.ts'
 import { Listener } from '../net/listener.ts'
 import type { Network } from '../net/network.ts'
 import type { ConnectionRates } from '../quotas/connection-rates.ts'
@@ -27,12 +29,18 @@ export interface ListenerSurroundings {
 }
 
 export class BoundListeners {
-  #count: ConnectionCount | undefined
+  /** Of the limits of addresses. */
+  readonly names: HostNames
+  #around: ListenerSurroundings | undefined
   readonly #listeners: { readonly config: ListenerConfig; readonly listener: Listener }[] = []
+
+  constructor(names: HostNames) {
+    this.names = names
+  }
 
   /** Throws StartFailure for the first that cannot be bound. */
   async bind(configs: readonly ListenerConfig[], around: ListenerSurroundings): Promise<void> {
-    this.#count = around.count
+    this.#around = around
     const movedByPort = configs.find((config) => !config.isController)
     for (const config of configs) {
       const { name, host, port } = config
@@ -40,18 +48,28 @@ export class BoundListeners {
         const door = around.doors.get(name)
         const address = { host, port }
         const listener = await Listener.bind({
+          ...this.gateOptions(name, config.isController),
           ...around,
-          name,
           address,
           tls: door?.tls && { ...door.tls, patienceMs: around.handshakeMs },
           admit: (connection) => door?.admit(connection),
-          pace: (from) => around.rates.arrived(from, name, config.isController),
         })
         this.#listeners.push({ config, listener })
       } catch (error) {
         throw bindFailure(config, config === movedByPort, error)
       }
     }
+  }
+
+  /** For a port whose connections count with those of the listeners. */
+  gateOptions(name: string, isController = false): GateOptions {
+    const { count, rates, context } = this.#around!
+    return { name, count, context, pace: (host) => rates.arrived(host, name, isController) }
+  }
+
+  /** Settles when the names in the limits of addresses are resolved. Never rejects. */
+  async resolveNames(): Promise<void> {
+    await Promise.all([this.#around?.count.prepare(), this.#around?.rates.prepare()])
   }
 
   /** Reads what those of that kind were sent. */
@@ -63,7 +81,9 @@ export class BoundListeners {
 
   /** The configuration may allow more connections than before. */
   limitsChanged(): void {
-    this.#count?.callWaiting()
+    this.#around?.count.callWaiting()
+    // Until a new name is resolved, its addresses have the usual limits.
+    void this.resolveNames()
   }
 
   /** The certificate for new connections. */

@@ -13,6 +13,7 @@ import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../con
 import type { Connection, OnRequest } from '../net/connection.ts'
 import type { Network } from '../net/network.ts'
 import { ConnectionCount } from '../net/connection-count.ts'
+import { HostNames } from '../net/host-names.ts'
 import { BoundListeners } from './bound-listeners.ts'
 import { configuredVoters, type Controllers, controllersOf, isController } from './cluster.ts'
 import { sharedClusterId } from './cluster-id.ts'
@@ -62,14 +63,15 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     throw usageFailure('This broker has plain listeners only: leave out TLS and SASL.')
   }
   const doors = (await security?.openDoors(on, () => server?.image())) ?? NO_DOORS
-  const listeners = new BoundListeners()
+  const names = new HostNames({ ...on, warn: (line) => on.log.warn(line) })
+  const listeners = new BoundListeners(names)
   const layers = (): ConfigLayers => server?.layers() ?? staticLayers(config)
   const bind = (): Promise<void> =>
     listeners.bind(config.listeners, {
       doors,
       network: on.network,
-      count: new ConnectionCount(() => connectionLimits(layers()), on.budgets.connections),
-      rates: connectionRates(on, () => server?.image(), layers),
+      count: new ConnectionCount(() => connectionLimits(layers()), on.budgets.connections, names),
+      rates: connectionRates(on, () => server?.image(), layers, names),
       context: connectionContext(config, {
         ...on,
         onRequest: (slot, frame, start, end) => server!.onRequest(slot, frame, start, end),
@@ -79,6 +81,7 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     })
   // Some of them may be bound when the next one cannot be.
   await parts.start([{ name: 'listeners', stop: () => listeners.close() }])
+  await names.prepare(connectionLimits(layers()).exceptions)
   await bind()
 
   const nodeId = inspection.nodeId ?? config.nodeId

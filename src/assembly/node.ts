@@ -96,8 +96,7 @@ export function nodeOf(
     replicaFetched: (partition) => replicas?.fetched(partition),
     quorum: parts.metadata.server,
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
-    isControllerListener: (name) => listeners.isController(name),
-    answersByConnection: (name) => listeners.answersByConnection(name),
+    ...ofListeners(listeners),
     ownEndpoint: (listener) =>
       listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
@@ -109,4 +108,15 @@ export function nodeOf(
     imageCache: imageCache(),
   }
   return node
+}
+
+function ofListeners(
+  listeners: ClaimedNode['listeners'],
+): Pick<Node, 'answersByConnection' | 'gateOptions' | 'hostNames' | 'isControllerListener'> {
+  return {
+    gateOptions: (name) => listeners.gateOptions(name),
+    hostNames: listeners.names,
+    isControllerListener: (name) => listeners.isController(name),
+    answersByConnection: (name) => listeners.answersByConnection(name),
+  }
 }

@@ -4,6 +4,7 @@ import { creationRates } from '../config/connections.ts'
 import type { ConfigLayers } from '../config/layers.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import type { MetadataImage } from '../controller/image.ts'
+import type { HostNames } from '../net/host-names.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
 import { ConnectionRates } from '../quotas/connection-rates.ts'
 import { ReplicationThrottle } from '../quotas/replication-throttle.ts'
@@ -34,9 +35,11 @@ export function connectionRates(
   { clock, config }: Pick<QuotaSurroundings, 'clock' | 'config'>,
   image: () => MetadataImage | undefined,
   layers: () => ConfigLayers,
+  names: HostNames,
 ): ConnectionRates {
   return new ConnectionRates({
     clock,
+    names,
     window: windowOf(config, 'clients'),
     limits: (listener) => creationRates(layers(), listener),
     quotas: () => image()?.quotas ?? NO_QUOTAS,

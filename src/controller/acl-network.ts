@@ -1,6 +1,6 @@
 // Networks as hosts of ACLs, such as 10.0.0.0/8 or fe80::/10. What is refused, and with which
 // words, is Apache Kafka's.
-import { addressBytes, javaAddress } from '../net/java-address.ts'
+import { addressBytes } from '../net/java-address.ts'
 
 export interface AclNetwork {
   readonly address: Uint8Array
@@ -35,7 +35,7 @@ function ipv6Network(text: string): AclNetwork | string {
     return `Could not parse [${text}] - prefix length must be between 0 and 128`
   }
   if (!isIpv6(name)) return `Could not parse [${name}]`
-  return { address: addressBytes(javaAddress(name)), bits }
+  return { address: addressBytes(name), bits }
 }
 
 function isIpv6(text: string): boolean {

@@ -80,7 +80,7 @@ function limitsOf(entity: Alteration['entity']): Limits | ApiError {
   if (address === undefined) return OF_CLIENTS
   if (entity.length > 1) return refuse('ip does not go with user or client-id.')
   const { entityName } = address
-  if (entityName === null || /^[\w.:%-]+$/.test(entityName)) return OF_ADDRESSES
+  if (entityName === null || /^([\w.:%-]+|\[[\w.:%]+\])$/.test(entityName)) return OF_ADDRESSES
   return refuse(`${entityName} is no address.`)
 }
 

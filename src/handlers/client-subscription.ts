@@ -4,6 +4,7 @@ import { crc32c } from '../../protocol/records/crc32c.ts'
 import { clientPattern, type ClientProperty } from '../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../config/describe.ts'
 import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
+import { javaAddress } from '../net/java-address.ts'
 import type { Connection } from '../net/connection.ts'
 
 export interface Subscription {
@@ -66,7 +67,7 @@ function fits(
     client_id: clientId ?? '',
     client_software_name: softwareName,
     client_software_version: softwareVersion,
-    client_source_address: socket.remote.host,
+    client_source_address: javaAddress(socket.remote.host),
     client_source_port: `${socket.remote.port}`,
   }
   return patterns.every((text) => {

@@ -3,6 +3,7 @@
 // what the broker registered.
 import { alteredAddress } from '../config/altered-address.ts'
 import type { EndpointImage } from '../controller/image.ts'
+import { javaAddress } from '../net/java-address.ts'
 import type { Connection } from '../net/connection.ts'
 import type { RequestContext } from './handler.ts'
 
@@ -111,8 +112,8 @@ function ownAddress(
 /** A client outside this container, at a published port, cannot always reach the address that the
  * connection has in here. Some engines let it appear as the container itself. */
 function isFromHost({ socket }: Connection, host: string): boolean {
-  const remote = withoutMapping(socket.remote.host)
-  return remote === host || remote === withoutMapping(socket.local.host)
+  const remote = javaAddress(socket.remote.host)
+  return remote === javaAddress(host) || remote === javaAddress(socket.local.host)
 }
 
 function withoutMapping(host: string): string {

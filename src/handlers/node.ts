@@ -21,6 +21,8 @@ import type { SharePartition } from '../coordinator/share/share-partition.ts'
 import type { ShareCoordinator } from '../coordinator/share-states.ts'
 import type { TransactionCoordinator } from '../coordinator/transactions.ts'
 import type { LinkCall } from '../link/link.ts'
+import type { GateOptions } from '../net/gate.ts'
+import type { HostNames } from '../net/host-names.ts'
 import type { Replied } from '../net/peer.ts'
 import type { FetchSessions } from '../partition/fetch-session.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -101,6 +103,9 @@ export interface Node {
   readonly producerIds: ProducerIds
   readonly fetchSessions: FetchSessions
   readonly quotas: ClientQuotas
+  readonly hostNames: HostNames
+  /** For a further port of this process, whose connections count with those of the listeners. */
+  gateOptions(name: string): GateOptions
   /** Of what followers fetch from this broker. */
   readonly leaderThrottle: ReplicationThrottle
   readonly metadata: {

@@ -1,6 +1,7 @@
 // Counts the connections of all listeners of a broker against max.connections and its like. As in
 // Apache Kafka a client too many waits until another one leaves, and is refused only where its
 // address has too many. Brokers and controllers do not wait for clients: one of these goes.
+import type { HostLimits, HostNames } from './host-names.ts'
 
 /** Descriptors that nodes may take beyond those for connections, which clients may have used up. */
 const DESCRIPTORS_OF_NODES = 16
@@ -24,7 +25,7 @@ export interface ConnectionLimits {
   readonly ofNodes?: ReadonlySet<string>
   /** max.connections.per.ip, where an address has no exception. */
   readonly usualPerHost: number
-  readonly exceptions: ReadonlyMap<string, number>
+  readonly exceptions: HostLimits
   /** socket.listen.backlog.size: clients that may wait for a place. */
   readonly waiting?: number
 }
@@ -46,6 +47,7 @@ export interface Waiting {
 export class ConnectionCount {
   readonly #limits: () => ConnectionLimits
   readonly #descriptors: number
+  readonly #names: HostNames | undefined
   readonly #byHost = new Map<string, number>()
   readonly #byListener = new Map<string, number>()
   /** By listener, whose sets these are. */
@@ -54,8 +56,10 @@ export class ConnectionCount {
   readonly #waiting = new Set<Waiting>()
   #total = 0
 
-  /** `descriptors` are those that the process has for connections. */
-  constructor(limits: () => ConnectionLimits, descriptors = Infinity) {
+  /** `descriptors` are those that the process has for connections. Without `names` no address has
+   * an exception. */
+  constructor(limits: () => ConnectionLimits, descriptors = Infinity, names?: HostNames) {
+    this.#names = names
     this.#limits = limits
     this.#descriptors = descriptors
   }
@@ -63,6 +67,11 @@ export class ConnectionCount {
   /** Tells which connections a listener has, from now on. */
   watch(listener: string, connections: ReadonlySet<Occupant>): void {
     this.#connections.set(listener, connections)
+  }
+
+  /** Settles when the names among the exceptions are resolved. */
+  async prepare(): Promise<void> {
+    await this.#names?.prepare(this.#limits().exceptions)
   }
 
   /** Takes a place, or tells why there is none. */
@@ -134,7 +143,7 @@ export class ConnectionCount {
     if (this.#total >= total && ofNodes?.has(listener) !== true) {
       return { reason: `max.connections is ${total}`, isPassing: true }
     }
-    const allowed = exceptions.get(host) ?? usualPerHost
+    const allowed = this.#names?.limitOf(host, exceptions) ?? usualPerHost
     if ((this.#byHost.get(host) ?? 0) < allowed) return undefined
     return forGood(`max.connections.per.ip is ${allowed} for ${host}`)
   }

@@ -22,9 +22,11 @@ export interface MemoryNetworkOptions {
   readonly chunkBytes?: number
   /** Who connects here; without it listeners ask as they do elsewhere. */
   readonly principal?: Principal
+  /** Addresses by lower-case name, besides localhost. Looked at for each question. */
+  readonly names?: ReadonlyMap<string, readonly string[]> | undefined
 }
 
-type Flow = Required<Omit<MemoryNetworkOptions, 'principal'>>
+type Flow = Required<Omit<MemoryNetworkOptions, 'principal' | 'names'>>
 
 export function memoryNetwork(clock: Clock, options: MemoryNetworkOptions = {}): Network {
   return new MemoryNetwork(clock, options)
@@ -34,6 +36,7 @@ class MemoryNetwork implements Network {
   readonly #clock: Clock
   readonly #options: Flow
   readonly #principal: Principal | undefined
+  readonly #names: MemoryNetworkOptions['names']
   readonly #listeners = new Map<number, { readonly address: Address; readonly accept: Accept }>()
   #nextPort = 20_000
   #nextId = 1
@@ -41,10 +44,17 @@ class MemoryNetwork implements Network {
   constructor(clock: Clock, options: MemoryNetworkOptions) {
     this.#clock = clock
     this.#principal = options.principal
+    this.#names = options.names
     this.#options = {
       windowBytes: options.windowBytes ?? 1024 * 1024,
       chunkBytes: options.chunkBytes ?? 256 * 1024,
     }
+  }
+
+  resolve(name: string, found: (addresses: readonly string[]) => void): void {
+    const lower = name.toLowerCase()
+    const addresses = lower === 'localhost' ? ['127.0.0.1'] : (this.#names?.get(lower) ?? [])
+    this.#clock.endOfTurn(() => found(addresses))
   }
 
   listen(wanted: Address, accept: Accept): Promise<Listening> {

@@ -81,6 +81,9 @@ export interface Listening {
 export interface Network {
   /** Name of this machine, by which others find it; absent where there is only this one. */
   readonly hostName?: string
+  /** Tells all addresses of a name, or none where there is no answer. Never synchronous. Absent
+   * where machines have no names. */
+  resolve?(name: string, found: (addresses: readonly string[]) => void): void
   /** `accept` returns the events' receiver for the new socket, or undefined to refuse it. It may
    * pause() the socket; otherwise bytes follow. Rejects with Node's own `code`
    * (EADDRINUSE, ...). */

@@ -1,5 +1,6 @@
 // The real network: the owner of node:net for brokers and clients. It accepts, connects and hands
 // out TcpSockets; it knows nothing of frames.
+import { lookup } from 'node:dns'
 import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
 import { hostname } from 'node:os'
@@ -37,6 +38,7 @@ export function tcpNetwork(options: TcpNetworkOptions = {}): Network {
 
 /** With port 0 the other loopback family may find the port taken: then another one is tried. */
 const PORT_ATTEMPTS = 10
+const LOOPBACKS: readonly string[] = ['127.0.0.1', '::1']
 /** With keepAlive, as in Apache Kafka, the system ends a connection whose peer has vanished. */
 const ACCEPTING = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true, keepAlive: true }
 
@@ -62,8 +64,18 @@ class TcpNetwork implements Network {
     }
   }
 
+  resolve(name: string, found: (addresses: readonly string[]) => void): void {
+    // Both, as a listener of that name takes both, whatever the machine's file of hosts says.
+    if (name.toLowerCase() === 'localhost') return this.#clock.endOfTurn(() => found(LOOPBACKS))
+    // Node throws for some texts that are no names.
+    if (!/^[\w.-]{1,253}$/.test(name)) return this.#clock.endOfTurn(() => found([]))
+    lookup(name, { all: true }, (error, all) => {
+      found(error === null ? all.map(({ address }) => address) : [])
+    })
+  }
+
   async listen(address: Address, accept: Accept, tls?: TlsListening): Promise<Listening> {
-    const hosts = address.host === 'localhost' ? ['127.0.0.1', '::1'] : [address.host]
+    const hosts = address.host === 'localhost' ? LOOPBACKS : [address.host]
     // Loaded where it is used: node:tls costs each start some milliseconds.
     const secure = tls && { ...tls, server: new (await import('./tls-server.ts')).TlsServer(tls) }
     const take = (accepted: NodeSocket): void => {

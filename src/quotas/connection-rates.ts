@@ -2,9 +2,9 @@
 // address. A connection too many to a listener is served later; one too many from an address is
 // closed without an answer, after as long a time.
 import type { Clock } from '../../base/clock.ts'
-import { quotaKey } from '../controller/access.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Admission } from '../net/gate.ts'
+import type { HostLimits, HostNames } from '../net/host-names.ts'
 import { type RateWindow, WindowedRate } from './windowed-rate.ts'
 
 /** Addresses whose connections are counted; of more, the one that came first starts anew. */
@@ -20,6 +20,14 @@ export interface ConnectionRatesOptions {
    * Infinity: no limit. */
   limits(listener: string): { readonly ofBroker: number; readonly ofListener: number }
   quotas(): MetadataImage['quotas']
+  readonly names: HostNames
+}
+
+/** The connection_creation_rate in the quotas of one image. */
+interface AddressQuotas {
+  readonly of: MetadataImage['quotas']
+  readonly ofHosts: HostLimits
+  readonly usual: number | undefined
 }
 
 const AT_ONCE: Admission = { waitMs: 0 }
@@ -29,6 +37,7 @@ export class ConnectionRates {
   /** By listener; that of the broker has no name. */
   readonly #paces = new Map<string, Pace>()
   readonly #addresses = new Map<string, WindowedRate>()
+  #quotas: AddressQuotas | undefined
 
   constructor(options: ConnectionRatesOptions) {
     this.#options = options
@@ -36,8 +45,9 @@ export class ConnectionRates {
 
   /** A connection from `host` was accepted. Quotas of addresses do not hold up controllers. */
   arrived(host: string, listener: string, isController = false): Admission {
-    const quotas = this.#options.quotas()
-    const ofAddress = quotas.size === 0 || isController ? undefined : addressQuota(quotas, host)
+    const { ofHosts, usual } = this.#addressQuotas()
+    const { names } = this.#options
+    const ofAddress = isController ? undefined : (names.limitOf(host, ofHosts) ?? usual)
     const tooSoonMs = ofAddress === undefined ? 0 : this.#countAddress(host, ofAddress)
     if (tooSoonMs > 0) {
       const refusal = `connection_creation_rate is ${ofAddress} for ${host}`
@@ -53,6 +63,17 @@ export class ConnectionRates {
     }
     const refusal = `max.connection.creation.rate is ${jammed.perSecond}, and too many wait`
     return { waitMs: 0, refusal }
+  }
+
+  /** Settles when the names among the quotas are resolved. */
+  prepare(): Promise<void> {
+    return this.#options.names.prepare(this.#addressQuotas().ofHosts)
+  }
+
+  #addressQuotas(): AddressQuotas {
+    const quotas = this.#options.quotas()
+    if (this.#quotas?.of !== quotas) this.#quotas = addressQuotas(quotas)
+    return this.#quotas
   }
 
   /** Milliseconds too early; a connection that is refused does not count. */
@@ -110,11 +131,15 @@ class Pace {
   }
 }
 
-function addressQuota(quotas: MetadataImage['quotas'], host: string): number | undefined {
-  for (const entityName of [host, null]) {
-    const quota = quotas.get(quotaKey([{ entityType: 'ip', entityName }]))
-    const perSecond = quota?.values.get('connection_creation_rate')
-    if (perSecond !== undefined) return perSecond
+function addressQuotas(quotas: MetadataImage['quotas']): AddressQuotas {
+  const ofHosts = new Map<string, number>()
+  let usual: number | undefined
+  for (const { entity, values } of quotas.values()) {
+    const perSecond = values.get('connection_creation_rate')
+    if (perSecond === undefined || entity[0]?.entityType !== 'ip') continue
+    const { entityName } = entity[0]
+    if (entityName === null) usual = perSecond
+    else ofHosts.set(entityName, perSecond)
   }
-  return undefined
+  return { of: quotas, ofHosts, usual }
 }

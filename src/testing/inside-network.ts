@@ -27,6 +27,7 @@ export class InsideNetwork {
     this.#memory = memoryNetwork(clock, { principal: HOST_PROGRAM })
     this.outer = {
       ...(tcp.hostName !== undefined && { hostName: tcp.hostName }),
+      ...(tcp.resolve !== undefined && { resolve: tcp.resolve.bind(tcp) }),
       listen: (address, accept, tls) => this.#listen(address, accept, tls),
       connect: (address, events, connected, tls) => {
         const network = this.#listeners.has(address.port) ? this.#memory : tcp

@@ -13,6 +13,7 @@ export interface Porter {
 /** `inner` with listeners that ask the porter about each connection. */
 export function sharedPorts(inner: Network, porter: Porter): Network {
   return {
+    ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
     listen: (address, accept, tls): Promise<Listening> =>
       inner.listen(address, (socket) => new Arrival(socket, accept, porter), tls),
     connect: (address, events, connected, tls) => inner.connect(address, events, connected, tls),

@@ -13,7 +13,7 @@ async function bind(listeners: string, taken: number): Promise<void> {
       return port === taken ? Promise.reject(error) : Promise.resolve({})
     },
   }
-  await new BoundListeners().bind(config.listeners, {
+  await new BoundListeners(undefined as never).bind(config.listeners, {
     network,
     doors: new Map(),
     count: { watch: () => undefined },

@@ -5,7 +5,7 @@ import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import * as listenerSecurity from '../../src/assembly/listener-security.ts'
 import * as nodeReport from '../../src/assembly/node-report.ts'
-import { type RunningBroker, startBrokerOn } from '../../src/broker.ts'
+import { type BrokerParts, type RunningBroker, startBrokerOn } from '../../src/broker.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { Network } from '../../src/net/network.ts'
@@ -30,6 +30,8 @@ export interface BenchOptions {
   readonly ignoresCase?: boolean
   /** The broker remembers what its clients ask and are refused. */
   readonly isWatched?: boolean
+  /** What the name server knows. */
+  readonly names?: ReadonlyMap<string, readonly string[]>
 }
 
 const SMALL = [
@@ -50,6 +52,8 @@ export class BrokerBench {
   /** What `failed` was called with. */
   readonly failures: unknown[] = []
   network: Network
+  /** Of the last start. */
+  parts: BrokerParts | undefined
   readonly #options: BenchOptions
   #broker: RunningBroker | undefined
   #starts = 0
@@ -65,7 +69,7 @@ export class BrokerBench {
     })
     options.prepare?.(this.memory)
     this.files = new FaultyFileSystem(this.memory)
-    this.network = memoryNetwork(this.clock)
+    this.network = memoryNetwork(this.clock, { names: this.#options.names })
   }
 
   static async start(options: BenchOptions = {}): Promise<BrokerBench> {
@@ -94,7 +98,9 @@ export class BrokerBench {
     })
     const failed = (error: unknown): void => void this.failures.push(error)
     const telemetry = isWatched ? new Telemetry(this.clock) : undefined
-    this.#broker = await this.settled(startBrokerOn(seams, { config, log, failed, telemetry }))
+    this.#broker = await this.settled(
+      startBrokerOn(seams, { config, log, failed, telemetry }, (parts) => (this.parts = parts)),
+    )
   }
 
   broker(): RunningBroker {
@@ -112,7 +118,7 @@ export class BrokerBench {
     this.memory.crash(survives)
     this.clock = new VirtualClock(this.clock.now() + 1)
     this.files = new FaultyFileSystem(this.memory)
-    this.network = memoryNetwork(this.clock)
+    this.network = memoryNetwork(this.clock, { names: this.#options.names })
     this.#broker = undefined
   }
 

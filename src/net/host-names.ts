@@ -1,0 +1,134 @@
+// Which of the addresses and names in a configuration or a quota mean a peer. Names are resolved in
+// the background and remembered, so that no connection waits for a name server.
+import type { Clock } from '../../base/clock.ts'
+import { literalAddress } from './java-address.ts'
+import type { Network } from './network.ts'
+
+/** A name that is used is resolved again after so long: machines move. */
+const FRESH_MS = 60_000
+/** A start waits no longer for a name server. */
+const PATIENCE_MS = 5000
+/** Names that are remembered; of more, the one that came first is resolved anew. */
+const MOST_NAMES = 10_000
+
+export interface HostNamesOptions {
+  readonly clock: Clock
+  readonly network: Pick<Network, 'resolve'>
+  readonly warn: (line: string) => void
+}
+
+/** A number for each address or name, as people have written them. */
+export type HostLimits = ReadonlyMap<string, number>
+
+interface Name {
+  /** The last ones that it had; undefined until the first answer. */
+  addresses: readonly string[] | undefined
+  askedAt: number
+  /** Told of the answer that is under way; undefined: none is. */
+  waiting: ((isFound: boolean) => void)[] | undefined
+}
+
+interface Sorted {
+  readonly addresses: ReadonlyMap<string, number>
+  readonly names: HostLimits
+}
+
+export class HostNames {
+  readonly #options: HostNamesOptions
+  readonly #names = new Map<string, Name>()
+  readonly #sorted = new WeakMap<HostLimits, Sorted>()
+
+  constructor(options: HostNamesOptions) {
+    this.#options = options
+  }
+
+  /** The limit of a peer. An address counts before a name; of several, the lowest. */
+  limitOf(host: string, limits: HostLimits): number | undefined {
+    if (limits.size === 0) return undefined
+    const address = literalAddress(host) ?? host
+    const { addresses, names } = this.#sort(limits)
+    let lowest = addresses.get(address)
+    if (lowest !== undefined) return lowest
+    for (const [name, limit] of names) {
+      const isMeant = this.#fresh(name).addresses?.includes(address) === true
+      if (isMeant) lowest = Math.min(limit, lowest ?? limit)
+    }
+    return lowest
+  }
+
+  /** Resolves the names before a connection needs them. Settles when each has had an answer, or
+   * after PATIENCE_MS. */
+  async prepare(limits: HostLimits): Promise<void> {
+    const names = Array.from(this.#sort(limits).names.keys(), (name) => this.#fresh(name))
+    const answers = names
+      .filter(({ addresses }) => addresses === undefined)
+      .map(({ waiting }) => new Promise((resolve) => waiting!.push(resolve)))
+    if (answers.length === 0) return
+    const { clock } = this.#options
+    await new Promise<void>((resolve) => {
+      const late = clock.at(clock.monotonic() + PATIENCE_MS, resolve)
+      void Promise.all(answers).then(() => {
+        late.cancel()
+        resolve()
+      })
+    })
+  }
+
+  /** Asks whether a name has an address now. `told` is called once, never synchronously. */
+  exists(name: string, told: (isFound: boolean) => void): void {
+    const known = this.#remembered(name)
+    if (known.waiting === undefined) this.#ask(name, known)
+    known.waiting!.push(told)
+  }
+
+  #sort(limits: HostLimits): Sorted {
+    const known = this.#sorted.get(limits)
+    if (known !== undefined) return known
+    const sorted = { addresses: new Map<string, number>(), names: new Map<string, number>() }
+    for (const [text, limit] of limits) {
+      const address = literalAddress(text)
+      if (address === undefined) sorted.names.set(text, limit)
+      else sorted.addresses.set(address, Math.min(limit, sorted.addresses.get(address) ?? limit))
+    }
+    this.#sorted.set(limits, sorted)
+    return sorted
+  }
+
+  #fresh(name: string): Name {
+    const known = this.#remembered(name)
+    const isOld = this.#options.clock.monotonic() - known.askedAt >= FRESH_MS
+    if (!isOld || known.waiting !== undefined) return known
+    const isFirst = known.addresses === undefined
+    this.#ask(name, known)
+    known.waiting!.push((isFound) => {
+      if (isFound || !isFirst) return
+      this.#options.warn(`${name} has no address: its limit of connections holds when it gets one`)
+    })
+    return known
+  }
+
+  #remembered(name: string): Name {
+    let known = this.#names.get(name)
+    if (known !== undefined) return known
+    if (this.#names.size >= MOST_NAMES) this.#names.delete(this.#names.keys().next().value!)
+    known = { addresses: undefined, askedAt: -Infinity, waiting: undefined }
+    this.#names.set(name, known)
+    return known
+  }
+
+  #ask(name: string, known: Name): void {
+    const { clock, network } = this.#options
+    const waiting: NonNullable<Name['waiting']> = []
+    known.waiting = waiting
+    const answered = (found: readonly string[]): void => {
+      known.waiting = undefined
+      known.askedAt = clock.monotonic()
+      // A name server that fails must not lift a limit.
+      if (found.length > 0) known.addresses = found.flatMap((text) => literalAddress(text) ?? [])
+      known.addresses ??= []
+      for (const told of waiting) told(found.length > 0)
+    }
+    if (network.resolve === undefined) clock.endOfTurn(() => answered([]))
+    else network.resolve(name, answered)
+  }
+}
