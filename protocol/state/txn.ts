@@ -19,12 +19,12 @@ export const TransactionLogValue = message('TransactionLogValue', {
     previousProducerId: int64.since(1).tagged(0).default(-1),
     nextProducerId: int64.since(1).tagged(1).default(-1),
     producerEpoch: int16,
+    nextProducerEpoch: int16.since(1).tagged(3).default(-1),
     transactionTimeoutMs: int32,
     transactionStatus: int8,
     transactionPartitions: array({ topic: string, partitionIds: array(int32) }).nullable(),
     transactionLastUpdateTimestampMs: int64,
     transactionStartTimestampMs: int64,
     clientTransactionVersion: int16.since(1).tagged(2).default(0),
-    nextProducerEpoch: int16.since(1).tagged(3).default(-1),
   },
 })

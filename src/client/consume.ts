@@ -8,6 +8,7 @@ import type { Client, TopicMetadata } from './client.ts'
 import { abortedAmong } from './aborted.ts'
 import { ClientError, KafkaError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
+import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
 
 export const LATEST = -1
 export const EARLIEST = -2
@@ -19,12 +20,23 @@ export interface ConsumedRecord extends DecodedRecord {
   /** -1: the producer is not idempotent. */
   readonly producerId: number
   readonly isTransactional: boolean
+  /** Present where the timestamp is the broker's. */
+  readonly isLogAppendTime?: true
 }
+
+/** The oldest record, the next one, or the first from a time on. */
+export type StartingPoint = 'earliest' | 'latest' | { readonly timestamp: number }
 
 export interface ConsumeOptions {
   readonly codecs: Codecs
   /** Where to begin: 'earliest' (default), 'latest', a time, or an offset per partition. */
-  readonly from?: 'earliest' | 'latest' | { readonly timestamp: number } | Map<number, number>
+  readonly from?: StartingPoint | Map<number, number>
+  /** Where to go on from an offset that the log does not have; with undefined the reading fails.
+   * Default: the end after `from: 'latest'`, none after offsets, otherwise the oldest record. */
+  readonly reset?: () => StartingPoint | undefined
+  /** All records of the partition before this place have been taken from the iteration. It also
+   * moves past markers and aborted records, and with a reset. */
+  readonly moved?: (partition: number, place: CommittedPlace) => void
   /** Default: all. */
   readonly partitions?: readonly number[]
   /** Goes on at the end; otherwise it stops at the end that was there at the start. */
@@ -103,16 +115,19 @@ export async function* consume(
   }
 }
 
-async function startingOffsets(
+/** Rejects with KafkaError. */
+export async function startingOffsets(
   client: Client,
   topic: string,
   partitions: readonly number[],
-  options: ConsumeOptions,
+  options: Pick<ConsumeOptions, 'from' | 'committed'>,
 ): Promise<Map<number, number>> {
   const from = options.from ?? 'earliest'
   if (from instanceof Map) return new Map(from)
   if (from === 'earliest') return listOffsets(client, topic, partitions, EARLIEST)
-  const latest = await listOffsets(client, topic, partitions, LATEST)
+  // The records of an open transaction are still to come for a reader of committed ones.
+  const end = options.committed === true ? LAST_STABLE : LATEST
+  const latest = await listOffsets(client, topic, partitions, end)
   if (from === 'latest') return latest
   const byTime = await listOffsets(client, topic, partitions, from.timestamp)
   for (const [partition, at] of byTime) if (at < 0) byTime.set(partition, latest.get(partition)!)
@@ -175,27 +190,33 @@ async function* recordsOf(
   client: Client,
   { answers, wanted }: Fetched,
   { positions, ends }: { positions: Map<number, number>; ends: ReadonlyMap<number, number> | null },
-  { codecs }: ConsumeOptions,
+  { codecs, moved }: ConsumeOptions,
 ): AsyncGenerator<ConsumedRecord[], void, void> {
+  const reached = new Map<number, CommittedPlace>()
   let records: ConsumedRecord[] = []
   for (const { partition, bytes, aborted } of answers) {
     const isAborted = abortedAmong(bytes, aborted)
     const from = wanted.get(partition)!
     const end = ends === null ? Infinity : (ends.get(partition) ?? 0)
     for (const part of decodedParts(bytes, codecs)) {
-      const { producerId, isTransactional, nextOffset } = part.batch
+      const { producerId, isTransactional, nextOffset, partitionLeaderEpoch } = part.batch
+      const ofTime = part.batch.isLogAppendTime ? ({ isLogAppendTime: true } as const) : undefined
       for (const record of part.records) {
         if (record.offset < from || record.offset >= end || isAborted(record.offset)) continue
-        records.push({ partition, ...record, producerId, isTransactional })
+        records.push({ partition, ...record, producerId, isTransactional, ...ofTime })
       }
       if (part.goesOn) {
         if (records.length > 0) yield records
         records = []
         await client.pause()
-      } else if (positions.has(partition)) positions.set(partition, nextOffset)
+      } else if (positions.has(partition)) {
+        positions.set(partition, nextOffset)
+        reached.set(partition, { offset: nextOffset, leaderEpoch: partitionLeaderEpoch })
+      }
     }
   }
   if (records.length > 0) yield records
+  for (const [partition, place] of reached) moved?.(partition, place)
 }
 
 /** Of whole batches; the last batch of a reply may be cut. Throws ClientError. */
@@ -210,13 +231,21 @@ async function recover(
   options: ConsumeOptions,
 ): Promise<void> {
   const { partition, error } = state.fetched.problem!
-  if (error.errorCode === errors.OFFSET_OUT_OF_RANGE && !(options.from instanceof Map)) {
-    const to = options.from === 'latest' ? LATEST : EARLIEST
-    const offsets = await listOffsets(client, state.topic, [partition], to)
-    state.positions.set(partition, offsets.get(partition)!)
+  const from = error.errorCode === errors.OFFSET_OUT_OF_RANGE ? resetOf(options) : undefined
+  if (from !== undefined) {
+    const offsets = await startingOffsets(client, state.topic, [partition], { ...options, from })
+    const offset = offsets.get(partition)!
+    state.positions.set(partition, offset)
+    options.moved?.(partition, { offset, leaderEpoch: NO_EPOCH })
     return
   }
   if (!error.isRetriable) throw error
   client.forget(state.topic)
   await client.sleep(RETRY_MS)
+}
+
+function resetOf({ from, reset }: ConsumeOptions): StartingPoint | undefined {
+  if (reset !== undefined) return reset()
+  if (from instanceof Map) return undefined
+  return from === 'latest' ? 'latest' : 'earliest'
 }

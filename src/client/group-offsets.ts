@@ -55,6 +55,8 @@ const MOVING: ReadonlySet<number> = new Set([
   errors.NOT_COORDINATOR,
 ])
 
+export const NO_EPOCH = -1
+
 /** A place in a partition as the group has committed it. */
 export interface CommittedPlace {
   readonly offset: number
@@ -108,17 +110,36 @@ export interface Committer {
 }
 
 /** Commits for a member, or for a group without members. Rejects with KafkaError. */
-export async function commitOffsets(
+export function commitOffsets(
   client: Client,
   groupId: string,
   offsets: GroupOffsets,
   committer: Committer = { memberId: '', generationId: -1 },
 ): Promise<void> {
-  const topics = Array.from(offsets, ([name, partitions]) => ({
+  const places = new Map(
+    Array.from(offsets, ([topic, partitions]) => [
+      topic,
+      new Map(Array.from(partitions, ([one, offset]) => [one, { offset, leaderEpoch: NO_EPOCH }])),
+    ]),
+  )
+  return commitPlaces(client, groupId, places, committer)
+}
+
+/** The same with leader epochs. */
+export async function commitPlaces(
+  client: Client,
+  groupId: string,
+  places: ReadonlyMap<string, ReadonlyMap<number, CommittedPlace>>,
+  committer: Committer,
+): Promise<void> {
+  const topics = Array.from(places, ([name, partitions]) => ({
     name,
-    partitions: Array.from(partitions, ([partitionIndex, committedOffset]) => {
-      return { partitionIndex, committedOffset, committedMetadata: '' }
-    }),
+    partitions: Array.from(partitions, ([partitionIndex, { offset, leaderEpoch }]) => ({
+      partitionIndex,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: '',
+    })),
   }))
   const { memberId, generationId: generationIdOrMemberEpoch, isOfConsumerProtocol } = committer
   const draft = { groupId, memberId, generationIdOrMemberEpoch, topics }

@@ -3,7 +3,7 @@ export { abortedAmong } from './aborted.ts'
 export { Client, connectClient } from './client.ts'
 export type { ClientOptions, ClusterMetadata, SendOptions, TopicMetadata } from './client.ts'
 export { consume, EARLIEST, LAST_STABLE, LATEST, listOffsets } from './consume.ts'
-export type { ConsumedRecord, ConsumeOptions } from './consume.ts'
+export type { ConsumedRecord, ConsumeOptions, StartingPoint } from './consume.ts'
 export { ConsumerProtocolMember } from './consumer-protocol-member.ts'
 export type { ConsumerProtocolOptions } from './consumer-protocol-member.ts'
 export {

@@ -5,6 +5,7 @@ import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { CONFIG_SOURCE } from '../../config/describe.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { Client } from '../../client/index.ts'
@@ -95,7 +96,7 @@ function actionOf(
   }
   return async (client) => {
     if (isQuota) await alterQuotas(context, client, entities, changes)
-    else await alter(client, { type, name: name! }, changes)
+    else await alterSettings(client, { type, name: name! }, changes)
     context.out(
       name === ''
         ? `Completed updating default config for ${type} in the cluster.\n`
@@ -138,7 +139,7 @@ function changesOf(context: CommandContext, options: ToolOptions): Changes {
 type ResourceType = Exclude<EntityType, 'users' | 'clients' | 'ips'>
 
 /** Kafka's numbers of the resources, and the source of what was set for one of them. */
-const RESOURCES: Readonly<Record<ResourceType, readonly [type: number, source: number]>> = {
+export const RESOURCES: Readonly<Record<ResourceType, readonly [type: number, source: number]>> = {
   topics: [2, CONFIG_SOURCE.topic],
   brokers: [4, CONFIG_SOURCE.broker],
   'broker-loggers': [8, 6],
@@ -172,13 +173,9 @@ async function describe(
       return
     }
   }
-  const [resourceType, ownSource] = RESOURCES[type]
+  const [, ownSource] = RESOURCES[type]
   for (const resourceName of names) {
-    const resources = [{ resourceType, resourceName, configurationKeys: null }]
-    const draft = { resources, includeSynonyms: true }
-    const reply = await client.send(DescribeConfigs, draft, { to: nodeFor(type, resourceName) })
-    const { errorCode, errorMessage, configs: found } = reply.results[0]!
-    if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
+    const found = await settingsOf(client, type, resourceName)
     const source =
       type === 'brokers' && resourceName === '' ? CONFIG_SOURCE.clusterDefault : ownSource
     const shown = found
@@ -194,6 +191,22 @@ async function describe(
       print(`  ${name}=${value} sensitive=${isSensitive} synonyms={${from.join(', ')}}\n`)
     }
   }
+}
+
+type Settings = ResponseOf<typeof DescribeConfigs>['results'][number]['configs']
+
+/** All of them, also defaults. Throws BrokerRefusal. */
+export async function settingsOf(
+  client: Client,
+  type: ResourceType,
+  resourceName: string,
+): Promise<Settings> {
+  const resources = [{ resourceType: RESOURCES[type][0], resourceName, configurationKeys: null }]
+  const draft = { resources, includeSynonyms: true }
+  const reply = await client.send(DescribeConfigs, draft, { to: nodeFor(type, resourceName) })
+  const { errorCode, errorMessage, configs: found } = reply.results[0]!
+  if (errorCode !== errors.NONE) throw new BrokerRefusal(errorCode, errorMessage)
+  return found
 }
 
 /** A broker alone knows its settings. */
@@ -237,7 +250,8 @@ async function namesOf(client: Client, type: ResourceType): Promise<string[]> {
 const SET = 0
 const DELETE = 1
 
-async function alter(
+/** Throws BrokerRefusal. */
+export async function alterSettings(
   client: Client,
   { type, name }: { readonly type: EntityType; readonly name: string },
   { added, deleted }: Changes,

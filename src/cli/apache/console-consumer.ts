@@ -1,22 +1,13 @@
 // kafka-console-consumer: records as lines, with Apache Kafka's options. As there it is a member of
 // a group, of its own where none is named; only with --partition it reads without one.
-import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import {
-  type Assignment,
-  type Client,
-  commitOffsets,
-  committedOffsets,
-  ConsumerProtocolMember,
-  consume,
-  type ConsumeOptions,
-  GroupMember,
-  type GroupOffsets,
-} from '../../client/index.ts'
+import { type Client, consume, type ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { type RecordPrinter, recordPrinter } from './record-text.ts'
-import { serversOf, withToolClient } from './tool-client.ts'
+import { formatterOf } from './formatters.ts'
+import { type ConsumerSettings, consumerSettings, readInGroup } from './group-reading.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
+import type { RecordPrinter } from './record-text.ts'
+import { clientProperties, propertiesIn, serversOf, withToolClient } from './tool-client.ts'
 import { includeList } from './topics.ts'
 
 export const consoleConsumerTool = {
@@ -38,7 +29,13 @@ export const consoleConsumerTool = {
         'key.separator, line.separator, null.literal=TEXT, key.deserializer, value.deserializer=CLASS.',
     ],
     property: ['value', 'The same, by its old name.'],
-    formatter: ['value', 'DefaultMessageFormatter, the only one here.'],
+    'formatter-config': ['value', 'A file with such properties.'],
+    formatter: [
+      'value',
+      'A class of Kafka, such as ...OffsetsMessageFormatter for __consumer_offsets or ' +
+        '...TransactionLogMessageFormatter for __transaction_state.',
+    ],
+    'skip-message-on-error': ['flag', 'Goes on after a record that cannot be printed.'],
     'key-deserializer': ['value', 'A Java class of Kafka, such as ...LongDeserializer.'],
     'value-deserializer': ['value', 'The same for the value.'],
     'command-property': [
@@ -46,121 +43,202 @@ export const consoleConsumerTool = {
       'group.id=..., group.protocol=consumer, auto.offset.reset=earliest, enable.auto.commit=false',
     ],
     'consumer-property': ['value', 'The same, by its old name.'],
+    'command-config': ['value', 'A file with such properties, and with how to log in.'],
     'isolation-level': ['value', 'read_committed leaves out open and aborted transactions.'],
   },
   ignored: {
     'consumer.config': 'value',
     'enable-systest-events': 'flag',
-    'formatter-config': 'value',
-    'skip-message-on-error': 'flag',
   },
 } as const satisfies ToolDeclaration
-
-const HEARTBEAT_MS = 3000
 
 export async function consoleConsumer(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  if (options.has('topic') === options.has('include')) {
+  checkPlaces(options)
+  const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
+  const properties = clientProperties(context, options, 'consumer')
+  const named = namedGroup(context, options)
+  const settings = settingsOf(context, options, { properties, isNamed: named !== undefined })
+  const from = options.has('partition') ? offsetOf(options) : undefined
+  const printing = new Printing(context, options, printerOf(context, options))
+  const clientId = properties.get('client.id') ?? 'console-consumer'
+  return withToolClient(context, { servers, clientId }, async (client) => {
+    try {
+      if (from !== undefined) await readPartition(client, options, { from, settings, printing })
+      else {
+        await readInGroup(context, client, settings, {
+          groupId: named ?? `console-consumer-${Math.floor(context.random.float() * 100_000)}`,
+          topics: options.one('topic') ?? topicTest(options.one('include')!, properties),
+          signal: printing.signal,
+          take: (records) => printing.take(records),
+        })
+      }
+    } finally {
+      await printing.finish()
+    }
+    return 0
+  })
+}
+
+function checkPlaces(options: ToolOptions): void {
+  const has = (name: string): boolean => options.has(name)
+  if (has('topic') === has('include')) {
     throw new ToolFailure('Exactly one of the following arguments is required: [topic], [include]')
   }
-  const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
+  if (has('partition') && !has('topic')) {
+    throw new ToolFailure('The topic is required when partition is specified.')
+  }
+  if (has('offset') && !has('partition')) {
+    throw new ToolFailure('The partition is required when offset is specified.')
+  }
+  if (has('offset') && has('from-beginning')) {
+    throw new ToolFailure('Options from-beginning and offset cannot be specified together.')
+  }
+}
+
+function namedGroup(context: CommandContext, options: ToolOptions): string | undefined {
+  const given = [
+    options.one('group'),
+    propertiesIn(context, options, 'consumer.config', 'command-config').get('group.id'),
+    options.pairs('consumer-property', 'command-property').get('group.id'),
+  ]
+  const ids = [...new Set(given.filter((id) => id !== undefined))]
+  if (ids.length > 1) {
+    throw new ToolFailure(
+      "The group ids provided in different places (directly using '--group', via " +
+        "'--consumer-property', or via '--consumer.config') do not match. Detected group ids: " +
+        ids.map((id) => `'${id}'`).join(', '),
+    )
+  }
+  if (ids.length > 0 && options.has('partition')) {
+    throw new ToolFailure('Options group and partition cannot be specified together.')
+  }
+  return ids[0]
+}
+
+function settingsOf(
+  context: CommandContext,
+  options: ToolOptions,
+  { properties, isNamed }: { properties: ReadonlyMap<string, string>; isNamed: boolean },
+): ConsumerSettings {
+  // Nobody is to go on where a group without a name has been.
+  const all = new Map([['enable.auto.commit', String(isNamed)], ...properties])
+  if (options.has('from-beginning')) {
+    const reset = properties.get('auto.offset.reset') ?? 'earliest'
+    if (reset !== 'earliest') {
+      throw new ToolRefusal(
+        `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${reset}', please ` +
+          'remove one option',
+      )
+    }
+    all.set('auto.offset.reset', reset)
+  }
+  const level = options.one('isolation-level')
+  if (level !== undefined) all.set('isolation.level', level)
+  return consumerSettings(context, all)
+}
+
+function offsetOf(options: ToolOptions): 'earliest' | 'latest' | number {
+  const text = options.one('offset') ?? (options.has('from-beginning') ? 'earliest' : 'latest')
+  const word = text.toLowerCase()
+  if (word === 'earliest' || word === 'latest') return word
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  throw new ToolFailure(
+    `The provided offset value '${text}' is incorrect. Valid values are 'earliest', 'latest', or ` +
+      'a non-negative long.',
+  )
+}
+
+function printerOf(context: CommandContext, options: ToolOptions): RecordPrinter {
   if (options.has('property')) {
     context.out(
       'Option --property is deprecated and will be removed in a future version. Use ' +
         '--formatter-property instead.\n',
     )
   }
-  const formatter = options.one('formatter')
-  if (formatter !== undefined && !formatter.endsWith('DefaultMessageFormatter')) {
-    throw new ToolFailure(`${formatter} is not known here: allowed is DefaultMessageFormatter`)
-  }
-  const properties = options.pairs('property', 'formatter-property')
-  for (const side of ['key', 'value'] as const) {
+  const properties = propertiesIn(context, options, 'formatter-config')
+  for (const side of ['key', 'value']) {
     const name = options.one(`${side}-deserializer`)
     if (name !== undefined) properties.set(`${side}.deserializer`, name)
   }
-  const reading = new Reading(context, options, recordPrinter(properties))
-  const settings = options.pairs('consumer-property', 'command-property')
-  const clientId = settings.get('client.id') ?? 'console-consumer'
-  return withToolClient(context, { servers, clientId }, async (client) => {
-    try {
-      if (options.has('partition')) await reading.partition(client, options.number('partition')!)
-      else await reading.inGroup(client, groupOf(context, options))
-    } finally {
-      await context.flushed()
-      context.error(`Processed a total of ${reading.count} messages\n`)
-    }
-    return 0
+  return formatterOf(options.one('formatter'), {
+    properties: new Map([...properties, ...options.pairs('property', 'formatter-property')]),
+    isForPerson: context.isInteractive === true,
   })
 }
 
-interface Group {
-  readonly id: string
-  readonly startsAtBeginning: boolean
-  readonly commits: boolean
-  readonly protocol: 'classic' | 'consumer'
-  /** Who shares out the partitions in the consumer protocol: `uniform` or `range`. */
-  readonly assignor: string | undefined
+function topicTest(
+  pattern: string,
+  properties: ReadonlyMap<string, string>,
+): (name: string, isInternal: boolean) => boolean {
+  const matches = includeList(pattern)
+  const takesInternal = properties.get('exclude.internal.topics')?.trim().toLowerCase() === 'false'
+  return (name, isInternal) => (takesInternal || !isInternal) && matches(name)
 }
 
-type Member = GroupMember | ConsumerProtocolMember
-
-function groupOf({ random }: CommandContext, options: ToolOptions): Group {
-  const settings = options.pairs('consumer-property', 'command-property')
-  const named = options.one('group') ?? settings.get('group.id')
-  const startsAtBeginning =
-    options.has('from-beginning') || settings.get('auto.offset.reset') === 'earliest'
-  return {
-    id: named ?? `console-consumer-${Math.floor(random.float() * 100_000)}`,
-    startsAtBeginning,
-    // Nobody is to go on where a group without a name has been.
-    commits: (settings.get('enable.auto.commit') ?? String(named !== undefined)) === 'true',
-    protocol: protocolOf(settings.get('group.protocol')),
-    assignor: settings.get('group.remote.assignor'),
-  }
+interface PartitionReading {
+  readonly from: 'earliest' | 'latest' | number
+  readonly settings: ConsumerSettings
+  readonly printing: Printing
 }
 
-function protocolOf(text = 'classic'): Group['protocol'] {
-  const protocol = text.toLowerCase()
-  if (protocol === 'classic' || protocol === 'consumer') return protocol
-  throw new ToolFailure(
-    `Invalid value ${text} for configuration group.protocol: String must be one of (case ` +
-      'insensitive): CONSUMER, CLASSIC',
-  )
+async function readPartition(
+  client: Client,
+  options: ToolOptions,
+  { from, settings, printing }: PartitionReading,
+): Promise<void> {
+  const partition = options.number('partition')!
+  const batches = consume(client, options.one('topic')!, {
+    from: typeof from === 'number' ? new Map([[partition, from]]) : from,
+    partitions: [partition],
+    reset: settings.reset,
+    committed: settings.onlyCommitted,
+    signal: printing.signal,
+    codecs: new Codecs(),
+    follow: true,
+  })
+  for await (const records of batches) await printing.take(records)
 }
 
-class Reading {
-  count = 0
+/** Prints records, and knows when it is enough. */
+class Printing {
   readonly #context: CommandContext
-  readonly #options: ToolOptions
   readonly #print: RecordPrinter
-  readonly #onlyCommitted: boolean
   readonly #max: number
-  readonly #timeoutMs: number | undefined
-  /** Aborted when there is nothing more to read: enough records, no more in time, or a signal. */
+  readonly #timeoutMs: number
+  readonly #skipsErrors: boolean
   readonly #end = new AbortController()
+  #count = 0
   #lastAt: number
+  /** Of the record that could not be printed. */
+  #failure: ToolRefusal | undefined
 
   constructor(context: CommandContext, options: ToolOptions, print: RecordPrinter) {
     this.#context = context
-    this.#options = options
     this.#print = print
-    const settings = options.pairs('consumer-property', 'command-property')
-    const isolation = options.one('isolation-level') ?? settings.get('isolation.level')
-    this.#onlyCommitted = isolation === 'read_committed'
-    const max = options.number('max-messages') ?? -1
-    this.#max = max < 0 ? Infinity : max
-    this.#timeoutMs = options.number('timeout-ms')
+    const limit = (name: string): number => {
+      const value = options.number(name) ?? -1
+      return value < 0 ? Infinity : value
+    }
+    this.#max = limit('max-messages')
+    this.#timeoutMs = limit('timeout-ms')
+    this.#skipsErrors = options.has('skip-message-on-error')
     this.#lastAt = context.clock.monotonic()
     void context.stopSignal().then(() => this.#end.abort())
-    this.#watch()
+    if (this.#max === 0) this.#end.abort()
+    if (this.#timeoutMs < Infinity) this.#watch()
+  }
+
+  /** Aborted after enough records, none in time, one that cannot be printed, or a signal. */
+  get signal(): AbortSignal {
+    return this.#end.signal
   }
 
   #watch(): void {
     const { clock, error } = this.#context
-    if (this.#timeoutMs === undefined || this.#end.signal.aborted) return
+    if (this.signal.aborted) return
     const due = this.#lastAt + this.#timeoutMs
     if (clock.monotonic() < due) {
       clock.at(due, () => this.#watch())
@@ -170,135 +248,43 @@ class Reading {
     this.#end.abort()
   }
 
-  async partition(client: Client, partition: number): Promise<void> {
-    const topic = this.#options.one('topic')
-    if (topic === undefined)
-      throw new ToolFailure('The topic is required when partition is specified.')
-    const offset = this.#options.one('offset')
-    const isNumber = offset !== undefined && /^\d+$/.test(offset)
-    if (offset !== undefined && !isNumber && offset !== 'earliest' && offset !== 'latest') {
-      throw new ToolFailure(
-        `The provided offset value '${offset}' is incorrect. Valid values are 'earliest', 'latest', or a ` +
-          'non-negative long.',
-      )
+  /** Resolves with how many count as processed, when their text has left. */
+  async take(records: readonly ConsumedRecord[]): Promise<number> {
+    const texts: Buffer[] = []
+    for (const record of records) {
+      if (this.signal.aborted) break
+      texts.push(this.#textOf(record))
+      if (++this.#count === this.#max) this.#end.abort()
     }
-    const usual = this.#options.has('from-beginning') ? 'earliest' : 'latest'
-    const from = isNumber ? new Map([[partition, Number(offset)]]) : (offset ?? usual)
-    await this.#read(client, topic, { from: from as 'earliest', partitions: [partition] })
+    this.#lastAt = this.#context.clock.monotonic()
+    this.#context.out(Buffer.concat(texts))
+    await this.#context.flushed()
+    return texts.length
   }
 
-  async inGroup(client: Client, group: Group): Promise<void> {
-    const topics = await this.#topics(client)
-    const member = this.#memberOf(client, group, topics)
-    while (!this.#end.signal.aborted) {
-      const assignment = await member.join()
-      const read: GroupOffsets = new Map()
-      const commit = async (): Promise<void> => {
-        if (group.commits && read.size > 0) {
-          await commitOffsets(client, group.id, read, member.committer())
-        }
+  /** A record that cannot be printed counts as processed, as in Apache's tool. */
+  #textOf(record: ConsumedRecord): Buffer {
+    try {
+      return this.#print(record)
+    } catch (error) {
+      if (!(error instanceof ToolRefusal)) throw error
+      const place = `partition ${record.partition}, offset ${record.offset}`
+      if (this.#skipsErrors) {
+        this.#context.error(`Skipping the record of ${place}: ${error.message}\n`)
+      } else {
+        const way = '--skip-message-on-error goes on after such records'
+        this.#failure = new ToolRefusal(`${error.message}\nThe record is that of ${place}; ${way}.`)
+        this.#end.abort()
       }
-      await this.#assigned(client, { group, member, assignment, read, commit })
-      await commit()
-    }
-    await member.leave()
-  }
-
-  #memberOf(client: Client, { id, protocol, assignor }: Group, topics: string[]): Member {
-    if (protocol === 'classic') return new GroupMember(client, id, topics)
-    const memberId = randomUuid(this.#context.random)
-    const wish = assignor === undefined ? {} : { assignor }
-    return new ConsumerProtocolMember(client, id, { memberId, topics, ...wish })
-  }
-
-  async #topics(client: Client): Promise<string[]> {
-    const named = this.#options.one('topic')
-    if (named !== undefined) return [(await client.topic(named, true)).name!]
-    const matches = includeList(this.#options.one('include')!)
-    const { topics } = await client.metadata(null)
-    return topics
-      .filter(({ name, isInternal }) => !isInternal && matches(name!))
-      .map(({ name }) => name!)
-  }
-
-  /** Reads until the group shares out anew or the reading ends. */
-  async #assigned(client: Client, turn: Turn): Promise<void> {
-    const { group, member, assignment, read, commit } = turn
-    const over = new AbortController()
-    const signal = AbortSignal.any([over.signal, this.#end.signal])
-    const committed = await committedOffsets(client, group.id)
-    const beats = this.#beat(member, commit, over)
-    const usual = group.startsAtBeginning ? 'earliest' : 'latest'
-    await Promise.all(
-      Array.from(assignment, async ([topic, partitions]) => {
-        const known = committed.get(topic) ?? new Map<number, number>()
-        const offsets = new Map<number, number>()
-        read.set(topic, offsets)
-        const started = partitions.filter((partition) => (known.get(partition) ?? -1) >= 0)
-        const fresh = partitions.filter((partition) => !started.includes(partition))
-        const from = new Map(started.map((partition) => [partition, known.get(partition)!]))
-        await Promise.all([
-          this.#read(client, topic, { from, partitions: started, signal }, offsets),
-          this.#read(client, topic, { from: usual, partitions: fresh, signal }, offsets),
-        ])
-      }),
-    )
-    if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
-    over.abort()
-    await beats
-  }
-
-  /** Heartbeats and commits until `over`; aborts it when the group shares out anew. */
-  async #beat(member: Member, commit: () => Promise<void>, over: AbortController): Promise<void> {
-    const { clock } = this.#context
-    const signal = AbortSignal.any([over.signal, this.#end.signal])
-    for (;;) {
-      await new Promise<void>((resolve) => {
-        const alarm = clock.at(clock.monotonic() + HEARTBEAT_MS, resolve)
-        signal.addEventListener('abort', () => {
-          alarm.cancel()
-          resolve()
-        })
-      })
-      if (signal.aborted) return
-      if (await member.heartbeat()) await commit()
-      else over.abort()
+      return Buffer.alloc(0)
     }
   }
 
-  async #read(
-    client: Client,
-    topic: string,
-    from: Pick<ConsumeOptions, 'from' | 'partitions' | 'signal'>,
-    offsets = new Map<number, number>(),
-  ): Promise<void> {
-    if (from.partitions?.length === 0) return
-    const signal = from.signal ?? this.#end.signal
-    const batches = consume(client, topic, {
-      ...from,
-      signal,
-      codecs: new Codecs(),
-      follow: true,
-      committed: this.#onlyCommitted,
-    })
-    for await (const records of batches) {
-      const shown = records.slice(0, this.#max - this.count)
-      this.count += shown.length
-      this.#lastAt = this.#context.clock.monotonic()
-      this.#context.out(Buffer.concat(shown.map(this.#print)))
-      for (const { partition, offset } of shown) offsets.set(partition, offset + 1)
-      if (this.count >= this.#max) this.#end.abort()
-      if (signal.aborted) return
-      await this.#context.flushed()
-    }
+  /** Rejects with ToolRefusal if a record has ended the printing. */
+  async finish(): Promise<void> {
+    this.#end.abort()
+    await this.#context.flushed()
+    this.#context.error(`Processed a total of ${this.#count} messages\n`)
+    if (this.#failure !== undefined) throw this.#failure
   }
-}
-
-interface Turn {
-  readonly group: Group
-  readonly member: Member
-  readonly assignment: Assignment
-  /** Offsets behind what was printed. */
-  readonly read: GroupOffsets
-  readonly commit: () => Promise<void>
 }

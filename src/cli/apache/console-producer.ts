@@ -3,8 +3,9 @@ import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protoc
 import { type OutgoingRecord, produce } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { Lines } from '../lines.ts'
+import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { serversOf, withToolClient } from './tool-client.ts'
+import { clientProperties, propertiesIn, serversOf, withToolClient } from './tool-client.ts'
 
 export const consoleProducerTool = {
   name: 'kafka-console-producer',
@@ -19,21 +20,22 @@ export const consoleProducerTool = {
         'headers.separator=TEXT, headers.key.separator=TEXT, null.marker=TEXT, ignore.error=true.',
     ],
     property: ['value', 'The same, by its old name.'],
+    'reader-config': ['value', 'A file with such properties.'],
+    'line-reader': ['value', 'LineMessageReader, the only one here.'],
     'compression-codec': ['optional', 'none, gzip, snappy, lz4 or zstd; gzip without a value.'],
     'request-required-acks': ['value', 'all, -1, 1 or 0.'],
     'command-property': ['value', 'acks=..., compression.type=...'],
     'producer-property': ['value', 'The same, by its old name.'],
+    'command-config': ['value', 'A file with such properties, and with how to log in.'],
   },
   ignored: {
     'batch-size': 'value',
-    'line-reader': 'value',
     'max-block-ms': 'value',
     'max-memory-bytes': 'value',
     'max-partition-memory-bytes': 'value',
     'message-send-max-retries': 'value',
     'metadata-expiry-ms': 'value',
     'producer.config': 'value',
-    'reader-config': 'value',
     'request-timeout-ms': 'value',
     'retry-backoff-ms': 'value',
     'socket-buffer-size': 'value',
@@ -42,23 +44,36 @@ export const consoleProducerTool = {
   },
 } as const satisfies ToolDeclaration
 
+/** Options of old and their successors. */
+const DEPRECATED = {
+  'producer-property': 'command-property',
+  'producer.config': 'command-config',
+  property: 'reader-property',
+} as const
+
 export async function consoleProducer(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  const topic = options.one('topic')
-  if (topic === undefined) throw new ToolFailure('Missing required argument "[topic]"')
+  const named = options.one('topic')
+  if (named === undefined) throw new ToolFailure('Missing required argument "[topic]"')
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
-  if (options.has('property')) {
+  for (const [old, successor] of Object.entries(DEPRECATED)) {
+    if (!options.has(old)) continue
     context.out(
-      'Warning: --property is deprecated and will be removed in a future version. Use ' +
-        '--reader-property instead.\n',
+      `Warning: --${old} is deprecated and will be removed in a future version. Use ` +
+        `--${successor} instead.\n`,
     )
   }
-  const read = lineReader(options.pairs('property', 'reader-property'))
-  const settings = options.pairs('producer-property', 'command-property')
+  const given = options.pairs('property', 'reader-property')
+  const topic = given.get('topic') ?? named
+  const read = readerOf(
+    options,
+    new Map([...propertiesIn(context, options, 'reader-config'), ...given]),
+  )
+  const settings = clientProperties(context, options, 'producer')
   const sending = {
-    acks: acksOf(options.one('request-required-acks') ?? settings.get('acks') ?? '-1'),
+    acks: acksOf(options.one('request-required-acks') ?? settings.get('acks')?.trim() ?? '-1'),
     compression: compressionOf(options, settings),
     codecs: new Codecs(),
   }
@@ -70,7 +85,7 @@ export async function consoleProducer(
       const records: OutgoingRecord[] = []
       // What stands before a line that cannot be read is sent, as by Apache's.
       let failure: unknown
-      for (const text of texts) {
+      for (const text of texts.flatMap(splitAtReturns)) {
         try {
           records.push(read(text, ++count))
         } catch (error) {
@@ -94,64 +109,10 @@ export async function consoleProducer(
   })
 }
 
-type LineReader = (line: Uint8Array, number: number) => OutgoingRecord
-
-function lineReader(properties: ReadonlyMap<string, string>): LineReader {
-  const on = (name: string): boolean => properties.get(name)?.toLowerCase() === 'true'
-  const text = (name: string, usual: string): string => properties.get(name) ?? usual
-  const marker = properties.get('null.marker')
-  const valueOf = (bytes: Buffer): Buffer | null => (bytes.toString() === marker ? null : bytes)
-  const parts = [
-    ...(on('parse.headers') ? [['headers delimiter', text('headers.delimiter', '\t')]] : []),
-    ...(on('parse.key') ? [['key separator', text('key.separator', '\t')]] : []),
-  ] as [string, string][]
-  return (line, number) => {
-    let rest = Buffer.from(line.buffer, line.byteOffset, line.length)
-    const found: Buffer[] = []
-    for (const [what, separator] of parts) {
-      const at = rest.indexOf(separator)
-      if (at < 0) {
-        if (on('ignore.error')) break
-        throw new ToolFailure(
-          `org.apache.kafka.common.KafkaException: No ${what} found on line number ${number}: ` +
-            `'${Buffer.from(line).toString()}'`,
-        )
-      }
-      found.push(rest.subarray(0, at))
-      rest = rest.subarray(at + Buffer.byteLength(separator))
-    }
-    const headers = on('parse.headers') ? found.shift() : undefined
-    const key = found.shift()
-    return {
-      key: key === undefined ? null : valueOf(key),
-      value: valueOf(rest),
-      ...(headers && headers.length > 0
-        ? {
-            headers: headersOf(
-              headers.toString(),
-              text('headers.separator', ','),
-              text('headers.key.separator', ':'),
-            ),
-          }
-        : {}),
-    }
-  }
-}
-
-function headersOf(
-  text: string,
-  separator: string,
-  keySeparator: string,
-): { key: string; value: Uint8Array }[] {
-  return text.split(separator).map((pair) => {
-    const at = pair.indexOf(keySeparator)
-    if (at < 0) {
-      throw new ToolFailure(
-        `org.apache.kafka.common.KafkaException: No header key separator found in pair '${pair}'`,
-      )
-    }
-    return { key: pair.slice(0, at), value: Buffer.from(pair.slice(at + keySeparator.length)) }
-  })
+function readerOf(options: ToolOptions, properties: ReadonlyMap<string, string>): LineReader {
+  const name = options.one('line-reader')
+  if (name === undefined || /(^|[.$])LineMessageReader$/.test(name)) return lineReader(properties)
+  throw new ToolFailure(`${name} is not known here: allowed is LineMessageReader`)
 }
 
 function acksOf(text: string): -1 | 0 | 1 {
@@ -165,7 +126,7 @@ function compressionOf(
   settings: ReadonlyMap<string, string>,
 ): CompressionType {
   const usual = options.has('compression-codec') ? 'gzip' : 'none'
-  const text = options.one('compression-codec') ?? settings.get('compression.type') ?? usual
+  const text = options.one('compression-codec') ?? settings.get('compression.type')?.trim() ?? usual
   const known: readonly string[] = COMPRESSION_TYPES
   if (known.includes(text)) return text as CompressionType
   throw new ToolFailure(`Unknown compression name: ${text}`)

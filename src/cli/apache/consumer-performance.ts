@@ -1,10 +1,12 @@
-// kafka-consumer-perf-test: reads so many records and says how long it took. It is in no group.
+// kafka-consumer-perf-test: reads so many records and says how long it took. It is in a group
+// only where one is named.
 import { isoTime } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { consume } from '../../client/index.ts'
+import { consume, type ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
+import { consumerSettings, readInGroup } from './group-reading.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { serversOf, withToolClient } from './tool-client.ts'
+import { clientProperties, serversOf, withToolClient } from './tool-client.ts'
 
 export const consumerPerformanceTool = {
   name: 'kafka-consumer-perf-test',
@@ -15,16 +17,16 @@ export const consumerPerformanceTool = {
     topic: ['value', 'Required: the topic to read.'],
     'num-records': ['value', 'Required: how many.'],
     messages: ['value', 'The same, by its old name.'],
+    group: ['value', 'Goes on where this group is, and commits for it.'],
     'from-latest': ['flag', 'Reads new records only.'],
     timeout: ['value', 'Ends when no record has come for so many milliseconds; 10000.'],
-    'command-property': ['value', 'client.id=...'],
+    'command-property': ['value', 'client.id=..., isolation.level=..., group.protocol=...'],
     'hide-header': ['flag', 'Prints the figures without their names.'],
   },
   ignored: {
     'consumer.config': 'value',
     'date-format': 'value',
     'fetch-size': 'value',
-    group: 'value',
     'print-metrics': 'flag',
     'reporting-interval': 'value',
     'show-detailed-stats': 'flag',
@@ -47,7 +49,11 @@ export async function consumerPerformance(
   const wanted = options.number('num-records') ?? options.number('messages')
   if (wanted === undefined) throw new ToolFailure('Missing required argument "[num-records]"')
   const timeoutMs = options.number('timeout') ?? 10_000
-  const clientId = options.pairs('command-property').get('client.id') ?? 'perf-consumer-client'
+  const properties = clientProperties(context, options, 'consumer')
+  const from = options.has('from-latest') ? 'latest' : 'earliest'
+  const settings = consumerSettings(context, new Map([...properties, ['auto.offset.reset', from]]))
+  const groupId = options.one('group')
+  const clientId = properties.get('client.id') ?? 'perf-consumer-client'
   return withToolClient(context, { servers, clientId }, async (client) => {
     const { clock } = client
     const end = new AbortController()
@@ -59,16 +65,20 @@ export async function consumerPerformance(
       else end.abort()
     }
     watch()
-    const from = options.has('from-latest') ? 'latest' : 'earliest'
-    const reading = { from, follow: true, signal: end.signal, codecs: new Codecs() } as const
-    for await (const records of consume(client, topic, reading)) {
-      for (const { key, value } of records.slice(0, wanted - count)) {
-        bytes += (key?.length ?? 0) + (value?.length ?? 0)
-      }
-      count = Math.min(wanted, count + records.length)
+    const take = (records: readonly ConsumedRecord[]): Promise<number> => {
+      const taken = records.slice(0, wanted - count)
+      for (const { key, value } of taken) bytes += (key?.length ?? 0) + (value?.length ?? 0)
+      count += taken.length
       lastAt = clock.monotonic()
       if (count === wanted) end.abort()
+      return Promise.resolve(taken.length)
     }
+    const { signal } = end
+    if (groupId === undefined) {
+      const committed = settings.onlyCommitted
+      const reading = { from, committed, follow: true, signal, codecs: new Codecs() } as const
+      for await (const records of consume(client, topic, reading)) await take(records)
+    } else await readInGroup(context, client, settings, { groupId, topics: topic, signal, take })
     if (count < wanted) {
       context.out(
         `WARNING: Exiting before consuming the expected number of records: timeout (${timeoutMs} ms) ` +

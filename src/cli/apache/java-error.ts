@@ -58,10 +58,13 @@ export class JavaFailure extends Error {
 export class BrokerRefusal extends JavaFailure {
   override readonly name = 'BrokerRefusal'
   readonly errorCode: number
+  /** Without the name of Java's exception. */
+  readonly reason: string
 
   constructor(errorCode: number, message: string | null) {
     super(javaError(errorCode, message))
     this.errorCode = errorCode
+    this.reason = message ?? defaultMessage(errorCode)
   }
 }
 

@@ -5,7 +5,7 @@ import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protoc
 import { type Client, Producer } from '../../client/index.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
-import { withToolClient } from './tool-client.ts'
+import { propertiesIn, withToolClient } from './tool-client.ts'
 
 export const producerPerformanceTool = {
   name: 'kafka-producer-perf-test',
@@ -45,15 +45,10 @@ export async function producerPerformance(
   const count = options.number('num-records')!
   if (count < 1) throw new ToolFailure('--num-records should be greater than zero.')
   const payload = payloadOf(context, options)
-  // Several may follow one option: --command-property acks=1 compression.type=lz4
-  const words = [options.all('producer-props'), options.all('command-property')].flat()
-  const properties = new Map(
-    [...words, ...options.typed.operands].map((text) => {
-      const equals = text.indexOf('=')
-      if (equals > 0) return [text.slice(0, equals), text.slice(equals + 1)]
-      throw new ToolFailure(`Invalid property: ${text}`)
-    }),
-  )
+  const properties = new Map([
+    ...propertiesIn(context, options, 'producer.config', 'command-config'),
+    ...loadProperties(options),
+  ])
   const servers = options.one('bootstrap-server') ?? properties.get('bootstrap.servers')
   if (servers === undefined) throw new ToolFailure('--bootstrap-server must be specified.')
   const compression = properties.get('compression.type') ?? 'none'
@@ -84,6 +79,19 @@ export async function producerPerformance(
     context.out(latencies.total())
     return 0
   })
+}
+
+/** Several may follow one option: --command-property acks=1 compression.type=lz4. Throws
+ * ToolFailure. */
+export function loadProperties(options: ToolOptions): Map<string, string> {
+  const words = [options.all('producer-props'), options.all('command-property')].flat()
+  return new Map(
+    [...words, ...options.typed.operands].map((text) => {
+      const equals = text.indexOf('=')
+      if (equals > 0) return [text.slice(0, equals), text.slice(equals + 1)]
+      throw new ToolFailure(`Invalid property: ${text}`)
+    }),
+  )
 }
 
 const ACKS: Readonly<Record<string, -1 | 0 | 1>> = { all: -1, '-1': -1, '0': 0, '1': 1 }

@@ -1,8 +1,10 @@
 // How kafka-console-consumer prints a record: its formatter's properties and Java's deserializers.
 import { ownValue } from '../../../base/own-value.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { ToolFailure } from './options.ts'
+import { javaDouble } from './java-error.ts'
+import { ToolFailure, ToolRefusal } from './options.ts'
 
+/** Throws ToolRefusal for a record that it cannot read. */
 export type RecordPrinter = (record: ConsumedRecord) => Buffer
 
 type Deserializer = (bytes: Buffer) => Buffer | string
@@ -11,58 +13,95 @@ type Deserializer = (bytes: Buffer) => Buffer | string
 const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
   StringDeserializer: (bytes) => bytes,
   ByteArrayDeserializer: (bytes) => bytes,
-  BytesDeserializer: (bytes) => bytes,
-  LongDeserializer: (bytes) => String(bytes.readBigInt64BE(0)),
-  IntegerDeserializer: (bytes) => String(bytes.readInt32BE(0)),
-  ShortDeserializer: (bytes) => String(bytes.readInt16BE(0)),
-  DoubleDeserializer: (bytes) => javaNumber(bytes.readDoubleBE(0)),
-  FloatDeserializer: (bytes) => javaNumber(bytes.readFloatBE(0)),
-  BooleanDeserializer: (bytes) => String(bytes[0] === 1),
+  BytesDeserializer: (bytes) => bytes.toString('latin1').replace(/[^ -[\]-~]/g, escapedByte),
+  UUIDDeserializer: (bytes) => bytes,
+  LongDeserializer: sized('Long', 8, (bytes) => String(bytes.readBigInt64BE(0))),
+  IntegerDeserializer: sized('Integer', 4, (bytes) => String(bytes.readInt32BE(0))),
+  ShortDeserializer: sized('Short', 2, (bytes) => String(bytes.readInt16BE(0))),
+  DoubleDeserializer: sized('Double', 8, (bytes) => javaNumber(bytes.readDoubleBE(0))),
+  FloatDeserializer: sized('Float', 4, (bytes) => javaNumber(shortest(bytes.readFloatBE(0)))),
+  BooleanDeserializer: sized('Boolean', 1, (bytes) => String(bytes[0] === 1)),
+}
+
+function sized(type: string, size: number, read: Deserializer): Deserializer {
+  return (bytes) => {
+    if (bytes.length === size) return read(bytes)
+    throw new ToolRefusal(
+      'org.apache.kafka.common.errors.SerializationException: Size of data received by ' +
+        `${type}Deserializer is not ${size}`,
+    )
+  }
+}
+
+function escapedByte(character: string): string {
+  return `\\x${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`
 }
 
 function javaNumber(value: number): string {
-  return Number.isInteger(value) && Math.abs(value) < 1e7 ? value.toFixed(1) : String(value)
+  return Number.isFinite(value) ? javaDouble(value) : String(value)
+}
+
+const FLOAT_DIGITS = 9
+
+/** The number with the fewest digits that is the same float. */
+function shortest(float: number): number {
+  for (let digits = 1; digits <= FLOAT_DIGITS; digits++) {
+    const near = Number(float.toPrecision(digits))
+    if (Math.fround(near) === float) return near
+  }
+  return float
 }
 
 /** Throws ToolFailure for a class that is not known here. */
 export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPrinter {
-  const shows = (name: string, usual = false): boolean => {
-    const text = properties.get(`print.${name}`)
-    return text === undefined ? usual : text.trim().toLowerCase() === 'true'
-  }
-  const literal = properties.get('null.literal') ?? 'null'
-  const separator = Buffer.from(properties.get('key.separator') ?? '\t')
-  const lineEnd = Buffer.from(properties.get('line.separator') ?? '\n')
-  const headerSeparator = properties.get('headers.separator') ?? ','
-  const keyOf = deserializer(properties.get('key.deserializer'))
-  const valueOf = deserializer(properties.get('value.deserializer'))
-  const headerOf = deserializer(properties.get('headers.deserializer'))
-  const text = (bytes: Uint8Array | null, read: Deserializer): Buffer => {
-    if (bytes === null) return Buffer.from(literal)
-    return Buffer.from(read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)))
-  }
-  return ({ timestamp, partition, offset, headers, key, value }) => {
-    const fields: Buffer[] = []
-    if (shows('timestamp')) fields.push(Buffer.from(`CreateTime:${timestamp}`))
-    if (shows('partition')) fields.push(Buffer.from(`Partition:${partition}`))
-    if (shows('offset')) fields.push(Buffer.from(`Offset:${offset}`))
-    if (shows('headers')) {
-      const pairs = headers.map(
-        (header) => `${header.key}:${text(header.value, headerOf).toString()}`,
-      )
-      fields.push(Buffer.from(pairs.length === 0 ? 'NO_HEADERS' : pairs.join(headerSeparator)))
+  const bytesOf = (name: string, usual: string): Buffer =>
+    Buffer.from(properties.get(name) ?? usual)
+  const literal = bytesOf('null.literal', 'null')
+  const separator = bytesOf('key.separator', '\t')
+  const lineEnd = bytesOf('line.separator', '\n')
+  const headerSeparator = bytesOf('headers.separator', ',')
+  const reader = (side: string): ((bytes: Uint8Array | null) => Buffer) => {
+    const read = deserializer(properties.get(`${side}.deserializer`))
+    return (bytes) => {
+      if (bytes === null) return literal
+      return Buffer.from(read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)))
     }
-    if (shows('key')) fields.push(text(key, keyOf))
-    if (shows('value', true)) fields.push(text(value, valueOf))
-    return Buffer.concat([
-      ...fields.flatMap((field, i) => (i === 0 ? [field] : [separator, field])),
-      lineEnd,
-    ])
+  }
+  const [keyOf, valueOf, headerOf] = [reader('key'), reader('value'), reader('headers')]
+  const columns: Record<string, (record: ConsumedRecord) => Buffer | string> = {
+    timestamp: ({ timestamp, isLogAppendTime }) =>
+      `${isLogAppendTime === true ? 'LogAppendTime' : 'CreateTime'}:${timestamp}`,
+    partition: ({ partition }) => `Partition:${partition}`,
+    offset: ({ offset }) => `Offset:${offset}`,
+    // Apache's console consumer passes neither of these two on to its formatter.
+    delivery: () => 'Delivery:NOT_PRESENT',
+    epoch: () => 'Epoch:NOT_PRESENT',
+    headers: ({ headers }) => {
+      const pairs = headers.map(({ key, value }) =>
+        Buffer.concat([Buffer.from(`${key}:`), headerOf(value)]),
+      )
+      return pairs.length === 0 ? 'NO_HEADERS' : Buffer.concat(between(pairs, headerSeparator))
+    },
+    key: ({ key }) => keyOf(key),
+    value: ({ value }) => valueOf(value),
+  }
+  const shown = Object.entries(columns).flatMap(([name, column]) => {
+    const text = properties.get(`print.${name}`) ?? String(name === 'value')
+    return text.trim().toLowerCase() === 'true' ? [column] : []
+  })
+  return (record) => {
+    const fields = shown.map((column) => column(record))
+    const parts = fields.map((field) => (typeof field === 'string' ? Buffer.from(field) : field))
+    return Buffer.concat(parts.length === 0 ? [] : [...between(parts, separator), lineEnd])
   }
 }
 
+function between(parts: readonly Buffer[], separator: Buffer): Buffer[] {
+  return parts.flatMap((part, i) => (i === 0 ? [part] : [separator, part]))
+}
+
 function deserializer(name: string | undefined): Deserializer {
-  if (name === undefined) return (bytes) => bytes
+  if (name === undefined || name === '') return (bytes) => bytes
   const known = ownValue(DESERIALIZERS, name.trim().split('.').at(-1)!)
   if (known) return known
   throw new ToolFailure(

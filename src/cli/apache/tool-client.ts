@@ -1,7 +1,8 @@
 // What Apache's tools have in common: the broker to ask, one action, and how failures are told.
 import type { Client } from '../../client/index.ts'
+import { parseProperties } from '../../config/properties.ts'
 import { withClient } from '../connection.ts'
-import type { CommandContext } from '../context.ts'
+import { type CommandContext, readText } from '../context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 /** Throws ToolFailure with `sentence` when none is named. `--broker-list` is the name of old. */
@@ -36,6 +37,29 @@ export async function withToolClient<Result>(
 ): Promise<Result> {
   const { servers, clientId } = typeof to === 'string' ? { servers: to, clientId: undefined } : to
   return withClient(context, servers.replace(/\b[A-Z_]+:\/\//g, ''), use, clientId)
+}
+
+/** The properties in the files that these options name. Throws StartFailure. */
+export function propertiesIn(
+  context: CommandContext,
+  options: ToolOptions,
+  ...names: readonly string[]
+): Map<string, string> {
+  const texts = names.flatMap((name) => options.all(name)).map((path) => readText(context, path))
+  return new Map(texts.flatMap(parseProperties).map(({ name, value }) => [name, value]))
+}
+
+/** The settings of a console tool's or a load's client: those of its file, and over them those of
+ * its command line. Throws StartFailure. */
+export function clientProperties(
+  context: CommandContext,
+  options: ToolOptions,
+  role: 'consumer' | 'producer',
+): Map<string, string> {
+  return new Map([
+    ...propertiesIn(context, options, `${role}.config`, 'command-config'),
+    ...options.pairs(`${role}-property`, 'command-property'),
+  ])
 }
 
 /** Throws ToolFailure for the first one that is missing. */

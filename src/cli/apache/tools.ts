@@ -52,6 +52,10 @@ const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
     const { configs, configsTool } = await import('./configs.ts')
     return { declaration: configsTool, run: configs }
   },
+  'client-metrics': async () => {
+    const { clientMetrics, clientMetricsTool } = await import('./client-metrics.ts')
+    return { declaration: clientMetricsTool, run: clientMetrics }
+  },
   'get-offsets': async () => {
     const { getOffsets, getOffsetsTool } = await import('./get-offsets.ts')
     return { declaration: getOffsetsTool, run: getOffsets }

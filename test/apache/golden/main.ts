@@ -25,8 +25,9 @@ try {
   const run = ['-cp', `${classes}${path.delimiter}${classPath}`, 'GoldenVectors', OUTPUT]
   process.stdout.write(runProgram('java', ['-Dfile.encoding=UTF-8', ...run]))
   const golden = (name: string): string => path.resolve('test', 'golden', name)
-  const printed = (program: string): string =>
-    runProgram('java', ['-cp', `${classes}${path.delimiter}${classPath}`, program])
+  const printed = (...program: readonly string[]): string =>
+    runProgram('java', ['-cp', `${classes}${path.delimiter}${classPath}`, ...program])
+  writeFileSync(golden('record-json.tsv'), printed('RecordJson', OUTPUT))
   const keys = printed('ConfigKeys')
   writeFileSync(golden('config-keys.tsv'), keys)
   const bounds = printed('ConfigBounds')

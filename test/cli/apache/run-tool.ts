@@ -1,6 +1,7 @@
 // Runs one of Apache's tools on a broker in memory and takes what it prints.
 import { acls, aclsTool } from '../../../src/cli/apache/acls.ts'
 import { configs, configsTool } from '../../../src/cli/apache/configs.ts'
+import { clientMetrics, clientMetricsTool } from '../../../src/cli/apache/client-metrics.ts'
 import { clusterTool, describedCluster } from '../../../src/cli/apache/cluster.ts'
 import { consoleConsumer, consoleConsumerTool } from '../../../src/cli/apache/console-consumer.ts'
 import { consoleProducer, consoleProducerTool } from '../../../src/cli/apache/console-producer.ts'
@@ -55,6 +56,7 @@ const TOOLS: Readonly<Record<string, readonly [ToolDeclaration, Run]>> = {
   'all-groups': [groupsTool, groups],
   streams: [streamsGroupsTool, streamsGroups],
   configs: [configsTool, configs],
+  'client-metrics': [clientMetricsTool, clientMetrics],
   offsets: [getOffsetsTool, getOffsets],
   'log-dirs': [logDirsTool, logDirs],
   'delete-records': [deleteRecordsTool, deleteRecords],
@@ -81,11 +83,28 @@ interface RunOptions {
 }
 
 /** What a command line prints; a failure is the last line. `file` is the content of /file.json. */
-export async function run(
+export async function run(bench: BrokerBench, line: string, options?: RunOptions): Promise<string> {
+  return (await sayings(bench, line, options)).out
+}
+
+/** The same with the standard error. */
+export async function sayings(bench: BrokerBench, line: string, options: RunOptions = {}) {
+  const tool = launch(bench, line, options)
+  if (options.takesTime === true) await tool.until(tool.isOver)
+  await bench.settled(tool.ended)
+  return tool.printed
+}
+
+const LONGEST_MS = 60_000
+/** Promises between a reply and what follows from it. */
+const STEPS = 30
+
+/** Starts a tool, which goes on while the clock of the bench runs. */
+export function launch(
   bench: BrokerBench,
   line: string,
-  { input = '', file = {}, text, takesTime = false, network = bench.network }: RunOptions = {},
-): Promise<string> {
+  { input = '', file = {}, text, network = bench.network }: RunOptions = {},
+) {
   const context = fakeContext({
     network: async () => network,
     clock: bench.clock,
@@ -96,35 +115,32 @@ export async function run(
   context.addFile('/file.json', text ?? JSON.stringify(file))
   const [name, ...words] = line.split(' ')
   const [declaration, tool] = TOOLS[name!]!
-  try {
-    const options = parseToolOptions(declaration, [
-      ...words,
-      '--bootstrap-server',
-      '127.0.0.1:9092',
-    ])
-    const ended = tool(context, options)
-    await (takesTime ? passing(bench, ended) : bench.settled(ended))
-  } catch (error) {
-    if (!(error instanceof ToolFailure || error instanceof ToolRefusal)) throw error
-    return `${context.printed.out}${error.message}`
-  }
-  return context.printed.out
-}
-
-const LONGEST_MS = 60_000
-/** Promises between a reply and what follows from it. */
-const STEPS = 30
-
-async function passing(bench: BrokerBench, ended: Promise<unknown>): Promise<void> {
   const state = { isOver: false }
+  const work = async (): Promise<void> => {
+    try {
+      const all = [...words, '--bootstrap-server', '127.0.0.1:9092']
+      await tool(context, parseToolOptions(declaration, all))
+    } catch (error) {
+      if (!(error instanceof ToolFailure || error instanceof ToolRefusal)) throw error
+      context.printed.out += error.message
+    }
+  }
+  const ended = work()
   const finish = (): void => {
     state.isOver = true
   }
   ended.then(finish, finish)
-  for (let ms = 0; !state.isOver; ms++) {
-    if (ms === LONGEST_MS) throw new Error('the tool does not end')
-    bench.advance(1)
-    for (let i = 0; i < STEPS; i++) await Promise.resolve()
+  return {
+    printed: context.printed,
+    ended,
+    isOver: () => state.isOver,
+    /** Lets the clock run, so many milliseconds at a time. */
+    async until(isReached: () => boolean, stepMs = 1): Promise<void> {
+      for (let ms = 0; !isReached(); ms += stepMs) {
+        if (ms >= LONGEST_MS) throw new Error('the tool does not get there')
+        bench.advance(stepMs)
+        for (let i = 0; i < STEPS; i++) await Promise.resolve()
+      }
+    },
   }
-  await ended
 }

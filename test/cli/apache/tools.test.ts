@@ -93,8 +93,8 @@ test.each([
 
 test('a formatter that prints something else is refused', async () => {
   const bench = await BrokerBench.start()
-  const words = 'consumer --topic t --formatter org.apache.kafka.tools.OffsetsMessageFormatter'
-  expect(await run(bench, words)).toMatch(/OffsetsMessageFormatter is not known here: allowed is/)
+  const words = 'consumer --topic t --formatter com.example.AvroMessageFormatter'
+  expect(await run(bench, words)).toMatch(/AvroMessageFormatter is not known here: allowed are/)
   await bench.stop()
 })
 

@@ -1,0 +1,116 @@
+// The classes that `kafka-console-consumer --formatter` may name. Those for internal topics print a
+// coordinator's record as the JSON of Apache Kafka's generated converters.
+import { ownValue } from '../../../base/own-value.ts'
+import { bodyPlace, type Message } from '../../../protocol/schema/message.ts'
+import { isPresent, isTagged, type Kind, type Member } from '../../../protocol/schema/kind.ts'
+import { int64Kind } from '../../../protocol/schema/scalars.ts'
+import { structReads } from '../../../protocol/schema/struct-closures.ts'
+import { includesVersion } from '../../../protocol/schema/versions.ts'
+import type { CoordinatorRecords } from '../../../protocol/state/coordinator-record.ts'
+import { groupRecords, shareRecords, txnRecords } from '../../../protocol/state/index.ts'
+import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
+import { ToolFailure, ToolRefusal } from './options.ts'
+import { type RecordPrinter, recordPrinter } from './record-text.ts'
+
+/** The log of each, and the names of the record types that it prints. */
+const OF_COORDINATORS: Readonly<Record<string, readonly [CoordinatorRecords, RegExp]>> = {
+  OffsetsMessageFormatter: [groupRecords, /OffsetCommit$/],
+  GroupMetadataMessageFormatter: [groupRecords, /^GroupMetadata$/],
+  ConsumerGroupMessageFormatter: [groupRecords, /^ConsumerGroup/],
+  ShareGroupMessageFormatter: [groupRecords, /^ShareGroup/],
+  StreamsGroupMessageFormatter: [groupRecords, /^StreamsGroup/],
+  TransactionLogMessageFormatter: [txnRecords, /./],
+  ShareGroupStateMessageFormatter: [shareRecords, /./],
+}
+const PLAIN = ['DefaultMessageFormatter', 'LoggingMessageFormatter']
+const SILENT = 'NoOpMessageFormatter'
+const NOTHING = Buffer.alloc(0)
+
+interface FormatterOptions {
+  readonly properties: ReadonlyMap<string, string>
+  /** Apache's formatters put nothing between two objects of JSON, which no person can read. */
+  readonly isForPerson: boolean
+}
+
+/** Only the last part of the name counts: the classes have moved between releases, and were inner
+ * classes once. Throws ToolFailure. */
+export function formatterOf(
+  className: string | undefined,
+  { properties, isForPerson }: FormatterOptions,
+): RecordPrinter {
+  const name = className?.split(/[.$]/).at(-1)
+  if (name === undefined || PLAIN.includes(name)) return recordPrinter(properties)
+  if (name === SILENT) return () => NOTHING
+  const found = ownValue(OF_COORDINATORS, name)
+  if (found !== undefined) return coordinatorPrinter(...found, isForPerson ? '\n' : '')
+  const known = [...PLAIN, SILENT, ...Object.keys(OF_COORDINATORS)]
+  throw new ToolFailure(`${className} is not known here: allowed are ${known.join(', ')}`)
+}
+
+function coordinatorPrinter(table: CoordinatorRecords, names: RegExp, end: string): RecordPrinter {
+  const printed = Object.entries(table).filter(([name]) => names.test(name))
+  const byType = new Map(printed.map(([, record]) => [record.type, record]))
+  return ({ key, value, offset }) => {
+    if (key === null) return NOTHING
+    try {
+      const keyReader = new Reader(key)
+      const record = byType.get(keyReader.int16('the type of a record'))
+      if (record === undefined) return NOTHING
+      const keyJson = `{"type":${record.type},"data":${messageJson(record.key, 0, keyReader)}}`
+      return Buffer.from(`{"key":${keyJson},"value":${versionedJson(record.value, value)}}${end}`)
+    } catch (error) {
+      if (!(error instanceof MalformedFrame)) throw error
+      throw new ToolRefusal(`Could not read record at offset ${offset} due to: ${error.message}`)
+    }
+  }
+}
+
+function versionedJson(message: Message, bytes: Uint8Array | null): string {
+  if (bytes === null) return 'null'
+  const reader = new Reader(bytes)
+  const version = reader.int16(message.name)
+  if (!includesVersion(message.versions, version)) {
+    throw new MalformedFrame(`${message.name}: unknown version ${version}`)
+  }
+  return `{"version":${version},"data":${messageJson(message, version, reader)}}`
+}
+
+/** Hashes use all 64 bits, and the usual reader saturates beyond 2^53. */
+const EXACT_INT64: Kind = {
+  ...int64Kind,
+  reads:
+    ({ path }) =>
+    (reader) => {
+      const at = reader.position
+      const value = reader.int64(path)
+      return Number.isFinite(value) ? value : reader.buffer.readBigInt64BE(at)
+    },
+}
+
+function messageJson(message: Message, version: number, reader: Reader): string {
+  const members = message.kind
+    .members()!
+    .map((member) => (member.kind === int64Kind ? { ...member, kind: EXACT_INT64 } : member))
+  return jsonOf(structReads(members, bodyPlace(message, version))(reader), members, version)
+}
+
+/** `members` are those of a struct, or of the structs in an array. */
+function jsonOf(value: unknown, members: readonly Member[] | undefined, version: number): string {
+  if (typeof value === 'string') return stringJson(value)
+  if (Buffer.isBuffer(value)) return `"${value.toString('base64')}"`
+  if (Array.isArray(value)) return `[${value.map((one) => jsonOf(one, members, version)).join()}]`
+  if (value === null || members === undefined) return String(value)
+  const struct = value as Readonly<Record<string, unknown>>
+  const fields = members
+    .filter((member) => isPresent(member, version))
+    .filter((one) => !isTagged(one, version) || !one.kind.is(struct[one.name], one.default))
+    .map(({ name, kind }) => `"${name}":${jsonOf(struct[name], kind.members(), version)}`)
+  return `{${fields.join()}}`
+}
+
+/** Java writes the digits of an escape in capitals. */
+function stringJson(text: string): string {
+  return JSON.stringify(text).replace(/\\(?:u(\w{4})|.)/g, (escape, digits?: string) =>
+    digits === undefined ? escape : `\\u${digits.toUpperCase()}`,
+  )
+}

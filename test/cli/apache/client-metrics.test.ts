@@ -1,0 +1,31 @@
+// kafka-client-metrics; test/scripts has the same beside Apache Kafka's tool.
+import { expect, test } from 'vitest'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { run } from './run-tool.ts'
+
+test('a subscription is made, described, changed and deleted in Apache’s words', async () => {
+  const bench = await BrokerBench.start()
+  const tool = (words: string) => run(bench, `client-metrics ${words}`)
+  const settings = '--metrics a.,b. --metrics c. --interval 2000 --match client_id=x.*'
+  expect(await tool(`--alter --name one ${settings}`)).toBe(
+    'Altered client metrics config for one.\n',
+  )
+  expect(await tool('--list')).toBe('one\n')
+  expect(await tool('--alter --name one --interval=')).toMatch(/^Altered/)
+  expect(await tool('--describe')).toBe(
+    'Client metrics configs for one are:\n' +
+      '  interval.ms=300000\n  match=client_id=x.*\n  metrics=a.,b.,c.\n',
+  )
+  expect(await tool('--alter --name one --interval 1')).toMatch(
+    /^Error while executing client metrics command : Invalid value 1 for configuration interval\.ms/,
+  )
+  expect(await tool('--delete --name one')).toBe('Deleted client metrics config for one.\n')
+  expect(await tool('--describe --name one')).toBe(
+    "The client metric resource one doesn't exist and doesn't have dynamic config.\n",
+  )
+  expect(await tool('--alter --generate-name --metrics *')).toMatch(/ for [\w-]{22}\.\n$/)
+  expect(await tool('--alter')).toBe(
+    'One of --name or --generate-name must be specified with --alter.',
+  )
+  await bench.stop()
+})

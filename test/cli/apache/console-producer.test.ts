@@ -1,0 +1,66 @@
+// Lines to records, as Apache Kafka's LineMessageReader makes them; test/scripts has the same beside it.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { run } from './run-tool.ts'
+
+let bench: BrokerBench
+beforeAll(async () => {
+  bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+})
+afterAll(() => bench.stop())
+
+const properties = (option: string, texts: string) =>
+  texts
+    .split(' ')
+    .map((text) => `--${option}-property ${text}`)
+    .join(' ')
+const SHOWN = properties('formatter', 'print.headers=true print.key=true null.literal=<null>')
+const HEADERS = 'parse.headers=true'
+let topics = 0
+
+test.each([
+  [`${HEADERS} parse.key=true ignore.error=true key.separator==`, 'k=v\n', 'NO_HEADERS\tk\tv\n'],
+  [`${HEADERS} ignore.error=true`, 'a,b:1\tv\n', 'a:<null>,b:1\t<null>\tv\n'],
+  [`${HEADERS} null.marker=NIL`, 'a:NIL\tNIL\n', 'a:<null>\t<null>\t<null>\n'],
+  [`${HEADERS} null.marker=NIL`, 'NIL\tv\n', 'NO_HEADERS\t<null>\tv\n'],
+  [HEADERS, 'a:1,,\tv\n', 'a:1\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=(;|&)+`, 'a:1;&b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=|`, 'a:1|b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  ['parse.key=true', 'a\t1\rb\t2\r\n', 'NO_HEADERS\ta\t1\nNO_HEADERS\tb\t2\n'],
+])('with %s the input %j is %j', async (given, input, expected) => {
+  const topic = `t${topics++}`
+  const line = `producer --topic ${topic} ${properties('reader', given)}`
+  expect(await run(bench, line, { input })).toBe('')
+  const read = `consumer --topic ${topic} --partition 0 --from-beginning --timeout-ms 20 ${SHOWN}`
+  expect(await run(bench, read, { takesTime: true })).toBe(expected)
+})
+
+test.each([
+  [HEADERS, '\tv\n', "No header key separator found in pair '' on line number 1"],
+  [HEADERS, 'a:1\tv\nb\tv\n', "No header key separator found in pair 'b' on line number 2"],
+  [
+    `${HEADERS} null.marker=NIL`,
+    'NIL:1\tv\n',
+    "Header keys should not be equal to the null marker 'NIL' as they can't be null",
+  ],
+  ['headers.separator=:', '', 'headers.separator and headers.key.separator may not be equal'],
+  ['key.separator=- null.marker=-', '', 'null.marker and key.separator may not be equal'],
+])('with %s the input %j is refused', async (given, input, sentence) => {
+  expect(await run(bench, `producer --topic no ${properties('reader', given)}`, { input })).toBe(
+    `org.apache.kafka.common.KafkaException: ${sentence}`,
+  )
+})
+
+test('the properties of reader and formatter may stand in files', async () => {
+  const text = 'parse.key = true \nprint.key=true\nkey.separator=:\n'
+  await run(bench, 'producer --topic filed --reader-config /file.json', { input: 'k:v\n', text })
+  const read = 'consumer --topic filed --from-beginning --max-messages 1'
+  expect(await run(bench, read)).toBe('v\n')
+  expect(await run(bench, `${read} --formatter-config /file.json`, { text })).toBe('k:v\n')
+})
+
+test('a reader that would make other records is refused', async () => {
+  expect(await run(bench, 'producer --topic no --line-reader com.example.AvroReader')).toBe(
+    'com.example.AvroReader is not known here: allowed is LineMessageReader',
+  )
+})
