@@ -10,6 +10,7 @@ export interface Case {
     | 'kafka-streams-groups'
     | 'kafka-groups'
     | 'kafka-configs'
+    | 'kafka-client-metrics'
     | 'kafka-get-offsets'
     | 'kafka-log-dirs'
     | 'kafka-leader-election'
@@ -28,6 +29,10 @@ export interface Case {
   /** --bootstrap-server follows the other words. */
   readonly serverLast?: boolean
   readonly comparesError?: boolean
+  /** The warnings that Apache's tool logs are compared, without time and class. */
+  readonly comparesWarnings?: boolean
+  /** Both tools ask the same broker: they print its ids and times. */
+  readonly onFirstBroker?: boolean
   /** The lines come in any order. */
   readonly isUnordered?: boolean
 }

@@ -1,6 +1,6 @@
 // `npx tsx test/scripts/main.ts [LIST [WORDS]]`: each command of the lists of cases, or each with these words, is given to
 // Apache Kafka's tool on one broker and to the script of bin/ on another, and what they print is compared line by line.
-// The lists are clients, admin, features, security, groups, shares and streams. Needs Java 17 and Maven.
+// The lists are clients, console, admin, features, security, groups, shares and streams. Needs Java 17 and Maven.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,6 +10,7 @@ import { startProgram } from '../apache/program.ts'
 import { startApache } from '../apache/apache.ts'
 import { ADMIN_CASES } from './admin-cases.ts'
 import { CASES, type Case } from './cases.ts'
+import { CONSOLE_CASES } from './console-cases.ts'
 import { FEATURE_CASES } from './feature-cases.ts'
 import { GROUP_CASES } from './group-cases.ts'
 import { startMembers } from './group-members.ts'
@@ -27,6 +28,7 @@ const CLASSES = {
   'kafka-streams-groups': 'org.apache.kafka.tools.streams.StreamsGroupCommand',
   'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
   'kafka-configs': 'kafka.admin.ConfigCommand',
+  'kafka-client-metrics': 'org.apache.kafka.tools.ClientMetricsCommand',
   'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
   'kafka-log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
   'kafka-leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
@@ -101,6 +103,7 @@ for (const side of ['apache', 'samsa']) {
 
 const LISTS = {
   clients: { cases: CASES, broker: plain },
+  console: { cases: CONSOLE_CASES, broker: plain },
   admin: { cases: ADMIN_CASES, broker: plain },
   features: { cases: FEATURE_CASES, broker: plain },
   security: { cases: SECURITY_CASES, broker: secured },
@@ -117,7 +120,8 @@ const [, , , words = ''] = process.argv
 for (const { cases, broker } of lists) {
   const [apaches, ours] = await Promise.all([broker('apache'), broker('samsa')])
   for (const one of cases.filter((each) => each.words.join(' ').includes(words))) {
-    const [theirs, own] = await Promise.all([run(one, apaches, true), run(one, ours, false)])
+    const second = one.onFirstBroker ? apaches : ours
+    const [theirs, own] = await Promise.all([run(one, apaches, true), run(one, second, false)])
     const text = `${one.tool}.sh ${one.words.join(' ')}`
     const [expected, found] = [theirs, own].map((printed) => JSON.stringify(printed, null, 2))
     if (expected === found) passed++
@@ -188,7 +192,10 @@ async function secured(name: string): Promise<string> {
 async function run(one: Case, address: string, isApache: boolean): Promise<Printed> {
   const { tool, words, input = '' } = one
   const javaCommand = NEWEST.includes(tool) ? newestJavaTool : javaTool
-  const command = isApache ? javaCommand(CLASSES[tool]) : [path.join('bin', `${tool}.sh`)]
+  const level = `-Dlog4j2.level=${one.comparesWarnings ? 'WARN' : 'OFF'}`
+  const java = () =>
+    javaCommand(CLASSES[tool]).map((word) => word.replace(/^-Dlog4j2.level=.*/, level))
+  const command = isApache ? java() : [path.join('bin', `${tool}.sh`)]
   const home = path.join(scratch, `${isApache ? 'apache' : 'samsa'}-nodes`)
   const server = one.isAlone ? [] : ['--bootstrap-server', address]
   const given = words
@@ -198,7 +205,12 @@ async function run(one: Case, address: string, isApache: boolean): Promise<Print
   const all = one.serverLast ? [...given, ...server] : [...server, ...given]
   const { code, out, error } = await printedBy([...command, ...all], input)
   const first = one.comparesError ? error.trimStart().split('\n')[0]! : ''
-  const text = comparable(out.replaceAll(home, 'HOME'), address)
+  // Without a configuration Java logs to the ordinary output.
+  const logged = /^.*\bWARN (?:\S+ - )?(.*)\n/gm
+  const warnings = one.comparesWarnings ? [...(error + out).matchAll(logged)] : []
+  const rest = one.comparesWarnings ? out.replace(logged, '') : out
+  const said = warnings.map(([, sentence]) => `${sentence}\n`).join('') + rest
+  const text = comparable(said.replaceAll(home, 'HOME'), address)
   return {
     code,
     out: one.isUnordered ? sorted(text) : text,

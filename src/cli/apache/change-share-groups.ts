@@ -1,6 +1,5 @@
 // kafka-share-groups --delete, --delete-offsets and --reset-offsets: forgets share groups, or where
 // they are in some topics, or lets them start elsewhere.
-import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -11,14 +10,14 @@ import {
   GroupRefusal,
   KafkaError,
   moveShareGroup,
-  targetOffsets,
 } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import type { ListedGroup } from './list-groups.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
-import { scopeOf, tableOf, targetOf } from './reset-offsets.ts'
+import { partitionsIn, rowsOf, tableOf } from './reset-offsets.ts'
+import { newOffsets, partitionsOf, targetIn } from './reset-targets.ts'
 
 interface Deletion {
   /** All share groups. */
@@ -99,7 +98,7 @@ export async function deleteShareOffsets(
 }
 
 export async function resetShareOffsets(
-  { clock, out }: CommandContext,
+  context: CommandContext,
   client: Client,
   options: ToolOptions,
 ): Promise<void> {
@@ -108,26 +107,18 @@ export async function resetShareOffsets(
     throw new ToolFailure(`Share group '${groupId}' is not empty.`)
   }
   const known: GroupOffsets = new Map()
-  if (options.has('all-topics')) {
+  if (!options.has('topic')) {
     for (const { topic, partition, startOffset } of await shareOffsets(client, groupId)) {
       known.set(topic, (known.get(topic) ?? new Map<number, number>()).set(partition, startOffset))
     }
   }
-  const name = (['to-earliest', 'to-latest', 'to-datetime'] as const).find((one) =>
-    options.has(one),
-  )!
-  const target = targetOf(options, name, clock.now())
-  const offsets: GroupOffsets = new Map()
-  for (const [topic, partitions] of await scopeOf(client, options, known)) {
-    const found = await targetOffsets(client, topic, partitions, { target, committed: new Map() })
-    offsets.set(topic, new Map(found.map(({ partition, offset }) => [partition, offset])))
-  }
+  const scope = options.has('topic')
+    ? await partitionsOf(client, options.all('topic'))
+    : partitionsIn(known)
+  const wanted = { target: targetIn(options), scope, places: known }
+  const offsets = await newOffsets(context, client, options, wanted)
   if (options.has('execute')) await move(client, groupId, offsets)
-  const rows = Array.from(offsets, ([topic, partitions]) =>
-    Array.from(partitions, ([partition, offset]) => ({ group: groupId, topic, partition, offset })),
-  ).flat()
-  const inOrder = inHashMapOrder(rows, ({ topic, partition }) => partitionHash(topic, partition))
-  out(tableOf([groupId], inOrder))
+  context.out(tableOf([groupId], rowsOf(groupId, offsets)))
 }
 
 /** A group that nobody knows may get offsets. */

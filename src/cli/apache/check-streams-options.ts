@@ -1,23 +1,12 @@
 // What kafka-streams-groups says of options that do not belong together. Sentences and their order
 // are Apache Kafka's.
 import { ToolFailure, type ToolOptions } from './options.ts'
-import { TARGETS } from './reset-offsets.ts'
+import { refuseTwoTargets } from './reset-targets.ts'
 import { refuseBeside } from './tool-client.ts'
 
 const SCOPES = ['all-groups', 'group']
 const INPUTS = ['all-input-topics', 'input-topic']
 const VIEWS = ['members', 'offsets', 'state']
-/** In the order in which they are checked. */
-const EXCLUSIVE = [
-  'to-offset',
-  'to-datetime',
-  'by-duration',
-  'to-earliest',
-  'to-latest',
-  'to-current',
-  'shift-by',
-  'from-file',
-] as const satisfies readonly (typeof TARGETS)[number][]
 
 /** Options that others have to come with. Throws ToolFailure. */
 export function refuseUnavailable(options: ToolOptions): void {
@@ -94,13 +83,7 @@ function checkReset(options: ToolOptions): void {
     fail('reset-offsets', 'takes the option: [execute] or [dry-run]')
   }
   needScope(options, 'reset-offsets')
-  for (const target of EXCLUSIVE) {
-    refuseBeside(
-      options,
-      target,
-      EXCLUSIVE.filter((other) => other !== target),
-    )
-  }
+  refuseTwoTargets(options)
 }
 
 function checkInternalTopics(options: ToolOptions): void {

@@ -8,28 +8,11 @@ import {
   describeConsumerGroup,
   type GroupOffsets,
   GroupRefusal,
-  KafkaError,
-  type ResetTarget,
-  targetOffsets,
 } from '../../client/index.ts'
-import { durationMs } from '../../config/duration.ts'
 import type { CommandContext } from '../context.ts'
-import { defaultMessage, JavaFailure } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { planText, readPlan, type ResetRow } from './reset-plan.ts'
-import { onlyAction } from './tool-client.ts'
-import { partitionsNamed } from './topic-partitions.ts'
-
-export const TARGETS = [
-  'to-offset',
-  'shift-by',
-  'to-datetime',
-  'by-duration',
-  'to-earliest',
-  'to-latest',
-  'to-current',
-  'from-file',
-] as const
+import { newOffsets, partitionsOf, type Scope, targetIn, type TargetName } from './reset-targets.ts'
 
 /** Of every tool that resets groups. */
 export const RESET_OPTIONS = {
@@ -45,13 +28,6 @@ export const RESET_OPTIONS = {
   'dry-run': ['flag', '--reset-offsets: prints and changes nothing.'],
   execute: ['flag', '--reset-offsets: does it.'],
 } as const satisfies ToolDeclaration['options']
-
-/** Throws ToolFailure unless exactly one is given. */
-export function targetIn(options: ToolOptions): (typeof TARGETS)[number] {
-  const names = TARGETS.map((name) => `[${name}]`).join(', ')
-  const sentence = `Option [reset-offsets] takes exactly one of these options: ${names}`
-  return onlyAction(options, TARGETS, sentence)
-}
 
 export async function resetOffsets(
   context: CommandContext,
@@ -79,12 +55,12 @@ export async function resetOffsets(
 /** What differs between groups of consumers and those of Kafka Streams. */
 export interface GroupsToReset {
   readonly ids: readonly string[]
-  readonly target: (typeof TARGETS)[number]
+  readonly target: TargetName
   /** 'Dead' where nobody knows the group: it may get offsets. */
   stateOf(id: string): Promise<string>
   /** The partitions to reset, without a file that names them. */
-  scopeOf(id: string, committed: GroupOffsets): Promise<Map<string, number[]>>
-  /** The group goes on elsewhere now. */
+  scopeOf(id: string, committed: GroupOffsets): Promise<Scope>
+  /** A group that was there before goes on elsewhere now. */
   moved?(id: string): Promise<void>
 }
 
@@ -122,14 +98,14 @@ export async function resetGroups(
     const offsets = await newOffsets(context, client, options, wanted)
     if (options.has('execute')) {
       await commitOffsets(client, id, offsets)
-      await groups.moved?.(id)
+      if (state !== 'Dead') await groups.moved?.(id)
     }
     rows.push(...rowsOf(id, offsets))
   }
   return rows
 }
 
-function rowsOf(group: string, offsets: GroupOffsets): ResetRow[] {
+export function rowsOf(group: string, offsets: GroupOffsets): ResetRow[] {
   const rows = Array.from(offsets, ([topic, partitions]) =>
     Array.from(partitions, ([partition, offset]) => ({ group, topic, partition, offset })),
   ).flat()
@@ -141,6 +117,7 @@ export function partitionsIn(offsets: GroupOffsets): Map<string, number[]> {
 }
 
 export function tableOf(ids: readonly string[], rows: readonly ResetRow[]): string {
+  if (ids.length === 0) return '\n'
   const group = Math.max(15, ...ids.map((id) => id.length))
   const topic = Math.max(15, ...rows.map((row) => row.topic.length))
   const lines = [
@@ -168,110 +145,7 @@ export async function scopeOf(
   client: Client,
   options: ToolOptions,
   committed: GroupOffsets,
-): Promise<Map<string, number[]>> {
+): Promise<Scope> {
   if (options.has('all-topics')) return partitionsIn(committed)
   return partitionsOf(client, options.all('topic'))
-}
-
-/** `orders` or `orders:0,1`. Throws JavaFailure for what does not exist. */
-export async function partitionsOf(
-  client: Client,
-  words: readonly string[],
-): Promise<Map<string, number[]>> {
-  const scope = new Map<string, number[]>()
-  for (const word of words) {
-    const { topic, partitions } = partitionsNamed(word)
-    const found = await client.topic(topic).catch((error: unknown) => {
-      throw error instanceof KafkaError ? new JavaFailure(defaultMessage(error.errorCode)) : error
-    })
-    const all = found.partitions.map((each) => each.partitionIndex).sort((a, b) => a - b)
-    const missing = partitions?.find((each) => !all.includes(each))
-    if (missing !== undefined) {
-      throw new JavaFailure(`The partitions "${topic}-${missing}" do not exist`)
-    }
-    scope.set(topic, [...new Set([...(scope.get(topic) ?? []), ...(partitions ?? all)])])
-  }
-  return scope
-}
-
-interface Wanted {
-  readonly target: (typeof TARGETS)[number]
-  readonly scope: ReadonlyMap<string, readonly number[]>
-  /** Where the group is, or what a file wants. */
-  readonly places: GroupOffsets
-}
-
-async function newOffsets(
-  context: CommandContext,
-  client: Client,
-  options: ToolOptions,
-  { target, scope, places }: Wanted,
-): Promise<GroupOffsets> {
-  const offsets: GroupOffsets = new Map()
-  for (const [topic, partitions] of scope) {
-    const committed = places.get(topic) ?? new Map<number, number>()
-    if (target === 'shift-by') checkCommitted(topic, partitions, committed)
-    const to = targetOf(options, target, context.clock.now())
-    const found = await targetOffsets(client, topic, partitions, { target: to, committed })
-    for (const { partition, offset, end } of found) {
-      // A record of that time or later stands before the end.
-      if (to.to !== 'time' || offset < end) continue
-      context.out(
-        `\nWarn: Partition ${partition} from topic ${topic} is empty. ` +
-          'Falling back to latest known offset.\n',
-      )
-    }
-    offsets.set(topic, new Map(found.map(({ partition, offset }) => [partition, offset])))
-  }
-  return offsets
-}
-
-function checkCommitted(
-  topic: string,
-  partitions: readonly number[],
-  known: ReadonlyMap<number, number>,
-): void {
-  const missing = partitions.find((partition) => !known.has(partition))
-  if (missing === undefined) return
-  const why = 'since there is no current committed offset'
-  throw new ToolFailure(`Cannot shift offset for partition ${topic}-${missing} ${why}`)
-}
-
-export function targetOf(options: ToolOptions, name: Wanted['target'], now: number): ResetTarget {
-  switch (name) {
-    case 'to-earliest':
-      return { to: 'earliest' }
-    case 'to-latest':
-      return { to: 'latest' }
-    case 'to-datetime':
-      return { to: 'time', time: timeOf(options.one(name)!) }
-    case 'by-duration':
-      return { to: 'time', time: now - durationOf(options.one(name)!) }
-    case 'to-offset':
-      return { to: 'offset', offset: options.number(name) ?? 0 }
-    case 'to-current':
-    case 'from-file':
-      return { to: 'shift', by: 0 }
-    case 'shift-by':
-      return { to: 'shift', by: options.number(name) ?? 0 }
-  }
-}
-
-/** Without a zone it is UTC. */
-function timeOf(text: string): number {
-  const [, clock] = text.split('T')
-  if (clock === undefined) {
-    const why = "It does not contain a 'T' according to ISO8601 format"
-    throw new JavaFailure(`java.text.ParseException: Error parsing timestamp. ${why}`)
-  }
-  const whole = /[-+Z]/.test(clock) ? text : `${text}Z`
-  const time = Date.parse(whole)
-  if (!Number.isNaN(time)) return time
-  throw new JavaFailure(`java.text.ParseException: Unparseable date: "${whole}"`)
-}
-
-function durationOf(text: string): number {
-  const duration = durationMs(text)
-  if (duration === undefined) throw new JavaFailure('Text cannot be parsed to a Duration')
-  return duration
 }

@@ -14,14 +14,18 @@ export interface ResetRow {
 
 export function planText(rows: readonly ResetRow[], isSingle: boolean): string {
   const lines = rows.map(({ group, topic, partition, offset }) => {
-    const cells = [topic, partition, offset]
+    const cells = [cellOf(topic), partition, offset]
     return `${(isSingle ? cells : [cellOf(group), ...cells]).join(',')}\n`
   })
   return `${lines.join('')}\n`
 }
 
+const LONGEST_BARE_CELL = 24
+
+/** Java's writer quotes what is long, or has a character up to the comma. */
 function cellOf(text: string): string {
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  const isQuoted = text.length > LONGEST_BARE_CELL || /[^\--\uffff]/.test(text)
+  return isQuoted ? `"${text.replaceAll('"', '""')}"` : text
 }
 
 /** By group. `only` is the group of lines that name none. Throws ToolFailure. */
@@ -34,7 +38,9 @@ export function readPlan(
   for (const line of readText(context, file).split(/\r?\n/)) {
     if (line.trim() === '') continue
     const match =
-      /^(?:(?:"((?:[^"]|"")*)"|([^",]*)),)?"?([^",]+)"?,(\d{1,9}),(\d{1,15})$/.exec(line) ?? []
+      /^(?:(?:"((?:[^"]|"")*)"|([^",]*)),)?"?([^",]+)"?, *(\d{1,9}) *, *(-?\d{1,19}) *$/.exec(
+        line,
+      ) ?? []
     const [, quoted, plain, topic, partition, offset] = match
     const group = quoted?.replaceAll('""', '"') ?? plain ?? only
     if (topic === undefined || group === undefined) {

@@ -7,8 +7,9 @@ import { deleteTopics, internalTopicsOf } from './delete-streams-groups.ts'
 import { describeStreams } from './describe-streams-groups.ts'
 import { BrokerRefusal } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
-import { partitionsIn, partitionsOf, resetGroups, TARGETS } from './reset-offsets.ts'
+import { partitionsIn, resetGroups } from './reset-offsets.ts'
 import { planText, type ResetRow } from './reset-plan.ts'
+import { partitionsOf, targetIn } from './reset-targets.ts'
 
 export async function resetStreamsGroups(
   context: CommandContext,
@@ -18,7 +19,7 @@ export async function resetStreamsGroups(
 ): Promise<void> {
   const rows = await resetGroups(context, client, options, {
     ids,
-    target: streamsTargetIn(options),
+    target: targetIn(options),
     stateOf: (id) => stateOf(client, id),
     scopeOf: async (id, committed) => {
       if (options.has('all-input-topics')) return partitionsIn(await inputOffsets(client, id))
@@ -42,15 +43,6 @@ export async function inputOffsets(client: Client, groupId: string): Promise<Gro
   const inputs = new Set(topology?.subtopologies?.flatMap(({ sourceTopics }) => sourceTopics))
   const committed = await committedOffsets(client, groupId)
   return new Map([...committed].filter(([topic]) => inputs.has(topic)))
-}
-
-/** `checkStreamsOptions` has seen to it that there are not two. */
-function streamsTargetIn(options: ToolOptions): (typeof TARGETS)[number] {
-  const target = TARGETS.find((name) => options.has(name))
-  if (target !== undefined) return target
-  const names = TARGETS.map((name) => `[${name}]`).join(', ')
-  const why = `requires one of the following scenarios: [${names}]`
-  throw new ToolFailure(`Option '[reset-offsets]' ${why}`)
 }
 
 async function stateOf(client: Client, id: string): Promise<string> {

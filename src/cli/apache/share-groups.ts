@@ -6,6 +6,7 @@ import { describeShareGroupsText } from './describe-share-groups.ts'
 import { failureOf } from './group-failure.ts'
 import { type ListedGroup, listedGroups, wantedOnes } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
+import { refuseTwoTargets } from './reset-targets.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const shareGroupsTool = {
@@ -100,9 +101,10 @@ function checkOptions(action: Action, options: ToolOptions): void {
     if (!has('topic') && !has('all-topics')) {
       fail('takes one of these options: [all-topics], [topic]')
     }
-    if (TARGETS.filter(has).length !== 1) {
+    if (!TARGETS.some(has)) {
       fail(`takes one of these options: ${TARGETS.map((name) => `[${name}]`).join(', ')}`)
     }
+    refuseTwoTargets(options)
   }
 }
 

@@ -1,0 +1,193 @@
+// The offsets to which --reset-offsets leads, for groups of all kinds, with the warnings of Apache
+// Kafka's tools where they are not those that were asked for. Changes nothing.
+import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
+import { errors } from '../../../protocol/errors.ts'
+import {
+  type Client,
+  type GroupOffsets,
+  type ResetTarget,
+  type TargetOffset,
+  targetOffsets,
+} from '../../client/index.ts'
+import { durationMs } from '../../config/duration.ts'
+import type { CommandContext } from '../context.ts'
+import { defaultMessage, JavaFailure } from './java-error.ts'
+import { ToolFailure, type ToolOptions } from './options.ts'
+import { refuseBeside } from './tool-client.ts'
+import { partitionsNamed } from './topic-partitions.ts'
+
+/** In the order in which Apache's tools check them. */
+export const TARGETS = [
+  'to-offset',
+  'to-datetime',
+  'by-duration',
+  'to-earliest',
+  'to-latest',
+  'to-current',
+  'shift-by',
+  'from-file',
+] as const
+
+export type TargetName = (typeof TARGETS)[number]
+
+/** Partitions by topic. */
+export type Scope = ReadonlyMap<string, readonly number[]>
+
+/** Throws ToolFailure for two of them. */
+export function refuseTwoTargets(options: ToolOptions): void {
+  for (const [i, target] of TARGETS.entries()) refuseBeside(options, target, TARGETS.slice(i + 1))
+}
+
+/** Throws ToolFailure unless exactly one is given. */
+export function targetIn(options: ToolOptions): TargetName {
+  refuseTwoTargets(options)
+  const target = TARGETS.find((name) => options.has(name))
+  if (target !== undefined) return target
+  const names = TARGETS.map((name) => `[${name}]`).join(', ')
+  const why = `requires one of the following scenarios: [${names}]`
+  throw new ToolFailure(`Option '[reset-offsets]' ${why}`)
+}
+
+/** `orders` or `orders:0,1`. Throws JavaFailure for what cannot be reset. */
+export async function partitionsOf(client: Client, words: readonly string[]): Promise<Scope> {
+  const scope = new Map<string, number[]>()
+  for (const { topic, partitions } of words.map(partitionsNamed)) {
+    const named = partitions ?? [...(await leadersOf(client, topic)).keys()].sort((a, b) => a - b)
+    scope.set(topic, [...new Set([...(scope.get(topic) ?? []), ...named])])
+  }
+  await checkPartitions(client, scope)
+  return scope
+}
+
+/** By partition; -1 where there is none. Throws JavaFailure. */
+async function leadersOf(client: Client, topic: string): Promise<Map<number, number>> {
+  const { errorCode, partitions } = (await client.metadata([topic])).topics[0]!
+  if (errorCode !== errors.NONE) throw new JavaFailure(defaultMessage(errorCode))
+  return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
+}
+
+/** Other partitions of their topics may be without a leader. Throws JavaFailure. */
+async function checkPartitions(client: Client, scope: Scope): Promise<void> {
+  const missing: string[] = []
+  const offline: string[] = []
+  for (const [topic, partitions] of scope) {
+    const leaders = await leadersOf(client, topic)
+    for (const partition of partitions) {
+      const leader = leaders.get(partition)
+      if (leader === undefined) missing.push(`${topic}-${partition}`)
+      else if (leader < 0) offline.push(`${topic}-${partition}`)
+    }
+  }
+  if (missing.length > 0) throw new JavaFailure(`The partitions "${missing.join()}" do not exist`)
+  if (offline.length > 0) throw new JavaFailure(`The partitions "${offline.join()}" have no leader`)
+}
+
+interface Wanted {
+  readonly target: TargetName
+  readonly scope: Scope
+  /** Where the group is, or what a file wants. */
+  readonly places: GroupOffsets
+}
+
+/** Throws JavaFailure, ToolFailure. */
+export async function newOffsets(
+  context: CommandContext,
+  client: Client,
+  options: ToolOptions,
+  { target, scope, places }: Wanted,
+): Promise<GroupOffsets> {
+  await checkPartitions(client, scope)
+  const inLog = { target: placeInLog(options, target, context.clock.now()), committed: new Map() }
+  const found: (TargetOffset & { readonly topic: string })[] = []
+  for (const [topic, partitions] of scope) {
+    const ofTopic = await targetOffsets(client, topic, partitions, inLog)
+    found.push(...ofTopic.map((one) => ({ ...one, topic })))
+  }
+  const offsets: GroupOffsets = new Map(Array.from(scope.keys(), (topic) => [topic, new Map()]))
+  for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {
+    const { topic, partition } = one
+    const place = places.get(topic)?.get(partition)
+    // A record of that time or later stands before the end.
+    if (inLog.target.to === 'time' && one.offset === one.end) {
+      context.out(
+        `\nWarn: Partition ${partition} from topic ${topic} is empty. ` +
+          'Falling back to latest known offset.\n',
+      )
+    }
+    const name = `${topic}-${partition}`
+    const asked = askedOffset(options, target, { name, place })
+    // --to-current leaves a group where it is, also before the oldest record.
+    const known = target === 'to-current' ? (place ?? one.offset) : one.offset
+    const offset = asked === undefined ? known : withinLog(context, name, asked, one)
+    offsets.get(topic)!.set(partition, offset)
+  }
+  return offsets
+}
+
+/** The end for targets that are a number. */
+function placeInLog(options: ToolOptions, name: TargetName, now: number): ResetTarget {
+  if (name === 'to-earliest') return { to: 'earliest' }
+  if (name !== 'to-datetime' && name !== 'by-duration') return { to: 'latest' }
+  const text = options.one(name)!
+  const time = name === 'to-datetime' ? timeOf(text) : Math.floor(now - durationOf(text))
+  // Times before 1970 have other meanings in ListOffsets.
+  return { to: 'time', time: Math.max(0, time) }
+}
+
+/** undefined: the target is no number. */
+function askedOffset(
+  options: ToolOptions,
+  target: TargetName,
+  { name, place }: { readonly name: string; readonly place: number | undefined },
+): bigint | undefined {
+  if (target === 'to-offset') return longOf(options, target)
+  if (target === 'from-file') return BigInt(place!)
+  if (target !== 'shift-by') return undefined
+  if (place !== undefined) return BigInt(place) + longOf(options, target)
+  const why = 'since there is no current committed offset'
+  throw new ToolFailure(`Cannot shift offset for partition ${name} ${why}`)
+}
+
+/** Scripts say "the end" with the largest number that Java has. */
+function longOf(options: ToolOptions, name: string): bigint {
+  const text = options.one(name)!
+  if (/^[-+]?\d{1,19}$/.test(text)) return BigInt(text)
+  throw new ToolFailure(`Cannot parse argument '${text}' of option ${name}`)
+}
+
+function withinLog(
+  { error }: CommandContext,
+  name: string,
+  asked: bigint,
+  { start, end }: TargetOffset,
+): number {
+  if (asked >= start && asked <= end) return Number(asked)
+  const [offset, how] = asked > end ? [end, 'higher than latest'] : [start, 'lower than earliest']
+  error(
+    `WARN New offset (${asked}) is ${how} offset for topic partition ${name}. ` +
+      `Value will be set to ${offset}\n`,
+  )
+  return offset
+}
+
+/** Without a zone it is UTC. */
+function timeOf(text: string): number {
+  const [day, clock] = text.split('T')
+  if (clock === undefined) {
+    const why = "It does not contain a 'T' according to ISO8601 format"
+    throw new JavaFailure(`java.text.ParseException: Error parsing timestamp. ${why}`)
+  }
+  const whole = /[-+Z]/.test(clock) ? text : `${text}Z`
+  const time = Date.parse(whole.replace(/[-+]\d\d$/, '$&:00'))
+  // Date.parse takes the 30th of February for a day in March.
+  const isDay = new Date(`${day}T00:00Z`).getUTCDate() === Number(day!.slice(-2))
+  if (isDay && !Number.isNaN(time)) return time
+  throw new JavaFailure(`java.text.ParseException: Unparseable date: "${whole}"`)
+}
+
+function durationOf(text: string): number {
+  // `P` and `PT` alone would be now, and skip every record.
+  const duration = /[PT]$/i.test(text) ? undefined : durationMs(text)
+  if (duration === undefined) throw new JavaFailure('Text cannot be parsed to a Duration')
+  return duration
+}

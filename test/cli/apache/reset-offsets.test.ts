@@ -1,0 +1,68 @@
+// --reset-offsets of the tools for groups; test/scripts has the same beside Apache Kafka's tools.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { run, sayings } from './run-tool.ts'
+
+let bench: BrokerBench
+/** t-0 has the offsets 2 and 3, and group g is at 1. */
+beforeAll(async () => {
+  bench = await BrokerBench.start({ set: ['num.partitions=1'] })
+  await run(bench, 'producer --topic t', { input: 'a\nb\nc\nd\n' })
+  await run(bench, 'groups --reset-offsets --group g --topic t --to-offset 1 --execute')
+  const file = { version: 1, partitions: [{ topic: 't', partition: 0, offset: 2 }] }
+  await run(bench, 'delete-records --offset-json-file /file.json', { file })
+})
+afterAll(() => bench.stop())
+
+const RESET = 'groups --reset-offsets --group g --dry-run --export'
+const above = (asked: string) =>
+  `WARN New offset (${asked}) is higher than latest offset for topic partition t-0. Value will be set to 4\n`
+const below = (asked: string) =>
+  `WARN New offset (${asked}) is lower than earliest offset for topic partition t-0. Value will be set to 2\n`
+
+test.each([
+  ['--topic t --to-offset 50', 4, above('50')],
+  ['--topic t --to-offset 9223372036854775807', 4, above('9223372036854775807')],
+  ['--topic t --to-offset 4', 4, ''],
+  ['--topic t --shift-by -5', 2, below('-4')],
+  ['--from-file /file.json', 2, below('-1')],
+  ['--topic t --to-current', 1, ''],
+  ['--topic t --to-datetime 1960-01-01T00:00:00.000+02', 2, ''],
+  ['--topic t --by-duration P100000DT0.0001S', 2, ''],
+])('%s leads to offset %i', async (words, offset, error) => {
+  expect(await sayings(bench, `${RESET} ${words}`, { text: 't, 0, -1\n' })).toEqual({
+    out: `t,0,${offset}\n\n`,
+    error,
+  })
+})
+
+test.each([
+  [
+    '--topic t --to-datetime 2026-02-30T00:00:00.000',
+    'Unparseable date: "2026-02-30T00:00:00.000Z"',
+  ],
+  ['--topic t --by-duration PT', 'Text cannot be parsed to a Duration'],
+  ['--topic t:0,5,6 --to-latest', 'due to The partitions "t-5,t-6" do not exist'],
+  ['--from-file /file.json', 'due to The partitions "t-7" do not exist'],
+  [
+    '--topic t --to-offset 1 --to-latest',
+    `Option "[to-offset]" can't be used with option "[to-latest]"`,
+  ],
+  ['--topic t', "Option '[reset-offsets]' requires one of the following scenarios: "],
+])('%s is refused', async (words, sentence) => {
+  expect(await run(bench, `${RESET} ${words}`, { text: 't,7,0\n' })).toContain(sentence)
+})
+
+test('a share group is told too that no record is so young', async () => {
+  const words =
+    '--reset-offsets --group s --topic t --dry-run --to-datetime 2970-01-01T00:00:00.000'
+  expect(await run(bench, `share-groups ${words}`)).toContain(
+    '\nWarn: Partition 0 from topic t is empty. Falling back to latest known offset.\n',
+  )
+})
+
+test('a streams group that nobody knows has no internal topic to delete', async () => {
+  const words = '--group none --from-file /file.json --execute --delete-internal-topic t'
+  await run(bench, `streams --reset-offsets ${words}`, { text: 't,0,3\n' })
+  expect(await run(bench, 'topics --list --topic t')).toBe('t\n')
+})
