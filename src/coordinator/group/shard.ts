@@ -26,6 +26,7 @@ import {
   syncWithConsumerGroup,
 } from './consumer/classic-members.ts'
 import { describeConsumerGroups } from './consumer/describe.ts'
+import { isJustDowngraded } from './consumer/downgrade.ts'
 import { consumerHeartbeat } from './consumer/heartbeat.ts'
 import { answerShareRequest } from './share/protocol.ts'
 import type { GroupReply, GroupRequest, Token } from './messages.ts'
@@ -120,7 +121,7 @@ function join(turn: Turn, input: Input<'join'>): void {
 
 function sync(turn: Turn, input: Input<'sync'>): void {
   if (!isConsumerGroup(turn, input.request)) return syncGroup(turn, input)
-  answer(turn, input.token, syncWithConsumerGroup(turn, input.request))
+  answer(turn, input.token, syncWithConsumerGroup(turn, input.caller, input.request))
 }
 
 function isConsumerGroup(turn: Turn, { groupId }: { readonly groupId: string }): boolean {
@@ -136,7 +137,7 @@ function replyAtOnce(turn: Turn, input: PromptRequest): GroupReply {
       return {
         throttleTimeMs: 0,
         errorCode: isConsumerGroup(turn, input.request)
-          ? heartbeatToConsumerGroup(turn, input.request)
+          ? heartbeatToConsumerGroup(turn, input.caller, input.request)
           : heartbeat(turn, input.caller, input.request),
       }
     case 'leave':
@@ -196,7 +197,8 @@ function loaded(turn: Turn): void {
   for (const group of allGroups(turn)) {
     for (const member of group.members.values()) renewSession(turn, group, member)
     // A smaller group.max.size than the group was made with: those who rejoin in time stay.
-    if (group.members.size > turn.around.image.limits.groupMaxSize) prepareRebalance(turn, group)
+    const isTooLarge = group.members.size > turn.around.image.limits.groupMaxSize
+    if (isTooLarge || isJustDowngraded(turn.state, group.groupId)) prepareRebalance(turn, group)
   }
   for (const protocol of otherProtocols) protocol.loaded(turn)
   armExpiry(turn)

@@ -111,6 +111,7 @@ function recordOf(
  * is none, by its record alone.
  */
 function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): number {
+  sighted(turn, caller, request, request.memberId)
   const other = otherProtocolOf(turn.state, request.groupId)
   if (other !== undefined) return other.admitCommit(turn, caller, request)
   const group = findGroup(turn, request.groupId)
@@ -118,7 +119,6 @@ function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): 
     if (request.generationIdOrMemberEpoch < 0) return errors.NONE
     return caller.apiVersion >= 9 ? errors.GROUP_ID_NOT_FOUND : errors.ILLEGAL_GENERATION
   }
-  sighted(turn, caller, group, request.memberId)
   const errorCode = validateCommit(group, request)
   if (errorCode !== errors.NONE) return errorCode
   if (group.state === 'Stable' || group.state === 'PreparingRebalance') {

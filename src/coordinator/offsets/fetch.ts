@@ -11,7 +11,7 @@ import type {
   OffsetFetchResponseTopic,
 } from '../group/messages.ts'
 import { otherProtocolOf } from '../group/protocols.ts'
-import { type Turn, findGroup } from '../group/shard-state.ts'
+import type { Turn } from '../group/shard-state.ts'
 import { type Place, type StoredOffset, getOffset, isPending } from './committed-offsets.ts'
 
 export function fetchOffsets(
@@ -20,11 +20,10 @@ export function fetchOffsets(
   request: OffsetFetchGroup,
 ): OffsetFetchResponseGroup {
   const { groupId, memberId } = request
+  if (memberId !== null) sighted(turn, caller, request, memberId)
   const other = otherProtocolOf(turn.state, groupId)
   const errorCode = other?.admitFetch(turn, request) ?? errors.NONE
   if (errorCode !== errors.NONE) return { groupId, topics: [], errorCode }
-  const group = findGroup(turn, groupId)
-  if (group !== undefined && memberId !== null) sighted(turn, caller, group, memberId)
   const topics = request.topics === null ? fetchAll(turn, request) : fetchNamed(turn, request)
   return { groupId, topics, errorCode: errors.NONE }
 }

@@ -1,10 +1,11 @@
-// Ghost members (samsa.group.ghost.eviction, docs/architecture.md section 5): a dynamic member
+// Ghost members (samsa.group.ghost.eviction): a dynamic member
 // whose process is gone need not hold up its group until the session times out. It is removed when
 // none of the connections that ever carried a request naming it is open, and either a second passed
 // without such a request, or the same client joins anew from the same host: then at once. Off with
 // profile kafka and with more than one broker. Members of an earlier life of this broker are
 // unknown here until they speak: they have their session timeout. Members of consumer groups are
 // removed when a second has passed, never at once.
+import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
 import { expelMember } from '../consumer/leave.ts'
 import { GHOST_GRACE_MS } from '../limits.ts'
@@ -26,11 +27,26 @@ import { endSession } from './session.ts'
 export function sighted(
   turn: Turn,
   caller: Caller,
-  group: { readonly groupId: string },
+  { groupId }: { readonly groupId: string },
   memberId: string,
 ): void {
-  const { groupId } = group
   if (!turn.around.image.limits.ghostEviction || !isEvictable(turn, groupId, memberId)) return
+  watch(turn, caller, groupId, memberId)
+}
+
+/** The same for a member of a consumer group that the records of this decision may only just
+ * admit. */
+export function admitted(
+  turn: Turn,
+  caller: Caller,
+  groupId: string,
+  { memberId, instanceId }: Pick<ConsumerMember, 'memberId' | 'instanceId'>,
+): void {
+  if (!turn.around.image.limits.ghostEviction || instanceId !== null) return
+  watch(turn, caller, groupId, memberId)
+}
+
+function watch(turn: Turn, { connection }: Caller, groupId: string, memberId: string): void {
   const { members, byConnection } = turn.state.soft.presence
   const key = timerKey('ghost', groupId, memberId)
   let present = members.get(key)
@@ -39,16 +55,15 @@ export function sighted(
     members.set(key, present)
   }
   if (present.connections.size === 0) cancel(turn, key)
-  present.connections.add(caller.connection)
-  const keys = byConnection.get(caller.connection)
-  if (keys === undefined) byConnection.set(caller.connection, new Set([key]))
+  present.connections.add(connection)
+  const keys = byConnection.get(connection)
+  if (keys === undefined) byConnection.set(connection, new Set([key]))
   else if (!keys.has(key)) {
-    keys.add(key)
     // Members come and go over one connection that stays: at every doubling those that went go
     // here.
-    if (keys.size >= FORGET_FROM && Number.isInteger(Math.log2(keys.size))) {
-      forgetGone(turn, caller.connection, keys)
-    }
+    const size = keys.size + 1
+    if (size >= FORGET_FROM && Number.isInteger(Math.log2(size))) forgetGone(turn, connection, keys)
+    keys.add(key)
   }
 }
 

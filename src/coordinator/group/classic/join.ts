@@ -43,6 +43,7 @@ import {
   rebalanceOrCompleteJoin,
 } from './rebalance.ts'
 import { renewSession } from './session.ts'
+import { hasUnassignedPartitions } from './unassigned.ts'
 import { validateMember } from './validate-member.ts'
 
 /** One JoinGroup: the request, who sent it, and where its answer goes. */
@@ -209,6 +210,8 @@ function replaceStaticMember(turn: Turn, group: ClassicGroup, join: Join, member
   if (group.state === 'CompletingRebalance') return prepareRebalance(turn, group)
   if (group.state !== 'Stable') return completeJoinIfReady(turn, group)
   if (selectProtocol(group) !== group.protocolName) return rebalanceOrCompleteJoin(turn, group)
+  if (hasUnassignedPartitions(turn.around.image.cluster, group))
+    return prepareRebalance(turn, group)
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
   // Too large to be written: the leader may find a smaller assignment.
   if (!fits(turn, [record])) return rebalanceOrCompleteJoin(turn, group)

@@ -5,6 +5,7 @@ import { randomUuid } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../protocol/wire/reader.ts'
 import { EMPTY_ASSIGNMENT, ownBytes } from '../classic/classic-group.ts'
+import { admitted, sighted } from '../classic/ghosts.ts'
 import { joinFailure } from '../classic/rebalance.ts'
 import { syncFailure } from '../classic/sync.ts'
 import type {
@@ -34,7 +35,7 @@ import {
   UNREVOKED_PARTITIONS,
 } from './consumer-group.ts'
 import { consumerGroupOf, type Draft, writeMetadata } from './consumer-records.ts'
-import { downgradeGroup, isDowngradeDue } from './downgrade.ts'
+import { downgradeGroup } from './downgrade.ts'
 import { encodeAssignment, subscriptionIn } from './embedded-protocol.ts'
 import { renewEpoch, renewTarget } from './epoch.ts'
 import { forgetPattern, removeMembers } from './leave.ts'
@@ -46,6 +47,7 @@ export function joinConsumerGroup(
   caller: Caller,
   request: JoinGroupRequest,
 ): JoinGroupResponse {
+  sighted(turn, caller, request, request.memberId)
   const reply = attempt(turn, () => join(turn, caller, request))
   // MEMBER_ID_REQUIRED is an answer of its own.
   return 'generationId' in reply ? reply : joinFailure(reply.errorCode, request.memberId)
@@ -73,15 +75,12 @@ function join(turn: Turn, caller: Caller, request: JoinGroupRequest): JoinGroupR
     patternOf(before) !== undefined ||
     before.subscribedTopicNames.join('\n') !== changed.subscribedTopicNames.join('\n')
   renewEpoch(draft, hasNewSubscription)
-  const members = [...draft.group.members.values()]
-  const isLast = isNextLife && isDowngradeDue(draft, members)
-  if (!isLast) renewTarget(draft)
+  renewTarget(draft)
   const member = reconcileMember(draft, memberId, { hasNewSubscription, reported: owned })
   if (isRefusal(member)) return member
-  if (isLast) {
-    const { group } = draft
-    downgradeGroup(draft, [...group.members.values()], group.assignmentEpoch < group.epoch)
-  } else {
+  const isDowngraded = isNextLife && downgradeGroup(draft, [...draft.group.members.values()])
+  if (!isDowngraded) {
+    admitted(turn, caller, groupId, member)
     stopTimer(turn, { kind: 'consumer-join', groupId, memberId })
     renewSession(turn, groupId, member)
     startTimer(turn, { kind: 'consumer-sync', groupId, memberId }, request.rebalanceTimeoutMs)
@@ -177,8 +176,13 @@ function classicMember(
   return refuse(errors.ILLEGAL_GENERATION, `${member.memberId} is at epoch ${member.epoch}.`)
 }
 
-export function syncWithConsumerGroup(turn: Turn, request: SyncGroupRequest): SyncGroupResponse {
+export function syncWithConsumerGroup(
+  turn: Turn,
+  caller: Caller,
+  request: SyncGroupRequest,
+): SyncGroupResponse {
   const { groupId, protocolType, protocolName } = request
+  sighted(turn, caller, request, request.memberId)
   const group = consumerGroupOf(turn.state, groupId)!
   const member = classicMember(group, request)
   if (isRefusal(member)) return syncFailure(member.errorCode)
@@ -205,12 +209,18 @@ export function syncWithConsumerGroup(turn: Turn, request: SyncGroupRequest): Sy
 }
 
 /** The error code of the answer. */
-export function heartbeatToConsumerGroup(turn: Turn, request: HeartbeatRequest): number {
-  const { groupId } = request
-  const group = consumerGroupOf(turn.state, groupId)!
-  const member = classicMember(group, request)
+export function heartbeatToConsumerGroup(
+  turn: Turn,
+  caller: Caller,
+  request: HeartbeatRequest,
+): number {
+  const { groupId, memberId } = request
+  sighted(turn, caller, request, memberId)
+  const before = consumerGroupOf(turn.state, groupId)!
+  const member = classicMember(before, request)
   if (isRefusal(member)) return member.errorCode
   renewSession(turn, groupId, member)
+  const group = withNewTarget(turn, before)
   const hasToJoin =
     member.epoch < group.assignmentEpoch ||
     member.state === UNREVOKED_PARTITIONS ||
@@ -218,6 +228,18 @@ export function heartbeatToConsumerGroup(turn: Turn, request: HeartbeatRequest):
   if (!hasToJoin) return errors.NONE
   awaitJoin(turn, groupId, member)
   return errors.REBALANCE_IN_PROGRESS
+}
+
+/** There may be no member of the consumer protocol whose heartbeat would assign the partitions of
+ * one that has gone, or new ones; Apache Kafka leaves them unread then. */
+function withNewTarget(turn: Turn, group: ConsumerGroup): ConsumerGroup {
+  const done = attempt(turn, () => {
+    const draft = draftOf(turn, group)
+    renewEpoch(draft, false)
+    renewTarget(draft)
+    return draft
+  })
+  return isRefusal(done) ? group : done.group
 }
 
 /** Somebody still has what the member is to get. */

@@ -9,7 +9,7 @@ import {
   isWithin,
   topicPartitionsOf,
 } from '../modern/assignment.ts'
-import { sighted } from '../classic/ghosts.ts'
+import { admitted, sighted } from '../classic/ghosts.ts'
 import { attempt } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
@@ -38,10 +38,12 @@ export function consumerHeartbeat(
   request: ConsumerHeartbeatRequest,
 ): ConsumerHeartbeatResponse {
   sighted(turn, caller, request, request.memberId)
+  const isLeaving = request.memberEpoch < 0
   const reply = attempt(turn, () =>
-    request.memberEpoch < 0 ? leaveGroup(turn, request) : heartbeat(turn, caller, request),
+    isLeaving ? leaveGroup(turn, request) : heartbeat(turn, caller, request),
   )
-  if (!isRefusal(reply)) retireClassicGroup(turn, request.groupId)
+  // A classic group that is there after a member has left was made by the downgrade, and stays.
+  if (!isLeaving && !isRefusal(reply)) retireClassicGroup(turn, request.groupId)
   return { ...NO_NEWS, ...reply }
 }
 
@@ -82,6 +84,7 @@ function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest
   const member = reconcileMember(draft, memberId, { hasNewSubscription, reported })
   if (isRefusal(member)) return member
   renewSession(turn, groupId, member)
+  if (request.memberEpoch === 0) admitted(turn, caller, groupId, member)
 
   const isWhole =
     request.rebalanceTimeoutMs !== -1 &&

@@ -18,7 +18,7 @@ import {
   writeAssignment,
   writeRemoval,
 } from './consumer-records.ts'
-import { downgradeGroup, isDowngradeDue } from './downgrade.ts'
+import { downgradeGroup } from './downgrade.ts'
 import { renewEpoch } from './epoch.ts'
 import { stopTimers, watchRevocation } from './sessions.ts'
 
@@ -77,7 +77,7 @@ export function expelMember(turn: Turn, group: ConsumerGroup, memberId: string):
 export function removeMembers(draft: Draft, members: readonly ConsumerMember[]): void {
   const leaving = new Set(members.map(({ memberId }) => memberId))
   const staying = [...draft.group.members.values()].filter(({ memberId }) => !leaving.has(memberId))
-  if (isDowngradeDue(draft, staying)) return downgradeGroup(draft, staying, true)
+  if (downgradeGroup(draft, staying)) return
   for (const { memberId } of members) {
     writeRemoval(draft, memberId)
     stopTimers(draft.turn, draft.groupId, memberId)

@@ -1,17 +1,27 @@
 // A classic group becomes a consumer group when a member of the new protocol joins it. The others
 // keep their partitions and speak the classic protocol on (classic-members.ts), until they are
 // restarted.
+import type { Uuid } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../protocol/wire/reader.ts'
 import { type ClassicGroup, type Member, selectProtocol } from '../classic/classic-group.ts'
 import { answerJoin, answerSync, joinFailure } from '../classic/rebalance.ts'
+import { hasUnassignedPartitions } from '../classic/unassigned.ts'
 import { type Assignment, topicPartitionsOf } from '../modern/assignment.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 import { type Turn, append, cancel, timerKey } from '../shard-state.ts'
-import { blankMember, type ConsumerMember, demandOf, STABLE } from './consumer-group.ts'
+import {
+  blankMember,
+  type ConsumerMember,
+  demandOf,
+  type OwnedPartitions,
+  STABLE,
+  UNREVOKED_PARTITIONS,
+} from './consumer-group.ts'
 import { type Draft, newDraft, write, writeAssignment, writeMetadata } from './consumer-records.ts'
 import { assignmentIn, subscriptionIn } from './embedded-protocol.ts'
+import { renewEpoch } from './epoch.ts'
 import { renewSession } from './sessions.ts'
 
 export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal {
@@ -27,6 +37,10 @@ export function upgradeGroup(turn: Turn, classic: ClassicGroup): Draft | Refusal
       return refuseUpgrade(groupId, 'its assignor is not one of the client library')
     }
     writeMembers(draft, classic.generationId, members)
+    // A static member that takes over a place begins no epoch: the rebalance would be lost.
+    const isUnfinished =
+      classic.state !== 'Stable' || hasUnassignedPartitions(turn.around.image.cluster, classic)
+    if (isUnfinished) renewEpoch(draft, true)
     return draft
   } catch (error) {
     if (!(error instanceof MalformedFrame)) throw error
@@ -52,21 +66,15 @@ function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefi
   if (target === undefined) return undefined
   const name = classic.protocolName ?? selectProtocol(classic)
   const chosen = member.protocols.find((protocol) => protocol.name === name) ?? member.protocols[0]!
-  const { topics, rackId } = subscriptionIn(cluster, chosen.metadata)
+  const { topics, rackId, owned } = subscriptionIn(cluster, chosen.metadata)
   const { generationId: epoch } = classic
-  const assigned = new Map(
-    Array.from(target, ([topicId, partitions]) => [
-      topicId,
-      new Map(Array.from(partitions.keys(), (partition) => [partition, epoch])),
-    ]),
-  )
   const { memberId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs } = member
   const moved: ConsumerMember = {
     ...blankMember(memberId),
     epoch,
     previousEpoch: epoch,
     state: STABLE,
-    assigned,
+    assigned: ownedSince(epoch, target, () => true),
     instanceId: member.groupInstanceId,
     rackId,
     clientId,
@@ -75,12 +83,38 @@ function move(turn: Turn, classic: ClassicGroup, member: Member): Moved | undefi
     subscribedTopicNames: topics,
     classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: [...member.protocols] },
   }
-  return { member: moved, target }
+  return { member: moved, target, owned }
 }
 
 interface Moved {
   readonly member: ConsumerMember
   readonly target: Assignment
+  /** What it had when it joined last. */
+  readonly owned: Assignment
+}
+
+function ownedSince(
+  epoch: number,
+  assignment: Assignment,
+  isMeant: (topicId: Uuid, partition: number) => boolean,
+): OwnedPartitions {
+  const owned = new Map<Uuid, ReadonlyMap<number, number>>()
+  for (const [topicId, partitions] of assignment) {
+    const meant = [...partitions.keys()].filter((partition) => isMeant(topicId, partition))
+    if (meant.length > 0) owned.set(topicId, new Map(meant.map((partition) => [partition, epoch])))
+  }
+  return owned
+}
+
+/** During a rebalance a cooperative member reads partitions that no assignment names (KIP-429).
+ * Others get them when it has given them up. */
+function writeUnrevoked(draft: Draft, { member, owned }: Moved): void {
+  const { owners } = draft.group
+  const isFree = (topicId: Uuid, partition: number): boolean =>
+    owners.get(topicId)?.has(partition) !== true
+  const revoking = ownedSince(member.epoch, owned, isFree)
+  if (revoking.size === 0) return
+  writeAssignment(draft, { ...member, state: UNREVOKED_PARTITIONS, revoking })
 }
 
 function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): void {
@@ -99,6 +133,7 @@ function writeMembers(draft: Draft, epoch: number, members: readonly Moved[]): v
     writeAssignment(draft, member)
     renewSession(turn, groupId, member)
   }
+  for (const moved of members) writeUnrevoked(draft, moved)
 }
 
 /** After the records that made it a consumer group: those who wait for a generation join again. */

@@ -18,6 +18,7 @@ type Owned = Map<string, number[]>
 export class ClassicClient {
   memberId = ''
   generation = -1
+  connection = 1
   state: 'out' | 'joining' | 'joined' | 'in' = 'out'
   /** As a ConsumerClient has them. */
   readonly owned = new Set<string>()
@@ -65,7 +66,7 @@ export class ClassicClient {
         ],
         reason: null,
       },
-      { answered: (reply) => life === this.#life && this.#joined(reply) },
+      { caller: this.#caller(), answered: (reply) => life === this.#life && this.#joined(reply) },
     )
   }
 
@@ -93,7 +94,7 @@ export class ClassicClient {
         protocolName: null,
         assignments: this.#assignments,
       },
-      { answered: (reply) => life === this.#life && this.#synced(reply) },
+      { caller: this.#caller(), answered: (reply) => life === this.#life && this.#synced(reply) },
     )
   }
 
@@ -108,7 +109,7 @@ export class ClassicClient {
 
   #heartbeat(): void {
     const request = { ...this.#self(), generationId: this.generation }
-    const { errorCode } = this.#bench.now('heartbeat', request)
+    const { errorCode } = this.#bench.now('heartbeat', request, this.#caller())
     if (errorCode !== errors.NONE) this.#failed(errorCode)
   }
 
@@ -131,6 +132,10 @@ export class ClassicClient {
     this.memberId = ''
     this.state = 'out'
     this.owned.clear()
+  }
+
+  #caller() {
+    return { connection: this.connection }
   }
 
   #self() {

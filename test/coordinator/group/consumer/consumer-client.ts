@@ -18,6 +18,7 @@ export interface ConsumerOptions {
 export class ConsumerClient {
   memberId: string
   epoch = 0
+  connection = 1
   /** Such as `dG9waWM:3`: what it reads now. */
   readonly owned = new Set<string>()
   #wanted: ReadonlySet<string> = new Set()
@@ -61,7 +62,7 @@ export class ConsumerClient {
         topicPartitions: isWhole || owned !== this.#reported ? listed(this.owned) : null,
         mayDescribe: () => true,
       },
-      { clientId: this.memberId },
+      { clientId: this.memberId, connection: this.connection },
     )
     if (isLost) {
       this.#reported = null
