@@ -1,6 +1,6 @@
-// What goes wrong in a simulated cluster, by chance: processes that are killed, paused or stopped,
-// machines that lose power, links that are late or cut in one direction or both, disks that are
-// full or fail. Each fault ends by itself after a while.
+// What goes wrong in a simulated cluster, by chance: the outages of processes and links
+// (outages.ts), machines that lose power, and disks that are full or fail. Each fault ends by
+// itself after a while.
 //
 // Power losses. Replicas acknowledge records that are written and not synced, as in Apache Kafka,
 // so a record is safe as long as one replica that has it keeps its memory. A power loss takes
@@ -17,6 +17,7 @@ import type { Survival } from '../../storage/fs/memory-fs.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
 import type { Cluster } from './cluster.ts'
 import { findPair, loseDirectory, type Pair } from './lost-directory.ts'
+import { durationOf, type Fault, Outages } from './outages.ts'
 import { findPlace, type Place, replaceDisk } from './replaced-disk.ts'
 
 const QUIET_MS = 3000
@@ -48,11 +49,6 @@ export interface FaultsOptions {
   readonly replaceDisk?: (node: number) => boolean
 }
 
-interface Fault {
-  readonly what: string
-  readonly end: () => void
-}
-
 interface Played {
   readonly steps: Generator<() => boolean, void>
   readonly nodes: readonly number[]
@@ -62,10 +58,8 @@ interface Played {
 
 export class Faults {
   readonly #options: FaultsOptions
-  readonly #active = new Set<Fault>()
-  /** Nodes with a fault of their own: killed, paused, or without a disk. */
-  readonly #hit = new Set<number>()
-  #calmSince = 0
+  readonly #outages: Outages
+  readonly #hit: Set<number>
   /** Lost unsynced records: until the metadata knows, the others are all that has them. */
   #forgetful: { readonly node: number; readonly brokerEpoch: number } | undefined
   /** Several faults that hurt only together: no other one begins meanwhile. */
@@ -74,12 +68,12 @@ export class Faults {
   #isOver = false
   /** Each fault has random numbers of its own: how one went does not change those that follow. */
   #random: Random
-  readonly #usualDelay: (from: number, to: number) => number
   #count = 0
 
   constructor(options: FaultsOptions) {
     this.#options = options
-    this.#usualDelay = options.cluster.wires.delayMs
+    this.#outages = new Outages(options)
+    this.#hit = this.#outages.hit
     this.#random = this.#nextRandom()
     this.#schedule()
     this.#supervise()
@@ -88,7 +82,7 @@ export class Faults {
   /** All that is wrong ends now. */
   heal(): void {
     this.#isOver = true
-    for (const fault of this.#active) fault.end()
+    this.#outages.heal()
   }
 
   /** No node has lost records that the metadata still counts on. Nor will any replica be elected
@@ -99,7 +93,7 @@ export class Faults {
 
   /** For a while no node loses records. */
   disturb(): void {
-    this.#calmSince = this.#options.cluster.clock.monotonic()
+    this.#outages.disturb()
   }
 
   #nextRandom(): Random {
@@ -124,7 +118,7 @@ export class Faults {
     const { cluster, nodes } = this.#options
     cluster.clock.at(cluster.clock.monotonic() + 1000, () => {
       for (const node of nodes) {
-        if (cluster.node(node)?.state === 'failed' && !this.#hit.has(node)) this.#boot(node)
+        if (cluster.node(node)?.state === 'failed' && !this.#hit.has(node)) this.#outages.boot(node)
       }
       this.#supervise()
     })
@@ -145,8 +139,7 @@ export class Faults {
   #isCalm(): boolean {
     const { cluster, nodes } = this.#options
     return (
-      this.#active.size === 0 &&
-      cluster.clock.monotonic() - this.#calmSince > QUIET_MS &&
+      cluster.clock.monotonic() - this.#outages.calmSince > QUIET_MS &&
       nodes.every((id) => this.#hit.has(id) || cluster.node(id)?.state === 'running') &&
       cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
     )
@@ -165,22 +158,16 @@ export class Faults {
     const node = nodes[below(random, nodes.length)]!
     const other = nodes[(nodes.indexOf(node) + 1 + below(random, nodes.length - 1)) % nodes.length]!
     const kind = below(random, 21)
-    if (kind < 4) this.#kill(node)
+    if (kind < 4) this.#outages.kill(node, random)
     else if (kind < 7) this.#losePower(node)
-    else if (kind < 10) this.#pause(node)
-    else if (kind < 12) this.#stop(node)
-    else if (kind < 14) this.#cut([[node, other]], below(random, 2) === 0)
-    else if (kind < 16) this.#isolate(node)
-    else if (kind < 17) this.#delay(node)
+    else if (kind < 10) this.#outages.pause(node, random)
+    else if (kind < 12) this.#outages.stop(node, random)
+    else if (kind < 14) this.#outages.cut([[node, other]], random)
+    else if (kind < 16) this.#outages.isolate(node, random)
+    else if (kind < 17) this.#outages.delay(node, random)
     else if (kind < 19) this.#fillDisk(node)
     else if (kind < 20) this.#breakDisk(node)
     else this.#losePowerEverywhere()
-  }
-
-  #kill(node: number): void {
-    if (!this.#hits(node)) return
-    this.#options.cluster.killNow(node)
-    this.#bootAfter(`node ${node} is killed`, node, this.#duration(8000))
   }
 
   /** Right after an acknowledgement, which a replica that has not synced would break. */
@@ -197,7 +184,7 @@ export class Faults {
   }
 
   #losePower(node: number, mayForget = true): void {
-    if (!this.#hits(node)) return
+    if (!this.#outages.hits(node)) return
     const { cluster } = this.#options
     const random = this.#random
     const isCalm = mayForget && this.#hit.size === 1 && this.#isCalm()
@@ -219,7 +206,11 @@ export class Faults {
     if (isReplaced) this.#emptyDisk(node)
     const unsynced = isCalm ? 'unsynced records and metadata' : 'unsynced metadata'
     const lost = isReplaced ? 'the disk of its partitions' : unsynced
-    this.#bootAfter(`node ${node} loses power and ${lost}`, node, this.#duration(12_000))
+    this.#outages.bootAfter(
+      `node ${node} loses power and ${lost}`,
+      node,
+      durationOf(this.#random, 12_000),
+    )
   }
 
   /** The partition's topic has flush.messages=1. */
@@ -244,7 +235,7 @@ export class Faults {
       }
       this.#rescue()
     }
-    const boot = (node: number): void => this.#start(node)
+    const boot = (node: number): void => this.#outages.start(node)
     const steps = loseDirectory(pair, { cluster, hold, boot, replaceDisk })
     this.#playAll('a new directory', { steps, nodes: [first, last], mostMs: MOST_SAFE_STEP_MS })
   }
@@ -281,7 +272,7 @@ export class Faults {
     const partition = `${topic}-${index}`
     const told = `node ${leader} tells node ${controller} that it is in sync with ${partition}`
     note(`node ${replica} gets a new disk while ${told}`)
-    const boot = (node: number): void => this.#start(node)
+    const boot = (node: number): void => this.#outages.start(node)
     const emptyDisk = (node: number): void => this.#emptyDisk(node)
     const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
     this.#playAll('a new disk', { steps, nodes: [replica], mostMs: MOST_STEP_MS })
@@ -292,18 +283,12 @@ export class Faults {
     const { steps, nodes } = played
     this.#isPlaying = true
     for (const node of nodes) this.#hit.add(node)
-    const fault: Fault = {
-      what,
-      end: () => {
-        if (!this.#active.delete(fault)) return
-        steps.return()
-        for (const node of nodes) this.#hit.delete(node)
-        this.#isPlaying = false
-        this.disturb()
-        note(`over: ${what} of node ${nodes.at(-1)}`)
-      },
-    }
-    this.#active.add(fault)
+    const fault = this.#outages.begin(() => {
+      steps.return()
+      for (const node of nodes) this.#hit.delete(node)
+      this.#isPlaying = false
+      note(`over: ${what} of node ${nodes.at(-1)}`)
+    })
     this.#play(fault, played)
   }
 
@@ -322,88 +307,31 @@ export class Faults {
     if (step.done === true) return fault.end()
     const until = clock.monotonic() + played.mostMs
     const look = (): void => {
-      if (!this.#active.has(fault)) return
+      if (fault.isOver()) return
       if (step.value() || clock.monotonic() >= until) this.#play(fault, played)
       else clock.at(clock.monotonic() + STEP_LOOK_MS, look)
     }
     look()
   }
 
-  #pause(node: number): void {
-    if (!this.#hits(node)) return
-    const { cluster } = this.#options
-    cluster.pause(node)
-    this.#until(`node ${node} is paused`, this.#duration(12_000), () => {
-      cluster.resume(node)
-      this.#hit.delete(node)
-    })
-  }
-
-  #stop(node: number): void {
-    const { cluster } = this.#options
-    if (cluster.node(node)?.state !== 'running' || !this.#hits(node)) return
-    cluster.stopLater(node)
-    this.#bootAfter(`node ${node} is stopped`, node, 1000 + this.#duration(10_000))
-  }
-
-  #cut(links: readonly (readonly [number, number])[], isOneWay: boolean): void {
-    const { wires } = this.#options.cluster
-    const ways = isOneWay ? links : links.flatMap(([a, b]) => [[a, b] as const, [b, a] as const])
-    const isCut = ways.some(([from, to]) => wires.isCut(from, to))
-    if (isCut) return
-    for (const [from, to] of ways) wires.cut(from, to)
-    const which = ways.map(([from, to]) => `${from}>${to}`).join(' ')
-    this.#until(`nothing passes ${which}`, this.#duration(12_000), () => {
-      for (const [from, to] of ways) wires.mend(from, to)
-    })
-  }
-
-  #isolate(node: number): void {
-    const { nodes } = this.#options
-    const random = this.#random
-    const others = nodes.filter((id) => id !== node)
-    const isIn = below(random, 2) === 0
-    this.#cut(
-      others.map((id) => (isIn ? ([id, node] as const) : ([node, id] as const))),
-      below(random, 2) === 0,
-    )
-  }
-
-  #delay(node: number): void {
-    const { cluster } = this.#options
-    const random = this.#random
-    const { wires } = cluster
-    const mostMs = 10 + below(random, 400)
-    const before = wires.delayMs
-    const seed = random.uint32()
-    // Each direction draws for itself: one more message is late alone.
-    const links = new Map<string, Random>()
-    const late = (from: number, to: number): number => {
-      const link = `${from}>${to}`
-      const ofLink = links.get(link) ?? randomOf(seed, link)
-      links.set(link, ofLink)
-      return below(ofLink, mostMs)
-    }
-    wires.delayMs = (from, to) => (from === node || to === node ? late(from, to) : before(from, to))
-    this.#until(`node ${node} is up to ${mostMs} ms away`, this.#duration(10_000), () => {
-      wires.delayMs = this.#usualDelay
-    })
-  }
-
   #fillDisk(node: number): void {
     const { cluster } = this.#options
     const found = cluster.node(node)
-    if (found === undefined || !this.#hits(node)) return
+    if (found === undefined || !this.#outages.hits(node)) return
     const { files } = found
     found.wellSince = Infinity
     files.decide(({ kind }) =>
       kind === 'write' || kind === 'mkdir' ? { kind: 'fail', code: 'ENOSPC' } : undefined,
     )
-    this.#until(`the disk of node ${node} is full`, this.#duration(10_000), () => {
-      files.decide(() => undefined)
-      if (found.state === 'running') found.wellSince = cluster.clock.monotonic()
-      this.#hit.delete(node)
-    })
+    this.#outages.until(
+      `the disk of node ${node} is full`,
+      durationOf(this.#random, 10_000),
+      () => {
+        files.decide(() => undefined)
+        if (found.state === 'running') found.wellSince = cluster.clock.monotonic()
+        this.#hit.delete(node)
+      },
+    )
   }
 
   /** One operation fails. What that fenced is whole again after the next start. */
@@ -411,7 +339,7 @@ export class Faults {
     const { cluster, diskFailed } = this.#options
     const random = this.#random
     const found = cluster.node(node)
-    if (found === undefined || !this.#hits(node)) return
+    if (found === undefined || !this.#outages.hits(node)) return
     const { files } = found
     found.wellSince = Infinity
     let left = below(random, 20)
@@ -428,55 +356,13 @@ export class Faults {
       cluster.clock.at(toldAt, () => cluster.clock.at(toldAt, tell))
       return { kind: 'fail', code: 'EIO' }
     })
-    this.#until(`the disk of node ${node} fails once`, 500 + this.#duration(10_000), () => {
-      if (cluster.node(node) !== undefined) cluster.killNow(node)
-      this.#boot(node)
-    })
-  }
-
-  #hits(node: number): boolean {
-    if (this.#hit.has(node) || this.#options.cluster.node(node) === undefined) return false
-    this.#hit.add(node)
-    return true
-  }
-
-  #bootAfter(what: string, node: number, ms: number): void {
-    this.#until(what, ms, () => this.#boot(node))
-  }
-
-  #boot(node: number): void {
-    const { cluster } = this.#options
-    if (cluster.node(node) !== undefined) cluster.killNow(node)
-    this.#hit.delete(node)
-    this.#start(node)
-  }
-
-  #start(node: number): void {
-    const { cluster, note, started } = this.#options
-    note(`node ${node} starts`)
-    cluster.boot(node)
-    started(node)
-  }
-
-  /** Many are short. */
-  #duration(mostMs: number): number {
-    const random = this.#random
-    return below(random, 2) === 0 ? below(random, mostMs / 10) : below(random, mostMs)
-  }
-
-  #until(what: string, ms: number, end: () => void): void {
-    const { cluster, note } = this.#options
-    note(`${what} for ${Math.round(ms)} ms`)
-    const fault: Fault = {
-      what,
-      end: () => {
-        if (!this.#active.delete(fault)) return
-        this.#calmSince = cluster.clock.monotonic()
-        note(`over: ${what}`)
-        end()
+    this.#outages.until(
+      `the disk of node ${node} fails once`,
+      500 + durationOf(this.#random, 10_000),
+      () => {
+        if (cluster.node(node) !== undefined) cluster.killNow(node)
+        this.#outages.boot(node)
       },
-    }
-    this.#active.add(fault)
-    cluster.clock.at(cluster.clock.monotonic() + ms, fault.end)
+    )
   }
 }

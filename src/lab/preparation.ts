@@ -56,9 +56,9 @@ export class Preparation {
   }
 
   async createTopic(name: string, numPartitions: number): Promise<void> {
-    const { seed, client, until } = this.#options
+    const { seed, nodes, client, until } = this.#options
     let isThere = false
-    const topic = { name, numPartitions, replicationFactor: 3 }
+    const topic = { name, numPartitions, replicationFactor: Math.min(3, nodes.length) }
     const bytes = below(randomOf(seed, 'topic'), 2) === 0 ? 2000 : 1_000_000
     const configs = [{ name: 'internal.segment.bytes', value: String(bytes) }]
     const topics = [{ ...topic, assignments: [], configs }]

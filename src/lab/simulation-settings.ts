@@ -4,7 +4,7 @@ import { below, randomOf } from '../../base/random.ts'
 import type { ShareRules } from './share-ledger.ts'
 
 export const SESSION_TIMEOUT_MS = 6000
-const HEARTBEAT_MS = 2000
+export const HEARTBEAT_MS = 2000
 
 /** `release`: the one at whose feature levels the cluster begins. */
 export function settingsOf(seed: number, release: string): string[] {
@@ -27,6 +27,30 @@ export function settingsOf(seed: number, release: string): string[] {
     `metadata.log.max.record.bytes.between.snapshots=${below(random, 2) === 0 ? 3000 : 20_000_000}`,
     ...['consumer', 'share', 'streams'].flatMap(sessionsOf),
     ...shareSettings(seed),
+  ]
+}
+
+/** Of a short run. Most of its CPU goes into what idle nodes tell each other, so they wait long. */
+export function shortSettingsOf(seed: number, nodes: number): string[] {
+  const replicas = Math.min(3, nodes)
+  const inSync = Math.min(2, nodes)
+  return [
+    ...settingsOf(seed, '4.4'),
+    'offsets.topic.num.partitions=1',
+    `offsets.topic.replication.factor=${replicas}`,
+    'transaction.state.log.num.partitions=1',
+    `transaction.state.log.replication.factor=${replicas}`,
+    `transaction.state.log.min.isr=${inSync}`,
+    'share.coordinator.state.topic.num.partitions=1',
+    `share.coordinator.state.topic.replication.factor=${replicas}`,
+    `share.coordinator.state.topic.min.isr=${inSync}`,
+    `min.insync.replicas=${inSync}`,
+    'log.cleaner.backoff.ms=15000',
+    'replica.fetch.wait.max.ms=5000',
+    'replica.lag.time.max.ms=8000',
+    'broker.heartbeat.interval.ms=2000',
+    'broker.session.timeout.ms=5000',
+    'metadata.log.max.record.bytes.between.snapshots=20000000',
   ]
 }
 

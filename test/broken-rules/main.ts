@@ -1,31 +1,47 @@
 // `npx tsx test/broken-rules/main.ts [TEXT]`: takes each rule out of the source as the tests see it, and
-// fails where no test notices. With TEXT only the rules whose names have it.
+// fails where no test notices. With TEXT only the rules whose names have it. Of a rule that is searched for
+// by seeds it names the first seed that fails, and sees that this one passes with the rule in place.
 import { spawnSync } from 'node:child_process'
-import { rules } from './rules.ts'
+import { type Rule, rules } from './rules.ts'
 
-const wanted = process.argv[2] ?? ''
+const wanted = rules.filter(({ name }) => name.includes(process.argv[2] ?? ''))
 
-/** Whether one of the files has a test that fails. Throws where they do not run. */
-function isFound(files: readonly string[], place: number | undefined): boolean {
-  const env = { ...process.env, NO_COLOR: '1' }
-  const run = spawnSync('npx', ['vitest', 'run', '--bail=1', ...files], {
-    encoding: 'utf8',
-    env: place === undefined ? env : { ...env, BROKEN_RULE: String(place) },
-  })
-  if (run.status === 0) return false
-  if (/Tests +\d+ failed/.test(run.stdout)) return true
-  throw new Error(
-    `vitest run ${files.join(' ')} ends with ${run.status}:\n${run.stdout}${run.stderr}`,
-  )
+/** What vitest says where one of the files has a test that fails. Throws where they do not run. */
+function failureOf(files: readonly string[], broken?: Rule, seeds?: string): string | undefined {
+  const env = {
+    ...process.env,
+    NO_COLOR: '1',
+    ...(broken !== undefined && { BROKEN_RULE: String(rules.indexOf(broken)) }),
+    ...(seeds !== undefined && { SEEDS: seeds }),
+  }
+  const run = spawnSync('npx', ['vitest', 'run', '--bail=1', ...files], { encoding: 'utf8', env })
+  const said = `${run.stdout}${run.stderr}`
+  if (run.status === 0) return undefined
+  if (/Tests +\d+ failed/.test(run.stdout)) return said
+  throw new Error(`vitest run ${files.join(' ')} ends with ${run.status}:\n${said}`)
 }
 
-const files = new Set(rules.flatMap(({ found }) => found))
-if (isFound([...files], undefined)) throw new Error('the tests fail with all rules in place')
+/** How the loss of the rule was found. */
+function search(rule: Rule): string | undefined {
+  const failure = failureOf(rule.found, rule, rule.seeds)
+  if (failure === undefined) return undefined
+  if (rule.seeds === undefined) return 'found'
+  const [, seed, why] = /FAIL .* > seed (\d+): .*\n\w*Error: (.*)/.exec(failure) ?? []
+  if (seed === undefined) throw new Error(`no seed is to blame:\n${failure}`)
+  if (failureOf(rule.found, undefined, `${seed}-${seed}`) !== undefined) {
+    throw new Error(`seed ${seed} fails with all rules in place`)
+  }
+  return `found by seed ${seed} (${why})`
+}
+
+const files = new Set(wanted.flatMap(({ found, seeds }) => (seeds === undefined ? found : [])))
+if (files.size > 0 && failureOf([...files]) !== undefined) {
+  throw new Error('the tests fail with all rules in place')
+}
 let missed = 0
-for (const [place, { name, found }] of rules.entries()) {
-  if (!name.includes(wanted)) continue
-  const how = isFound(found, place) ? 'found' : 'NOT FOUND'
-  if (how !== 'found') missed++
-  process.stdout.write(`${how}: ${name}\n`)
+for (const rule of wanted) {
+  const how = search(rule)
+  if (how === undefined) missed++
+  process.stdout.write(`${how ?? 'NOT FOUND'}: ${rule.name}\n`)
 }
 process.exitCode = missed === 0 ? 0 : 1

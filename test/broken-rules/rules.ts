@@ -10,17 +10,22 @@ export interface Rule {
   readonly broken: string
   /** Test files, of which one has to fail. */
   readonly found: readonly string[]
+  /** The files play these seeds instead of their own, until one fails. */
+  readonly seeds?: string
 }
 
 const QUORUM = 'src/raft/quorum.ts'
 const RECONFIGURATION = 'src/raft/reconfiguration.ts'
 const ELIGIBLE = 'src/controller/eligible-leaders.ts'
 const PARTITION = 'src/controller/partition-change.ts'
+const CLASSIC_MEMBERS = 'src/coordinator/group/consumer/classic-members.ts'
 
 const reconfiguration = ['test/raft/reconfiguration.test.ts']
 const schedules = ['test/raft/quorum.test.ts']
 const eligible = ['test/controller/eligible-leaders.test.ts']
 const events = ['test/controller/eligible-random.test.ts']
+/** As `npm run sim -- --groups --seeds 1-200` plays them. */
+const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
 
 /** KIP-853 */
 const voters: readonly Rule[] = [
@@ -191,4 +196,36 @@ const eligibleLeaders: readonly Rule[] = [
   },
 ]
 
-export const rules: readonly Rule[] = [...voters, ...eligibleLeaders]
+/** KIP-848: members of both protocols in one group. */
+const mixedGroups: readonly Rule[] = [
+  {
+    name: 'the classic group that a leaving member has caused stays',
+    file: 'src/coordinator/group/consumer/heartbeat.ts',
+    text: 'if (!isLeaving && !isRefusal(reply)) retireClassicGroup',
+    broken: 'if (!isRefusal(reply)) retireClassicGroup',
+    ...byShortRuns,
+  },
+  {
+    name: 'the next coordinator completes the rebalance of a downgrade',
+    file: 'src/coordinator/group/shard.ts',
+    text: 'if (isTooLarge || isJustDowngraded(turn.state, group.groupId))',
+    broken: 'if (isTooLarge)',
+    ...byShortRuns,
+  },
+  {
+    name: 'the heartbeat of a classic member renews the target of a consumer group',
+    file: CLASSIC_MEMBERS,
+    text: 'const group = withNewTarget(turn, before)',
+    broken: 'const group = before',
+    ...byShortRuns,
+  },
+  {
+    name: 'a classic member of a consumer group is no ghost while it sends heartbeats',
+    file: CLASSIC_MEMBERS,
+    text: 'sighted(turn, caller, request, memberId)',
+    broken: '',
+    ...byShortRuns,
+  },
+]
+
+export const rules: readonly Rule[] = [...voters, ...eligibleLeaders, ...mixedGroups]

@@ -2,21 +2,27 @@
 // With `--moves` partitions move between brokers meanwhile, with `--elr` the controller keeps eligible leader
 // replicas, with `--voters` controllers get and lose votes. `--open` shows it in the lab, moment by moment.
 // `--seeds FROM-TO` plays many, one after the other, and says which of them fail; `--quorum` plays random
-// schedules of the quorum's rules alone, some thousand a second.
+// schedules of the quorum's rules alone, some thousand a second. `--groups` plays short runs of coordinators
+// and their clients, whose scenes take turns; `--scene NAME` plays that one with every seed.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { playQuorum } from './quorum-seeds.ts'
+import { type Played, playQuorum } from './quorum-seeds.ts'
+import type { Scene } from '../../src/lab/scene.ts'
+import { scenes } from '../../src/lab/scenes.ts'
+import { playShortRun } from '../../src/lab/short-run.ts'
 import { simulate } from '../../src/lab/simulation.ts'
 import type { SimulationSetup } from '../../src/lab/events.ts'
 import { servePage } from '../lab/browsers.ts'
 
 const LOGS = 'logs/sim'
-const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--open | --quorum]`
+const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--open | --quorum | --groups [--scene ${scenes.map(({ name }) => name).join('|')}]]`
 
 interface Asked extends Required<Omit<SimulationSetup, 'seed'>> {
   readonly from: number
   readonly to: number
   readonly isQuorum: boolean
+  readonly isShort: boolean
+  readonly scene: Scene | undefined
   readonly isOpened: boolean
 }
 
@@ -29,7 +35,8 @@ async function main(args: readonly string[]): Promise<number> {
     return 2
   }
   if (asked.isOpened) return open(asked)
-  return asked.from === asked.to && !asked.isQuorum ? show(asked) : playAll(asked)
+  if (asked.from < asked.to || asked.isQuorum) return playAll(asked)
+  return asked.isShort ? showShort(asked) : show(asked)
 }
 
 function read(args: readonly string[]): Asked | undefined {
@@ -40,6 +47,8 @@ function read(args: readonly string[]): Asked | undefined {
     nodes: { ...text, default: '3' },
     minutes: { ...text, default: '2' },
     quorum: { type: 'boolean', default: false },
+    groups: { type: 'boolean', default: false },
+    scene: text,
     moves: { type: 'boolean', default: false },
     elr: { type: 'boolean', default: false },
     voters: { type: 'boolean', default: false },
@@ -50,10 +59,12 @@ function read(args: readonly string[]): Asked | undefined {
     const range = /^(\d+)(?:-(\d+))?$/.exec(values.seeds ?? values.seed ?? '')
     const [from, to] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])]
     const [nodes, minutes] = [Number(values.nodes), Number(values.minutes)]
+    const { quorum: isQuorum, groups: isShort, open: isOpened, moves, elr, voters } = values
+    const scene = scenes.find(({ name }) => isShort && name === values.scene)
+    if (values.scene !== scene?.name || (isShort && (isQuorum || isOpened))) return undefined
     const isGood = from <= to && (nodes === 3 || nodes === 5) && minutes > 0
-    const { quorum: isQuorum, open: isOpened, moves, elr, voters } = values
     const kind = { nodes, minutes, moves, elr, voters }
-    return isGood ? { ...kind, from, to, isQuorum, isOpened } : undefined
+    return isGood ? { ...kind, from, to, isQuorum, isShort, scene, isOpened } : undefined
   } catch {
     return undefined
   }
@@ -68,6 +79,13 @@ async function show({ from: seed, ...settings }: Asked): Promise<number> {
   return failure === undefined ? 0 : 1
 }
 
+async function showShort({ from: seed, scene }: Asked): Promise<number> {
+  const { failure, timeline } = await playShortRun(seed, scene)
+  process.stdout.write(`${timeline.join('\n')}\n\n`)
+  process.stdout.write(`seed ${seed}: ${failure?.stack ?? 'everything has recovered'}\n`)
+  return failure === undefined ? 0 : 1
+}
+
 /** Serves the lab with that run until Ctrl-C. */
 async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<number> {
   const { address } = await servePage('dist/pages/lab', new Map())
@@ -77,7 +95,13 @@ async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<nu
   return 0
 }
 
-async function playAll({ from, to, isQuorum, ...settings }: Asked): Promise<number> {
+async function play(seed: number, asked: Asked): Promise<Played> {
+  if (asked.isQuorum) return playQuorum(seed)
+  return asked.isShort ? playShortRun(seed, asked.scene) : simulate({ ...asked, seed })
+}
+
+async function playAll(asked: Asked): Promise<number> {
+  const { from, to } = asked
   const startedAt = performance.now()
   let failures = 0
   let toldAt = startedAt
@@ -88,13 +112,11 @@ async function playAll({ from, to, isQuorum, ...settings }: Asked): Promise<numb
     process.stdout.write(process.stdout.isTTY ? `\r${line}` : `${line}\n`)
   }
   for (let seed = from; seed <= to; seed++) {
-    const { failure, timeline } = isQuorum
-      ? playQuorum(seed)
-      : await simulate({ seed, ...settings })
+    const { failure, timeline } = await play(seed, asked)
     if (failure !== undefined) {
       failures++
       mkdirSync(LOGS, { recursive: true })
-      const file = `${LOGS}/seed-${seed}.log`
+      const file = `${LOGS}/${asked.isShort ? 'groups' : 'seed'}-${seed}.log`
       writeFileSync(file, `${timeline.join('\n')}\n${failure.stack}\n`)
       process.stdout.write(`seed ${seed}: ${failure.message.slice(0, 200)} (${file})\n`)
     }
