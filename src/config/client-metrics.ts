@@ -1,4 +1,5 @@
 // What may be set in a client metrics subscription (KIP-714), and which clients its patterns mean.
+import { JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { clientMetricsKeys } from './keys/client-metrics.ts'
 import type { Key } from './keys/key.ts'
@@ -18,10 +19,10 @@ const PROPERTIES = [
 
 export type ClientProperty = (typeof PROPERTIES)[number]
 
-export interface ClientPattern {
+interface ClientPattern {
   readonly property: ClientProperty
   /** Of the whole value. */
-  readonly pattern: RegExp
+  readonly pattern: JavaPattern
 }
 
 export interface SubscriptionFault {
@@ -52,20 +53,45 @@ export function clientMetricsFault(
   }
   const match = parseLenient(clientMetricsKeys.match, values.get('match') ?? '')
   const patterns = typeof match === 'string' ? [] : (match.value as readonly string[])
-  const strange = patterns.find((text) => clientPattern(text) === undefined)
-  if (strange === undefined) return undefined
-  return { kind: 'value', sentence: `Illegal client matching pattern: ${strange}` }
+  for (const text of patterns) {
+    const why = clientPattern(text)
+    if (typeof why !== 'string') continue
+    return { kind: 'value', sentence: `Illegal client matching pattern: ${text} (${why})` }
+  }
+  return undefined
 }
 
-/** Such as `client_id=payments-.*`; undefined where that is none. */
-export function clientPattern(text: string): ClientPattern | undefined {
+/** Whether the patterns of a subscription mean that client. Of several for one property the last
+ * counts, as in Apache Kafka. One that is not valid, or too costly for a value, fits nothing. */
+export function fitsClient(
+  patterns: readonly string[],
+  client: Readonly<Record<ClientProperty, string>>,
+): boolean {
+  const byProperty = new Map<ClientProperty, JavaPattern>()
+  for (const text of patterns) {
+    const read = clientPattern(text)
+    if (typeof read === 'string') return false
+    byProperty.set(read.property, read.pattern)
+  }
+  try {
+    return [...byProperty].every(([property, pattern]) => pattern.matches(client[property]))
+  } catch (error) {
+    if (error instanceof MatchTooCostly) return false
+    throw error
+  }
+}
+
+/** Such as `client_id=payments-.*`, with an expression of Java; or why that is none. */
+function clientPattern(text: string): ClientPattern | string {
   const [name = '', expression, ...rest] = text.split('=')
   const property = PROPERTIES.find((one) => one === name.trim())
-  if (property === undefined || !expression || rest.length > 0) return undefined
+  if (property === undefined) return `allowed before the = are ${PROPERTIES.join(', ')}`
+  if (!expression || rest.some((more) => more !== '')) return 'it needs one = with an expression'
   try {
-    return { property, pattern: new RegExp(`^(?:${expression.trim()})$`) }
-  } catch {
-    return undefined
+    return { property, pattern: new JavaPattern(expression.trim()) }
+  } catch (error) {
+    if (error instanceof PatternError) return error.message
+    throw error
   }
 }
 

@@ -1,11 +1,12 @@
 // Which metrics a client should push (KIP-714): those of the subscriptions whose patterns fit it.
 // As long as nobody has made a subscription, all of them, for the console shows them.
 import { crc32c } from '../../protocol/records/crc32c.ts'
-import { clientPattern, type ClientProperty } from '../config/client-metrics.ts'
+import { fitsClient } from '../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../config/describe.ts'
 import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
 import { javaAddress } from '../net/java-address.ts'
 import type { Connection } from '../net/connection.ts'
+import { javaAddress } from '../net/java-address.ts'
 
 export interface Subscription {
   readonly id: number
@@ -56,22 +57,17 @@ function valuesOf(image: MetadataImage, name: string): Values {
   return { metrics: list('metrics'), match: list('match'), intervalMs }
 }
 
-/** Every pattern has to fit the whole value of its property. */
 function fits(
   patterns: readonly string[],
   instanceId: string,
   { clientId, softwareName, softwareVersion, socket }: Parameters<typeof subscriptionOf>[2],
 ): boolean {
-  const properties: Readonly<Record<ClientProperty, string>> = {
+  return fitsClient(patterns, {
     client_instance_id: instanceId,
     client_id: clientId ?? '',
     client_software_name: softwareName,
     client_software_version: softwareVersion,
     client_source_address: javaAddress(socket.remote.host),
     client_source_port: `${socket.remote.port}`,
-  }
-  return patterns.every((text) => {
-    const wanted = clientPattern(text)
-    return wanted?.pattern.test(properties[wanted.property]) === true
   })
 }

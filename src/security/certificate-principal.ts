@@ -1,5 +1,7 @@
 // The principal of a client that showed a certificate: its distinguished name as Java writes it
 // (RFC 2253), shortened by ssl.principal.mapping.rules (KIP-371).
+import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
+import { usageFailure } from '../config/start-failure.ts'
 
 /** The attributes that Java names; others stand as numbers with their encoded value. */
 const NAMED = new Set(['CN', 'C', 'L', 'ST', 'O', 'OU', 'STREET', 'DC', 'UID'])
@@ -47,41 +49,88 @@ function attribute(text: string): string {
   return `${NUMBERS[type] ?? type}=#${encoded.toString('hex')}`
 }
 
+/** Throws where no rule fits, or where it cannot be said whether one does. */
 export type MapName = (distinguishedName: string) => string
 
+const KEY = 'ssl.principal.mapping.rules'
+
 /** Compiles ssl.principal.mapping.rules: `RULE:pattern/replacement/[LU]` and DEFAULT, of which the
- * first that fits counts. Throws where a rule has another form. */
+ * first that fits counts. Pattern and replacement are Java's. Throws StartFailure. */
 export function principalMapping(rules: string): MapName {
-  const compiled = splitRules(rules).map(compile)
+  const compiled = splitRules(rules).map((rule) => ({ text: rule[0], map: compile(rule) }))
   return (name) => {
-    for (const rule of compiled) {
-      const mapped = rule(name)
-      if (mapped !== undefined) return mapped
+    for (const { text, map } of compiled) {
+      try {
+        const mapped = map(name)
+        if (mapped !== undefined) return mapped
+      } catch (error) {
+        if (!(error instanceof MatchTooCostly)) throw error
+        // The next rule could give the client another name than this one would.
+        throw new Error(`${text} of ${KEY} gives up on ${name}: ${error.message}`, { cause: error })
+      }
     }
-    throw new Error(`no rule of ssl.principal.mapping.rules fits ${name}`)
+    throw new Error(`no rule of ${KEY} fits ${name}`)
   }
 }
 
-function splitRules(rules: string): string[] {
-  const text = rules.trim() === '' ? 'DEFAULT' : rules.trim()
-  const found: readonly string[] =
-    text.match(/DEFAULT|RULE:(?:\\.|[^\\/])*\/(?:\\.|[^\\/])*\/[LU]?/g) ?? []
-  const rest = found.reduce((left, rule) => left.replace(rule, ''), text)
-  if (/[^\s,]/.test(rest)) {
-    throw new Error(`ssl.principal.mapping.rules: '${rest.replace(/^[\s,]+/, '')}' is no rule`)
+function splitRules(rules: string): RegExpExecArray[] {
+  const form = /DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)/y
+  const found: RegExpExecArray[] = []
+  const afterCommas = (text: string): string => text.replace(/^[\s,]+/, '')
+  for (let rest = afterCommas(rules.trim() || 'DEFAULT'); rest !== '';) {
+    form.lastIndex = 0
+    const rule = form.exec(rest)
+    if (rule === null) {
+      throw usageFailure(
+        `${KEY}: '${rest}' is no rule: allowed are DEFAULT and RULE:pattern/replacement/[LU].`,
+      )
+    }
+    found.push(rule)
+    rest = afterCommas(rest.slice(rule[0].length))
   }
-  return [...found]
+  return found
 }
 
-function compile(rule: string): (name: string) => string | undefined {
-  if (rule === 'DEFAULT') return (name) => name
-  const [, pattern, replacement, letters] =
-    /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/.exec(rule)!
-  const expression = new RegExp(`^(?:${pattern})$`)
-  return (name) => {
-    if (!expression.test(name)) return undefined
-    const mapped = name.replace(expression, replacement!)
-    if (letters === 'L') return mapped.toLowerCase()
-    return letters === 'U' ? mapped.toUpperCase() : mapped
+function compile(rule: RegExpExecArray): (name: string) => string | undefined {
+  const [text, source, template, letters] = rule
+  if (source === undefined) return (name) => name
+  try {
+    const pattern = new JavaPattern(source)
+    const replacement = replacementOf(template!, pattern)
+    return (name) => {
+      if (!pattern.matches(name)) return undefined
+      // As in Apache Kafka, what is replaced is searched anew: `(.*)` is found twice in each name.
+      const mapped = pattern.replaceAll(name, replacement)
+      if (letters === 'L') return mapped.toLowerCase()
+      return letters === 'U' ? mapped.toUpperCase() : mapped
+    }
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error
+    throw usageFailure(`${KEY}: the rule ${text} cannot be used: ${error.message}.`)
   }
+}
+
+/** `$1` and `${name}` are groups, and a backslash keeps the next character as it is. Throws
+ * PatternError for what would fail at each login in Apache Kafka. */
+function replacementOf(template: string, pattern: JavaPattern): (groups: Groups) => string {
+  const found = template.matchAll(/\\(.)|\$(\d+)|\$\{(\w+)\}|./gsu)
+  const pieces = [...found].flatMap(([whole, escaped, digits, name]): (string | number)[] => {
+    if (digits !== undefined) return numberedGroup(digits, pattern.groupCount)
+    if (name === undefined && whole !== '$') return [escaped ?? whole]
+    const index = pattern.groupNames.get(name ?? '')
+    if (index === undefined) throw new PatternError(`${whole} in its replacement names no group`)
+    return [index]
+  })
+  return (groups) =>
+    pieces.map((piece) => (typeof piece === 'number' ? (groups[piece] ?? '') : piece)).join('')
+}
+
+/** As many digits as name a group. Apache Kafka keeps as text a number that names none. */
+function numberedGroup(digits: string, groupCount: number): (string | number)[] {
+  for (let length = digits.length; length > 0; length--) {
+    const index = Number(digits.slice(0, length))
+    if (index <= groupCount) return [index, digits.slice(length)]
+  }
+  if (groupCount === 0) throw new PatternError(`$${digits} in its replacement names no group`)
+  return [`$${digits}`]
 }

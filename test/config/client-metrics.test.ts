@@ -1,6 +1,6 @@
 // Kafka's own answers stand in test/oracle/scenarios/32-configs.ts.
 import { expect, test } from 'vitest'
-import { clientMetricsFault, clientPattern } from '../../src/config/client-metrics.ts'
+import { clientMetricsFault, fitsClient } from '../../src/config/client-metrics.ts'
 
 const faultOf = (values, name = 'all') => clientMetricsFault(name, new Map(Object.entries(values)))
 
@@ -21,6 +21,7 @@ test.each([
   [{ match: 'client_id' }, 'value', 'Illegal client matching pattern: client_id'],
   [{ match: 'client_id=a=b' }, 'value', 'Illegal client matching pattern: client_id=a=b'],
   [{ match: 'client_id=(' }, 'value', 'Illegal client matching pattern: client_id=('],
+  [{ match: 'client_id=(?x)a' }, 'value', 'client_id=(?x)a (the flag x is not known here)'],
   [{ match: 'colour=red' }, 'value', 'Illegal client matching pattern: colour=red'],
 ])('%j may not be set', (values, kind, words) => {
   expect(faultOf(values)).toMatchObject({ kind, sentence: expect.stringContaining(words) })
@@ -30,8 +31,21 @@ test('a subscription has a name', () => {
   expect(faultOf({}, '')).toMatchObject({ kind: 'request' })
 })
 
+const fits = (id, ...patterns) => fitsClient(patterns, { client_id: id } as never)
+
 test('a pattern is about the whole value', () => {
-  const { property, pattern } = clientPattern('client_id = a|b')!
-  expect(property).toBe('client_id')
-  expect(['a', 'b', 'ab'].map((id) => pattern.test(id))).toEqual([true, true, false])
+  expect(['a', 'b', 'ab'].map((id) => fits(id, 'client_id = a|b'))).toEqual([true, true, false])
+})
+
+test('a pattern means what it means in Java', () => {
+  expect(faultOf({ match: 'client_id=(?i)pay-\\p{Alnum}+' })).toBeUndefined()
+  expect(fits('PAY-7', 'client_id=(?i)pay-\\p{Alnum}+')).toBe(true)
+})
+
+test('of two patterns for one property the last counts', () => {
+  expect(['a', 'b'].map((id) => fits(id, 'client_id=a', 'client_id=b'))).toEqual([false, true])
+})
+
+test('a value that would keep the broker busy fits nothing', () => {
+  expect(fits('a'.repeat(100), 'client_id=(a+)+b')).toBe(false)
 })

@@ -46,6 +46,14 @@ test('each filter leaves out the others', () => {
   expect(list({ durationFilter: 6_000, stateFilters: ['Ongoing'] }).ids).toEqual([])
 })
 
+test('the expression is one of RE2', () => {
+  expect(list({ transactionalIdPattern: '(?i)ORDERS-[[:digit:]]' }).ids).toHaveLength(2)
+  expect(list({ transactionalIdPattern: '\\pL+' }).ids).toEqual(['payments'])
+  expect(list({ transactionalIdPattern: '(?!o).*' }).errorCode).toBe(
+    errors.INVALID_REGULAR_EXPRESSION,
+  )
+})
+
 test('a regular expression has to match the whole id', () => {
   expect(list({ transactionalIdPattern: 'orders-.*' }).ids).toEqual(['orders-1', 'orders-2'])
   expect(list({ transactionalIdPattern: 'order' }).ids).toEqual([])

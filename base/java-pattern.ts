@@ -1,0 +1,219 @@
+// Regular expressions with the meaning that java.util.regex gives them, for those that an
+// administrator writes for Apache Kafka. JavaScript's engine reads many of them otherwise without a
+// word, and cannot be stopped; RE2 has no look-around and no back references. This one backtracks
+// as Java's does and counts its steps, so that no text keeps the broker busy.
+import { type CharacterSet, folded } from './java-characters.ts'
+import { type Look, parsePattern, type Repeat, type Term } from './java-pattern-syntax.ts'
+
+export { PatternError } from './java-pattern-syntax.ts'
+
+/** Neither yes nor no: the pattern needs too many steps for this text. */
+export class MatchTooCostly extends Error {
+  override readonly name = 'MatchTooCostly'
+}
+
+/** Of one call: a few hundredths of a second. */
+const MAX_STEPS = 300_000
+/** Terms that wait on the stack for what follows them: about half of the stack. */
+const MAX_DEPTH = 600
+
+/** The texts of the groups by their numbers; 0 is the whole match. */
+export type Groups = readonly (string | undefined)[]
+
+export class JavaPattern {
+  readonly groupCount: number
+  readonly groupNames: ReadonlyMap<string, number>
+  readonly #term: Term
+
+  /** Throws PatternError. */
+  constructor(source: string) {
+    const { term, groupCount, groupNames } = parsePattern(source)
+    this.#term = term
+    this.groupCount = groupCount
+    this.groupNames = groupNames
+  }
+
+  /** Whether the whole text fits. Throws MatchTooCostly. */
+  matches(text: string): boolean {
+    const search = new Search(text)
+    return search.match(this.#term, 0, (end) => end === search.text.length)
+  }
+
+  /** Replaces every match, an empty one behind another one too. Throws MatchTooCostly. */
+  replaceAll(text: string, replacement: (groups: Groups) => string): string {
+    const search = new Search(text)
+    const whole: Term = { kind: 'group', index: 0, body: this.#term }
+    let result = ''
+    let copied = 0
+    let from = 0
+    while (from <= search.text.length) {
+      const found = search.find(whole, from)
+      if (found === undefined) break
+      const groups = Array.from(search.captures, (span) => span && search.textOf(span))
+      result += search.textOf([copied, found[0]]) + replacement(groups)
+      copied = found[1]
+      from = found[1] + (found[0] === found[1] ? 1 : 0)
+    }
+    return result + search.textOf([copied, search.text.length])
+  }
+}
+
+type Span = readonly [start: number, end: number]
+
+/** Whether the rest of the pattern fits from there on. */
+type Rest = (at: number) => boolean
+
+class Search {
+  /** Code points. */
+  readonly text: readonly number[]
+  captures: (Span | undefined)[] = []
+  #steps = 0
+  #depth = 0
+
+  constructor(text: string) {
+    this.text = Array.from(text, (one) => one.codePointAt(0)!)
+  }
+
+  textOf([start, end]: Span): string {
+    return this.text
+      .slice(start, end)
+      .map((code) => String.fromCodePoint(code))
+      .join('')
+  }
+
+  /** The first match of group 0 that starts at `from` or later. */
+  find(whole: Term, from: number): Span | undefined {
+    this.captures = []
+    for (let at = from; at <= this.text.length; at++) {
+      if (this.match(whole, at, () => true)) return this.captures[0]
+    }
+    return undefined
+  }
+
+  match(term: Term, at: number, rest: Rest): boolean {
+    this.#step()
+    if (++this.#depth > MAX_DEPTH) throw new MatchTooCostly('it repeats a group too often')
+    const isMatch = this.#matchKind(term, at, rest)
+    this.#depth--
+    return isMatch
+  }
+
+  #matchKind(term: Term, at: number, rest: Rest): boolean {
+    switch (term.kind) {
+      case 'character':
+        return this.#holds(term.set, at) && rest(at + 1)
+      case 'place':
+        return term.holds(this.text, at) && rest(at)
+      case 'sequence':
+        return this.#sequence(term.terms, 0, at, rest)
+      case 'choice':
+        return term.terms.some((one) => this.match(one, at, rest))
+      case 'group':
+        return this.match(term.body, at, (end) => this.#capture(term.index, [at, end], rest))
+      case 'atomic': {
+        const end = this.#firstEnd(term.body, at)
+        return end !== undefined && rest(end)
+      }
+      case 'look':
+        return this.#sees(term, at) !== term.isNegative && rest(at)
+      case 'reference': {
+        const span = this.captures[term.index]
+        if (span === undefined) return false
+        for (let i = span[0]; i < span[1]; i++) {
+          const wanted = folded(this.text[i]!, term.letterCase)
+          const isSame = (code: number): boolean => folded(code, term.letterCase) === wanted
+          if (!this.#holds(isSame, at + i - span[0])) return false
+        }
+        return rest(at + span[1] - span[0])
+      }
+      case 'repeat':
+        if (term.mode === 'possessive') return this.#possess(term, at, rest)
+        if (term.body.kind === 'character') return this.#run(term, term.body.set, at, rest)
+        return this.#repeat(term, 0, at, rest)
+    }
+  }
+
+  #sequence(terms: readonly Term[], first: number, start: number, rest: Rest): boolean {
+    let at = start
+    for (let i = first; i < terms.length; i++) {
+      const term = terms[i]!
+      if (term.kind !== 'character') {
+        return this.match(term, at, (end) => this.#sequence(terms, i + 1, end, rest))
+      }
+      if (!this.#holds(term.set, at++)) return false
+    }
+    return rest(at)
+  }
+
+  #capture(index: number, span: Span, rest: Rest): boolean {
+    const before = this.captures[index]
+    this.captures[index] = span
+    if (rest(span[1])) return true
+    this.captures[index] = before
+    return false
+  }
+
+  #sees({ body, behind }: Look, at: number): boolean {
+    if (behind === undefined) return this.#firstEnd(body, at) !== undefined
+    for (let start = at - behind[0]; start >= Math.max(0, at - behind[1]); start--) {
+      if (this.match(body, start, (end) => end === at)) return true
+    }
+    return false
+  }
+
+  /** A repeated character needs no stack, however long the text is. */
+  #run({ min, max, mode }: Repeat, set: CharacterSet, at: number, rest: Rest): boolean {
+    let count = 0
+    const takesMore = (): boolean => count < max && this.#holds(set, at + count)
+    const first = mode === 'greedy' ? max : min
+    while (count < first && takesMore()) count++
+    while (count >= min) {
+      this.#step()
+      if (rest(at + count)) return true
+      if (mode === 'greedy') count--
+      else if (takesMore()) count++
+      else break
+    }
+    return false
+  }
+
+  /** A round that takes nothing is the last one. */
+  #repeat(term: Repeat, count: number, at: number, rest: Rest): boolean {
+    const again = (): boolean =>
+      count < term.max &&
+      this.match(term.body, at, (end) =>
+        end === at ? rest(end) : this.#repeat(term, count + 1, end, rest),
+      )
+    if (count < term.min) return again()
+    return term.mode === 'greedy' ? again() || rest(at) : rest(at) || again()
+  }
+
+  #possess({ body, min, max }: Repeat, start: number, rest: Rest): boolean {
+    let at = start
+    for (let count = 0; count < max; count++) {
+      const end = this.#firstEnd(body, at)
+      if (end === undefined && count < min) return false
+      if (end === undefined || (end === at && count >= min)) break
+      at = end
+    }
+    return rest(at)
+  }
+
+  #firstEnd(term: Term, at: number): number | undefined {
+    let found: number | undefined
+    this.match(term, at, (end) => {
+      found = end
+      return true
+    })
+    return found
+  }
+
+  #holds(set: CharacterSet, at: number): boolean {
+    this.#step()
+    return at < this.text.length && set(this.text[at]!)
+  }
+
+  #step(): void {
+    if (++this.#steps > MAX_STEPS) throw new MatchTooCostly(`it needs over ${MAX_STEPS} steps`)
+  }
+}
