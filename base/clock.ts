@@ -118,3 +118,8 @@ export function isoTime(time: number): string {
 export function dateOf(time: number): Date {
   return new Date(time)
 }
+
+/** Wall time of a text such as `Dec 21 16:30:00 2026 GMT`; NaN where it names none. */
+export function parsedTime(text: string): number {
+  return WallTime.parse(text)
+}

@@ -27,10 +27,8 @@ import { topicsChange } from './assembly/topics-change.ts'
 import { shareCoordinator } from './assembly/share-coordinator.ts'
 import { ShareStateCalls } from './assembly/share-state-calls.ts'
 import { transactionCoordinator } from './assembly/transactions.ts'
-import { needsSecurity } from './config/inter-broker.ts'
 import type { ConfigLayers } from './config/layers.ts'
 import { METADATA_VERSION } from './controller/features.ts'
-import { RESOURCE_BROKER } from './controller/image.ts'
 import type { Metadata } from './controller/metadata.ts'
 import { Dispatch } from './handlers/dispatch.ts'
 import {
@@ -48,6 +46,7 @@ export type { BoundListener, RunningBroker } from './assembly/running.ts'
 export type BrokerParts = Pick<
   Node,
   | 'authorizer'
+  | 'certificates'
   | 'clock'
   | 'gateOptions'
   | 'quotas'
@@ -310,6 +309,7 @@ function partsOf(broker: Broker): Part[] {
         return partitions.closeInSlices()
       },
     },
+    certificatesOf(node),
     // The other voters need this node for a majority, as it needs them.
     { name: 'the controller', start: () => listeners.open('controller'), stop: close },
     {
@@ -338,15 +338,7 @@ function partsOf(broker: Broker): Part[] {
 }
 
 /** What a broker has and a mere controller has not. */
-function partsOfTopics({
-  on,
-  node,
-  listeners,
-  links,
-  replicas,
-  coordinators,
-  care,
-}: Broker): Part[] {
+function partsOfTopics({ on, node, links, replicas, coordinators, care }: Broker): Part[] {
   const { partitions, groups, shareStates, metadata } = node
   return [
     { name: 'the links to other brokers', stop: () => links.stop() },
@@ -382,24 +374,15 @@ function partsOfTopics({
         shareStates.topicsDeleted(removed.map(({ id }) => id))
       },
     },
-    ...(needsSecurity(on.config) ? [certificates(node, listeners, on)] : []),
     ...(on.telemetry === undefined ? [] : [replicaChanges(on.telemetry, node.id)]),
     { name: 'the care for logs', start: () => care.start(), stop: () => care.stop() },
   ]
 }
 
-/** New connections are shown the certificates that lie there after a change of the configuration.
- * */
-function certificates(node: Node, listeners: Broker['listeners'], on: Surroundings): Part {
-  return {
-    name: 'the certificates',
-    published(_image, { configs }) {
-      if (!configs.some(({ type }) => type === RESOURCE_BROKER)) return
-      void on
-        .security?.()
-        .then(({ renewCertificates }) =>
-          renewCertificates(on, node.configLayers(), (name, tls) => listeners.renew(name, tls)),
-        )
-    },
+/** Before its first image a node has the certificates that its own metadata log names. */
+function certificatesOf(node: Node): Part {
+  const follow = (): void => {
+    if (node.metadata.image().offset >= 0) node.certificates?.follow(node.configLayers())
   }
+  return { name: 'the certificates', start: follow, published: follow }
 }

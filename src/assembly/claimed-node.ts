@@ -14,14 +14,16 @@ import type { Connection, OnRequest } from '../net/connection.ts'
 import type { Network } from '../net/network.ts'
 import { ConnectionCount } from '../net/connection-count.ts'
 import { HostNames } from '../net/host-names.ts'
+import type { ScramUser } from '../security/scram-user.ts'
 import { BoundListeners } from './bound-listeners.ts'
 import { configuredVoters, type Controllers, controllersOf, isController } from './cluster.ts'
 import { sharedClusterId } from './cluster-id.ts'
 import { connectionContext } from './connection-context.ts'
 import type { Parts } from './parts.ts'
 import { connectionRates } from './quotas.ts'
-import type { Door } from './listener-security.ts'
+import type { Door, NodeCertificates } from './listener-security.ts'
 import { configuredFeatures } from './first-features.ts'
+import { storedLayers } from './stored-layers.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Who answers what the listeners receive. It is there before the first of them is opened. */
@@ -37,6 +39,8 @@ export interface ClaimedNode {
   readonly identity: OpenedIdentity
   readonly controllers: Controllers
   readonly listeners: BoundListeners
+  /** undefined where no connection is secured. */
+  readonly certificates: NodeCertificates | undefined
   /** The ways to other nodes, encrypted and logged in as their listeners ask. */
   readonly toControllers: Network
   readonly toBrokers: Network
@@ -45,8 +49,6 @@ export interface ClaimedNode {
   /** Called once, before a listener is opened. */
   serveWith(server: Server): void
 }
-
-const NO_DOORS: ReadonlyMap<string, Door> = new Map()
 
 /** Throws StartFailure. Whatever it has taken is a part, and given back when the parts stop. */
 export async function claimNode(on: Surroundings, parts: Parts): Promise<ClaimedNode> {
@@ -58,11 +60,8 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
   await parts.start([{ name: 'the lock of the data directory', stop: () => lock.release() }])
 
   let server: Server | undefined
-  const security = needsSecurity(config) ? await on.security?.() : undefined
-  if (security === undefined && needsSecurity(config)) {
-    throw usageFailure('This broker has plain listeners only: leave out TLS and SASL.')
-  }
-  const doors = (await security?.openDoors(on, () => server?.image())) ?? NO_DOORS
+  const secured = await securityOf(on, inspection, () => server?.image())
+  const { doors, certificates, toControllers, toBrokers, users } = secured
   const names = new HostNames({ ...on, warn: (line) => on.log.warn(line) })
   const listeners = new BoundListeners(names)
   const layers = (): ConfigLayers => server?.layers() ?? staticLayers(config)
@@ -83,16 +82,14 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
   await parts.start([{ name: 'listeners', stop: () => listeners.close() }])
   await names.prepare(connectionLimits(layers()).exceptions)
   await bind()
+  for (const { name } of config.listeners) {
+    certificates?.watch(name, (tls) => listeners.renew(name, tls))
+  }
 
   const nodeId = inspection.nodeId ?? config.nodeId
   const controllers = controllersOf(config, nodeId, inspection.voters)
-  const { toControllers, toBrokers } = (await security?.waysToOthers(on)) ?? {
-    toControllers: on.network,
-    toBrokers: on.network,
-  }
   const asking = { ...on, network: toControllers }
   const clusterId = await on.fromOthers(clusterIdToTake(asking, inspection, controllers))
-  const users = security?.firstUsers(on) ?? []
   const identity = openIdentity({
     ...on,
     clusterId,
@@ -111,7 +108,33 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     loaded = undefined
     return taken
   }
-  return { identity, controllers, listeners, toControllers, toBrokers, takeLoaded, serveWith }
+  const ways = { certificates, toControllers, toBrokers }
+  return { identity, controllers, listeners, ...ways, takeLoaded, serveWith }
+}
+
+interface Security extends Pick<ClaimedNode, 'certificates' | 'toBrokers' | 'toControllers'> {
+  readonly doors: ReadonlyMap<string, Door>
+  /** Those that a first start makes. */
+  readonly users: readonly ScramUser[]
+}
+
+async function securityOf(
+  on: Surroundings,
+  inspection: Inspection,
+  image: () => MetadataImage | undefined,
+): Promise<Security> {
+  if (!needsSecurity(on.config)) {
+    const ways = { toControllers: on.network, toBrokers: on.network }
+    return { doors: new Map(), certificates: undefined, ...ways, users: [] }
+  }
+  const security = await on.security?.()
+  if (security === undefined) {
+    throw usageFailure('This broker has plain listeners only: leave out TLS and SASL.')
+  }
+  const certificates = new security.NodeCertificates(on, storedLayers(on.config, inspection))
+  const doors = security.openDoors(on, certificates, image)
+  const ways = security.waysToOthers(on, certificates)
+  return { doors, certificates, ...ways, users: security.firstUsers(on) }
 }
 
 /** For a directory that has none yet; undefined: a new one. */

@@ -20,6 +20,8 @@ export interface Inspection {
   /** Those that its metadata log names, or that it was formatted with; 'none' where the log is
    * empty too, 'others' where it belongs to a controller that waits to be told of them. */
   readonly voters: readonly Voter[] | 'none' | 'others' | undefined
+  /** Of its metadata log, from the newest snapshot on; none where that cannot be read. */
+  records(): LoadedDirectory['records']
   /** What was read already, as long as the files are the same. */
   unchanged(): LoadedDirectory | undefined
 }
@@ -38,6 +40,7 @@ export function inspectDirectory(
     return {
       nodeId: found?.nodeId,
       voters: found === undefined ? 'none' : votersIn(loaded?.scanned),
+      records: () => loaded?.records ?? [],
       unchanged: () => (stampOf(fs, directory) === before ? loaded : undefined),
     }
   } catch (error) {

@@ -1,24 +1,29 @@
 // Who may come in through the listeners of a broker: TLS and SASL as the configuration of each
-// listener says. Certificates are read anew when their keys are altered.
-import { type ConfigLayers, staticLayers } from '../config/layers.ts'
+// listener says; and how the node itself gets into those of others.
+import { staticLayers } from '../config/layers.ts'
 import { textOf } from '../config/file-text.ts'
 import type { Listener as ListenerConfig } from '../config/listeners.ts'
-import type { BrokerConfig } from '../config/load.ts'
-import { interBrokerListener } from '../config/inter-broker.ts'
-import { type ListenerValue, listenerValues } from '../config/listener-values.ts'
+import {
+  controllerListener,
+  interBrokerListener,
+  isAlone,
+  isFirstNode,
+} from '../config/inter-broker.ts'
+import { listenerPrefix, listenerValues } from '../config/listener-values.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { scramKey } from '../controller/access.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Connection } from '../net/connection.ts'
 import type { Network } from '../net/network.ts'
-import type { ClientTls } from '../net/tls-network.ts'
 import type { TlsListening } from '../net/tls-server.ts'
 import {
   distinguishedName,
   type MapName,
   principalMapping,
 } from '../security/certificate-principal.ts'
-import { listenerTls, type ReadFile } from '../security/listener-tls.ts'
+import type { ReadFile } from '../security/configured-stores.ts'
+import { serverTls } from '../security/listener-tls.ts'
+import { withRefusalLog } from '../security/refusal-log.ts'
 import { loginModule, MECHANISMS, SaslError, saslListener } from '../security/sasl-listener.ts'
 import { type SaslListener, SaslSession } from '../security/sasl-session.ts'
 import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../security/scram.ts'
@@ -27,9 +32,12 @@ import { securedNetwork } from '../security/secured-network.ts'
 import { type ScramUser, scramUsers } from '../security/scram-user.ts'
 import { StoreError } from '../security/stores.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
-import { isBroker, isController } from './cluster.ts'
+import { isBroker } from './cluster.ts'
+import type { NodeCertificates } from './node-certificates.ts'
 import type { Surroundings } from './surroundings.ts'
 import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
+
+export { NodeCertificates } from './node-certificates.ts'
 
 /** How a listener lets clients in. */
 export interface Door {
@@ -40,15 +48,16 @@ export interface Door {
 
 /** The doors of all listeners, by name; a plain one has none. `image` is asked when somebody logs
  * in. Throws StartFailure. */
-export async function openDoors(
+export function openDoors(
   on: Surroundings,
+  certificates: NodeCertificates,
   image: () => MetadataImage | undefined,
-): Promise<ReadonlyMap<string, Door>> {
+): ReadonlyMap<string, Door> {
   const doors = new Map<string, Door>()
   for (const listener of on.config.listeners) {
     if (listener.protocol === 'PLAINTEXT') continue
     try {
-      doors.set(listener.name, await doorOf(on, listener, image))
+      doors.set(listener.name, doorOf(on, listener, certificates, image))
     } catch (error) {
       const isExpected = error instanceof StoreError || error instanceof SaslError
       if (!isExpected) throw error
@@ -59,11 +68,12 @@ export async function openDoors(
   return doors
 }
 
-async function doorOf(
+function doorOf(
   on: Surroundings,
   { name, protocol }: ListenerConfig,
+  certificates: NodeCertificates,
   image: () => MetadataImage | undefined,
-): Promise<Door> {
+): Door {
   const value = listenerValues(staticLayers(on.config), name)
   const line = (host: string, why: string): void =>
     on.peers.turnedAway(
@@ -71,7 +81,8 @@ async function doorOf(
       `connection from ${host} on ${name} refused: ${why}`,
     )
   const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL'
-  const tls = hasTls ? { tls: await listenerTls(value, fileReader(on)), refused: line } : undefined
+  const tls = hasTls ? { tls: serverTls(certificates.of(name)()), refused: line } : undefined
+  if (protocol === 'SASL_SSL') warnOfUnusedClientAuth(on, name)
   if (protocol === 'SSL') {
     const map = principalMapping(value('ssl.principal.mapping.rules'))
     return { tls, admit: (connection) => nameByCertificate(connection, map) }
@@ -86,6 +97,16 @@ async function doorOf(
     load: (url) => loadText(on, url),
   })
   return { tls, admit: (connection) => askForLogin(on, connection, sasl, line) }
+}
+
+function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string): void {
+  const wish = config.get('ssl.client.auth')
+  const own = `${listenerPrefix(listener)}ssl.client.auth`
+  if (wish === 'none' || config.explicit.has(own)) return
+  log.warn(
+    `ssl.client.auth=${wish} counts for SSL listeners only: ${listener} uses SASL_SSL and asks ` +
+      `for no certificate without ${own}=${wish}`,
+  )
 }
 
 function nameByCertificate(connection: Connection, map: MapName): void {
@@ -164,31 +185,31 @@ async function loadText(on: Surroundings, url: string): Promise<string> {
 /** How this node connects to controllers and to other brokers: as the listeners that it uses ask,
  * with the login module of that listener. A node that is alone connects to nobody. Throws
  * StartFailure. */
-export async function waysToOthers(
+export function waysToOthers(
   on: Surroundings,
-): Promise<{ readonly toControllers: Network; readonly toBrokers: Network }> {
+  certificates: NodeCertificates,
+): { readonly toControllers: Network; readonly toBrokers: Network } {
   const { config } = on
-  const controller = config.get('controller.listener.names')?.[0]
+  const ofBrokers = isBroker(config) ? interBrokerListener(config) : undefined
+  const ofControllers = controllerListener(config)
   return {
-    toControllers: await wayTo(on, controller, 'sasl.mechanism.controller.protocol'),
-    toBrokers: await wayTo(on, interBrokerListener(config), 'sasl.mechanism.inter.broker.protocol'),
+    toControllers: wayTo(on, certificates, ofControllers, 'sasl.mechanism.controller.protocol'),
+    toBrokers: wayTo(on, certificates, ofBrokers, 'sasl.mechanism.inter.broker.protocol'),
   }
 }
 
-async function wayTo(
+function wayTo(
   on: Surroundings,
+  certificates: NodeCertificates,
   listener: string | undefined,
   mechanismKey: 'sasl.mechanism.controller.protocol' | 'sasl.mechanism.inter.broker.protocol',
-): Promise<Network> {
+): Network {
   const { config, network } = on
-  const protocol = config.protocols.get(listener?.toUpperCase() ?? '') ?? 'PLAINTEXT'
-  const isFirst = config.get('controller.quorum.voters').length < 2 && isCombined(config)
-  // Without a port for them no other nodes can join.
-  const isAlone = isFirst && !config.listeners.some(({ isController }) => isController)
-  if (listener === undefined || protocol === 'PLAINTEXT' || isAlone) return network
+  const protocol = config.protocols.get(listener ?? '') ?? 'PLAINTEXT'
+  if (listener === undefined || protocol === 'PLAINTEXT' || isAlone(config)) return network
   const value = listenerValues(staticLayers(config), listener)
   try {
-    const tls = protocol.endsWith('SSL') ? await ownTls(value, fileReader(on)) : undefined
+    const tls = protocol.endsWith('SSL') ? certificates.of(listener) : undefined
     const mechanism = config.get(mechanismKey)
     if (protocol.startsWith('SASL') && !MECHANISMS.includes(mechanism)) {
       throw new SaslError(`${mechanismKey} is ${mechanism}: allowed are ${MECHANISMS.join(', ')}.`)
@@ -196,23 +217,16 @@ async function wayTo(
     const login = protocol.startsWith('SASL')
       ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(on)).options)
       : undefined
-    return securedNetwork(network, { tls, login }, on)
+    return withRefusalLog(securedNetwork(network, { tls, login }, on), on.clock, (address, why) =>
+      on.log.warn(`no connection to the node at ${address} (${listener}, ${protocol}): ${why}`),
+    )
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof SaslError)) throw error
     const why = `Other nodes listen with ${protocol} on ${listener}: ${error.message}`
-    if (!isFirst) throw usageFailure(why)
+    if (!isFirstNode(config)) throw usageFailure(why)
     on.log.warn(`No other node can join this one. ${why}`)
     return network
   }
-}
-
-function isCombined(config: BrokerConfig): boolean {
-  return isBroker(config) && isController(config)
-}
-
-async function ownTls(value: ListenerValue, read: ReadFile): Promise<ClientTls> {
-  const { key, chain, trusted } = await listenerTls(value, read)
-  return { key, chain, trusted, checksHost: value('ssl.endpoint.identification.algorithm') !== '' }
 }
 
 /** Those that a first start makes. Throws StartFailure. */
@@ -223,22 +237,5 @@ export function firstUsers({ config, random }: Surroundings): ScramUser[] {
     return scramUsers(text, random)
   } catch (error) {
     throw error instanceof SaslError ? usageFailure(`samsa.scram.users: ${error.message}`) : error
-  }
-}
-
-/** After a change of a broker's configuration: new connections are shown the certificates that lie
- * there now. Those that cannot be read leave the old ones in place. */
-export async function renewCertificates(
-  on: Surroundings,
-  layers: ConfigLayers,
-  renew: (listener: string, tls: TlsListening['tls']) => void,
-): Promise<void> {
-  for (const { name, protocol } of on.config.listeners) {
-    if (protocol !== 'SSL' && protocol !== 'SASL_SSL') continue
-    try {
-      renew(name, await listenerTls(listenerValues(layers, name), fileReader(on)))
-    } catch (error) {
-      on.log.warn(`${name} keeps its certificate: ${(error as Error).message}`)
-    }
   }
 }

@@ -43,7 +43,7 @@ const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
 
 export function nodeOf(
   on: Surroundings & { readonly layers: () => ConfigLayers },
-  { identity, listeners }: Pick<ClaimedNode, 'identity' | 'listeners'>,
+  { identity, listeners, certificates }: ClaimedNode,
   parts: NodeParts,
 ): Node {
   const { config, clock, random, turn, fs, directory } = on
@@ -101,6 +101,7 @@ export function nodeOf(
       listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
     configLayers: on.layers,
+    certificates,
     groupConfig: groupConfigs(on.layers, () => parts.metadata.image()),
     diskSpace: () => ({ directory, ...fs.space(directory) }),
     parked: new Set<Parked>(),

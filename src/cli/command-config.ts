@@ -1,8 +1,8 @@
 // --command-config FILE: how a command logs in, in the properties of Java's clients.
-import { usageFailure } from '../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { parseProperties } from '../config/properties.ts'
-import { readFile } from '../../storage/fs/whole-file.ts'
-import { type CommandContext, readText } from './context.ts'
+import type { ClientProperties } from '../security/client-security.ts'
+import { type CommandContext, latestText, readText } from './context.ts'
 
 /** The same command on a network whose connections are encrypted and logged in as the file says.
  * Throws StartFailure when somebody connects and the file is wrong. */
@@ -15,16 +15,17 @@ export function withCommandConfig(
   return {
     ...context,
     network: async () => {
-      const [{ clientSecurity }, { securedNetwork }] = await Promise.all([
+      const [{ clientSecurity }, { storeReader }, { securedNetwork }] = await Promise.all([
         import('../security/client-security.ts'),
+        import('../security/configured-stores.ts'),
         import('../security/secured-network.ts'),
       ])
-      const properties = new Map(parseProperties(text).map(({ name, value }) => [name, value]))
-      const read = (name: string): Buffer | undefined => readFile(context.fs, name)
+      const properties = propertiesOf(text)
+      const latest = latestProperties(context, path, properties)
       try {
         return securedNetwork(
           await context.network(),
-          await clientSecurity(properties, read),
+          await clientSecurity(properties, storeReader(context.fs), latest),
           context,
         )
       } catch (error) {
@@ -33,4 +34,27 @@ export function withCommandConfig(
       }
     },
   }
+}
+
+/** The file may come to name other stores. One that is gone or half written changes nothing. */
+function latestProperties(
+  context: CommandContext,
+  path: string,
+  first: ClientProperties,
+): () => ClientProperties {
+  const text = latestText(context, path, '')
+  let last = first
+  return () => {
+    try {
+      const found = propertiesOf(text())
+      if (found.get('security.protocol') === first.get('security.protocol')) last = found
+    } catch (error) {
+      if (!(error instanceof StartFailure)) throw error
+    }
+    return last
+  }
+}
+
+function propertiesOf(text: string): ClientProperties {
+  return new Map(parseProperties(text).map(({ name, value }) => [name, value]))
 }

@@ -10,7 +10,7 @@ import type { ConsoleDoor, DoorOptions } from './console-door.ts'
 import type { Environment } from '../config/environment.ts'
 import { textOf } from '../config/file-text.ts'
 import type { Question } from '../telemetry/report.ts'
-import { usageFailure } from '../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Machine } from './machine.ts'
 import type { Programs } from './run/programs.ts'
 
@@ -70,4 +70,19 @@ export function readText(context: CommandContext, path: string): string {
   throw usageFailure(
     `Cannot read ${path}: its encoding is none of UTF-8, UTF-16 and Latin-1: save it as UTF-8.`,
   )
+}
+
+/** For a file that may be replaced while a command runs. Where it is empty or cannot be read, the
+ * function returns the text from before, in the beginning `first`. */
+export function latestText(context: CommandContext, path: string, first: string): () => string {
+  let last = first
+  return () => {
+    try {
+      // A pipe would wait for another writer.
+      if (context.fs.stat(path)?.kind === 'file') last = readText(context, path) || last
+    } catch (error) {
+      if (!(error instanceof StartFailure) && codeOf(error) === '') throw error
+    }
+    return last
+  }
 }

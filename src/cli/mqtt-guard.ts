@@ -13,13 +13,13 @@ import { javaAddress } from '../net/java-address.ts'
 import { ANONYMOUS } from '../net/session.ts'
 import type { TlsListening } from '../net/tls-server.ts'
 import { distinguishedName, principalMapping } from '../security/certificate-principal.ts'
-import { listenerTls } from '../security/listener-tls.ts'
 import { PasswordLogin } from '../security/password-login.ts'
 import { plainUsers } from '../security/plain.ts'
 import { loginModule, SaslError } from '../security/sasl-listener.ts'
 import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../security/scram.ts'
 import { StoreError } from '../security/stores.ts'
 import type { CommandContext } from './context.ts'
+import { storedTls } from './stored-tls.ts'
 
 export interface GuardSurroundings {
   readonly context: CommandContext
@@ -63,7 +63,7 @@ async function entrance(
   const read = (path: string): Buffer | undefined => readFile(context.fs, path)
   try {
     const hasTls = protocol.endsWith('SSL')
-    const tls = hasTls ? { tls: await listenerTls(value, read), refused } : undefined
+    const tls = hasTls ? { tls: storedTls(context, config, name), refused } : undefined
     if (protocol === 'SSL') {
       const map = principalMapping(value('ssl.principal.mapping.rules'))
       return { tls, identify: ({ peerSubject }) => certified(peerSubject, map) }

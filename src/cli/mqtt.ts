@@ -8,7 +8,7 @@ import { createLogger } from '../telemetry/log.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { withCommandConfig } from './command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from './connection.ts'
-import { type CommandContext, readText } from './context.ts'
+import { type CommandContext, latestText, readText } from './context.ts'
 import { ROUTE_OPTIONS } from './mqtt-options.ts'
 import { deadLetterTopicOf, routesOf } from './mqtt-routes.ts'
 
@@ -50,7 +50,8 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     context.environment,
   )
   const caFile = options['ca-file']
-  const ca = caFile === undefined ? {} : { ca: readText(context, caFile) }
+  const ca =
+    caFile === undefined ? {} : { ca: latestText(context, caFile, readText(context, caFile)) }
   if (caFile !== undefined && !isSecure) {
     throw usageFailure('--ca-file needs --connect mqtts://HOST, a connection over TLS.')
   }

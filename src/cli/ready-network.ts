@@ -1,14 +1,13 @@
 // How `samsa ready` reaches a broker that listens with TLS: whose certificate it is does not matter
 // to who only asks whether requests are served.
-import { readFile } from '../../storage/fs/whole-file.ts'
-import { staticLayers } from '../config/layers.ts'
 import type { Listener } from '../config/listeners.ts'
-import { listenerValues } from '../config/listener-values.ts'
 import type { BrokerConfig } from '../config/load.ts'
+import { usageFailure } from '../config/start-failure.ts'
 import type { Network } from '../net/network.ts'
-import { listenerTls } from '../security/listener-tls.ts'
 import { securedNetwork } from '../security/secured-network.ts'
+import { StoreError } from '../security/stores.ts'
 import type { CommandContext } from './context.ts'
+import { storedTls } from './stored-tls.ts'
 
 /** Shows the broker its own certificate, which it accepts where it asks for one. */
 export async function readyNetwork(
@@ -16,8 +15,10 @@ export async function readyNetwork(
   config: BrokerConfig,
   { name }: Listener,
 ): Promise<Network> {
-  const value = listenerValues(staticLayers(config), name)
-  const { key, chain } = await listenerTls(value, (path) => readFile(context.fs, path))
-  const tls = { trusted: [], key, chain, checksHost: false, acceptsAll: true }
-  return securedNetwork(await context.network(), { tls, login: undefined }, context)
+  try {
+    const tls = { ...storedTls(context, config, name), checksHost: false, acceptsAll: true }
+    return securedNetwork(await context.network(), { tls: () => tls, login: undefined }, context)
+  } catch (error) {
+    throw error instanceof StoreError ? usageFailure(`${name}: ${error.message}.`) : error
+  }
 }

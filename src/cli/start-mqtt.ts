@@ -63,6 +63,9 @@ export async function takeMqttPort(
     address: listening.address,
     async serve({ host, port: number }) {
       const here = { host: WILDCARDS.includes(host) ? 'localhost' : host, port: number }
+      if (listener !== undefined) {
+        own?.parts()?.certificates?.watch(listener.name, (tls) => listening.renew?.(tls))
+      }
       running = await openMqttPort({
         network: {
           // The broker advertises an address for others, which may lead nowhere from here: the only

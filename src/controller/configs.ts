@@ -100,7 +100,8 @@ export function changeConfigs(
   return error === NO_ERROR ? { error, records } : { error, records: [] }
 }
 
-function listAfter(current: string, operation: number, value: string): string {
+/** A list after APPEND or SUBTRACT. */
+export function listAfter(current: string, operation: number, value: string): string {
   const items = current.split(',').filter((item) => item !== '')
   for (const item of value.split(',')) {
     const at = items.indexOf(item)

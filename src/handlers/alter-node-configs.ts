@@ -1,15 +1,21 @@
 // AlterConfigs and IncrementalAlterConfigs at the broker that is asked: as in Apache Kafka it
-// refuses changes to the configuration of other brokers, and passes the rest on to the controller.
-// The answer holds all results in the order of the request.
+// refuses changes to the configuration of other brokers and stores that it cannot use itself, and
+// passes the rest on to the controller. The answer holds all results in the order of the request.
 import { errors } from '../../protocol/errors.ts'
+import { validateBrokerConfigs } from '../config/dynamic.ts'
+import { brokerKey, withoutListenerPrefix } from '../config/keys/index.ts'
+import type { Overrides } from '../config/layers.ts'
+import { DELETE, listAfter, SET } from '../controller/configs.ts'
 import type { ReplyTo, RequestTo } from '../controller/controller.ts'
 import { RESOURCE_BROKER } from '../controller/image.ts'
 import { askController } from './ask-controller.ts'
 import type { Later, RequestContext } from './handler.ts'
+import { mayOnCluster } from './rights.ts'
 
 type Kind = 'alterConfigs' | 'incrementalAlterConfigs'
 type Reply = ReplyTo<Kind>
 type Result = Reply['responses'][number]
+type Resource = RequestTo<Kind>['resources'][number]
 
 export function askToAlterConfigs<K extends Kind>(
   context: RequestContext<Reply>,
@@ -19,8 +25,10 @@ export function askToAlterConfigs<K extends Kind>(
   const { node, connection } = context
   // A controller takes what brokers have checked.
   const isChecked = node.isControllerListener(connection.listenerName)
-  const refusals = request.resources.map((resource) =>
-    isChecked ? undefined : refusalOf(resource, node.id),
+  const refusals = request.resources.map(
+    (resource) =>
+      (isChecked ? undefined : refusalOf(resource, node.id)) ??
+      certificateRefusal(context, kind, resource),
   )
   const allowed = request.resources.filter((_, i) => refusals[i] === undefined)
   const merged = ({ responses, ...reply }: Reply): Reply => {
@@ -30,6 +38,48 @@ export function askToAlterConfigs<K extends Kind>(
   if (allowed.length === 0 && refusals.length > 0)
     return merged({ throttleTimeMs: 0, responses: [] })
   return askController(context, kind, { ...request, resources: allowed }, merged)
+}
+
+/** Only the node itself has its files. They are not opened for a client without the right. */
+function certificateRefusal(
+  context: RequestContext<Reply>,
+  kind: Kind,
+  { resourceType, resourceName, configs }: Resource,
+): Result | undefined {
+  const { node } = context
+  const isOwn = resourceType === RESOURCE_BROKER && resourceName === String(node.id)
+  if (!isOwn || node.certificates === undefined) return undefined
+  const layers = node.configLayers()
+  const isWhole = kind === 'alterConfigs'
+  const dropped = isWhole ? layers.brokerOverrides.keys() : []
+  const names = [...configs.map(({ name }) => name), ...dropped]
+  if (!node.certificates.concerns(names)) return undefined
+  const refusal = (errorCode: number, errorMessage: string | null): Result => {
+    return { errorCode, errorMessage, resourceType, resourceName }
+  }
+  const after = altered(isWhole ? new Map() : layers.brokerOverrides, configs)
+  const invalid = validateBrokerConfigs(layers, after, true)
+  if (invalid === undefined && !mayOnCluster(context, 'ALTER_CONFIGS')) {
+    return refusal(errors.CLUSTER_AUTHORIZATION_FAILED, null)
+  }
+  const fault = invalid ?? node.certificates.changeFault(after, names)
+  return fault === undefined ? undefined : refusal(errors.INVALID_REQUEST, fault)
+}
+
+/** As the controller will decide it; a malformed change is its to refuse. */
+function altered(before: Overrides, configs: Resource['configs']): Overrides {
+  const after = new Map(before)
+  for (const config of configs) {
+    const { name, value } = config
+    const operation = 'configOperation' in config ? config.configOperation : SET
+    if (operation === DELETE || value === null) after.delete(name)
+    else if (operation === SET) after.set(name, value)
+    else {
+      const initial = brokerKey(withoutListenerPrefix(name))?.initial
+      after.set(name, listAfter(before.get(name) ?? initial ?? '', operation, value))
+    }
+  }
+  return after
 }
 
 function refusalOf(

@@ -4,7 +4,7 @@ import type { Deadlines } from '../../base/deadlines.ts'
 import type { Random } from '../../base/random.ts'
 import type { Read, Shape } from '../../protocol/schema/field.ts'
 import type { GroupConfig } from '../config/group.ts'
-import type { ConfigLayers } from '../config/layers.ts'
+import type { ConfigLayers, Overrides } from '../config/layers.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import type { Authorizer } from '../controller/authorizer.ts'
 import type {
@@ -24,6 +24,7 @@ import type { LinkCall } from '../link/link.ts'
 import type { GateOptions } from '../net/gate.ts'
 import type { HostNames } from '../net/host-names.ts'
 import type { Replied } from '../net/peer.ts'
+import type { ServerTls } from '../net/tls-server.ts'
 import type { FetchSessions } from '../partition/fetch-session.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Partitions } from '../partition/partitions.ts'
@@ -73,6 +74,19 @@ export interface ShareStateQuestions {
     request: ShareExchange[Kind]['request'],
     answered: (reply: ShareExchange[Kind]['reply']) => void,
   ): void
+}
+
+/** What this node shows and trusts in TLS handshakes. */
+export interface Certificates {
+  /** Called with the configuration of each published image. */
+  follow(layers: ConfigLayers): void
+  /** `renew` is told the settings of a listener with TLS now, and after each change. */
+  watch(listener: string, renew: (tls: ServerTls) => void): void
+  /** One of these keys is about TLS of a listener that this node uses. */
+  concerns(names: readonly string[]): boolean
+  /** One sentence where the node cannot go on with `after` as its own dynamic values; `names` are
+   * the keys that a request alters. Reads the stores. */
+  changeFault(after: Overrides, names: readonly string[]): string | undefined
 }
 
 export interface Node {
@@ -153,6 +167,8 @@ export interface Node {
   readonly supportedFeatures: readonly FeatureRange[]
   /** What the broker's keys are worth now, dynamic changes included. */
   configLayers(): ConfigLayers
+  /** undefined where no connection is secured. */
+  readonly certificates: Certificates | undefined
   /** The settings of a group, as they are now. */
   groupConfig(groupId: string): GroupConfig
   diskSpace(): {

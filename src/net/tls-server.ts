@@ -1,22 +1,16 @@
 // The TLS handshakes of a listener: certificates are shown and asked for as its configuration says.
 // It does not listen: it is handed connections that were accepted and counted (tls-socket.ts).
 import type { Socket as NodeSocket } from 'node:net'
-import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls'
+import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { carrierOf } from './scratch-socket.ts'
 import { endsOf } from './tcp-socket.ts'
+import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
 
-/** What a listener shows and asks in a TLS handshake. Keys and certificates are PEM texts. */
-export interface ServerTls {
+/** What a listener shows and asks in a TLS handshake. */
+export interface ServerTls extends TlsSettings {
   readonly key: string
-  /** The certificate of the key first. */
   readonly chain: readonly string[]
-  /** Authorities of client certificates. */
-  readonly trusted: readonly string[]
   readonly clientCertificate: 'none' | 'requested' | 'required'
-  readonly minVersion: 'TLSv1.2' | 'TLSv1.3'
-  readonly maxVersion: 'TLSv1.2' | 'TLSv1.3'
-  /** By their names in Java or OpenSSL; empty: those of Node. */
-  readonly ciphers: readonly string[]
 }
 
 export interface TlsListening {
@@ -31,24 +25,14 @@ export interface TlsListening {
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 export class TlsServer {
-  readonly #server: Server
+  #server: Server
   readonly #listening: TlsListening
   /** Handshakes under way, by the two ends of their connections. */
   readonly #shaking = new Map<string, (socket: TLSSocket) => void>()
 
   constructor(listening: TlsListening) {
-    const { tls } = listening
     this.#listening = listening
-    this.#server = createServer(
-      {
-        ...contextOf(tls),
-        requestCert: tls.clientCertificate !== 'none',
-        rejectUnauthorized: tls.clientCertificate === 'required',
-        handshakeTimeout: LONGEST_TIMER_MS,
-      },
-      (socket) => this.#shaken(socket),
-    )
-    this.#server.on('tlsClientError', (error, socket) => this.#refuse(socket, whyOf(error, socket)))
+    this.#server = this.#serverOf(listening.tls)
   }
 
   /** `done` is told the socket behind a handshake that succeeded; else `carrier` is closed. */
@@ -65,15 +49,36 @@ export class TlsServer {
 
   /** Connections that are open keep the certificate that they were shown. */
   renew(tls: ServerTls): void {
-    this.#server.setSecureContext(contextOf(tls))
+    this.#server = this.#serverOf(tls)
   }
 
-  #shaken(socket: TLSSocket): void {
+  #serverOf(tls: ServerTls): Server {
+    const options = contextOf(tls)
+    const server: Server & NodeInternals = createServer(
+      {
+        ...options,
+        requestCert: tls.clientCertificate !== 'none',
+        rejectUnauthorized: tls.clientCertificate === 'required',
+        handshakeTimeout: LONGEST_TIMER_MS,
+      },
+      (socket) => this.#shaken(socket, tls),
+    )
+    // Node's servers drop this option on the way to their context.
+    if (options.allowPartialTrustChain === true) {
+      server['_sharedCreds']?.context?.setAllowPartialTrustChain?.()
+    }
+    server.on('tlsClientError', (error, socket) => this.#refuse(socket, whyOf(error, socket)))
+    return server
+  }
+
+  #shaken(socket: TLSSocket, tls: ServerTls): void {
     // One that shows no certificate is welcome here, one with a wrong certificate is not.
     const isWrong = !socket.authorized && socket.getPeerX509Certificate() !== undefined
-    if (isWrong && this.#listening.tls.clientCertificate !== 'none') {
+    if (isWrong && tls.clientCertificate !== 'none') {
       return this.#refuse(socket, notAccepted(socket))
     }
+    const weakness = peerWeakness(tls, () => socket.getPeerCertificate(true))
+    if (weakness !== undefined) return this.#refuse(socket, weakness)
     const carrier = carrierOf(socket)
     const name = nameOf(carrier)
     const done = this.#shaking.get(name)
@@ -93,6 +98,10 @@ export class TlsServer {
   }
 }
 
+interface NodeInternals {
+  readonly _sharedCreds?: { readonly context?: { setAllowPartialTrustChain?(): void } }
+}
+
 const LEFT = 'it left in the middle of the TLS handshake'
 
 function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
@@ -107,30 +116,4 @@ function notAccepted(socket: TLSSocket): string {
 
 function nameOf(carrier: NodeSocket): string {
   return JSON.stringify(endsOf(carrier))
-}
-
-function contextOf(tls: ServerTls): SecureContextOptions {
-  const { key, chain, trusted, minVersion, maxVersion, ciphers } = tls
-  return {
-    key,
-    cert: chain.join('\n'),
-    ...(trusted.length > 0 && { ca: [...trusted] }),
-    minVersion,
-    maxVersion,
-    ...(ciphers.length > 0 && { ciphers: ciphers.map(openSslName).join(':') }),
-  }
-}
-
-/** Java writes TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 for ECDHE-RSA-AES128-GCM-SHA256. */
-function openSslName(name: string): string {
-  const match = /^TLS_(?:(.+)_)?WITH_(.+)$/.exec(name)
-  if (match === null) return name
-  const [, exchange, cipher] = match
-  const isRsa = exchange === 'RSA' || exchange === undefined
-  const words = cipher!
-    .replace(/AES_(\d+)/, 'AES$1')
-    .replace(/_CBC/, '')
-    .replaceAll('_', '-')
-  const text = words.replace(/^CHACHA20-POLY1305-SHA256$/, 'CHACHA20-POLY1305')
-  return isRsa ? text : `${exchange.replaceAll('_', '-')}-${text}`
 }

@@ -2,8 +2,8 @@
 // `sasl.jaas.config`, key and trust stores. Files are read by the caller's function.
 import type { ClientTls } from '../net/tls-network.ts'
 import { parseJaasConfig } from './jaas.ts'
-import type { ReadFile } from './listener-tls.ts'
-import { readPem, readStore, type Store, StoreError } from './stores.ts'
+import { clientTls, type ReadFile, stampOf, type StoreValue } from './configured-stores.ts'
+import { StoreError } from './stores.ts'
 
 export interface ClientLogin {
   readonly mechanism: string
@@ -16,8 +16,8 @@ export interface ClientLogin {
 }
 
 export interface ClientSecurity {
-  /** undefined: not encrypted. */
-  readonly tls: ClientTls | undefined
+  /** Asked for each new connection. undefined: not encrypted. */
+  readonly tls: (() => ClientTls) | undefined
   /** undefined: nobody logs in. */
   readonly login: ClientLogin | undefined
 }
@@ -27,52 +27,45 @@ export type ClientProperties = ReadonlyMap<string, string>
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 
-/** Throws StoreError or JaasError with a sentence for people, without secrets. */
+/** `latest` gives the properties as they are later, for the stores of new connections. Throws
+ * StoreError or JaasError with a sentence for people, without secrets. */
 export async function clientSecurity(
   properties: ClientProperties,
   read: ReadFile,
+  latest = (): ClientProperties => properties,
 ): Promise<ClientSecurity> {
   const protocol = properties.get('security.protocol')?.trim().toUpperCase() ?? 'PLAINTEXT'
   if (!PROTOCOLS.includes(protocol)) {
     throw new StoreError(`security.protocol is ${protocol}: allowed are ${PROTOCOLS.join(', ')}.`)
   }
   return {
-    tls: protocol.endsWith('SSL') ? await clientTls(properties, read) : undefined,
+    tls: protocol.endsWith('SSL') ? renewedTls(latest, read) : undefined,
     login: protocol.startsWith('SASL') ? clientLogin(properties) : undefined,
   }
 }
 
-async function clientTls(properties: ClientProperties, read: ReadFile): Promise<ClientTls> {
-  const trust = await store(properties, read, 'truststore')
-  const [entry] = (await store(properties, read, 'keystore'))?.keys ?? []
-  return {
-    trusted: [...(trust?.certificates ?? []), ...(trust?.keys.flatMap(({ chain }) => chain) ?? [])],
-    ...entry,
-    checksHost: properties.get('ssl.endpoint.identification.algorithm')?.trim() !== '',
+/** Java's clients read their stores once. Ours may run for months, longer than a certificate lasts.
+ * Stores that cannot be read, perhaps because they are being written, leave the last good ones. */
+function renewedTls(properties: () => ClientProperties, read: ReadFile): () => ClientTls {
+  const first = valuesOf(properties())
+  let stamp = stampOf(first, read)
+  let tls = clientTls(first, read)
+  return () => {
+    const value = valuesOf(properties())
+    const found = stampOf(value, read)
+    if (found === stamp) return tls
+    stamp = found
+    try {
+      tls = clientTls(value, read)
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+    }
+    return tls
   }
 }
 
-async function store(
-  properties: ClientProperties,
-  read: ReadFile,
-  kind: 'truststore' | 'keystore',
-): Promise<Store | undefined> {
-  const get = (name: string): string | null => properties.get(`ssl.${name}`) ?? null
-  const inline =
-    kind === 'truststore'
-      ? get('truststore.certificates')
-      : get('keystore.key') && `${get('keystore.key')}\n${get('keystore.certificate.chain') ?? ''}`
-  if (inline !== null) return readPem(inline, get('key.password'))
-  const path = get(`${kind}.location`)
-  if (path === null) return undefined
-  const bytes = read(path)
-  if (bytes === undefined) throw new StoreError(`ssl.${kind}.location is ${path}: no such file.`)
-  try {
-    return await readStore(bytes, { store: get(`${kind}.password`), key: get('key.password') })
-  } catch (error) {
-    if (error instanceof StoreError) throw new StoreError(`${path}: ${error.message}.`)
-    throw error
-  }
+function valuesOf(properties: ClientProperties): StoreValue {
+  return (name) => properties.get(name) ?? null
 }
 
 function clientLogin(properties: ClientProperties): ClientLogin {

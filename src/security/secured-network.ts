@@ -13,6 +13,10 @@ import {
 import { RenewedConnection } from './renewed-connection.ts'
 
 const PATIENCE_MS = 30_000
+/** Node's codes for a failed handshake. UNSPECIFIED stands for OpenSSL's newer verdicts, such as a
+ * signature that is too weak. */
+const OF_TLS =
+  /CERT|^ERR_(SSL|TLS)|^EPROTO|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^PATH_LENGTH|^UNSPECIFIED/
 
 /** `inner` for a client that needs no security. */
 export function securedNetwork(
@@ -26,9 +30,9 @@ export function securedNetwork(
     listen: (address, accept, listening) => inner.listen(address, accept, listening),
     connect(address: Address, events: SocketEvents, connected: Connected) {
       const told = (result: Socket | Error): void => connected(asRefusal(result))
-      if (login === undefined) return inner.connect(address, events, told, tls)
+      if (login === undefined) return inner.connect(address, events, told, tls?.())
       const attempt = new Login(login, around, events, told)
-      inner.connect(address, attempt, (result) => attempt.begin(result), tls)
+      inner.connect(address, attempt, (result) => attempt.begin(result), tls?.())
     },
   }
 }
@@ -37,7 +41,7 @@ export function securedNetwork(
 function asRefusal(result: Socket | Error): Socket | Error {
   if (!(result instanceof Error) || result instanceof LoginRefused) return result
   const code = (result as { readonly code?: string }).code ?? ''
-  const isCertificate = /CERT|^ERR_(SSL|TLS)|^EPROTO/.test(code)
+  const isCertificate = OF_TLS.test(code)
   return isCertificate ? new LoginRefused(`${result.message} (${code})`, { cause: result }) : result
 }
 

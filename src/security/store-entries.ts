@@ -28,6 +28,11 @@ export function exportedKey(key: Parameters<typeof createPrivateKey>[0]): string
   }
 }
 
+/** Throws StoreError. */
 export function pemOf(certificate: Uint8Array): string {
-  return new X509Certificate(certificate).toString()
+  try {
+    return new X509Certificate(certificate).toString()
+  } catch {
+    throw new StoreError('one of its certificates cannot be read')
+  }
 }

@@ -4,7 +4,7 @@
 import { textOf } from '../config/file-text.ts'
 import { isJks, readJks } from './jks.ts'
 import { readPkcs12 } from './pkcs12.ts'
-import { exportedKey, type Store, StoreError } from './store-entries.ts'
+import { exportedKey, pemOf, type Store, StoreError } from './store-entries.ts'
 
 export { type Store, StoreError } from './store-entries.ts'
 
@@ -14,7 +14,8 @@ export interface StorePasswords {
   readonly key: string | null
 }
 
-export async function readStore(bytes: Buffer, passwords: StorePasswords): Promise<Store> {
+/** Throws StoreError. */
+export function readStore(bytes: Buffer, passwords: StorePasswords): Store {
   if (isJks(bytes)) return readJks(bytes, passwords)
   const text = textOf(bytes)
   if (text?.includes('-----BEGIN ') === true) return readPem(text, passwords.key ?? passwords.store)
@@ -30,7 +31,14 @@ export function readPem(text: string, passphrase: string | null): Store {
     .match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g)
     ?.map(tidied)
   if (blocks === undefined) throw new StoreError('it holds no PEM text')
-  const certificates = blocks.filter((block) => /^-----BEGIN (TRUSTED |X509 )?CERT/.test(block))
+  if (/-----BEGIN [A-Z0-9 ]+-----/.test(text.slice(text.lastIndexOf('-----END ')))) {
+    throw new StoreError('it is cut off')
+  }
+  const certificates = blocks.filter((block) =>
+    /^-----BEGIN (TRUSTED |X509 )?CERTIFICATE-/.test(block),
+  )
+  // OpenSSL would take the certificates before a damaged one, and say nothing.
+  for (const certificate of certificates) pemOf(Buffer.from(certificate))
   const keys = blocks.filter((block) => /^-----BEGIN [A-Z ]*PRIVATE KEY/.test(block))
   if (keys.length > 1) throw new StoreError('it holds several private keys')
   const [key] = keys

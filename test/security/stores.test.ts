@@ -15,8 +15,8 @@ describe('a store is read, whatever its format', () => {
     ['old.p12', PASSWORDS],
     ['ec.p12', PASSWORDS],
     ['broker.jks', { store: 'changeit', key: 'keypass' }],
-  ])('%s has a key with its certificate', async (name, passwords) => {
-    const { keys } = await readStore(read(name), passwords)
+  ])('%s has a key with its certificate', (name, passwords) => {
+    const { keys } = readStore(read(name), passwords)
     expect(keys).toHaveLength(1)
     const [{ key, chain }] = keys
     expect(new X509Certificate(chain[0]).checkPrivateKey(createPrivateKey(key))).toBe(true)
@@ -24,8 +24,8 @@ describe('a store is read, whatever its format', () => {
 
   test.each(['trust.PKCS12', 'trust-old.p12', 'trust.JKS', 'cert.pem'])(
     '%s has a certificate alone',
-    async (name) => {
-      const { keys, certificates } = await readStore(read(name), PASSWORDS)
+    (name) => {
+      const { keys, certificates } = readStore(read(name), PASSWORDS)
       expect(keys).toEqual([])
       const [certificate] = certificates
       expect(new X509Certificate(certificate).subject).toBe('O=Samsa\nCN=localhost')
@@ -36,12 +36,12 @@ describe('a store is read, whatever its format', () => {
     ['new.p12', { store: 'wrong', key: null }],
     ['broker.jks', { store: 'wrong', key: null }],
     ['broker.jks', { store: 'changeit', key: 'wrong' }],
-  ])('%s with the passwords %j is refused', async (name, passwords) => {
-    await expect(readStore(read(name), passwords)).rejects.toThrow(/password/)
+  ])('%s with the passwords %j is refused', (name, passwords) => {
+    expect(() => readStore(read(name), passwords)).toThrow(/password/)
   })
 
-  test('what is no store is refused', async () => {
-    await expect(readStore(Buffer.from('hello'), PASSWORDS)).rejects.toThrow('neither PEM')
+  test('what is no store is refused', () => {
+    expect(() => readStore(Buffer.from('hello'), PASSWORDS)).toThrow('neither PEM')
   })
 })
 
@@ -54,15 +54,15 @@ test('a PEM text may have its line ends written out, as in an environment variab
 describe('a PKCS12 store in other ways', () => {
   const original = read('new.p12')
 
-  test('with lengths that have no end, and its content in pieces', async () => {
-    const [before] = (await readStore(original, PASSWORDS)).keys
-    const { keys } = await readStore(inPieces(original), PASSWORDS)
+  test('with lengths that have no end, and its content in pieces', () => {
+    const [before] = readStore(original, PASSWORDS).keys
+    const { keys } = readStore(inPieces(original), PASSWORDS)
     expect(keys).toEqual([before])
   })
 
-  test.each([10, 100, 1000])('cut off after %i bytes it is refused', async (length) => {
-    const store = readStore(original.subarray(0, length), PASSWORDS)
-    await expect(store).rejects.toThrow('it is cut off')
+  test.each([10, 100, 1000])('cut off after %i bytes it is refused', (length) => {
+    const store = () => readStore(original.subarray(0, length), PASSWORDS)
+    expect(store).toThrow('it is cut off')
   })
 })
 
@@ -89,9 +89,9 @@ test.each([
   ['an old Mac', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
   ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['a YAML file', (text) => Buffer.from(text.replaceAll(/^/gm, '    '))],
-])('a PEM text is read as %s saves it', async (_, saved) => {
+])('a PEM text is read as %s saves it', (_, saved) => {
   const text = read('cert.pem').toString().replaceAll('\r', '')
-  const [certificate] = (await readStore(saved(text), PASSWORDS)).certificates
+  const [certificate] = readStore(saved(text), PASSWORDS).certificates
   expect(certificate).toBe(text.trim())
 })
 

@@ -54,7 +54,7 @@ describe('users over TLS', () => {
     const { java, librdkafka } = kafka.clientSettings({ user: 'bob "the" builder' })
     const read = await clientSecurity(new Map(Object.entries(java)), () => undefined)
     expect(read.login).toMatchObject({ user: 'bob "the" builder', password: 'a\\b"c' })
-    expect(read.tls.trusted.join('').trim()).toBe(librdkafka['ssl.ca.pem'].trim())
+    expect(read.tls().trusted.join('').trim()).toBe(librdkafka['ssl.ca.pem'].trim())
     expect(librdkafka).toMatchObject({
       'bootstrap.servers': kafka.bootstrapServers,
       'security.protocol': 'SASL_SSL',

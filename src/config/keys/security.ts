@@ -253,11 +253,9 @@ export const securityKeys = {
   }),
   'security.providers': string(null, { used: false, doc: 'Java security providers.' }),
   'ssl.allow.dn.changes': boolean(false, {
-    used: false,
     doc: 'Whether a new certificate may carry another distinguished name.',
   }),
   'ssl.allow.san.changes': boolean(false, {
-    used: false,
     doc: 'Whether a new certificate may lose alternative names.',
   }),
   'ssl.cipher.suites': list('', {
@@ -268,7 +266,7 @@ export const securityKeys = {
   'ssl.client.auth': string('none', {
     oneOf: ['required', 'requested', 'none'],
     dynamic: 'per-broker',
-    doc: 'Whether clients must show a certificate.',
+    doc: "Whether clients must show a certificate; on SASL_SSL only behind the listener's prefix.",
   }),
   'ssl.enabled.protocols': list('TLSv1.2,TLSv1.3', {
     distinct: true,

@@ -4,7 +4,6 @@ import type { KafkaConfig } from 'kafkajs'
 import type { Clock } from '../../../base/clock.ts'
 import { systemRandom } from '../../../base/random.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
-import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { kafkaJsSasl } from '../../security/kafkajs-sasl.ts'
@@ -25,36 +24,47 @@ export async function wayTo(
   clock: Clock,
 ): Promise<Way> {
   if (properties === undefined) return { network, kafkaJs: {} }
-  const [{ clientSecurity }, { securedNetwork }, { unsecuredToken }] = await Promise.all([
+  const [
+    { clientSecurity },
+    { storeReader },
+    { securedNetwork },
+    { unsecuredToken },
+    { clientOptions },
+  ] = await Promise.all([
     import('../../security/client-security.ts'),
+    import('../../security/configured-stores.ts'),
     import('../../security/secured-network.ts'),
     import('../../security/jwt.ts'),
+    import('../../net/tls-network.ts'),
   ])
-  const files = nodeFileSystem()
   const given = new Map(Object.entries(properties))
-  const security = await clientSecurity(given, (name) => readFile(files, name)).catch(
+  const security = await clientSecurity(given, storeReader(nodeFileSystem())).catch(
     (error: unknown) => {
       const isExpected = ['StoreError', 'JaasError'].includes((error as Error).name)
       throw isExpected ? invalid(`security: ${(error as Error).message}`) : error
     },
   )
+  const { tls } = security
   const kafkaJs = {
-    ...tlsOf(security),
+    ...(tls !== undefined && { ssl: askedAnew(() => clientOptions(tls())) }),
     ...saslOf(security, (user) => unsecuredToken(user, clock.now())),
   }
   return { network: securedNetwork(network, security, { clock, random: systemRandom() }), kafkaJs }
 }
 
-function tlsOf({ tls }: ClientSecurity): Pick<KafkaConfig, 'ssl'> {
-  if (tls === undefined) return {}
-  const { trusted, key, chain = [], checksHost } = tls
-  return {
-    ssl: {
-      ...(trusted.length > 0 && { ca: [...trusted] }),
-      ...(key !== undefined && { key, cert: chain.join('\n') }),
-      ...(!checksHost && { checkServerIdentity: () => undefined }),
+type TlsOptions = Exclude<KafkaConfig['ssl'], boolean | undefined>
+
+/** kafkajs copies its options for each new connection, and so gets the stores of that moment. */
+function askedAnew(options: () => TlsOptions): TlsOptions {
+  let latest = options()
+  return new Proxy<TlsOptions>(
+    {},
+    {
+      ownKeys: () => Reflect.ownKeys((latest = options())),
+      getOwnPropertyDescriptor: (_, name) => Reflect.getOwnPropertyDescriptor(latest, name),
+      get: (_, name): unknown => Reflect.get(latest, name),
     },
-  }
+  )
 }
 
 function saslOf(

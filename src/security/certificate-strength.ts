@@ -1,0 +1,64 @@
+// Certificates that Java takes and OpenSSL does not: signed with SHA-1, or with an RSA key of 1024
+// bits, as many key stores for tests have them. Java's own limits are those of
+// `jdk.certpath.disabledAlgorithms`.
+import { type AsymmetricKeyDetails, X509Certificate } from 'node:crypto'
+import { identifier, parseValue, part } from './asn1.ts'
+import { distinguishedName } from './certificate-principal.ts'
+
+/** Signature algorithms by their digest, for RSA, DSA and ECDSA. */
+const OLD_DIGESTS: Readonly<Record<string, 'MD2' | 'MD4' | 'MD5' | 'SHA-1'>> = {
+  '1.2.840.113549.1.1.2': 'MD2',
+  '1.2.840.113549.1.1.3': 'MD4',
+  '1.2.840.113549.1.1.4': 'MD5',
+  '1.3.14.3.2.3': 'MD5',
+  '1.2.840.113549.1.1.5': 'SHA-1',
+  '1.3.14.3.2.29': 'SHA-1',
+  '1.2.840.10040.4.3': 'SHA-1',
+  '1.2.840.10045.4.1': 'SHA-1',
+}
+const BITS = { usual: 2048, ofJava: 1024, ofJavaCurve: 224 }
+
+export function isOutdated(pem: string): boolean {
+  return outdatedPart(pem) !== undefined
+}
+
+/** A sentence about the signature or the key; undefined where both are of today. */
+export function outdatedPart(pem: string): string | undefined {
+  const certificate = new X509Certificate(pem)
+  const digest = digestOf(certificate)
+  if (digest !== undefined) return `${nameOf(certificate)} is signed with ${digest}`
+  const bits = keyOf(certificate).modulusLength ?? Infinity
+  return bits < BITS.usual ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
+}
+
+/** Why Java would refuse this certificate of a peer. */
+export function tooWeakForJava(der: Buffer): string | undefined {
+  const certificate = new X509Certificate(der)
+  const digest = digestOf(certificate)
+  if (digest !== undefined && digest !== 'SHA-1') {
+    return `${nameOf(certificate)} is signed with ${digest}`
+  }
+  const { modulusLength, namedCurve } = keyOf(certificate)
+  const bits = modulusLength ?? Number(/\d{3}/.exec(namedCurve ?? '')?.[0] ?? Infinity)
+  const least = modulusLength === undefined ? BITS.ofJavaCurve : BITS.ofJava
+  return bits < least ? `${nameOf(certificate)} has a key of ${bits} bits` : undefined
+}
+
+/** For sentences. A certificate with alternative names needs no subject. */
+export function nameOf(certificate: X509Certificate): string {
+  const subject = certificate.subject as string | undefined
+  return subject ? `the certificate of ${distinguishedName(subject)}` : 'a certificate'
+}
+
+/** Nothing is known of a kind of key that is newer than this OpenSSL. */
+function keyOf(certificate: X509Certificate): AsymmetricKeyDetails {
+  try {
+    return certificate.publicKey.asymmetricKeyDetails ?? {}
+  } catch {
+    return {}
+  }
+}
+
+function digestOf({ raw }: X509Certificate): string | undefined {
+  return OLD_DIGESTS[identifier(part(part(parseValue(raw), 1), 0))]
+}

@@ -1,0 +1,122 @@
+// The key store and the trust store that the `ssl.*` keys name, which are the same for a broker and
+// for a client. Messages are sentences for people and hold no secret.
+import { createHash } from 'node:crypto'
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import type { FileSystem } from '../../storage/fs/fs.ts'
+import { readFile } from '../../storage/fs/whole-file.ts'
+import { contextFault, type TlsSettings } from '../net/tls-context.ts'
+import type { ClientTls } from '../net/tls-network.ts'
+import { isOutdated, tooWeakForJava } from './certificate-strength.ts'
+import { readPem, readStore, type Store, StoreError } from './stores.ts'
+
+/** Content of a file; undefined when it is not there. */
+export type ReadFile = (path: string) => Buffer | undefined
+
+const STORE_KEYS = [
+  'ssl.endpoint.identification.algorithm',
+  'ssl.key.password',
+  'ssl.keystore.certificate.chain',
+  'ssl.keystore.key',
+  'ssl.keystore.location',
+  'ssl.keystore.password',
+  'ssl.truststore.certificates',
+  'ssl.truststore.location',
+  'ssl.truststore.password',
+] as const
+
+export type StoreValue = (name: (typeof STORE_KEYS)[number]) => string | null
+
+/** The authorities of an operating system are 0.2 MB. */
+const MOST_STORE_BYTES = 16 * 1024 * 1024
+
+/** A path may come from a request: a pipe or a segment there must not hold up the process. */
+export function storeReader(fs: FileSystem): ReadFile {
+  return (path) => {
+    const found = fs.stat(path)
+    if (found === undefined) return undefined
+    if (found.kind !== 'file') throw new StoreError('it is no file')
+    if (found.size > MOST_STORE_BYTES) throw new StoreError('it is too large for a store')
+    return readFile(fs, path)
+  }
+}
+
+/** Changes with the keys and with the content of the files that they name. Never throws. */
+export function stampOf(value: StoreValue, read: ReadFile): string {
+  const hash = createHash('sha256').update(JSON.stringify(STORE_KEYS.map((name) => value(name))))
+  for (const path of [value('ssl.keystore.location'), value('ssl.truststore.location')]) {
+    try {
+      hash.update(path === null ? '' : (read(path) ?? 'missing'))
+    } catch (error) {
+      hash.update(String(error))
+    }
+  }
+  return hash.digest('base64')
+}
+
+/** A client needs neither store. Throws StoreError. */
+export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
+  const [entry] = keyStore(value, read)?.keys ?? []
+  if (entry?.chain.length === 0)
+    throw new StoreError('the key store lacks the certificate of its key')
+  const trust = trustStore(value, read)
+  const ofKeys = trust?.keys.flatMap(({ chain }) => chain) ?? []
+  const trusted = [...(trust?.certificates ?? []), ...ofKeys]
+  const hasOutdated = [...(entry?.chain ?? []), ...trusted].some(isOutdated)
+  return usable({
+    ...entry,
+    trusted,
+    ...(hasOutdated && { tooWeak: tooWeakForJava }),
+    checksHost: value('ssl.endpoint.identification.algorithm')?.trim() !== '',
+  })
+}
+
+/** Throws StoreError for settings that OpenSSL would refuse at the first connection. */
+export function usable<Settings extends TlsSettings>(tls: Settings): Settings {
+  const fault = contextFault(tls)
+  if (fault === undefined) return tls
+  if (/key (values|type) mismatch/.test(fault)) {
+    throw new StoreError('the first certificate of the key store does not belong to its key')
+  }
+  if (/cipher/.test(fault)) throw new StoreError('ssl.cipher.suites names no suite that is known')
+  throw new StoreError(`OpenSSL does not take the stores: ${fault}`)
+}
+
+function keyStore(value: StoreValue, read: ReadFile): Store | undefined {
+  const key = value('ssl.keystore.key')
+  if (key === null) return storeAt(value, read, 'keystore')
+  const text = `${key}\n${value('ssl.keystore.certificate.chain') ?? ''}`
+  return named('ssl.keystore.key', () => readPem(text, value('ssl.key.password')))
+}
+
+function trustStore(value: StoreValue, read: ReadFile): Store | undefined {
+  const text = value('ssl.truststore.certificates')
+  if (text === null) return storeAt(value, read, 'truststore')
+  return named('ssl.truststore.certificates', () => readPem(text, null))
+}
+
+function storeAt(
+  value: StoreValue,
+  read: ReadFile,
+  kind: 'keystore' | 'truststore',
+): Store | undefined {
+  const path = value(`ssl.${kind}.location`)
+  if (path === null) return undefined
+  const bytes = named(path, () => read(path))
+  if (bytes === undefined) {
+    throw new StoreError(`ssl.${kind}.location is ${path}, which is not there`)
+  }
+  const passwords = { store: value(`ssl.${kind}.password`), key: value('ssl.key.password') }
+  return named(path, () => readStore(bytes, passwords))
+}
+
+/** A damaged store may also fail in a cipher or at the end of a buffer. */
+function named<Result>(what: string, read: () => Result): Result {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof StoreError) throw new StoreError(`${what}: ${error.message}`)
+    const code = codeOf(error)
+    const why = code === 'EACCES' ? 'no permission' : code || String(error)
+    throw new StoreError(`${what}: it cannot be read (${why})`, { cause: error })
+  }
+}

@@ -1,0 +1,95 @@
+// One line of the log when another node is there and lets no connection of this one through its
+// handshake or login. The links themselves try again silently, as for a node that is down.
+import type { Clock } from '../../base/clock.ts'
+import type { Network, Socket, SocketEvents } from '../net/network.ts'
+
+/** A node that stops breaks off handshakes too, for a moment. */
+const LASTING_MS = 1000
+const MOST_ADDRESSES = 1000
+const MOST_REASONS = 10
+/** Nobody is there to refuse anything. */
+const ABSENT = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL)/
+/** With TLS 1.3 a client has finished before its certificate is looked at. */
+const CLOSED = 'it closed the connection before its first answer, and its own log says why'
+
+interface Refusals {
+  /** Monotonic time of the first. */
+  readonly since: number
+  readonly said: Set<string>
+}
+
+/** A reason is said once for each address, and again only after a connection has worked. */
+export function withRefusalLog(
+  inner: Network,
+  clock: Clock,
+  warn: (address: string, why: string) => void,
+): Network {
+  const refusals = new Map<string, Refusals>()
+  const failed = (address: string, error: Error | null): void => {
+    const { code = '', reason } = (error?.cause ?? error ?? {}) as NodeFailure
+    const known = refusals.get(address)
+    if (ABSENT.test(code)) {
+      if (known?.said.size === 0) refusals.delete(address)
+    } else if (known === undefined) {
+      if (refusals.size >= MOST_ADDRESSES) refusals.clear()
+      refusals.set(address, { since: clock.monotonic(), said: new Set() })
+    } else if (clock.monotonic() - known.since >= LASTING_MS) {
+      // OpenSSL's whole message has the address of a thread in it.
+      const why =
+        error === null || /^(EPIPE|ECONNRESET)$/.test(code) ? CLOSED : (reason ?? error.message)
+      if (known.said.has(why) || known.said.size >= MOST_REASONS) return
+      known.said.add(why)
+      warn(address, why)
+    }
+  }
+  return {
+    ...(inner.hostName !== undefined && { hostName: inner.hostName }),
+    listen: (address, accept, tls) => inner.listen(address, accept, tls),
+    connect(address, events, connected) {
+      const name = `${address.host}:${address.port}`
+      const watched = firstAnswer(events, {
+        came: () => refusals.delete(name),
+        lacked: (error) => failed(name, error),
+      })
+      inner.connect(address, watched.events, (result) => {
+        if (result instanceof Error) failed(name, result)
+        else watched.socket = result
+        connected(result)
+      })
+    },
+  }
+}
+
+interface NodeFailure {
+  readonly code?: string
+  readonly reason?: string
+}
+
+/** `events`, with one call of `outcome` unless this side closes the connection first. */
+function firstAnswer(
+  events: SocketEvents,
+  outcome: { readonly came: () => void; readonly lacked: (error: Error | null) => void },
+): { readonly events: SocketEvents; socket?: Socket } {
+  let isWaiting = true
+  const watched: ReturnType<typeof firstAnswer> = {
+    events: {
+      bytes(chunk) {
+        if (isWaiting) outcome.came()
+        isWaiting = false
+        events.bytes(chunk)
+      },
+      drained: () => events.drained(),
+      ended() {
+        if (isWaiting) outcome.lacked(null)
+        isWaiting = false
+        if (events.ended === undefined) watched.socket?.end()
+        else events.ended()
+      },
+      closed(error) {
+        if (isWaiting && error !== null) outcome.lacked(error)
+        events.closed(error)
+      },
+    },
+  }
+  return watched
+}
