@@ -4,7 +4,6 @@ import { crc32c } from '../../protocol/records/crc32c.ts'
 import { fitsClient } from '../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../config/describe.ts'
 import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
-import { javaAddress } from '../net/java-address.ts'
 import type { Connection } from '../net/connection.ts'
 import { javaAddress } from '../net/java-address.ts'
 
