@@ -1,5 +1,6 @@
 // The MQTT port of a broker lets devices in as one of the broker's listeners does: with its TLS,
-// its users and the names that it makes of certificates.
+// its users and the names that it makes of certificates, with the broker's ACLs, quotas and limits
+// of connections.
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { ALL_RIGHTS, type Guard } from '../bridge/mqtt/guard.ts'
 import type { BrokerParts } from '../broker.ts'
@@ -9,6 +10,7 @@ import { listenerValues } from '../config/listener-values.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { scramKey } from '../controller/access.ts'
+import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { javaAddress } from '../net/java-address.ts'
 import { ANONYMOUS } from '../net/session.ts'
 import type { TlsListening } from '../net/tls-server.ts'
@@ -20,6 +22,9 @@ import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../securi
 import { StoreError } from '../security/stores.ts'
 import type { CommandContext } from './context.ts'
 import { storedTls } from './stored-tls.ts'
+
+/** In the log, and in keys such as listener.name.mqtt.max.connections. */
+const LISTENER_NAME = 'MQTT'
 
 export interface GuardSurroundings {
   readonly context: CommandContext
@@ -38,7 +43,28 @@ export function listenerOfDevices(config: BrokerConfig): Listener | undefined {
 
 /** Rejects with StartFailure. */
 export async function mqttGuard(listener: Listener, around: GuardSurroundings): Promise<Guard> {
-  return { ...(await entrance(listener, around)), rightsOf: rightsBy(around) }
+  // The port asks these when the broker has started.
+  const broker = (): BrokerParts => around.parts()!
+  return {
+    ...(await entrance(listener, around)),
+    ...loginTime(listener, around.config),
+    rightsOf: rightsBy(around),
+    meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
+    partitionsToCreate: (topic) =>
+      broker().metadata.image().topicsByName.has(topic) ? 0 : around.config.get('num.partitions'),
+    gate: () => broker().gateOptions(LISTENER_NAME),
+  }
+}
+
+/** MQTT 3.1.1 has no second login on a connection: the device has to connect again. */
+function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Guard, 'loginMs'> {
+  if (!protocol.startsWith('SASL')) return {}
+  const value = listenerValues(staticLayers(config), name)
+  const times = value('sasl.enabled.mechanisms')
+    .filter((mechanism) => mechanism === 'PLAIN' || Object.hasOwn(SCRAM_TYPES, mechanism))
+    .map((mechanism) => value('connections.max.reauth.ms', mechanism))
+    .filter((ms) => ms > 0)
+  return times.length === 0 ? {} : { loginMs: Math.min(...times) }
 }
 
 /** By the ACLs of Kafka's topics. */
@@ -49,6 +75,8 @@ function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
     return {
       mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
       mayRead: (topic) => rights.may('READ', 'TOPIC', topic),
+      mayCreate: (topic) =>
+        rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
     }
   }
 }

@@ -1,7 +1,6 @@
 // The ports of `samsa start` besides those of Kafka. They are taken before the broker starts, and
 // who connects to them waits: so each of them is there when the broker answers, which is all that
 // `samsa ready` and health checks ask.
-import { needsSecurity } from '../config/inter-broker.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import type { Address } from '../net/network.ts'
@@ -42,11 +41,10 @@ export class OtherPorts {
   static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
     const control = await takeControl(around, options['control-port'])
     try {
-      // Devices come in by a broker that everybody may use as any other client does.
-      const { config } = around
-      const asksWho = needsSecurity(config) || config.get('authorizer.class.name') !== ''
-      const isGuarded = options['mqtt-port'] !== undefined && asksWho
-      const own = isGuarded ? (control ?? (await import('./own-broker.ts')).ownBroker()) : undefined
+      const hasDevices = options['mqtt-port'] !== undefined
+      const own = hasDevices
+        ? (control ?? (await import('./own-broker.ts')).ownBroker())
+        : undefined
       return new OtherPorts({ mqtt: await takeMqtt(around, options, own), control, own })
     } catch (error) {
       await control?.stop()
@@ -91,7 +89,7 @@ async function takeMqtt(
   own: OwnBroker | undefined,
 ): Promise<MqttDoor | undefined> {
   const port = options['mqtt-port']
-  if (port === undefined) {
+  if (port === undefined || own === undefined) {
     const idle = options.route.length > 0 ? '--route' : options.routes && '--routes'
     if (idle) throw usageFailure(`${idle} needs --mqtt-port, the port to which devices connect.`)
     return undefined

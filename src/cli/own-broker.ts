@@ -17,11 +17,14 @@ export interface OwnBroker {
 }
 
 export function ownBroker(): OwnBroker {
-  const network = new InsideNetwork(tcpNetwork(), systemClock())
+  const tcp = tcpNetwork()
+  const network = new InsideNetwork(tcp, systemClock(), 0)
+  // Other nodes are other processes, also where their ports have the same numbers as those here.
+  const outer: Network = { ...network.outer, connect: tcp.connect.bind(tcp) }
   let parts: BrokerParts | undefined
   return {
     startBroker: (options) =>
-      startBroker(options, network.outer, (made) => {
+      startBroker(options, outer, (made) => {
         parts = made
       }),
     network: network.inner,

@@ -1,13 +1,14 @@
 // The MQTT port of `samsa start`: joins the running broker with the bridge, which is its client.
+import { descriptorShares } from '../assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../bridge/mqtt/port.ts'
 import { loadPacketFormat, MissingPackage } from '../bridge/mqtt/packets.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { StartFailure } from '../config/start-failure.ts'
-import type { Address, Network } from '../net/network.ts'
+import type { Address, Network, Socket } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
 import type { TlsListening } from '../net/tls-server.ts'
 import type { Logger } from '../telemetry/log.ts'
-import { type Accept, sharedPorts } from '../testing/shared-port.ts'
+import { type Accept, type Porter, sharedPorts } from '../testing/shared-port.ts'
 import type { CommandContext } from './context.ts'
 import { listenerOfDevices, mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from './mqtt-routes.ts'
@@ -24,8 +25,7 @@ export interface MqttSurroundings {
   readonly context: CommandContext
   readonly config: BrokerConfig
   readonly log: Logger
-  /** The broker, where its clients have to log in; undefined: everybody may use it. */
-  readonly own: OwnBroker | undefined
+  readonly own: OwnBroker
 }
 
 /** Devices may connect, and wait until there is a broker. Rejects with StartFailure. */
@@ -45,7 +45,7 @@ export async function takeMqttPort(
   const address = { host: listener?.host ?? '', port }
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
   const guard =
-    own === undefined || listener === undefined
+    listener === undefined
       ? undefined
       : await mqttGuard(listener, {
           context,
@@ -54,10 +54,10 @@ export async function takeMqttPort(
           refused: (host, why) => peers.line('warn', host, `a device at ${host} refused: ${why}`),
         })
   const network = await context.network()
-  const toBroker = own?.network ?? network
   const accepting = deferred<Accept>()
-  const waiting = { arrived: () => accepting.promise, left: () => undefined }
-  const listening = await listenOn(sharedPorts(network, waiting), address, guard?.tls)
+  const waiting = waitingRoom(accepting.promise, config, context)
+  const tls = guard?.tls && { ...guard.tls, patienceMs: config.get('samsa.login.timeout.ms') }
+  const listening = await listenOn(sharedPorts(network, waiting), address, tls)
   let running: RunningMqttPort | undefined
   return {
     address: listening.address,
@@ -70,7 +70,7 @@ export async function takeMqttPort(
         network: {
           // The broker advertises an address for others, which may lead nowhere from here: the only
           // broker there is stands in this process.
-          connect: (_advertised, events, connected) => toBroker.connect(here, events, connected),
+          connect: (_advertised, events, connected) => own.network.connect(here, events, connected),
           listen: (_, accept) => {
             accepting.resolve(accept)
             return Promise.resolve(listening)
@@ -91,6 +91,24 @@ export async function takeMqttPort(
       accepting.reject(new Error('the broker has not started'))
       await (running ?? { stop: () => listening.close() }).stop()
     },
+  }
+}
+
+/** Until the broker counts them, devices must not take the descriptors with which it starts. */
+function waitingRoom(
+  served: Promise<Accept>,
+  config: BrokerConfig,
+  { fs }: CommandContext,
+): Porter {
+  const { connections } = descriptorShares(fs.descriptorLimit(), config.get('samsa.open.files.max'))
+  const waiting = new Set<Socket>()
+  return {
+    async arrived(socket) {
+      if (waiting.size >= connections) throw new Error('too many devices wait for the broker')
+      waiting.add(socket)
+      return served.finally(() => waiting.delete(socket))
+    },
+    left: (socket) => void waiting.delete(socket),
   }
 }
 

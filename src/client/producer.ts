@@ -18,6 +18,8 @@ export type Delivered = (error: Error | null) => void
 export interface ProducerRecord extends NewRecord {
   /** Default: by the key, or in turn without one. */
   readonly partition?: number
+  /** Asked when the topic is looked for. False: it is not created for the sake of this record. */
+  readonly mayCreate?: ((topic: string) => boolean) | undefined
 }
 
 export interface ProducerOptions {
@@ -330,9 +332,11 @@ export class Producer {
     if (topic.isAsked) return
     topic.isAsked = true
     while (topic.found === null && !this.#isClosed) {
+      const mayCreate = mayBeCreated(topic)
       try {
-        topic.found = await this.#client.topic(topic.name, true)
+        topic.found = await this.#client.topic(topic.name, mayCreate)
       } catch (error) {
+        if (!mayCreate && mayBeCreated(topic)) continue
         if (isFinal(error)) {
           this.#giveUp(topic, asError(error))
           break
@@ -438,6 +442,12 @@ function sizeOf({ key, value, headers }: NewRecord): number {
   let bytes = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
   return bytes
+}
+
+function mayBeCreated({ name, unplaced, lanes }: Topic): boolean {
+  const may = ({ record }: Queued): boolean => record.mayCreate?.(name) ?? true
+  const waits = ({ queue, batch }: Lane): boolean => queue.some(may) || !!batch?.records.some(may)
+  return unplaced.some(may) || [...lanes.values()].some(waits)
 }
 
 /** The topic is refused, or was not there for as long as a new one may take. */

@@ -10,6 +10,7 @@ import { errors } from '../../protocol/errors.ts'
 import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
 import type { Operation } from '../controller/authorizer.ts'
 import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
+import { HOST_PROGRAM } from '../net/session.ts'
 import type { Later, RequestContext } from './handler.ts'
 import {
   CLUSTER_REFUSED,
@@ -89,7 +90,8 @@ export function creatorOf(
   const { client, node, rights } = context
   const version = CreateTopics.versions.max
   const named = { user: client.principal.name, clientId: client.clientId ?? '' }
-  const meter = node.quotas.meterPassedOn(named, CreateTopics.key)
+  const isOwn = client.principal === HOST_PROGRAM
+  const meter = isOwn ? null : node.quotas.meterPassedOn(named, CreateTopics.key)
   const mutations = meter?.mutations({ kind: 'createTopics', version })
   return { ...askerOf({ client, rights, version }), mutations }
 }

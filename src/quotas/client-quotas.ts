@@ -5,6 +5,8 @@ import type { Clock } from '../../base/clock.ts'
 import { quotaKey } from '../controller/access.ts'
 import type { ClientQuotaImage, MetadataImage } from '../controller/image.ts'
 import type { Connection } from '../net/connection.ts'
+import { HOST_PROGRAM } from '../net/session.ts'
+import { MessageMeter } from './message-meter.ts'
 import type { MutationLimit } from './mutation-meter.ts'
 import {
   type ClientLimits,
@@ -65,6 +67,8 @@ export class ClientQuotas {
   meter(connection: Connection, request: MeteredRequest): RequestMeter | null {
     // Before the login nobody knows whose request it is.
     if (connection.session?.isOpen === false) return null
+    // It asks for others, whose quotas it counts itself.
+    if (connection.principal === HOST_PROGRAM) return null
     const limits = this.#of(connection)
     if (limits === null || this.#options.isControllerListener(connection.listenerName)) return null
     const { clock, windows } = this.#options
@@ -81,6 +85,19 @@ export class ClientQuotas {
     const meter = new RequestMeter(clock, limits, { window: windows.clients, request })
     meter.exempt()
     return meter
+  }
+
+  /** For as long as such a client is connected. */
+  meterMessages(client: Client): MessageMeter {
+    const { clock, windows } = this.#options
+    let known: Quotas | undefined
+    let limits: ClientLimits | null = null
+    return new MessageMeter(clock, windows.clients, () => {
+      const quotas = this.#options.quotas()
+      if (quotas !== known) limits = this.limits(client)
+      known = quotas
+      return limits
+    })
   }
 
   #of(connection: Connection): ClientLimits | null {

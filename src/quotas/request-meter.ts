@@ -131,11 +131,12 @@ export class RequestMeter {
 }
 
 /** 100 per cent are the whole event loop, as in Apache Kafka they are one whole thread. */
-function percentSeconds(ms: number): number {
+export function percentSeconds(ms: number): number {
   return (ms / 1000) * 100
 }
 
-function exceeded({ perSecond, used }: RateLimit, value: number, now: number): number {
+/** Counts `value`, and returns the milliseconds to wait. */
+export function exceeded({ perSecond, used }: RateLimit, value: number, now: number): number {
   used.record(value, now)
   return used.excessMs(perSecond, now)
 }

@@ -18,11 +18,13 @@ export class InsideNetwork {
   readonly inner: Network
   readonly #tcp: Network
   readonly #memory: Network
+  readonly #firstOutsidePort: number
   readonly #sockets = new WeakSet<Socket>()
   /** By port. */
   readonly #listeners = new Map<number, Accept>()
 
-  constructor(tcp: Network, clock: Clock) {
+  constructor(tcp: Network, clock: Clock, firstOutsidePort = FIRST_OUTSIDE_PORT) {
+    this.#firstOutsidePort = firstOutsidePort
     this.#tcp = tcp
     this.#memory = memoryNetwork(clock, { principal: HOST_PROGRAM })
     this.outer = {
@@ -57,11 +59,11 @@ export class InsideNetwork {
   }
 
   #outsidePort(): number | undefined {
-    return [...this.#listeners.keys()].find((port) => port >= FIRST_OUTSIDE_PORT)
+    return [...this.#listeners.keys()].find((port) => port >= this.#firstOutsidePort)
   }
 
   async #listen(address: Address, accept: Accept, tls?: TlsListening): Promise<Listening> {
-    const isOutside = address.port === 0 || address.port >= FIRST_OUTSIDE_PORT
+    const isOutside = address.port === 0 || address.port >= this.#firstOutsidePort
     const tcp = isOutside ? await this.#tcp.listen(address, accept, tls) : undefined
     const { host, port } = tcp?.address ?? address
     const memory = await this.#memory.listen({ host, port }, (socket) => {

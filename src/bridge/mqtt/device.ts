@@ -2,12 +2,19 @@
 // message is acknowledged when Kafka has it; what a client subscribes to comes by its session.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import type { Occupant } from '../../net/connection-count.ts'
 import type { Socket } from '../../net/network.ts'
 import { ANONYMOUS, type Principal } from '../../net/session.ts'
 import type { Forwarder } from './forwarder.ts'
-import { ALL_RIGHTS, type Guard, type TopicRights } from './guard.ts'
+import { ALL_RIGHTS, type Guard, type Meter, type TopicRights } from './guard.ts'
 import { Intake } from './intake.ts'
-import { MAX_PACKET_BYTES, MAX_SUBSCRIPTIONS } from './limits.ts'
+import {
+  MAX_PACKET_BYTES,
+  MAX_SUBSCRIPTIONS,
+  MAX_UNSENT_BYTES,
+  MAX_UNTAKEN_ANSWERS,
+  MAX_WAITING_MESSAGES,
+} from './limits.ts'
 import { PacketLink } from './packet-link.ts'
 import type {
   IConnectPacket,
@@ -60,13 +67,15 @@ const NO_MQTT_5 = Buffer.of(0x20, 3, 0, 0x84, 0)
 
 const NO_LOGIN = 'was refused: it has to log in'
 
-export class Device {
+export class Device implements Occupant {
   readonly remote: string
   clientId: string | null = null
   session: Session | null = null
   /** Who has logged in. */
   principal: Principal = ANONYMOUS
   rights: TopicRights = ALL_RIGHTS
+  /** Monotonic time of its last packet. */
+  lastActiveMs: number
   readonly link: PacketLink
   readonly #around: Surroundings
   readonly #intake: Intake
@@ -75,10 +84,20 @@ export class Device {
   #isRefused = false
   #will: IConnectPacket['will'] | null = null
   #keepAliveMs = 0
-  #heardAt: number
+  /** For CONNECT, for the answer to a refused one, or for the keep-alive. */
   #deadline: Deadline | undefined
+  #loginEnd: Deadline | undefined
+  #meter: Meter | undefined
+  /** Set while a quota is exceeded. */
+  #throttle: { readonly untilMs: number; readonly end: Deadline } | undefined
+  /** Kafka topics whose creation was counted, until they are there. */
+  readonly #creating = new Set<string>()
+  /** Packets that it has sent since its socket is full, and that are answered. */
+  #untaken = 0
+  readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
 
-  constructor(socket: Socket, around: Surroundings) {
+  /** `left` is called when the connection has closed. */
+  constructor(socket: Socket, around: Surroundings, left: () => void) {
     this.#around = around
     this.#socket = socket
     this.remote = `${socket.remote.host}:${socket.remote.port}`
@@ -87,11 +106,14 @@ export class Device {
       format: around.format,
       maxPacketBytes: MAX_PACKET_BYTES,
       received: (packet, bytes) => this.#received(packet, bytes),
-      closed: (reason) => this.#closed(reason),
+      closed: (reason) => {
+        this.#closed(reason)
+        left()
+      },
       drained: () => this.session?.progress(),
     })
     this.#intake = new Intake(this.link, around.forwarder)
-    this.#heardAt = around.clock.monotonic()
+    this.lastActiveMs = around.clock.monotonic()
     // A TLS handshake has a time of its own.
     if (socket.whenSecured === undefined) this.#awaitConnect()
     else socket.whenSecured(() => this.#awaitConnect())
@@ -106,6 +128,14 @@ export class Device {
 
   #cancelDeadline(): void {
     if (this.#deadline !== undefined) this.#around.deadlines.cancel(this.#deadline)
+  }
+
+  isServing(): boolean {
+    return !this.link.isClosed()
+  }
+
+  refuse(reason: string): void {
+    this.link.destroy(reason)
   }
 
   /** Another connection has taken the client id over. */
@@ -127,7 +157,7 @@ export class Device {
 
   #received(packet: Packet, bytes: Buffer): void {
     if (this.#isRefused) return
-    this.#heardAt = this.#around.clock.monotonic()
+    this.lastActiveMs = this.#around.clock.monotonic()
     const violation = violationOf(packet, bytes)
     if (violation !== undefined) {
       this.link.destroy(violation)
@@ -138,7 +168,32 @@ export class Device {
       else this.link.destroy(`the first packet is ${packet.cmd.toUpperCase()}, not CONNECT`)
       return
     }
+    if (this.link.unsent() < MAX_UNSENT_BYTES) this.#untaken = 0
+    else if (isAnswered(packet) && ++this.#untaken > MAX_UNTAKEN_ANSWERS) {
+      this.link.destroy('it does not take the answers to its packets')
+      return
+    }
     this.#serve(packet, this.session)
+    this.#wait(this.#meter?.served(this.#elapsedMs))
+  }
+
+  /** Nothing more is read for so long: MQTT has no other way to slow a device down. */
+  #wait(ms = 0): void {
+    if (ms === 0 || this.link.isClosed()) return
+    const { clock, deadlines } = this.#around
+    const untilMs = clock.monotonic() + ms
+    if (this.#throttle !== undefined) {
+      if (untilMs <= this.#throttle.untilMs) return
+      deadlines.cancel(this.#throttle.end)
+    }
+    const end = deadlines.set(untilMs, () => {
+      this.#throttle = undefined
+      // Its packets have waited in the socket.
+      this.lastActiveMs = clock.monotonic()
+      this.#intake.throttle(false)
+    })
+    this.#throttle = { untilMs, end }
+    this.#intake.throttle(true)
   }
 
   #serve(packet: Packet, session: Session): void {
@@ -206,7 +261,10 @@ export class Device {
     const { session, isPresent } = opened
     this.session = session
     this.link.send({ cmd: 'connack', returnCode: ACCEPTED, sessionPresent: isPresent })
-    session.connect(this.link)
+    this.#meter = around.guard?.meterOf?.(this.principal, clientId)
+    session.connect(this.link, this.rights, this.#meter)
+    // A new connection is no way round what the ones before have used up.
+    this.#wait(this.#meter?.produced(0))
   }
 
   /** False: it is refused. */
@@ -219,12 +277,21 @@ export class Device {
     if (principal !== undefined) {
       this.principal = principal
       this.rights = guard.rightsOf(principal, remote.host)
+      this.#intake.mayCreate = this.rights.mayCreate
+      if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
       return true
     }
     const isNamed = username !== undefined
     const code = isNamed ? BAD_USER_NAME_OR_PASSWORD : NOT_AUTHORIZED
     this.#refuse(code, isNamed ? 'was refused: its user name or password is wrong' : NO_LOGIN)
     return false
+  }
+
+  #limitLogin(ms: number): void {
+    const { clock, deadlines } = this.#around
+    this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
+      this.link.destroy(`its login is older than ${ms} ms (connections.max.reauth.ms)`),
+    )
   }
 
   #refuse(returnCode: number, line: string): void {
@@ -242,18 +309,19 @@ export class Device {
   #watch(): void {
     if (this.#keepAliveMs === 0) return
     const { clock, deadlines } = this.#around
-    this.#deadline = deadlines.set(this.#heardAt + this.#keepAliveMs, () => {
+    this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
       // While it is not read its packets wait in the socket.
-      if (this.#intake.isPaused()) this.#heardAt = clock.monotonic()
-      if (clock.monotonic() - this.#heardAt < this.#keepAliveMs) this.#watch()
+      if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
+      if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
       else this.link.destroy('it was silent for longer than its keep-alive')
     })
   }
 
   #publish(packet: IPublishPacket, session: Session): void {
-    if (!this.#mayPublish(packet.topic)) {
+    const missing = this.#admit(packet)
+    if (missing !== undefined) {
       // Otherwise MQTT 3.1.1 leaves only a false acknowledgement [MQTT-3.3.5-2].
-      this.link.destroy(`it may not write to the topic behind ${packet.topic}`)
+      this.link.destroy(`it may not ${missing} the topic behind ${packet.topic}`)
       return
     }
     if (packet.qos !== 2) {
@@ -276,10 +344,25 @@ export class Device {
     }
   }
 
-  #mayPublish(topic: string): boolean {
-    // Where everybody may do everything, no topic is looked up.
-    if (this.rights === ALL_RIGHTS) return true
-    return this.rights.mayWrite(this.#around.forwarder.topicOf(topic))
+  /** Counts a message against the quotas, or returns the right that is missing for it. */
+  #admit(message: Pick<IPublishPacket, 'topic' | 'payload'>): 'write to' | 'create' | undefined {
+    const { guard, forwarder } = this.#around
+    if (guard === undefined) return undefined
+    const topic = forwarder.topicOf(message.topic)
+    if (!this.rights.mayWrite(topic)) return 'write to'
+    // The topic of dead letters is the port's own.
+    const partitions = forwarder.isOfDeadLetters(topic)
+      ? 0
+      : (guard.partitionsToCreate?.(topic) ?? 0)
+    if (partitions === 0) this.#creating.delete(topic)
+    else if (!this.rights.mayCreate(topic)) return 'create'
+    else if (!this.#creating.has(topic)) {
+      if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
+      this.#creating.add(topic)
+      this.#wait(this.#meter?.created(partitions))
+    }
+    this.#wait(this.#meter?.produced(message.topic.length + message.payload.length))
+    return undefined
   }
 
   /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */
@@ -313,18 +396,27 @@ export class Device {
   }
 
   #closed(reason: string | null): void {
-    const { forwarder, closed, note } = this.#around
-    this.#cancelDeadline()
+    const { deadlines, forwarder, closed, note } = this.#around
+    for (const deadline of [this.#deadline, this.#loginEnd, this.#throttle?.end]) {
+      if (deadline !== undefined) deadlines.cancel(deadline)
+    }
     const will = this.#will
     this.#will = null
     if (will !== null && will !== undefined) {
       const { topic, qos = 0, retain = false } = will
       const payload = will.payload as Buffer
-      if (this.#mayPublish(topic)) {
-        forwarder.forward({ topic, payload, qos, retain }, () => undefined)
-      } else note(this, `left a will for ${topic}, where it may not write`)
+      const { mayCreate } = this.rights
+      const missing = this.#admit(will)
+      if (missing === undefined) {
+        forwarder.forward({ topic, payload, qos, retain, mayCreate }, () => undefined)
+      } else note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
     }
-    if (reason !== null) note(this, `was disconnected: ${reason}`)
+    // A health check connects and leaves.
+    if (reason !== null && !this.link.hasLeftSilently()) note(this, `was disconnected: ${reason}`)
     closed(this)
   }
+}
+
+function isAnswered(packet: Packet): boolean {
+  return packet.cmd !== 'puback' && (packet.cmd !== 'publish' || packet.qos !== 0)
 }

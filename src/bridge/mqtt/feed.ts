@@ -6,6 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { type Client, Follower } from '../../client/index.ts'
 import { qosOf, TOPIC_HEADER } from './destinations.ts'
+import { ALL_RIGHTS } from './guard.ts'
 import type { Route } from './routes.ts'
 import type { Session } from './session.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
@@ -21,6 +22,8 @@ export interface FeedOptions {
   /** No subscriber gets its records. */
   readonly hiddenTopic: string
   readonly subscriptions: SubscriptionTree<Session>
+  /** The Kafka topic whose ACLs count for an MQTT topic. */
+  readonly topicBehind: (topic: string) => string
 }
 
 /** A route, as far as reading needs it. */
@@ -189,7 +192,10 @@ export class Feed {
       const payload = Buffer.from(value ?? EMPTY)
       const message = { topic, payload, qos: qosOf(headers), retain: false }
       for (const [session, qos] of found) {
-        if (session.rights.mayRead(kafkaTopic)) session.deliver(message, qos)
+        const { rights } = session
+        // Else the right to one Kafka topic would be enough to publish under any MQTT topic.
+        if (rights !== ALL_RIGHTS && this.#options.topicBehind(topic) !== kafkaTopic) continue
+        if (rights.mayRead(kafkaTopic)) session.deliver(message, qos)
       }
     }
   }

@@ -3,7 +3,7 @@
 // Counts what came, went and was refused, and how much is on its way.
 import type { Clock } from '../../../base/clock.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import { ClientError, KafkaError, type Producer } from '../../client/index.ts'
+import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../../client/index.ts'
 import { Destinations, NO_ROUTE, QOS_0, readPayload } from './destinations.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
@@ -17,6 +17,8 @@ export interface MqttMessage {
   readonly payload: Uint8Array
   readonly qos: 0 | 1 | 2
   readonly retain: boolean
+  /** Whether its Kafka topic may be created for it; without this it may. */
+  readonly mayCreate?: ProducerRecord['mayCreate']
 }
 
 /** Its payload is the receiver's. */
@@ -76,6 +78,10 @@ export class Forwarder {
     return this.#destinations.of(mqttTopic).topic ?? this.#options.deadLetterTopic
   }
 
+  isOfDeadLetters(topic: string): boolean {
+    return topic === this.#options.deadLetterTopic
+  }
+
   /** False: nothing more may be read until `whenRoom` calls. */
   hasRoom(): boolean {
     return this.#waitingBytes < MAX_WAITING_BYTES
@@ -115,7 +121,8 @@ export class Forwarder {
       return
     }
     const timestamp = this.#options.clock.now()
-    this.#options.producer.send(topic, { timestamp, ...record, headers }, (error) => {
+    const { mayCreate } = message
+    this.#options.producer.send(topic, { timestamp, ...record, headers, mayCreate }, (error) => {
       if (error === null) {
         this.#delivered++
         this.#options.written?.(topic)

@@ -1,7 +1,7 @@
 // The messages that come by one connection: each is acknowledged when Kafka has it, in the order in
 // which they came [MQTT-4.6.0-2]. While too many wait the connection is not read, so that a slow
 // Kafka slows the sender.
-import type { Forwarder } from './forwarder.ts'
+import type { Forwarder, MqttMessage } from './forwarder.ts'
 import { MAX_WAITING_MESSAGES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
 import type { IPublishPacket } from './packets.ts'
@@ -14,6 +14,8 @@ interface Waiting {
 }
 
 export class Intake {
+  /** Of the sender, once it has logged in. */
+  mayCreate: MqttMessage['mayCreate']
   readonly #link: PacketLink
   readonly #forwarder: Forwarder
   /** In the order in which they came. */
@@ -21,6 +23,8 @@ export class Intake {
   /** Where the oldest stands; those before it are acknowledged. */
   #first = 0
   #isPaused = false
+  /** A quota is exceeded. */
+  #isThrottled = false
   /** The forwarder has been asked to say when there is room. */
   #waitsForRoom = false
   #whenEmpty: (() => void) | null = null
@@ -34,6 +38,13 @@ export class Intake {
     return this.#isPaused
   }
 
+  /** While it is throttled the connection is not read; what has come is acknowledged. */
+  throttle(isThrottled: boolean): void {
+    this.#isThrottled = isThrottled
+    if (isThrottled) this.#pause()
+    else this.#resume()
+  }
+
   /** `acknowledging` is called just before the acknowledgement leaves. */
   take(packet: IPublishPacket, acknowledging?: () => void): void {
     const { messageId = 0, qos } = packet
@@ -41,21 +52,17 @@ export class Intake {
     this.#waiting.push(waiting)
     const { topic, retain } = packet
     const payload = packet.payload as Buffer
-    this.#forwarder.forward({ topic, payload, qos, retain }, () => {
+    this.#forwarder.forward({ topic, payload, qos, retain, mayCreate: this.mayCreate }, () => {
       waiting.isDone = true
       this.#settle()
     })
     const mayRead = this.#count() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
-    if (!this.#isPaused && !mayRead) {
-      this.#isPaused = true
-      this.#link.pause()
-    }
+    if (!mayRead) this.#pause()
   }
 
   /** Calls `run` when everything is acknowledged; nothing more is read. */
   drain(run: () => void): void {
-    this.#isPaused = true
-    this.#link.pause()
+    this.#pause()
     this.#whenEmpty = run
     if (this.#count() === 0) run()
   }
@@ -80,8 +87,14 @@ export class Intake {
     return this.#waiting.length - this.#first
   }
 
+  #pause(): void {
+    if (this.#isPaused) return
+    this.#isPaused = true
+    this.#link.pause()
+  }
+
   #resume(): void {
-    if (!this.#isPaused || this.#whenEmpty !== null) return
+    if (!this.#isPaused || this.#isThrottled || this.#whenEmpty !== null) return
     if (this.#count() > MAX_WAITING_MESSAGES / 2) return
     if (!this.#forwarder.hasRoom()) {
       if (this.#waitsForRoom) return

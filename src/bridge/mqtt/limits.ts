@@ -20,6 +20,8 @@ export const MAX_UNACKNOWLEDGED = 100
 export const MAX_QUEUED_MESSAGES = 1000
 /** Bytes that a subscriber has not taken from its socket. */
 export const MAX_UNSENT_BYTES = 1024 * 1024
-/** Retained messages, and their payloads together. Past it no new topic is retained. */
+/** Retained messages, and their topics and payloads together. Past it no new topic is retained. */
 export const MAX_RETAINED_MESSAGES = 100_000
 export const MAX_RETAINED_BYTES = 64 * 1024 * 1024
+/** Packets that a device may have answered while it takes nothing from a full socket. */
+export const MAX_UNTAKEN_ANSWERS = 20_000

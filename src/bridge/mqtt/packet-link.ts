@@ -1,6 +1,6 @@
 // One MQTT connection as packets, of either side: cuts and parses what arrives, sends once a turn.
 // What the packets mean is its owner's affair.
-import type { Clock } from '../../../base/clock.ts'
+import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import { MalformedPacket, type Packet, PacketCutter, type PacketFormat } from './packets.ts'
 
@@ -16,6 +16,9 @@ export interface PacketLinkOptions {
   readonly drained?: () => void
 }
 
+/** After end() a peer that takes nothing any more is cut off. */
+const LINGER_MS = 5000
+const PEER_ENDED = 'the other side closed the connection'
 const PUBACK = 0x40
 const PUBREC = 0x50
 
@@ -29,6 +32,8 @@ export class PacketLink implements SocketEvents {
   #isClosed = false
   #reason: string | null = null
   #isTold = false
+  #isSilent = true
+  #linger: Alarm | null = null
   /** Packets that were received, for keep-alives. */
   receivedCount = 0
 
@@ -45,6 +50,11 @@ export class PacketLink implements SocketEvents {
 
   isClosed(): boolean {
     return this.#isClosed
+  }
+
+  /** The peer has closed or reset the connection without sending a byte. */
+  hasLeftSilently(): boolean {
+    return this.#isSilent && (this.#reason === null || this.#reason === PEER_ENDED)
   }
 
   /** Bytes that the peer has not taken yet. */
@@ -82,6 +92,8 @@ export class PacketLink implements SocketEvents {
     if (this.#isClosed) return
     this.#flush()
     this.#isClosed = true
+    const { clock } = this.#options
+    this.#linger = clock.at(clock.monotonic() + LINGER_MS, () => this.#socket?.destroy())
     this.#socket?.end()
   }
 
@@ -99,6 +111,7 @@ export class PacketLink implements SocketEvents {
 
   bytes(chunk: Buffer): void {
     if (this.#isClosed) return
+    this.#isSilent = false
     try {
       this.#cutter.offer(chunk, (bytes) => {
         this.receivedCount++
@@ -121,12 +134,13 @@ export class PacketLink implements SocketEvents {
   }
 
   ended(): void {
-    this.destroy('the other side closed the connection')
+    this.destroy(PEER_ENDED)
   }
 
   closed(error: Error | null): void {
     if (this.#isTold) return
     this.#isTold = true
+    this.#linger?.cancel()
     this.#isClosed = true
     this.#cutter.drop()
     this.#outgoing = []

@@ -4,12 +4,13 @@
 import { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
 import { Client } from '../../client/index.ts'
+import { Gate, type Serve } from '../../net/gate.ts'
 import type { Address, Listening } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import { Device, type Opened, type Surroundings } from './device.ts'
 import { Feed, KAFKA_PREFIX } from './feed.ts'
 import type { Traffic } from './forwarder.ts'
-import type { Guard } from './guard.ts'
+import { ALL_RIGHTS, type Guard } from './guard.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
 import { MAX_CONNECTIONS, MAX_KEPT_SESSIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
@@ -62,6 +63,7 @@ class MqttPort implements RunningMqttPort {
   /** Sessions that outlast their connections, the one that was used last at the end. */
   readonly #kept = new Map<string, Session>()
   #listening: Listening | null = null
+  #gate: Gate | undefined
   #droppedCount = 0
 
   constructor(options: MqttPortOptions) {
@@ -94,6 +96,7 @@ class MqttPort implements RunningMqttPort {
       deadLetterTopic,
       hiddenTopic: RETAINED_TOPIC,
       subscriptions: this.#subscriptions,
+      topicBehind: (topic) => this.#topicBehind(topic),
     })
     this.#around = {
       clock,
@@ -119,6 +122,13 @@ class MqttPort implements RunningMqttPort {
     const { network, address, guard } = this.#options
     await this.#kafka.reachable()
     await this.#retained.load()
+    const serve: Serve = (socket, left) => {
+      const device = new Device(socket, this.#around, left)
+      this.#devices.add(device)
+      return device.link
+    }
+    const limits = guard?.gate?.()
+    const gate = (this.#gate = limits && new Gate(limits, this.#devices, serve))
     this.#listening = await network.listen(
       address,
       (socket) => {
@@ -127,9 +137,7 @@ class MqttPort implements RunningMqttPort {
           this.#peers.line('warn', 'the limit of devices', line)
           return undefined
         }
-        const device = new Device(socket, this.#around)
-        this.#devices.add(device)
-        return device.link
+        return gate === undefined ? serve(socket, () => undefined) : gate.accept(socket)
       },
       guard?.tls,
     )
@@ -146,6 +154,7 @@ class MqttPort implements RunningMqttPort {
 
   async stop(): Promise<void> {
     await this.#listening?.close()
+    this.#gate?.close()
     const { clock } = this.#options
     const late = new Promise<void>((resolve) =>
       clock.at(clock.monotonic() + STOP_PATIENCE_MS, resolve),
@@ -171,7 +180,6 @@ class MqttPort implements RunningMqttPort {
     this.#byClientId.set(clientId, device)
     this.#kept.delete(clientId)
     if (old !== undefined && !isClean) {
-      old.rights = device.rights
       this.#kept.set(clientId, old)
       return { session: old, isPresent: true }
     }
@@ -181,9 +189,9 @@ class MqttPort implements RunningMqttPort {
       clientId,
       user,
       fullness: (session, isFull) => this.#feed.fullness(session, isFull),
+      topicBehind: (topic) => this.#topicBehind(topic),
       dropped: () => this.#droppedCount++,
     })
-    session.rights = device.rights
     if (!isClean) this.#keep(session)
     return { session, isPresent: false }
   }
@@ -222,8 +230,12 @@ class MqttPort implements RunningMqttPort {
     await this.#feed.subscribed([...filters.keys()])
   }
 
-  #replay(filter: string, { rights }: Session): Replay {
-    return this.#retained.replay(filter, (topic) => rights.mayRead(this.#topicBehind(topic)))
+  #replay(filter: string, session: Session): Replay {
+    return this.#retained.replay(filter, (topic) => {
+      // Its publisher had the right to the topic of a route, not to the one that this name claims.
+      const isForged = session.rights !== ALL_RIGHTS && topic.startsWith(KAFKA_PREFIX)
+      return !isForged && session.mayGet(topic)
+    })
   }
 
   #topicBehind(topic: string): string {

@@ -101,12 +101,12 @@ export class RetainedMessages {
     if (value.length === 0) return true
     const old = this.#messages.get(topic)
     if (old === undefined && this.#messages.size >= MAX_RETAINED_MESSAGES) return false
-    return this.#bytes - (old?.payload.length ?? 0) + value.length <= MAX_RETAINED_BYTES
+    return this.#bytes - sizeOf(topic, old?.payload) + sizeOf(topic, value) <= MAX_RETAINED_BYTES
   }
 
   #set(topic: string, value: Buffer, qos: 0 | 1): void {
     const old = this.#messages.get(topic)
-    this.#bytes += value.length - (old?.payload.length ?? 0)
+    this.#bytes += sizeOf(topic, value) - sizeOf(topic, old?.payload)
     if (value.length === 0) this.#messages.delete(topic)
     else
       this.#messages.set(topic, { payload: value, qos, number: old?.number ?? ++this.#lastNumber })
@@ -118,6 +118,11 @@ export class RetainedMessages {
     const limits = `${MAX_RETAINED_MESSAGES} messages or ${MAX_RETAINED_BYTES} bytes`
     this.#options.warn(`${limits} are retained already: further topics are not`)
   }
+}
+
+/** A topic's name may be far longer than its payload. */
+function sizeOf(topic: string, payload: Buffer | undefined): number {
+  return payload === undefined || payload.length === 0 ? 0 : topic.length + payload.length
 }
 
 /** The retained messages that a subscription still has to get. They are looked up when the

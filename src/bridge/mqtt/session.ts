@@ -1,7 +1,7 @@
 // What a broker remembers of a client by its id, over connections where it asks for that: its
 // subscriptions, and the messages of QoS 1 that it has not acknowledged. All of it is in memory.
 import type { Alarm, Clock } from '../../../base/clock.ts'
-import { ALL_RIGHTS, type TopicRights } from './guard.ts'
+import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
 import { MAX_QUEUED_MESSAGES, MAX_UNACKNOWLEDGED, MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
 import type { Replay } from './retained.ts'
@@ -21,6 +21,8 @@ export interface SessionOptions {
   readonly user: string
   /** The session has become full, or is not any more. */
   readonly fullness: (session: Session, isFull: boolean) => void
+  /** The Kafka topic whose ACLs count for an MQTT topic. */
+  readonly topicBehind: (topic: string) => string
   /** A message was left out because the subscriber does not take them. */
   readonly dropped: (session: Session) => void
 }
@@ -50,6 +52,11 @@ export class Session {
   /** It was full for too long: until it has caught up it holds nobody up. */
   #isLate = false
   #alarm: Alarm | null = null
+  #meter: Meter | undefined
+  /** Set while its quota is exceeded: nothing is sent. */
+  #throttle: Alarm | null = null
+  /** Messages of QoS 0 in the queue. They wait there only for the end of a throttle. */
+  #queuedAtMostOnce = 0
 
   constructor(options: SessionOptions) {
     this.#options = options
@@ -61,15 +68,28 @@ export class Session {
     return this.#link !== null
   }
 
+  /** By the rights of this moment. */
+  mayGet(topic: string): boolean {
+    return this.rights === ALL_RIGHTS || this.rights.mayRead(this.#options.topicBehind(topic))
+  }
+
   /** The connection that the client has now; what was not acknowledged is sent again. */
-  connect(link: PacketLink): void {
+  connect(link: PacketLink, rights: TopicRights, meter: Meter | undefined): void {
     this.#link = link
-    for (const [messageId, message] of this.#unacknowledged) this.#send(message, messageId, true)
+    this.rights = rights
+    this.#meter = meter
+    this.#count(0)
+    for (const [messageId, message] of this.#unacknowledged) {
+      if (this.mayGet(message.topic)) this.#send(message, messageId, true)
+      else this.#unacknowledged.delete(messageId)
+    }
     this.progress()
   }
 
   disconnect(): void {
     this.#link = null
+    this.#throttle?.cancel()
+    this.#throttle = null
     this.#look()
   }
 
@@ -94,12 +114,14 @@ export class Session {
 
   /** With the lower QoS of message and subscription [MQTT-3.8.4-6]. */
   #deliver(message: OutgoingMessage, granted: 0 | 1): void {
-    if (granted === 0 || message.qos === 0) {
-      if (this.#link === null) return
-      if (this.#link.unsent() < MAX_UNSENT_BYTES) this.#send(message, 0, false)
+    const isAtMostOnce = granted === 0 || message.qos === 0
+    if (isAtMostOnce && this.#link === null) return
+    if (isAtMostOnce && this.#throttle === null && this.#queuedAtMostOnce === 0) {
+      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.#send(message, 0, false)
       else this.#options.dropped(this)
     } else if (this.#queue.length < MAX_QUEUED_MESSAGES) {
-      this.#queue.push(message)
+      this.#queue.push(isAtMostOnce ? { ...message, qos: 0 } : message)
+      if (isAtMostOnce) this.#queuedAtMostOnce++
       this.#sendQueued()
     } else this.#options.dropped(this)
     this.#look()
@@ -120,10 +142,13 @@ export class Session {
     let count = 0
     while (
       count < this.#queue.length &&
+      this.#throttle === null &&
       this.#unacknowledged.size < MAX_UNACKNOWLEDGED &&
       this.#link.unsent() < MAX_UNSENT_BYTES
     ) {
-      this.#transmit(this.#queue[count++]!, 1)
+      const message = this.#queue[count++]!
+      if (message.qos === 0) this.#queuedAtMostOnce--
+      if (this.mayGet(message.topic)) this.#transmit(message, message.qos)
     }
     if (count > 0) this.#queue.splice(0, count)
     if (this.#queue.length === 0) this.#sendRetained(this.#link)
@@ -132,7 +157,7 @@ export class Session {
   /** Leaves room for live messages: a subscriber counts as slow for those alone. */
   #sendRetained(link: PacketLink): void {
     for (const [filter, { replay, qos }] of this.#replays) {
-      while (link.unsent() < MAX_UNSENT_BYTES / 2) {
+      while (this.#throttle === null && link.unsent() < MAX_UNSENT_BYTES / 2) {
         if (qos === 1 && this.#unacknowledged.size >= MAX_UNACKNOWLEDGED) break
         const message = replay.next()
         if (message === undefined) {
@@ -160,6 +185,19 @@ export class Session {
     const content = { cmd: 'publish' as const, topic, payload: payload as Buffer, retain, dup }
     if (messageId === 0) this.#link!.send({ ...content, qos: 0 })
     else this.#link!.send({ ...content, qos: 1, messageId })
+    this.#count(topic.length + payload.length)
+  }
+
+  /** Counts bytes against the quota of the subscriber. */
+  #count(bytes: number): void {
+    const waitMs = this.#meter?.fetched(bytes) ?? 0
+    if (waitMs === 0) return
+    const { clock } = this.#options
+    this.#throttle?.cancel()
+    this.#throttle = clock.at(clock.monotonic() + waitMs, () => {
+      this.#throttle = null
+      this.progress()
+    })
   }
 
   /** A connected client that falls behind holds up the reading from Kafka, for a while. */

@@ -13,6 +13,7 @@ const guard = {
   rightsOf: ({ name }) => ({
     mayWrite: (topic) => name === 'ann' || topic === 'phones',
     mayRead: (topic) => name === 'ann' || topic !== 'obd',
+    mayCreate: () => true,
   }),
 }
 const login = (username, password = PASSWORDS[username]) => ({
