@@ -6,6 +6,7 @@ import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/node.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { Replication } from '../partition/replication.ts'
+import { lacksReplicas } from '../partition/settings.ts'
 import { counter, gauge } from '../telemetry/families.ts'
 import type { ApiTotal, Telemetry, TopicTraffic } from '../telemetry/telemetry.ts'
 import type { MetricFamily, Sample } from '../telemetry/report.ts'
@@ -68,7 +69,7 @@ function ofCluster(node: Node, image: MetadataImage): MetricFamily[] {
     partitions += topic.partitions.length
     for (const { leader, replicas } of topic.partitions) {
       if (leader === -1) offline++
-      else if (leader !== replicas[0]) elsewhere++
+      if (leader !== replicas[0]) elsewhere++
     }
   }
   const one = (name: string, help: string, value: number): MetricFamily =>
@@ -97,9 +98,12 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     const state = stateOf(each)
     return state !== undefined && state.isr.length < state.replicas.length
   })
-  const tooFew = led.filter((each) => {
-    return (stateOf(each)?.isr.length ?? 0) < each.settings.minInsyncReplicas
-  })
+  const tooFew = new Set(
+    led.filter((each) => {
+      const state = stateOf(each)
+      return state !== undefined && lacksReplicas(state, each.settings)
+    }),
+  )
   const manager = (name: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_server_replicamanager_${name}`, help, [[{}, value]])
   const log = (name: string, help: string, value: (of: Partition) => number): MetricFamily =>
@@ -114,7 +118,7 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     manager('partitioncount', 'Partitions with a replica here', held.length),
     manager('leadercount', 'Partitions that this node leads', led.length),
     manager('underreplicatedpartitions', 'Led here, with a replica not in sync', missing.length),
-    manager('underminisrpartitioncount', 'Led here, below min.insync.replicas', tooFew.length),
+    manager('underminisrpartitioncount', 'Led here, below min.insync.replicas', tooFew.size),
     counter('kafka_server_replicamanager_isrshrinkspersec', 'Replicas that fell out of sync', [
       [{}, isrShrinks],
     ]),
@@ -132,7 +136,7 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
     gauge(
       'kafka_cluster_partition_underminisr',
       '1: fewer replicas in sync than min.insync.replicas',
-      led.map((each) => [placeOf(each), tooFew.includes(each) ? 1 : 0]),
+      held.map((each) => [placeOf(each), tooFew.has(each) ? 1 : 0]),
     ),
     log('size', 'Bytes of the log', ({ log }) => log.sizeInBytes()),
     log('logstartoffset', 'The oldest offset', ({ log: { logStartOffset } }) => logStartOffset),
@@ -151,10 +155,10 @@ const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: 
   ['messagesin', 'recordsIn', 'Records written by clients'],
   ['bytesin', 'bytesIn', 'Bytes written by clients'],
   ['bytesout', 'bytesOut', 'Bytes read by clients'],
-  ['totalproducerequests', 'produced', 'Batches written'],
-  ['totalfetchrequests', 'fetched', 'Reads that were answered'],
-  ['failedproducerequests', 'failedProduced', 'Writes that were refused'],
-  ['failedfetchrequests', 'failedFetched', 'Reads that were refused'],
+  ['totalproducerequests', 'produced', 'Batches that clients sent, also refused ones'],
+  ['totalfetchrequests', 'fetched', 'Reads of clients and followers, also refused ones'],
+  ['failedproducerequests', 'failedProduced', 'Writes that failed for an unusual reason'],
+  ['failedfetchrequests', 'failedFetched', 'Reads that failed for an unusual reason'],
 ]
 
 function ofTopics({ traffic }: Telemetry): MetricFamily[] {
@@ -262,17 +266,17 @@ const GROUP_STATES = ['Stable', 'PreparingRebalance', 'CompletingRebalance', 'Em
 
 async function ofGroups({ groups }: Node): Promise<MetricFamily[]> {
   const caller = { apiVersion: 5, clientId: '', clientHost: '', connection: -1 }
-  const request = { statesFilter: [], typesFilter: [] }
+  const request = { statesFilter: [], typesFilter: ['classic'] }
   const found = await new Promise<readonly { readonly groupState: string }[]>((resolve) => {
     groups.list({ caller, request }, ({ reply }) => resolve(reply ?? []))
   })
   const one = (suffix: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_coordinator_group_groupmetadatamanager_numgroups${suffix}`, help, [[{}, value]])
   return [
-    one('', 'Groups that this node coordinates', found.length),
+    one('', 'Classic groups that this node coordinates', found.length),
     ...GROUP_STATES.map((state) => {
       const count = found.filter(({ groupState }) => groupState === state).length
-      return one(state.toLowerCase(), `Groups in the state ${state}`, count)
+      return one(state.toLowerCase(), `Classic groups in the state ${state}`, count)
     }),
   ]
 }

@@ -336,15 +336,19 @@ class PendingProduce {
     const partition = node.partitions.get(topic, index, image.topicId)
     if (partition === undefined) {
       reply.refuse(node.partitions.absence(topic, index))
+      node.telemetry?.produced(topic, reply.errorCode)
       if (version >= 10 && reply.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
         reply.currentLeader = { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
       }
       return
     }
-    const failure = partition.check(-1)
-    if (failure !== errors.NONE) return reply.refuse(failure)
-    if (this.#acks === -1 && lacksReplicas(image, partition.settings)) {
-      return reply.refuse(errors.NOT_ENOUGH_REPLICAS)
+    let failure = partition.check(-1)
+    if (failure === errors.NONE && this.#acks === -1 && lacksReplicas(image, partition.settings)) {
+      failure = errors.NOT_ENOUGH_REPLICAS
+    }
+    if (failure !== errors.NONE) {
+      node.telemetry?.produced(topic, failure)
+      return reply.refuse(failure)
     }
     const bytes = records ?? EMPTY
     if (this.#acks < -1 || this.#acks > 1) {
@@ -358,10 +362,10 @@ class PendingProduce {
     const origin = 'client'
     const result = partition.append({ bytes, version, origin, received, verification, examined })
     reply.take(result)
+    node.telemetry?.produced(topic, result.errorCode)
     if (result.errorCode !== errors.NONE) return
     if (node.telemetry !== undefined) {
       const traffic = node.telemetry.trafficOf(partition.topic)
-      traffic.produced++
       traffic.bytesIn += bytes.length
       traffic.recordsIn += result.lastOffset - result.baseOffset + 1
     }

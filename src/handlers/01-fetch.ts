@@ -365,7 +365,7 @@ class PendingFetch implements ReadWaiter {
     // what else is not known or not allowed.
     const read = found.toSorted((left, right) => rankOf(left) - rankOf(right))
     const { telemetry } = this.#context.node
-    if (telemetry !== undefined && this.#replicaId < 0) countFetched(telemetry, read)
+    if (telemetry !== undefined) countFetched(telemetry, read, this.#replicaId < 0)
     const outcomes = read.map(({ reply, records }) => ({
       errorCode: reply.errorCode,
       highWatermark: reply.highWatermark,
@@ -403,13 +403,17 @@ class PendingFetch implements ReadWaiter {
   }
 }
 
-function countFetched(telemetry: Telemetry, read: readonly ReadPartition[]): void {
-  for (const { asked, records } of read) {
+function countFetched(
+  telemetry: Telemetry,
+  read: readonly ReadPartition[],
+  isOfClient: boolean,
+): void {
+  for (const { asked, reply, records, isUnknown } of read) {
     // Not known: there would be a count for whatever clients think of.
-    if (asked.topic === null || records === null) continue
-    const traffic = telemetry.trafficOf(asked.topic)
-    traffic.fetched++
-    traffic.bytesOut += records.byteLength
+    if (asked.topic === null || isUnknown === true) continue
+    telemetry.fetched(asked.topic, reply.errorCode)
+    if (isOfClient && records !== null)
+      telemetry.trafficOf(asked.topic).bytesOut += records.byteLength
   }
 }
 

@@ -2,7 +2,7 @@
 // they were refused, and how much goes in and out of each topic. People look at it afterwards, so
 // it is bounded and costs a request next to nothing. Brokers that nobody looks at have none.
 import type { Clock } from '../../base/clock.ts'
-import { errorName, type ErrorName } from '../../protocol/errors.ts'
+import { errorName, type ErrorName, errors } from '../../protocol/errors.ts'
 import type { Api } from '../../protocol/schema/message.ts'
 import { Asked } from '../net/asked.ts'
 import type { Connection } from '../net/connection.ts'
@@ -57,9 +57,6 @@ export interface ReplicaChanges {
   uncleanElections: number
 }
 
-const PRODUCE_KEY = 0
-const FETCH_KEY = 1
-
 export class Telemetry {
   readonly refusals = new Refusals()
   readonly clientMetrics = new ClientMetrics()
@@ -97,13 +94,12 @@ export class Telemetry {
   /** There is an error code in the reply. */
   refused({ api, version, connection, clientId, ...rest }: RefusedReply): void {
     const parts = refusedParts(rest.request, rest.reply, rest.topicName)
-    const { errors } = this.totalOf(api, clientId)
+    const { errors: counts } = this.totalOf(api, clientId)
     const client = { id: clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
     for (const { errorCode, subject, message } of parts) {
       const error = errorName(errorCode)
-      errors.set(error, (errors.get(error) ?? 0) + 1)
+      counts.set(error, (counts.get(error) ?? 0) + 1)
       const isUsual = USUAL.has(error as ErrorName) || isStep(api, error)
-      if (subject.topic !== undefined) this.#failed(api, subject.topic)
       if (isOwn(clientId)) continue
       const refused = { error, message, api: api.name, version, subject, client, isUsual }
       this.refusals.add(refused, this.#clock.now())
@@ -114,6 +110,20 @@ export class Telemetry {
     const client = { id: clientId, host, software }
     const closed = { error: null, api: null, version: -1, subject: {}, isUsual: false }
     this.refusals.add({ ...closed, message: reason, client }, this.#clock.now())
+  }
+
+  /** A batch for a partition that exists, with what its append has answered. */
+  produced(topic: string, errorCode: number): void {
+    const traffic = this.trafficOf(topic)
+    traffic.produced++
+    if (!EXPECTED_OF_WRITES.has(errorCode)) traffic.failedProduced++
+  }
+
+  /** A read of a partition that exists. */
+  fetched(topic: string, errorCode: number): void {
+    const traffic = this.trafficOf(topic)
+    traffic.fetched++
+    if (!EXPECTED_OF_READS.has(errorCode)) traffic.failedFetched++
   }
 
   trafficOf(topic: string): TopicTraffic {
@@ -145,13 +155,6 @@ export class Telemetry {
     }
     return total
   }
-
-  #failed({ key }: Api, topic: string): void {
-    const traffic = this.traffic.get(topic)
-    if (traffic === undefined) return
-    if (key === PRODUCE_KEY) traffic.failedProduced++
-    else if (key === FETCH_KEY) traffic.failedFetched++
-  }
 }
 
 function newTraffic(): TopicTraffic {
@@ -172,6 +175,30 @@ export function softwareOf({ softwareName, softwareVersion }: Connection): {
 } {
   return { software: softwareName === 'unknown' ? null : `${softwareName} ${softwareVersion}` }
 }
+
+/** Apache Kafka does not count these answers as failed requests (ReplicaManager). */
+const EXPECTED_OF_BOTH = [
+  errors.NONE,
+  errors.UNKNOWN_TOPIC_OR_PARTITION,
+  errors.UNKNOWN_TOPIC_ID,
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.KAFKA_STORAGE_ERROR,
+]
+const EXPECTED_OF_WRITES: ReadonlySet<number> = new Set([
+  ...EXPECTED_OF_BOTH,
+  errors.MESSAGE_TOO_LARGE,
+  errors.RECORD_LIST_TOO_LARGE,
+  errors.CORRUPT_MESSAGE,
+])
+const EXPECTED_OF_READS: ReadonlySet<number> = new Set([
+  ...EXPECTED_OF_BOTH,
+  errors.UNKNOWN_LEADER_EPOCH,
+  errors.FENCED_LEADER_EPOCH,
+  errors.REPLICA_NOT_AVAILABLE,
+  errors.INCONSISTENT_TOPIC_ID,
+  errors.OFFSET_OUT_OF_RANGE,
+  errors.UNSUPPORTED_COMPRESSION_TYPE,
+])
 
 /** Clients expect these and go on by themselves. */
 const USUAL: ReadonlySet<ErrorName> = new Set<ErrorName>([

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
+import { ConsumerProtocolMember, GroupMember } from '../../src/client/index.ts'
 import { processMetrics } from '../../src/cli/process-metrics.ts'
 import { metricsText, textOf } from '../../src/console/metrics.ts'
 import { gauge } from '../../src/telemetry/families.ts'
@@ -80,6 +82,15 @@ function samplesIn(text: string) {
   return samples
 }
 
+async function sumsOf(bench: ConsoleBench) {
+  const samples = samplesIn(await bench.run(metricsText(bench.around)))
+  return (name: string, wanted: Record<string, string> = {}) =>
+    samples
+      .get(name)!
+      .filter(({ labels }) => Object.entries(wanted).every(([key, text]) => labels[key] === text))
+      .reduce((all, { value }) => all + value, 0)
+}
+
 async function busyBroker() {
   const bench = await ConsoleBench.ofBroker()
   await bench.create('orders', 2)
@@ -114,12 +125,7 @@ test('a dashboard for Kafka finds all that it asks for', async () => {
 
 test('the figures are those of what happened', async () => {
   const bench = await busyBroker()
-  const samples = samplesIn(await bench.run(metricsText(bench.around)))
-  const sum = (name: string, wanted: Record<string, string> = {}) =>
-    samples
-      .get(name)!
-      .filter(({ labels }) => Object.entries(wanted).every(([key, text]) => labels[key] === text))
-      .reduce((all, { value }) => all + value, 0)
+  const sum = await sumsOf(bench)
   expect(sum('kafka_server_brokertopicmetrics_messagesinpersec', { topic: 'orders' })).toBe(3)
   expect(sum('kafka_server_brokertopicmetrics_bytesoutpersec', { topic: 'orders' })).toBe(
     sum('kafka_log_log_size', { topic: 'orders' }),
@@ -133,6 +139,44 @@ test('the figures are those of what happened', async () => {
       error: 'UNKNOWN_TOPIC_OR_PARTITION',
     }),
   ).toBe(1)
+})
+
+test('a partition needs no more replicas in sync than it has', async () => {
+  const bench = await ConsoleBench.ofBroker(['min.insync.replicas=2'])
+  await bench.create('orders', 1)
+  const sum = await sumsOf(bench)
+  expect(sum('kafka_cluster_partition_underminisr')).toBe(0)
+  expect(sum('kafka_server_replicamanager_underminisrpartitioncount')).toBe(0)
+})
+
+test('refused writes and reads are in the totals; only unusual ones count as failed', async () => {
+  const bench = await ConsoleBench.ofBroker()
+  await bench.create('t', 1, { 'cleanup.policy': 'compact', 'max.message.bytes': '200' })
+  const key = Buffer.from('k')
+  await expect(bench.produce('t', [record('no key')])).rejects.toThrow('INVALID_RECORD')
+  await expect(bench.produce('t', [record('x'.repeat(300), { key })])).rejects.toThrow('TOO_LARGE')
+  await bench.produce('t', [record('fits', { key })])
+  const partitions = [{ partition: 0, fetchOffset: 99, partitionMaxBytes: 1000 }]
+  const fetch = { maxWaitMs: 0, minBytes: 0, topics: [{ topic: 't', partitions }] }
+  bench.broker.link({ clientId: 'app' }).ask(Fetch, 11, fetch)
+  const sum = await sumsOf(bench)
+  const names = ['totalproduce', 'failedproduce', 'totalfetch', 'failedfetch']
+  expect(
+    names.map((name) =>
+      sum(`kafka_server_brokertopicmetrics_${name}requestspersec`, { topic: 't' }),
+    ),
+  ).toEqual([3, 1, 1, 0])
+})
+
+test('numgroups counts groups of the classic protocol only', async () => {
+  const bench = await busyBroker()
+  const client = await bench.run(bench.around.client())
+  await bench.run(new GroupMember(client, 'classic', ['orders']).join())
+  await bench.run(
+    new ConsumerProtocolMember(client, 'modern', { memberId: 'm', topics: ['orders'] }).join(),
+  )
+  const sum = await sumsOf(bench)
+  expect(sum('kafka_coordinator_group_groupmetadatamanager_numgroups')).toBe(1)
 })
 
 test('several nodes are told apart by their address, and names cannot break a line', () => {
