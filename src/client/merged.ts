@@ -1,6 +1,7 @@
 // Some records of a topic in the order of their time, from any place on and in either direction.
-// Partitions are merged by timestamp and keep their own order, so that the same place always gives
-// the same records. Brokers read forwards only: towards older records this reads small windows.
+// Partitions are merged by timestamp (merge-times.ts) and keep their own order, so that the same
+// place always gives the same records. Brokers read forwards only: towards older records this reads
+// small windows.
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { abortedAmong } from './aborted.ts'
@@ -8,6 +9,13 @@ import type { Client } from './client.ts'
 import { byLeader, decodedParts, EARLIEST, listOffsets } from './consume.ts'
 import { KafkaError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
+import {
+  latestRecords,
+  NEIGHBOURS,
+  type Stamped,
+  turnTowardsNewer,
+  turnTowardsOlder,
+} from './merge-times.ts'
 
 /** undecided: readers of committed records do not see it yet. */
 export type Outcome = 'committed' | 'aborted' | 'undecided'
@@ -41,9 +49,7 @@ export interface Merged<Row> {
   readonly isAll: boolean
 }
 
-interface Kept<Row> {
-  readonly offset: number
-  readonly timestamp: number
+interface Kept<Row> extends Stamped {
   readonly row: () => Row
 }
 
@@ -59,6 +65,8 @@ interface Lane<Row> {
   given: number
   /** How many offsets the next window has. */
   span: number
+  /** The time at which its next record takes its turn, once that is known. */
+  turn: number | undefined
 }
 
 const SMALL_SPAN = 16
@@ -80,18 +88,33 @@ export async function readMerged<Row>(
   const span = Math.max(SMALL_SPAN, Math.ceil(most / options.from.size))
   const lanes = Array.from(options.from, ([partition, at]): Lane<Row> => {
     const until = options.until.get(partition) ?? at
-    return { partition, at, until, kept: [], given: 0, span: Math.min(span, most) }
+    return { partition, at, until, kept: [], given: 0, span: Math.min(span, most), turn: undefined }
   })
   const next = new Map(options.from)
   const rows: Row[] = []
+  const open = lanes.filter((lane) => !isAtEnd(lane, isOlder)).map(({ partition }) => partition)
+  const isMerge = open.length > 1
+  const latest = isMerge && isOlder ? await latestRecords(client, topic, open) : undefined
+  const now = client.clock.now()
+  const turnOf = ({ partition, kept, given }: Lane<Row>): number => {
+    if (!isOlder)
+      return turnTowardsNewer(kept[given]!, kept.slice(given + 1, given + 1 + NEIGHBOURS))
+    const older = kept.slice(-1 - NEIGHBOURS, -1).toReversed()
+    return turnTowardsOlder(kept.at(-1)!, older, latest?.get(partition), now)
+  }
+  const isLow = (lane: Lane<Row>): boolean => {
+    return lane.kept.length - lane.given <= (isMerge ? NEIGHBOURS : 0) && !isAtEnd(lane, isOlder)
+  }
   while (rows.length < options.count && options.signal?.aborted !== true) {
-    const dry = lanes.filter((lane) => isDry(lane) && !isAtEnd(lane, isOlder))
-    if (dry.length > 0) {
-      await fill(client, topic, dry, options)
+    const low = lanes.filter(isLow)
+    if (low.length > 0) {
+      await fill(client, topic, low, options)
       continue
     }
+    for (const lane of lanes) if (!isDry(lane)) lane.turn ??= turnOf(lane)
     const lane = nextLane(lanes, isOlder)
     if (lane === undefined) break
+    lane.turn = undefined
     const { row, offset } = isOlder ? lane.kept.pop()! : lane.kept[lane.given++]!
     rows.push(row())
     next.set(lane.partition, isOlder ? offset : offset + 1)
@@ -113,11 +136,11 @@ function nextLane<Row>(lanes: readonly Lane<Row>[], isOlder: boolean): Lane<Row>
   let best: Lane<Row> | undefined
   let time = 0
   for (const lane of lanes) {
-    const head = isOlder ? lane.kept.at(-1) : lane.kept[lane.given]
-    if (head === undefined) continue
-    if (best === undefined || (isOlder ? head.timestamp > time : head.timestamp < time)) {
+    const { turn } = lane
+    if (turn === undefined) continue
+    if (best === undefined || (isOlder ? turn > time : turn < time)) {
       best = lane
-      time = head.timestamp
+      time = turn
     }
   }
   return best
@@ -139,6 +162,7 @@ async function fill<Row>(
   options: MergeOptions<Row>,
 ): Promise<void> {
   const isOlder = options.towards === 'older'
+  const rests = lanes.map(({ kept, given }) => kept.slice(given))
   const open = lanes.map((lane): Window<Row> => {
     const at = isOlder ? Math.max(lane.until, lane.at - lane.span) : lane.at
     const to = isOlder ? lane.at : lane.until
@@ -153,12 +177,15 @@ async function fill<Row>(
     return at < to && (isOlder || lane.kept.length === 0)
   }
   for (let left = open; left.length > 0; left = left.filter(isOpen)) {
-    if (options.signal?.aborted === true) return
+    if (options.signal?.aborted === true) break
     const { isUndecided } = left[0]!
     const group = left.filter((window) => window.isUndecided === isUndecided)
     await readWindows(client, topic, group, { options, partitionMaxBytes })
     partitionMaxBytes = Math.min(MOST_PARTITION_BYTES, 2 * partitionMaxBytes)
     if (!isOlder) for (const { lane, at } of group) lane.at = at
+  }
+  for (const [i, lane] of lanes.entries()) {
+    lane.kept = isOlder ? [...lane.kept, ...rests[i]!] : [...rests[i]!, ...lane.kept]
   }
 }
 

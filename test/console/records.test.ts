@@ -155,3 +155,46 @@ test('what was deleted is neither shown nor a reason to fail', async () => {
   const rows = await allPages(bench, { topic: 't', ...NEWEST }, 2)
   expect(rows).toMatchObject([{ offset: 1, value: { text: 'new' } }])
 })
+
+/** Partition 0 has records at these times, partition 1 those of yesterday. */
+async function withWrongClock(times: (now: number) => number[]) {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 2, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
+  const now = bench.broker.clock.now()
+  for (const [partition, all] of [times(now), run(now - 86_400_000, 20)].entries()) {
+    await bench.produce(
+      't',
+      all.map((timestamp) => record(`${partition}`, { partition, timestamp })),
+    )
+  }
+  return bench
+}
+
+function run(from: number, length: number): number[] {
+  return Array.from({ length }, (_, n) => from - length + n)
+}
+
+test.each([
+  ['one record of 1970 behind the new ones', (now) => [...run(now, 50), 5]],
+  ['one record of 1970 among them', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
+  ['many records of 1970 behind them', (now) => [...run(now, 50), ...run(500, 200)]],
+])('newest first, %s hides nothing', async (_, times) => {
+  const bench = await withWrongClock(times)
+  for (const count of [7, 1000]) {
+    const rows = await allPages(bench, { topic: 't', ...NEWEST }, count)
+    expect(textsOf(rows).join('')).toBe('0'.repeat(times(0).length) + '1'.repeat(20))
+  }
+})
+
+test('a record of the future holds back no older ones, and brings none to the top', async () => {
+  const [old, future] = [(now) => run(now - 2 * 86_400_000, 10), 4_000_000_000_000]
+  const bench = await withWrongClock((now) => [...old(now), future, ...old(now + 10)])
+  const [zeros, ones] = ['0'.repeat(21), '1'.repeat(20)]
+  for (const [at, order] of [
+    ['oldest', zeros + ones],
+    ['newest', ones + zeros],
+  ]) {
+    const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, 7)
+    expect(textsOf(rows).join('')).toBe(order)
+  }
+})
