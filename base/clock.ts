@@ -114,6 +114,11 @@ export function isoTime(time: number): string {
   return new WallTime(time).toISOString()
 }
 
+/** The wall time of ISO 8601 text that names its zone; NaN for what is none. */
+export function timeOfIso(text: string): number {
+  return WallTime.parse(text)
+}
+
 /** For libraries that want a wall time as their own object. */
 export function dateOf(time: number): Date {
   return new Date(time)

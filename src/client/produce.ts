@@ -180,7 +180,8 @@ async function sendTo(
       return { partition: batch.partition, baseOffset: answer!.baseOffset, count: batch.count }
     }
     const why = answer?.errorMessage ?? ''
-    const error = new KafkaError(errorCode, `produce to ${topic.name}-${batch.partition} ${why}`)
+    const what = `produce to ${topic.name}-${batch.partition} ${why}`
+    const error = new KafkaError(errorCode, what.trimEnd())
     if (!error.isRetriable) throw error
     return new Retry(batch, error)
   })

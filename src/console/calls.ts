@@ -2,11 +2,17 @@
 import type { Around } from './around.ts'
 import type { AnswerOf, Calls, ClusterFacts, LineOf } from './contract.ts'
 import { describeClients } from './clients.ts'
-import { describeGroup, figuresOfGroups, groupsOfTopic, listGroups } from './groups.ts'
+import {
+  describeGroup,
+  figuresOfGroups,
+  groupsOfTopic,
+  listGroups,
+  missingCoordinators,
+} from './groups.ts'
 import { describeNodes } from './nodes.ts'
-import { copyRecords, produceRecords } from './produce.ts'
+import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
-import { deleteGroup, previewReset, reset } from './reset.ts'
+import { deleteGroup, planReset, previewReset, reset } from './reset.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { changeSetting, settingsOf } from './settings.ts'
@@ -48,11 +54,14 @@ export const calls: CallTable = {
   live,
   search,
   produce: produceRecords,
+  write: writeRecords,
+  missingCoordinators,
   groups: listGroups,
   groupFigures: figuresOfGroups,
   group: describeGroup,
   groupsOfTopic,
   previewReset,
+  planReset,
   reset,
   deleteGroup,
   segments: segmentsOf,

@@ -21,11 +21,14 @@ export interface Calls {
   readonly live: { asked: LiveWish; line: LiveLine }
   readonly search: { asked: SearchWish; line: SearchLine }
   readonly produce: { asked: ProduceWish; answer: readonly ProducedTo[] }
+  readonly write: { asked: ProduceWish; answer: Written }
+  readonly missingCoordinators: { asked: { of: 'groups' | 'transactions' }; answer: number }
   readonly groups: { asked: Nothing; answer: readonly GroupEntry[] }
   readonly groupFigures: { asked: { groups: readonly string[] }; answer: readonly GroupFigures[] }
   readonly group: { asked: { group: string }; answer: GroupFacts }
   readonly groupsOfTopic: { asked: { topic: string }; answer: readonly GroupOfTopic[] }
   readonly previewReset: { asked: ResetWish; answer: readonly OffsetChange[] }
+  readonly planReset: { asked: ResetWish; answer: ResetPlan }
   readonly reset: { asked: ResetOrder; answer: Nothing }
   readonly deleteGroup: { asked: { group: string }; answer: Nothing }
   readonly segments: { asked: { topic: string }; answer: SegmentFacts }
@@ -53,6 +56,7 @@ export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'emptyTopic',
   'copyRecords',
   'produce',
+  'write',
   'reset',
   'deleteGroup',
   'abortTransaction',
@@ -97,7 +101,7 @@ export interface TopicFigures {
   readonly at: number
   /** Offsets between log start and log end: records, and what compaction and markers left. */
   readonly records: readonly (number | null)[]
-  /** Sum of the log ends. */
+  /** Sum of the log ends; null while one of them is not known. */
   readonly ends: readonly (number | null)[]
   /** Of all replicas. */
   readonly bytes: readonly (number | null)[]
@@ -153,6 +157,8 @@ export interface RecordRow {
   readonly key: Shown | null
   readonly value: Shown | null
   readonly headers: readonly { readonly name: string; readonly value: Shown | null }[]
+  /** `headers` has only the first ones. */
+  readonly hasMoreHeaders?: true
   /** Only set for records of idempotent producers. */
   readonly producerId?: number
   readonly transaction?: TransactionMark
@@ -232,6 +238,8 @@ export interface SearchWish {
   readonly partitions: readonly number[] | null
   readonly text?: string
   readonly expression?: string
+  /** Of `time` in the expression, such as America/New_York. Default: UTC. */
+  readonly zone?: string
   /** Milliseconds; only records from then on, and before then. */
   readonly since?: number
   readonly until?: number
@@ -272,6 +280,24 @@ export interface ProducedTo {
   readonly count: number
 }
 
+/** What became of each record, also when some were refused. */
+export interface Written {
+  readonly written: readonly ProducedTo[]
+  /** Indexes of the records that are not known to be in the topic. */
+  readonly left: readonly number[]
+  /** Of the first of them. */
+  readonly failure: WriteFailure | null
+}
+
+export interface WriteFailure {
+  readonly index: number
+  readonly error: string
+  /** This record was refused for what it is; others may be taken. */
+  readonly isOfRecord: boolean
+  /** So many of `left` were sent and never confirmed: they may be in the topic. */
+  readonly unsure: number
+}
+
 export interface CopyLine {
   readonly copied: number
   readonly isDone: boolean
@@ -288,12 +314,17 @@ export interface GroupEntry {
   readonly protocol: string
 }
 
-export interface GroupFigures {
+export interface GroupLag {
+  /** In all partitions together, as far as it is known; null: in none of them. */
+  readonly lag: number | null
+  /** Partitions that are left out of it: the group has no offset there, or they have no leader. */
+  readonly unknownLags: number
+}
+
+export interface GroupFigures extends GroupLag {
   readonly group: string
   readonly members: number | null
   readonly topics: readonly string[]
-  /** null: nothing is committed, or the broker does not say. */
-  readonly lag: number | null
 }
 
 interface ReadTopic {
@@ -323,13 +354,16 @@ export interface GroupOffset {
   /** null: nothing is committed. In a share group everything before it is done. */
   readonly committed: number | null
   readonly start: number | null
+  /** null: the partition is deleted, or no leader tells. */
   readonly end: number | null
+  readonly isDeleted: boolean
+  /** Records that were deleted unread do not count. */
   readonly lag: number | null
   /** Client and host of the members that read it: several in a share group. */
   readonly member: string | null
 }
 
-export interface GroupFacts extends GroupEntry {
+export interface GroupFacts extends GroupEntry, GroupLag {
   readonly coordinator: number
   readonly assignor: string
   /** Counts the changes of members and topics; null in the classic protocol. */
@@ -337,19 +371,14 @@ export interface GroupFacts extends GroupEntry {
   /** The epoch for which the partitions are shared out. */
   readonly assignmentEpoch: number | null
   readonly members: readonly GroupMemberFacts[]
+  /** All partitions of the topics that it reads or has an offset in. */
   readonly offsets: readonly GroupOffset[]
-  /** In all partitions together, as far as it is known; null: in none of them. */
-  readonly lag: number | null
-  /** Partitions with records that are left out of it. */
-  readonly unknownLags: number
 }
 
-export interface GroupOfTopic {
+export interface GroupOfTopic extends GroupLag {
   readonly group: string
   readonly state: string
   readonly committed: Offsets
-  /** null where it is not known. */
-  readonly lag: number | null
 }
 
 export interface ResetWish {
@@ -367,6 +396,14 @@ export interface OffsetChange {
   readonly end: number
   /** Why it is not what was asked for: the log does not have that offset. */
   readonly note?: string
+}
+
+export interface ResetPlan {
+  readonly changes: readonly OffsetChange[]
+  /** Partitions that a shift leaves out: it has nothing to count from. */
+  readonly withoutOffset: readonly number[]
+  /** Left out too. */
+  readonly leaderless: readonly number[]
 }
 
 /** Exactly what the preview showed. */

@@ -26,6 +26,38 @@ export function textOfExact(value: unknown): string | undefined {
   return hasLong ? text!.replace(MARKED, '$1') : text
 }
 
+/** JSON without the space between its parts. Numbers keep their spelling: 1.10 stays 1.10. */
+export function compactJson(text: string): string {
+  const parts: string[] = []
+  let at = 0
+  for (let quote = text.indexOf('"'); quote !== -1; quote = text.indexOf('"', at)) {
+    const end = endOfString(text, quote)
+    parts.push(text.slice(at, quote).replaceAll(/\s+/g, ''), text.slice(quote, end))
+    at = end
+  }
+  return parts.join('') + text.slice(at).replaceAll(/\s+/g, '')
+}
+
+/** A member of a JSON object, which is valid and has it, as compactJson gives it. */
+export function memberText(object: string, name: string): string {
+  let [depth, from, found] = [0, 0, '']
+  let isWanted = false
+  for (let at = 0; at < object.length; at++) {
+    const char = object[at]
+    if (char === '"') at = endOfString(object, at) - 1
+    else if (depth === 1 && char === ':') {
+      isWanted = JSON.parse(object.slice(from, at)) === name
+      from = at + 1
+    } else if (depth === 1 && (char === ',' || char === '}')) {
+      if (isWanted) found = object.slice(from, at)
+      from = at + 1
+    } else if (char === '{' || char === '[') {
+      if (depth++ === 0) from = at + 1
+    } else if (char === '}' || char === ']') depth--
+  }
+  return compactJson(found)
+}
+
 /** Digits, and more of them than a number holds. */
 export function isLongInteger(digits: string): boolean {
   return /^-?\d+$/.test(digits) && !Number.isSafeInteger(Number(digits))

@@ -9,9 +9,9 @@ import {
 import { ClientError, EARLIEST, LATEST, listOffsets } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { SearchWish, WholeRecord } from './contract.ts'
+import { partitionsOf } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
 import { IN_ONE_STEP, type Piece, readNewestFirst } from './newest-first.ts'
-import { partitionsOf } from './records.ts'
 import { contentOf } from './shown.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
 

@@ -5,6 +5,7 @@ import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from './exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
 import { Refused } from './sentences.ts'
+import { comparable } from './zoned-time.ts'
 
 /** The names that an expression knows. */
 export interface Subject {
@@ -16,7 +17,7 @@ export interface Subject {
   readonly offset: number
   /** Milliseconds. */
   readonly timestamp: number
-  /** ISO 8601 in UTC: text that compares as times do. */
+  /** ISO 8601, in the zone of the search. */
   readonly time: string
 }
 
@@ -113,7 +114,7 @@ class Compiler {
       case 'UnaryExpression':
         return this.#unary(node, part(node.argument))
       case 'BinaryExpression':
-        return this.#binary(node, part(node.left), part(node.right))
+        return this.#ofTime(node, locals) ?? this.#binary(node, part(node.left), part(node.right))
       case 'LogicalExpression':
         return logical(node.operator, part(node.left), part(node.right))
       case 'ConditionalExpression': {
@@ -195,6 +196,22 @@ class Compiler {
     if (!CALCULATIONS.has(operator))
       return (scope) => calculate(one(scope) as number, other(scope) as number)
     return (scope) => calculate(plain(one(scope)) as number, plain(other(scope)) as number)
+  }
+
+  /** undefined: it is no comparison with `time`. */
+  #ofTime({ operator, left, right }: Parts, locals: readonly string[]): Evaluate | undefined {
+    const compare = CALCULATIONS.has(operator) ? undefined : OPERATORS[operator]
+    const time = [left, right].find(({ type, name }) => type === 'Identifier' && name === 'time')
+    if (compare === undefined || time === undefined || locals.includes('time')) return undefined
+    const other = time === left ? right : left
+    if (typeof other.value === 'string' && /^\d\d?[:./]/.test(other.value)) {
+      this.#fail(other.start, "a time begins with its date, as in '2026-12-24T18:00'")
+    }
+    const evaluate = this.compile(other, locals)
+    return (scope) => {
+      const [own, given] = comparable(scope.subject, evaluate(scope)) as [number, number]
+      return time === left ? compare(own, given) : compare(given, own)
+    }
   }
 
   #template({ quasis, expressions }: Parts, locals: readonly string[]): Evaluate {

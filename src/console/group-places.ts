@@ -1,8 +1,8 @@
-// Where groups are in the partitions of their topics, and how much is left: what they have
-// committed, or the start of a share group, whose members finish records in any order.
+// Where groups are in the partitions of their topics: what they have committed, or the start of a
+// share group, whose members finish records in any order.
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
-import { type Client, type GroupOffsets, type GroupType, sharePlaces } from '../client/index.ts'
+import { type Client, type GroupType, sharePlaces } from '../client/index.ts'
 
 export interface GroupPlace {
   readonly offset: number
@@ -89,20 +89,4 @@ function placesIn(
 ): Map<number, GroupPlace> {
   const known = partitions.filter(({ committedOffset }) => committedOffset >= 0)
   return new Map(known.map((each) => [each.partitionIndex, { offset: each.committedOffset }]))
-}
-
-/** null where the broker does not say, or the end is not known: the topic was deleted. */
-export function lagAt({ offset, lag }: GroupPlace, end: number | undefined): number | null {
-  if (lag !== undefined) return lag
-  return end === undefined ? null : Math.max(0, end - offset)
-}
-
-/** In all partitions; null where the group has no place. */
-export function lagOf(places: GroupPlaces, ends: GroupOffsets): number | null {
-  const lags = Array.from(places, ([topic, partitions]) =>
-    Array.from(partitions, ([partition, place]) => lagAt(place, ends.get(topic)?.get(partition))),
-  )
-    .flat()
-    .filter((lag) => lag !== null)
-  return lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0)
 }

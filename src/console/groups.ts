@@ -1,6 +1,6 @@
 // Groups of all kinds: who is in them, what each member reads, and how far behind the group is.
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
-import { type Client, EARLIEST, groupTypeOf, LATEST, topicOffsets } from '../client/index.ts'
+import { type Client, type DescribedMember, groupTypeOf } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type {
   GroupEntry,
@@ -10,8 +10,10 @@ import type {
   GroupOffset,
   GroupOfTopic,
 } from './contract.ts'
+import { lagsIn, logsOf, totalOf } from './group-lag.ts'
 import { describeGroups, memberFacts } from './group-members.ts'
-import { type GroupPlaces, lagAt, lagOf, placesOf } from './group-places.ts'
+import { type GroupPlaces, placesOf } from './group-places.ts'
+import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
 import { Refused } from './sentences.ts'
 
 /** With the node that coordinates it. */
@@ -47,7 +49,20 @@ export async function listGroups(around: Around): Promise<GroupEntry[]> {
 export async function groupNamed(client: Client, group: string): Promise<ListedGroup> {
   const found = (await listedGroups(client)).find((each) => each.group === group)
   if (found !== undefined) return found
+  if ((await coordinatorsDown(client, 'groups')) > 0) {
+    throw new Refused(
+      `No node that is up knows ${group}: one that is down may be its coordinator.`,
+      503,
+    )
+  }
   throw new Refused(`There is no group ${group}. Groups without offsets and members vanish.`, 404)
+}
+
+export async function missingCoordinators(
+  around: Around,
+  { of }: { readonly of: 'groups' | 'transactions' },
+): Promise<number> {
+  return coordinatorsDown(await around.client(), of)
 }
 
 /** For the rows that are looked at: a cluster may have thousands. */
@@ -62,23 +77,24 @@ export async function figuresOfGroups(
     placesOf(client, groups),
     describeGroups(client, groups),
   ])
-  const topics = new Set([...places.values()].flatMap((each) => [...each.keys()]))
-  const ends = await topicOffsets(client, await topicsNamed(client, [...topics]), LATEST)
-  return groups.map(({ group }) => {
+  const found = groups.map(({ group }) => {
     const own: GroupPlaces = places.get(group) ?? new Map()
     const members = described.get(group)?.members
-    const read = members?.flatMap(({ assigned }) => assigned.map(({ topic }) => topic)) ?? []
-    return {
-      group,
-      members: members?.length ?? null,
-      topics: [...new Set([...own.keys(), ...read])].toSorted(),
-      lag: lagOf(own, ends),
-    }
+    return { group, own, members: members?.length ?? null, topics: topicsOf(own, members) }
   })
+  const logs = await logsOf(
+    client,
+    found.flatMap(({ topics }) => topics),
+  )
+  return found.map(({ own, ...group }) => ({
+    ...group,
+    ...totalOf(lagsIn(group.topics, own, logs)),
+  }))
 }
 
-async function topicsNamed(client: Client, names: readonly string[]) {
-  return names.length === 0 ? [] : (await client.metadata(names)).topics
+function topicsOf(places: GroupPlaces, members: readonly DescribedMember[] = []): string[] {
+  const read = members.flatMap(({ assigned }) => assigned.map(({ topic }) => topic))
+  return [...new Set([...places.keys(), ...read])].toSorted()
 }
 
 export async function describeGroup(
@@ -95,30 +111,9 @@ export async function describeGroup(
   const members = about?.members.map((member) => memberFacts(member, about)) ?? []
   const own: GroupPlaces = found.get(name) ?? new Map()
   const readers = readersOf(members)
-  const places = new Set<string>([
-    ...readers.keys(),
-    ...[...own].flatMap(([topic, each]) => [...each.keys()].map((at) => `${topic} ${at}`)),
-  ])
-  const topics = await topicsNamed(client, [
-    ...new Set([...places].map((place) => place.slice(0, place.indexOf(' ')))),
-  ])
-  const [starts, ends] = await Promise.all([
-    topicOffsets(client, topics, EARLIEST),
-    topicOffsets(client, topics, LATEST),
-  ])
-  const rows = [...places].map((place): GroupOffset => {
-    const [topic, partition] = [place.split(' ')[0]!, Number(place.split(' ')[1])]
-    const at = own.get(topic)?.get(partition)
-    const end = ends.get(topic)?.get(partition)
-    return {
-      topic,
-      partition,
-      committed: at?.offset ?? null,
-      start: starts.get(topic)?.get(partition) ?? null,
-      end: end ?? null,
-      lag: at === undefined ? null : lagAt(at, end),
-      member: readers.get(place)?.join(', ') ?? null,
-    }
+  const topics = topicsOf(own, about?.members)
+  const offsets = lagsIn(topics, own, await logsOf(client, topics)).map((row): GroupOffset => {
+    return { ...row, member: readers.get(`${row.topic} ${row.partition}`)?.join(', ') ?? null }
   })
   const { group, type, state, protocol, node: coordinator } = listed
   return {
@@ -131,24 +126,9 @@ export async function describeGroup(
     epoch: about?.epoch ?? null,
     assignmentEpoch: about?.assignmentEpoch ?? null,
     members,
-    offsets: rows.toSorted((one, other) => {
-      return one.topic === other.topic
-        ? one.partition - other.partition
-        : one.topic < other.topic
-          ? -1
-          : 1
-    }),
-    ...lagIn(rows),
+    offsets,
+    ...totalOf(offsets),
   }
-}
-
-/** Nothing is left where there are no records, whether or not the group has begun there. */
-function lagIn(rows: readonly GroupOffset[]): Pick<GroupFacts, 'lag' | 'unknownLags'> {
-  const known = rows.map(({ lag, start, end }) => lag ?? (end !== null && end === start ? 0 : null))
-  const lags = known.filter((lag) => lag !== null)
-  const unknownLags = rows.filter(({ end }, i) => known[i] === null && end !== null).length
-  const lag = lags.length === 0 ? null : lags.reduce((sum, each) => sum + each, 0)
-  return { lag, unknownLags }
 }
 
 /** Clients by topic and partition. */
@@ -170,17 +150,17 @@ export async function groupsOfTopic(
   { topic: name }: { readonly topic: string },
 ): Promise<GroupOfTopic[]> {
   const client = await around.client()
-  const topic = await client.topic(name)
-  const partitions = topic.partitions.map(({ partitionIndex }) => partitionIndex)
+  const { count } = await partitionsByLeader(client, name, null)
+  const partitions = Array.from({ length: count }, (_, each) => each)
   const groups = await listedGroups(client)
-  const [places, ends] = await Promise.all([
+  const [places, logs] = await Promise.all([
     placesOf(client, groups, { name, partitions }),
-    topicOffsets(client, [topic], LATEST),
+    logsOf(client, [name]),
   ])
   return groups.flatMap(({ group, state }) => {
     const here = places.get(group)?.get(name)
     if (here === undefined || here.size === 0) return []
     const committed = Object.fromEntries(Array.from(here, ([index, { offset }]) => [index, offset]))
-    return [{ group, state, committed, lag: lagOf(new Map([[name, here]]), ends) }]
+    return [{ group, state, committed, ...totalOf(lagsIn([name], new Map([[name, here]]), logs)) }]
   })
 }

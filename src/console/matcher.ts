@@ -1,10 +1,10 @@
 // Which records a search finds. Text is looked for in whole batches first: most of them do not
 // have it, and their records are never looked at one by one.
-import { isoTime } from '../../base/clock.ts'
 import type { BatchView, RecordCursor } from '../../protocol/records/index.ts'
 import { addTimestamp, decodeHeaders } from '../../protocol/records/index.ts'
 import { parseExact } from './exact-json.ts'
 import { compileExpression, type Expression, type Subject } from './expression.ts'
+import { timesIn } from './zoned-time.ts'
 
 export interface Matcher {
   /** False: no record in these bytes fits. */
@@ -18,13 +18,16 @@ export interface Matcher {
 export interface Sought {
   readonly text?: string
   readonly expression?: string
+  readonly zone?: string
 }
 
 /** Throws Refused when the expression is wrong. */
-export function matcherFor({ text, expression }: Sought): Matcher {
-  if (expression !== undefined) return new ExpressionMatcher(compileExpression(expression))
-  return new TextMatcher(text ?? '')
+export function matcherFor({ text, expression, zone = 'UTC' }: Sought): Matcher {
+  if (expression === undefined) return new TextMatcher(text ?? '')
+  return new ExpressionMatcher(compileExpression(expression), timesIn(zone))
 }
+
+type TimeOf = (timestamp: number) => string
 
 /** Upper and lower case are the same. What stands beyond ASCII is found as UTF-8 and in the way in
  * which many programs write it to JSON: \u00e9. */
@@ -88,8 +91,10 @@ function escapeOf(char: string): string {
 
 class ExpressionMatcher implements Matcher {
   readonly #expression: Expression
+  readonly #timeOf: TimeOf
 
-  constructor(expression: Expression) {
+  constructor(expression: Expression, timeOf: TimeOf) {
+    this.#timeOf = timeOf
     this.#expression = expression
   }
 
@@ -98,7 +103,7 @@ class ExpressionMatcher implements Matcher {
   }
 
   fits(cursor: RecordCursor, batch: BatchView, partition: number): boolean {
-    return this.#expression.matches(new RecordSubject(cursor, batch, partition))
+    return this.#expression.matches(new RecordSubject(cursor, batch, partition, this.#timeOf))
   }
 
   unknown(): string[] {
@@ -111,11 +116,13 @@ class RecordSubject implements Subject {
   readonly partition: number
   readonly #cursor: RecordCursor
   readonly #batch: BatchView
+  readonly #timeOf: TimeOf
   #value: unknown
   #key: unknown
 
-  constructor(cursor: RecordCursor, batch: BatchView, partition: number) {
+  constructor(cursor: RecordCursor, batch: BatchView, partition: number, timeOf: TimeOf) {
     this.partition = partition
+    this.#timeOf = timeOf
     this.#cursor = cursor
     this.#batch = batch
   }
@@ -146,7 +153,7 @@ class RecordSubject implements Subject {
   }
 
   get time(): string {
-    return isoTime(this.timestamp)
+    return this.#timeOf(this.timestamp)
   }
 
   #opened(start: number, length: number): unknown {

@@ -1,20 +1,29 @@
 // Records that a person writes, sends again, imports or copies.
-import { consume, type Client, produce, type OutgoingRecord } from '../client/index.ts'
+import { consume, type Client, type OutgoingRecord } from '../client/index.ts'
 import type { Around } from './around.ts'
-import type { CopyLine, ProducedTo, ProduceWish, RecordDraft } from './contract.ts'
-import { partitionsOf } from './records.ts'
+import type { CopyLine, ProducedTo, ProduceWish, RecordDraft, Written } from './contract.ts'
+import { Refused } from './sentences.ts'
 import { bytesOf } from './shown.ts'
+import { writeInOrder } from './write-in-order.ts'
 
-export async function produceRecords(
+export async function writeRecords(
   around: Around,
   { topic, records }: ProduceWish,
-): Promise<ProducedTo[]> {
-  const client = await around.client()
-  const wanted = records.flatMap(({ partition }) => (partition === null ? [] : [partition]))
-  // Without this a wrong name would create a topic.
-  await partitionsOf(client, topic, wanted)
-  const produced = await produce(client, topic, records.map(outgoing))
-  return produced.map(({ partition, baseOffset: offset, count }) => ({ partition, offset, count }))
+): Promise<Written> {
+  return writeInOrder(await around.client(), topic, records.map(outgoing))
+}
+
+/** For programs that take any failure as a refusal. */
+export async function produceRecords(
+  around: Around,
+  wish: ProduceWish,
+): Promise<readonly ProducedTo[]> {
+  const { written, left, failure } = await writeRecords(around, wish)
+  if (failure === null) return written
+  const { length } = wish.records
+  const done = length > 1 ? `${length - left.length} of ${length} records were written. ` : ''
+  const unsure = failure.unsure === 0 ? '' : ` ${failure.unsure} more may have been written.`
+  throw new Refused(`${done}${failure.error}${unsure}`, failure.unsure === 0 ? 409 : 502)
 }
 
 function outgoing({ key, value, headers, partition, timestamp }: RecordDraft): OutgoingRecord {
@@ -41,8 +50,9 @@ export async function* copyRecords(
       const kept = records.map(({ key, value, headers, timestamp, partition }) => {
         return { key, value, headers, timestamp, partition: partition % partitions.length }
       })
-      await produce(client, to, kept)
-      copied += records.length
+      const { left, failure } = await writeInOrder(client, to, kept)
+      copied += kept.length - left.length
+      if (failure !== null) throw new Refused(`${copied} records were copied. ${failure.error}`)
       yield { copied, isDone: false }
     }
     yield { copied, isDone: true }

@@ -1,18 +1,15 @@
 // Records as the console shows them: a page of them from any place on, one as a whole, and those
 // that come in. All partitions are merged by time.
 import { DescribeProducers } from '../../protocol/api/61-describe-producers.ts'
-import { errors } from '../../protocol/errors.ts'
 import {
   type Client,
   consume,
   type ConsumedRecord,
   EARLIEST,
-  KafkaError,
   LATEST,
   listOffsets,
   type PlacedRecord,
   readMerged,
-  type TopicMetadata,
 } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type {
@@ -28,6 +25,7 @@ import type {
   TransactionOutcome,
   WholeRecord,
 } from './contract.ts'
+import { readablePartitions } from './leaders.ts'
 import { Refused } from './sentences.ts'
 import { contentOf, rowOf } from './shown.ts'
 
@@ -59,50 +57,6 @@ export async function recordsPage(around: Around, wish: RecordsWish): Promise<Re
     ends: Object.fromEntries(ends),
     leaderless,
   }
-}
-
-interface Readable {
-  readonly partitions: number[]
-  /** No node that is up has their records. */
-  readonly leaderless: number[]
-}
-
-/** Does not wait for the others, which may take as long as their node is down. */
-export async function readablePartitions(
-  client: Client,
-  topic: string,
-  wanted: readonly number[] | null,
-): Promise<Readable> {
-  // What this learns, the client goes by for all that is read then.
-  const found = (await client.metadata([topic])).topics[0]!
-  if (found.errorCode !== errors.NONE) throw new KafkaError(found.errorCode, `topic ${topic}`)
-  const all = known(topic, found, wanted)
-  const leaderless = found.partitions
-    .filter(({ partitionIndex, leaderId }) => leaderId < 0 && all.includes(partitionIndex))
-    .map(({ partitionIndex }) => partitionIndex)
-  const partitions = all.filter((each) => !leaderless.includes(each))
-  if (partitions.length > 0) return { partitions, leaderless }
-  const what = all.length === 1 ? `Partition ${all[0]} of ${topic}` : topic
-  throw new Refused(`${what} has no leader: no node that is up has its records.`, 503)
-}
-
-export async function partitionsOf(
-  client: Client,
-  topic: string,
-  wanted: readonly number[] | null,
-): Promise<number[]> {
-  return known(topic, await client.topic(topic), wanted)
-}
-
-/** Throws Refused for a partition that the topic does not have. */
-function known(topic: string, found: TopicMetadata, wanted: readonly number[] | null): number[] {
-  const all = found.partitions.map(({ partitionIndex }) => partitionIndex)
-  const missing = wanted?.find((each) => !all.includes(each))
-  if (missing !== undefined) {
-    const last = all.length - 1
-    throw new Refused(`${topic} has no partition ${missing}: there are 0 to ${last}.`, 404)
-  }
-  return [...(wanted ?? all)]
 }
 
 /** Where to begin, towards newer records. */

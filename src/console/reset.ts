@@ -5,26 +5,42 @@ import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../protocol/errors.ts'
 import { type Client, commitOffsets, moveShareGroup, targetOffsets } from '../client/index.ts'
 import type { Around } from './around.ts'
-import type { OffsetChange, ResetOrder, ResetWish } from './contract.ts'
+import type { OffsetChange, ResetOrder, ResetPlan, ResetWish } from './contract.ts'
 import { placesOf } from './group-places.ts'
 import { groupNamed, type ListedGroup } from './groups.ts'
-import { mapOf, partitionsOf } from './records.ts'
+import { readablePartitions, withoutLeader } from './leaders.ts'
+import { mapOf } from './records.ts'
 import { Refused, refused } from './sentences.ts'
 
-export async function previewReset(around: Around, wish: ResetWish): Promise<OffsetChange[]> {
+export async function planReset(around: Around, wish: ResetWish): Promise<ResetPlan> {
   const client = await around.client()
   const { topic, target } = wish
   const group = await idleGroup(client, wish.group)
-  const partitions = await partitionsOf(client, topic, wish.partitions)
+  const { partitions, leaderless } = await readablePartitions(client, topic, wish.partitions)
   const places = (await placesOf(client, [group])).get(group.group)?.get(topic) ?? new Map()
   const committed = new Map(Array.from(places, ([partition, { offset }]) => [partition, offset]))
-  const found = await targetOffsets(client, topic, partitions, { target, committed })
-  return found
-    .map(({ partition, offset: after, isClamped, start, end }): OffsetChange => {
-      const change = { partition, before: committed.get(partition) ?? null, after, end }
-      return isClamped ? { ...change, note: `the log has ${start} to ${end}` } : change
-    })
-    .toSorted((one, other) => one.partition - other.partition)
+  const canMove = (partition: number): boolean => target.to !== 'shift' || committed.has(partition)
+  const all = partitions.toSorted((one, other) => one - other)
+  const found = await targetOffsets(client, topic, all.filter(canMove), { target, committed })
+  const changes = found.map(({ partition, offset: after, isClamped, start, end }): OffsetChange => {
+    const change = { partition, before: committed.get(partition) ?? null, after, end }
+    if (isClamped) return { ...change, note: `the log has ${start} to ${end}` }
+    if (target.to === 'time' && after === end) return { ...change, note: 'no record is that new' }
+    return change
+  })
+  return { changes, withoutOffset: all.filter((each) => !canMove(each)), leaderless }
+}
+
+/** The changes alone, for programs that know of no partitions that are left out. */
+export async function previewReset(
+  around: Around,
+  wish: ResetWish,
+): Promise<readonly OffsetChange[]> {
+  const { changes, withoutOffset, leaderless } = await planReset(around, wish)
+  if (leaderless.length > 0) throw withoutLeader(wish.topic, leaderless)
+  if (changes.length > 0) return changes
+  const where = `partition ${withoutOffset.join(', ')} of ${wish.topic}`
+  throw new Refused(`${wish.group} has no offset in ${where} to count from.`)
 }
 
 export async function reset(around: Around, { group, topic, offsets }: ResetOrder): Promise<void> {

@@ -12,10 +12,10 @@ import {
 import { type Client, ClientError, EARLIEST, LATEST, listOffsets } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { RecordRow, SearchLine, SearchWish } from './contract.ts'
+import { readablePartitions } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
 import { type Piece, type Range, readNewestFirst } from './newest-first.ts'
 import { insertNewest, MOST_FOUND, newestFirst } from './order.ts'
-import { readablePartitions } from './records.ts'
 import { rowOf } from './shown.ts'
 
 /** What a search needs to know, as data: it runs in a thread of its own. */

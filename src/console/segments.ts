@@ -4,7 +4,7 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import type { PartitionSegments } from '../telemetry/report.ts'
 import type { Around } from './around.ts'
 import type { Segment, SegmentFacts } from './contract.ts'
-import { partitionsOf } from './records.ts'
+import { partitionsOf } from './leaders.ts'
 
 export async function segmentsOf(
   around: Around,

@@ -31,6 +31,7 @@ const HINTS: Readonly<Record<string, string>> = {
   OFFSET_OUT_OF_RANGE: 'Retention has deleted that part, or the topic was created anew.',
   NOT_ENOUGH_REPLICAS: 'Too few replicas are in sync (min.insync.replicas).',
   MESSAGE_TOO_LARGE: 'max.message.bytes of the topic allows more.',
+  INVALID_TIMESTAMP: 'message.timestamp.before.max.ms and .after.max.ms of the topic allow more.',
   INVALID_RECORD: 'A topic with compaction needs a key for each record.',
   LEADER_NOT_AVAILABLE: 'A partition has no leader: is one of the brokers down?',
 }

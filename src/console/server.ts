@@ -118,6 +118,7 @@ export class ConsoleServer {
       partitions: query.get('partitions')?.split(',').map(Number) ?? null,
       ...optional('text', query.get('text')),
       ...optional('expression', query.get('expression')),
+      ...optional('zone', query.get('zone')),
       ...optional('since', numberIn(query.get('since'))),
       ...optional('until', numberIn(query.get('until'))),
     })

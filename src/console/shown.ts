@@ -24,6 +24,7 @@ export function rowOf(record: PlacedRecord): RecordRow {
     key: shown(key),
     value: shown(value),
     headers: shownHeaders,
+    ...(headers.length > MOST_HEADERS ? { hasMoreHeaders: true } : {}),
     ...(producerId < 0 ? {} : { producerId }),
     ...(transaction === null
       ? {}

@@ -17,6 +17,7 @@ import {
 } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { NewTopic, TopicEntry, TopicFacts, TopicFigures } from './contract.ts'
+import { readablePartitions, withoutLeader } from './leaders.ts'
 import { refused } from './sentences.ts'
 
 const TOPIC_RESOURCE = 2
@@ -51,6 +52,7 @@ export async function figuresOfTopics(
     sizesOf(client, topics),
     policiesOf(client, names),
   ])
+  const counts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]))
   const records = names.map((name) => {
     const [start, end] = [sumOf(starts.get(name)), sumOf(ends.get(name))]
     return start === null || end === null ? null : end - start
@@ -58,7 +60,9 @@ export async function figuresOfTopics(
   return {
     at: around.options.clock.monotonic(),
     records,
-    ends: names.map((name) => sumOf(ends.get(name))),
+    ends: names.map((name) => {
+      return ends.get(name)?.size === counts.get(name) ? sumOf(ends.get(name)) : null
+    }),
     bytes: names.map((name) => sumOf(sizes.get(name))),
     policies: names.map((name) => policies.get(name) ?? null),
   }
@@ -210,7 +214,8 @@ export async function emptyTopic(
   { topic: name }: { readonly topic: string },
 ): Promise<void> {
   const client = await around.client()
-  client.forget(name)
+  const { leaderless } = await readablePartitions(client, name, null)
+  if (leaderless.length > 0) throw withoutLeader(name, leaderless)
   const { partitions } = await client.topic(name)
   const leaders = new Set(partitions.map(({ leaderId }) => leaderId))
   for (const to of leaders) {

@@ -24,7 +24,8 @@ test('a group without members goes where it is told, one with members stays', as
   expect(change).toMatchObject({ partition: 0, before: 0 })
   await bench.ask('reset', { group: 'idle', topic: 't', offsets: { 0: change!.after } })
   const { offsets, epoch, members } = await bench.ask('group', { group: 'idle' })
-  expect(offsets).toMatchObject([{ partition: 0, committed: change!.after, lag: 0, member: null }])
+  expect(offsets[0]).toMatchObject({ partition: 0, committed: change!.after, lag: 0, member: null })
+  expect(offsets.slice(1)).toMatchObject([{ partition: 1, committed: null, lag: null }])
   expect({ epoch, members }).toEqual({ epoch: null, members: [] })
   await expect(bench.ask('previewReset', { group: 'busy', ...wish })).rejects.toThrow(
     'busy has members that read now (Stable)',

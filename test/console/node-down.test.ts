@@ -1,18 +1,24 @@
 // The console of a cluster of which a node is down: what the others have is shown, and what is missing
 // is said.
 import { beforeAll, expect, test } from 'vitest'
-import { connectClient, produce } from '../../src/client/index.ts'
+import { commitOffsets, connectClient, produce } from '../../src/client/index.ts'
 import { Around } from '../../src/console/around.ts'
 import type { SearchLine } from '../../src/console/contract.ts'
+import { describeGroup, figuresOfGroups, missingCoordinators } from '../../src/console/groups.ts'
 import { describeNodes } from '../../src/console/nodes.ts'
+import { writeRecords } from '../../src/console/produce.ts'
 import { live, recordsPage, wholeRecord } from '../../src/console/records.ts'
+import { planReset } from '../../src/console/reset.ts'
 import { runSearch, search } from '../../src/console/search.ts'
+import { emptyTopic, figuresOfTopics } from '../../src/console/topics.ts'
 import { clientPort } from '../../src/lab/cluster.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 import { record } from './console-bench.ts'
 
 let bench: ClusterBench
 let around: Around
+/** Groups whose coordinators are up and down. */
+let [known, hidden] = ['', '']
 
 /** Lets virtual time run while `work` waits. */
 async function run<T>(work: Promise<T>): Promise<T> {
@@ -29,7 +35,12 @@ beforeAll(async () => {
   bench = await ClusterBench.start({
     nodes: 2,
     voters: 1,
-    set: ['broker.session.timeout.ms=1000', 'broker.heartbeat.interval.ms=200'],
+    set: [
+      'broker.session.timeout.ms=1000',
+      'broker.heartbeat.interval.ms=200',
+      'offsets.topic.num.partitions=2',
+      'offsets.topic.replication.factor=1',
+    ],
   })
   const { clock } = bench
   const network = bench.wires.shared
@@ -52,6 +63,26 @@ beforeAll(async () => {
   for (const partition of [0, 1]) {
     await run(produce(client, 't', [record(`of ${partition}`, { partition })]))
   }
+  // Each node coordinates one of them.
+  for (const group of ['a', 'b']) {
+    await run(
+      commitOffsets(
+        client,
+        group,
+        new Map([
+          [
+            't',
+            new Map([
+              [0, 0],
+              [1, 0],
+            ]),
+          ],
+        ]),
+      ),
+    )
+  }
+  const { coordinator } = await run(describeGroup(around, { group: 'a' }))
+  ;[known, hidden] = coordinator === 1 ? ['a', 'b'] : ['b', 'a']
   await bench.kill(2)
   const isLed = async () => {
     const { topics } = await run(client.metadata(['t']))
@@ -104,4 +135,50 @@ test('the node is told as down', async () => {
     [1, false],
     [2, true],
   ])
+})
+
+test('the lag of a group says that it lacks a partition, which is not deleted', async () => {
+  expect(await run(describeGroup(around, { group: known }))).toMatchObject({
+    lag: 1,
+    unknownLags: 1,
+    offsets: [{ end: 1 }, { end: null, isDeleted: false }],
+  })
+  expect(await run(figuresOfGroups(around, { groups: [known] }))).toMatchObject([
+    { lag: 1, unknownLags: 1 },
+  ])
+})
+
+test('a group whose coordinator is down is not said to have vanished', async () => {
+  await expect(run(describeGroup(around, { group: hidden }))).rejects.toThrow(
+    'may be its coordinator',
+  )
+  expect(await run(missingCoordinators(around, { of: 'groups' }))).toBe(1)
+})
+
+test('a reset leaves out the partition without a leader', async () => {
+  const wish = { group: known, topic: 't', partitions: null, target: { to: 'latest' } } as const
+  expect(await run(planReset(around, wish))).toMatchObject({
+    changes: [{ partition: 0, after: 1 }],
+    leaderless: [1],
+  })
+})
+
+test('a sum of some log ends gives no rate', async () => {
+  const { records, ends } = await run(figuresOfTopics(around, { topics: ['t'] }))
+  expect({ records, ends }).toEqual({ records: [1], ends: [null] })
+})
+
+test('no records are deleted while some cannot be', async () => {
+  await expect(run(emptyTopic(around, { topic: 't' }))).rejects.toThrow(
+    'Partition 1 of t has no leader',
+  )
+  expect((await run(figuresOfTopics(around, { topics: ['t'] }))).records).toEqual([1])
+})
+
+test('a write to the partition without a leader is named as not done', async () => {
+  const records = [{ key: null, value: null, headers: [], partition: 1, timestamp: null }]
+  expect(await run(writeRecords(around, { topic: 't', records }))).toMatchObject({
+    left: [0],
+    failure: { unsure: 0, error: expect.stringContaining('no leader') },
+  })
 })

@@ -94,3 +94,30 @@ test('a time and partitions narrow a search', async () => {
   expect((await found(bench, { text: 'a', until: 1002 })).texts).toEqual(['a 0', 'a 1'])
   expect((await found(bench, { text: 'a', partitions: [1], since: 1007 })).found).toBe(2)
 })
+
+test('times of an expression are in the zone that is asked for, or in the one that they name', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
+  const times = ['2024-07-21T21:00Z', '2024-12-21T21:00Z', '2024-12-21T22:00Z']
+  await bench.produce(
+    't',
+    times.map((time) => record(time, { timestamp: Date.parse(time) })),
+  )
+  const found = async (expression: string, zone?: string) => {
+    const wish = { topic: 't', partitions: null, expression, ...(zone && { zone }) }
+    const rows = (await bench.lines('search', wish)).flatMap((line) => line.rows)
+    return rows.map(({ offset }) => offset).toSorted((one, other) => one - other)
+  }
+  const zone = 'America/New_York'
+  expect(await found("time >= '2024-12-21T16:30'", zone)).toEqual([2])
+  expect(await found("'2024-12-21 16:30' > time", zone)).toEqual([0, 1])
+  expect(await found("time.includes('T17:00')", zone)).toEqual([0, 2])
+  expect(await found("time >= '2024-12-21T21:30Z'", zone)).toEqual([2])
+  expect(await found('time == value', zone)).toEqual([0, 1, 2])
+  expect(await found("time == '2024-12-21 16:00:00'", zone)).toEqual([1])
+  expect(await found("time < '2024-12-21T22:30+01:00'")).toEqual([0, 1])
+  expect(await found("time >= '2024-12-21T16:30'")).toEqual([1, 2])
+  expect(await found("time.endsWith('22:00:00.000Z')")).toEqual([2])
+  await expect(found("time > '16:30'", zone)).rejects.toThrow('a time begins with its date')
+  await expect(found('time', 'Nowhere')).rejects.toThrow('There is no time zone Nowhere')
+})
