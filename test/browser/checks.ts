@@ -4,34 +4,15 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import type { Browser } from 'playwright-core'
-import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import { Kafka, logLevel } from 'kafkajs'
+import { type Check, create, send, until } from './scene.ts'
 import { startConsole, Visitor } from './visitor.ts'
-import type { Cluster } from '../apache/cluster.ts'
 import { classPath, TOOLS_VERSION } from '../apache/libs.ts'
 import { startProgram } from '../apache/program.ts'
 import { pythonOf } from '../interop/matrix/clients/python.ts'
 import { JVM } from '../interop/toolbox.ts'
 
-export interface Scene {
-  readonly browser: Browser
-  readonly kafka: Kafka
-  readonly cluster: Cluster
-  readonly url: string
-  /** A broker with its own console; undefined for Apache Kafka, which has none. */
-  readonly start: (() => Promise<OwnConsole>) | undefined
-}
-
-export interface OwnConsole {
-  readonly url: string
-  readonly bootstrap: string
-  stop(): Promise<void>
-}
-
-export type Check = (visitor: Visitor, scene: Scene) => Promise<void>
-
 const SCRIPT = '<img src=x onerror=alert(1)><script>alert(2)</script>'
-const WAIT_MS = 60_000
 /** As transactions have to be; on a busy machine a check takes longer than the default timeout. */
 const ONE_BY_ONE = { maxInFlightRequests: 1, transactionTimeout: 600_000 }
 const CONSOLE_CONSUMER = 'org.apache.kafka.tools.consumer.ConsoleConsumer'
@@ -43,32 +24,6 @@ consumer.subscribe(['measured'])
 while True:
     consumer.poll(1)
 `
-
-async function create(kafka: Kafka, topic: string, numPartitions: number): Promise<void> {
-  const admin = kafka.admin()
-  await admin.connect()
-  await admin.createTopics({ topics: [{ topic, numPartitions }], waitForLeaders: true })
-  await admin.disconnect()
-}
-
-async function send(kafka: Kafka, topic: string, messages): Promise<void> {
-  // On a busy machine a request is sent again: its records must not be there twice.
-  const producer = kafka.producer({
-    idempotent: true,
-    createPartitioner: Partitioners.DefaultPartitioner,
-  })
-  await producer.connect()
-  await producer.send({ topic, messages })
-  await producer.disconnect()
-}
-
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const end = performance.now() + WAIT_MS
-  while (!(await isSo())) {
-    if (performance.now() > end) throw new Error(`never seen: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 100))
-  }
-}
 
 export const CHECKS: Readonly<Record<string, Check>> = {
   'a newcomer sees, searches and sends a record and resets a group, with nothing read before':
@@ -101,7 +56,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await page.getByRole('link', { name: 'Groups' }).first().click()
       await page.getByRole('link', { name: 'greeters' }).click()
       await at.button('Reset offsets')
-      await at.button('Reset 1 partition')
+      await at.button('Reset 1 partition of greetings')
       await page.getByRole('dialog').waitFor({ state: 'detached' })
       await until('a lag of 2', async () => {
         return ((await page.locator('.figures').textContent()) ?? '').startsWith('2')
@@ -284,8 +239,8 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       const buffer = readFileSync(file)
       const input = visitor.page.locator('input[type=file]')
       await input.setInputFiles({ name, mimeType: 'text/plain', buffer })
-      await visitor.button('Import')
-      await visitor.page.getByText('8 imported. Done.').waitFor()
+      await visitor.button('Import 8 records')
+      await visitor.page.getByText('8 of 8 written. Done.').waitFor()
       assert.deepEqual(await recordsOf(scene.kafka, topic), await recordsOf(scene.kafka, 'out'))
     }
   },

@@ -5,8 +5,13 @@ import { Kafka, logLevel } from 'kafkajs'
 import { startApache } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { startSamsa } from '../apache/samsa.ts'
-import { CHECKS, type OwnConsole } from './checks.ts'
+import { CHECKS } from './checks.ts'
+import { GROUP_CHECKS } from './group-checks.ts'
+import type { OwnConsole } from './scene.ts'
+import { SEARCH_CHECKS } from './search-checks.ts'
+import { TYPING_CHECKS } from './typing-checks.ts'
 import { startBrowser, startConsole, startWithConsole, Visitor } from './visitor.ts'
+import { WRITING_CHECKS } from './writing-checks.ts'
 
 const config = {
   'log.retention.ms': '-1',
@@ -20,6 +25,7 @@ const CLUSTERS: Readonly<Record<string, () => Promise<Cluster>>> = {
   apache: () => startApache({ config }),
 }
 const OWN: Readonly<Record<string, () => Promise<OwnConsole>>> = { samsa: startWithConsole }
+const ALL = { ...CHECKS, ...TYPING_CHECKS, ...WRITING_CHECKS, ...GROUP_CHECKS, ...SEARCH_CHECKS }
 const words = process.argv.slice(2)
 const only = words.find((word) => !(word in CLUSTERS)) ?? ''
 mkdirSync('logs', { recursive: true })
@@ -32,7 +38,7 @@ for (const [name, start] of Object.entries(CLUSTERS)) {
   const { host, port } = cluster.bootstrap
   const kafka = new Kafka({ brokers: [`${host}:${port}`], logLevel: logLevel.NOTHING })
   const console = await startConsole(cluster)
-  for (const [what, check] of Object.entries(CHECKS)) {
+  for (const [what, check] of Object.entries(ALL)) {
     if (!what.includes(only)) continue
     const visitor = await Visitor.arrive(browser, console.url)
     try {
@@ -44,7 +50,9 @@ for (const [name, start] of Object.entries(CLUSTERS)) {
       failed++
       const why = error instanceof Error ? error.message : String(error)
       process.stdout.write(`FAILED  ${name}: ${what}\n        ${why.slice(0, 1500)}\n`)
-      await visitor.page.screenshot({ path: `logs/console-${name}-${failed}.png` })
+      // A page that stands still gives no picture.
+      const path = `logs/console-${name}-${failed}.png`
+      await visitor.page.screenshot({ path }).catch(() => undefined)
     }
     await visitor.leave()
   }

@@ -46,7 +46,7 @@ export async function startWithConsole(more: readonly string[] = []) {
 export class Visitor {
   readonly page: Page
   readonly url: string
-  readonly problems: string[] = []
+  problems: string[] = []
   readonly #context: BrowserContext
 
   private constructor(context: BrowserContext, page: Page, url: string) {
@@ -71,6 +71,13 @@ export class Visitor {
     const visitor = new Visitor(context, await context.newPage(), url)
     await visitor.open('/')
     return visitor
+  }
+
+  /** The same person with another browser, whose errors count too. */
+  async elsewhere(options): Promise<Visitor> {
+    const other = await Visitor.arrive(this.#context.browser()!, this.url, options)
+    other.problems = this.problems
+    return other
   }
 
   async open(path: string): Promise<void> {

@@ -98,7 +98,7 @@ test('files are read as spreadsheets save them', async () => {
   expect((await read('one.csv', 'value\na,b'))[0].value).toEqual({ text: 'a,b' })
 })
 
-test('a code page is refused before anything is read', async () => {
+test('a code page is refused', async () => {
   const text = Buffer.from('value\nplain\nMüller\n', 'latin1')
   await expect(read('x.csv', text)).rejects.toThrow('not in UTF-8')
   await expect(read('x.jsonl', text)).rejects.toThrow('not in UTF-8')
@@ -106,7 +106,7 @@ test('a code page is refused before anything is read', async () => {
 
 test('what cannot be read is refused with its place', async () => {
   await expect(read('x.jsonl', '{"value":1}\n{')).rejects.toThrow(
-    'Record 2 cannot be read: it is no',
+    'The record in line 2 cannot be read: it is no',
   )
   await expect(read('x.csv', 'a,b\n1,2')).rejects.toThrow('with one called value')
   await expect(read('x.jsonl', '{"value":1,"partition":-1}')).rejects.toThrow('its partition is -1')

@@ -1,6 +1,7 @@
 // How the page talks to its server: one answer, or lines as they come. Errors are the server's
 // sentences.
 import type { AnswerOf, Calls, LineOf, Refusal } from '../contract.ts'
+import { NoAnswer } from './no-answer.ts'
 
 type Answering = {
   [Name in keyof Calls]: Calls[Name] extends { answer: unknown } ? Name : never
@@ -13,7 +14,9 @@ export async function ask<Name extends Answering>(
   signal?: AbortSignal,
 ): Promise<AnswerOf<Name>> {
   const response = await send(name, asked, signal)
-  return (await response.json()) as AnswerOf<Name>
+  return (await response.json().catch((cause: unknown) => {
+    throw new NoAnswer(cause)
+  })) as AnswerOf<Name>
 }
 
 /** Calls `told` for each line; settles after the last one. Aborting the signal ends it quietly. */
@@ -56,9 +59,7 @@ async function send(name: string, asked: unknown, signal?: AbortSignal): Promise
     })
   } catch (error) {
     if (signal?.aborted === true) throw error
-    throw new Error('Samsa does not answer: was it stopped? The page goes on when it is back.', {
-      cause: error,
-    })
+    throw new NoAnswer(error)
   }
   if (response.ok) return response
   throw new Error(((await response.json()) as Refusal).error)

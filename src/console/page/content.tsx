@@ -2,7 +2,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { Content } from '../contract.ts'
 import { parseExact } from '../exact-json.ts'
-import { count, size } from './format.ts'
+import { byteLengthOf, count, size } from './format.ts'
 import { JsonTree } from './json-tree.tsx'
 
 interface ContentProps {
@@ -113,11 +113,6 @@ function Hex({ content }: { readonly content: Exclude<Content, null> }) {
       ) : null}
     </>
   )
-}
-
-function byteLengthOf(content: Exclude<Content, null>): number {
-  if ('base64' in content) return Math.floor((content.base64.replace(/=+$/, '').length * 3) / 4)
-  return new TextEncoder().encode(content.text).length
 }
 
 function bytesOf(content: Exclude<Content, null>): Uint8Array {

@@ -112,7 +112,11 @@ export function useAction<Words extends readonly unknown[]>(
 ): Action<Words> {
   const [isBusy, setIsBusy] = useState(false)
   const [error, setError] = useState<string>()
+  // A second key may come before the next rendering.
+  const isRunning = useRef(false)
   const start = async (words: Words): Promise<void> => {
+    if (isRunning.current) return
+    isRunning.current = true
     setIsBusy(true)
     setError(undefined)
     try {
@@ -120,6 +124,7 @@ export function useAction<Words extends readonly unknown[]>(
     } catch (failed) {
       setError(sentenceOf(failed))
     }
+    isRunning.current = false
     setIsBusy(false)
   }
   return { isBusy, error, start: (...words) => void start(words) }

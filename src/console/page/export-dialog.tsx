@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import type { TransferFormat } from '../transfer.ts'
 import { Dialog } from './dialog.tsx'
+import { ZONE } from './format.ts'
 import { wishIn } from './wish.ts'
 
 interface ExportProps {
@@ -22,6 +23,7 @@ export function ExportDialog({ topic, query, onClose }: ExportProps) {
     if (isNarrow) asked.set(name, value)
   }
   if (text !== '') limit(kind, text, `those found by ${text}`)
+  if (kind === 'expression') asked.set('zone', ZONE)
   if (partitions !== null) {
     limit('partitions', partitions.join(','), `partition ${partitions.join(', ')}`)
   }

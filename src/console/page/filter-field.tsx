@@ -1,7 +1,7 @@
 // The text that narrows a list. It stands in the address, and `/` goes to it.
 import { useRef } from 'preact/hooks'
 import { change } from './address.ts'
-import { useKeys } from './hooks.ts'
+import { useKeys, useTyped } from './hooks.ts'
 
 interface FilterProps {
   readonly query: URLSearchParams
@@ -12,6 +12,8 @@ interface FilterProps {
 
 export function FilterField({ query, by, onEnter }: FilterProps) {
   const field = useRef<HTMLInputElement>(null)
+  // Browsers limit how often the address may change: the field does not wait for it.
+  const [typed, setTyped] = useTyped(query.get('q') ?? '')
   useKeys({ '/': () => field.current?.focus() })
   const press = (event: KeyboardEvent): void => {
     if (event.key === 'Enter') onEnter?.()
@@ -24,8 +26,11 @@ export function FilterField({ query, by, onEnter }: FilterProps) {
       type="search"
       placeholder={`Filter by ${by}`}
       aria-label={`Filter by ${by}`}
-      value={query.get('q') ?? ''}
-      onInput={(event) => change({ q: event.currentTarget.value }, { replace: true })}
+      value={typed}
+      onInput={({ currentTarget: { value } }) => {
+        setTyped(value)
+        change({ q: value }, { replace: true })
+      }}
       onKeyDown={press}
     />
   )

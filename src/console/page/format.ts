@@ -1,4 +1,5 @@
-// Numbers, sizes and times as people read them.
+// Numbers, sizes and times as people read them. Times are in the browser's zone.
+import type { Content } from '../contract.ts'
 
 const whole = new Intl.NumberFormat('en')
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 })
@@ -24,6 +25,11 @@ export function size(bytes: number): string {
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${UNITS[unit]}`
 }
 
+export function byteLengthOf(content: Exclude<Content, null>): number {
+  if ('base64' in content) return Math.floor((content.base64.replace(/=+$/, '').length * 3) / 4)
+  return new TextEncoder().encode(content.text).length
+}
+
 /** A second has so many of them. */
 export function rate(perSecond: number): string {
   if (perSecond <= 0) return '–'
@@ -33,6 +39,17 @@ export function rate(perSecond: number): string {
 export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? '' : 's'}`
 }
+
+/** "Partition 2", "Partitions 0, 1 and 4". */
+export function partitionNames(partitions: readonly number[]): string {
+  if (partitions.length === 1) return `Partition ${partitions[0]}`
+  return `Partitions ${partitions.slice(0, -1).join(', ')} and ${partitions.at(-1)}`
+}
+
+/** Of all times that the page shows and takes: America/New_York. */
+export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
+/** New York. */
+export const ZONE_NAME = ZONE.replace(/^.*\//, '').replaceAll('_', ' ')
 
 function two(value: number): string {
   return String(value).padStart(2, '0')
@@ -51,15 +68,18 @@ export function time(timestamp: number, now = Date.now()): string {
   return dayOf(date) === dayOf(new Date(now)) ? clock : `${dayOf(date)} ${seconds}`
 }
 
-/** Local time as <input type=datetime-local> has it. */
+/** Local time as <input type=datetime-local> gives it back: without seconds that are zero. */
 export function localTime(timestamp: number): string {
   const date = new Date(timestamp)
-  const seconds = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`
-  return `${dayOf(date)}T${seconds}`
+  const seconds = date.getSeconds() === 0 ? '' : `:${two(date.getSeconds())}`
+  return `${dayOf(date)}T${two(date.getHours())}:${two(date.getMinutes())}${seconds}`
 }
 
+/** In the page's zone, and in UTC. */
 export function fullTime(timestamp: number): string {
-  return isTime(timestamp) ? new Date(timestamp).toISOString() : `${timestamp}`
+  if (!isTime(timestamp)) return `${timestamp}`
+  const date = new Date(timestamp)
+  return `${dayOf(date)} ${time(timestamp, timestamp)} ${ZONE_NAME}\n${date.toISOString()}`
 }
 
 /** Producers may write anything; -1 is Kafka's for none. */

@@ -1,7 +1,7 @@
 // One group: how far behind it is, what each member reads, and where it goes on.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
-import type { GroupFacts, GroupMemberFacts } from '../contract.ts'
+import type { GroupFacts, GroupMemberFacts, GroupOffset } from '../contract.ts'
 import { go, pathTo } from './address.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
@@ -83,9 +83,11 @@ export function GroupPage({ group }: { readonly group: string }) {
   )
 }
 
-function Lag({ facts: { lag, unknownLags, type } }: { readonly facts: GroupFacts }) {
+function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: GroupFacts }) {
   const isUnknown = lag === null
-  const until = type === 'share' ? 'a record is acknowledged' : 'an offset is committed'
+  const isLed = offsets.every(({ end, isDeleted }) => end !== null || isDeleted)
+  const first = type === 'share' ? 'a record is acknowledged' : 'an offset is committed'
+  const until = isLed ? first : 'its partitions have a leader'
   return (
     <p>
       <strong>{isUnknown ? '–' : count(lag)}</strong> <Term name="lag" />
@@ -148,14 +150,19 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
         </tr>
       </thead>
       <tbody>
-        {offsets.map(({ topic, partition, committed, end, lag, member }) => (
+        {offsets.map(({ topic, partition, committed, start, end, isDeleted, lag, member }) => (
           <tr key={`${topic} ${partition}`}>
             <td class="name">
               <a href={pathTo('topics', topic)}>{topic}</a>
             </td>
             <td class="number">{partition}</td>
-            <td class="number">{committed === null ? '–' : count(committed)}</td>
-            <td class="number">{end === null ? 'deleted' : count(end)}</td>
+            <td class="number">
+              {committed === null ? '–' : count(committed)}
+              <Unread {...{ committed, start }} />
+            </td>
+            <td class="number">
+              {end !== null ? count(end) : isDeleted ? 'deleted' : 'no leader'}
+            </td>
             <td class="number">{lag === null ? '–' : count(lag)}</td>
             <td class="bar-cell wide-only" aria-hidden="true">
               <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / most}%` }} />
@@ -168,6 +175,11 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
       </tbody>
     </table>
   )
+}
+
+function Unread({ committed, start }: Pick<GroupOffset, 'committed' | 'start'>) {
+  if (committed === null || start === null || start <= committed) return null
+  return <div class="warned">{count(start - committed)} deleted unread</div>
 }
 
 function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {

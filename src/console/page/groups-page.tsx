@@ -5,9 +5,11 @@ import type { GroupEntry, GroupFigures } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { FilterField } from './filter-field.tsx'
-import { briefCount, count } from './format.ts'
+import { count } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
+import { LagFigure } from './lag-figure.tsx'
+import { MissingCoordinators } from './missing-coordinators.tsx'
 import { Rows } from './rows.tsx'
 
 const EVERY_MS = 3000
@@ -29,6 +31,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
         <FilterField query={query} by="name" />
       </header>
       <Failure error={error} />
+      <MissingCoordinators of="groups" />
       <Rows
         label="Groups"
         kind="groups"
@@ -76,7 +79,7 @@ interface GroupRowProps {
 }
 
 function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
-  const { members, lag, topics } = figures ?? { members: null, lag: undefined, topics: [] }
+  const { members, topics } = figures ?? { members: null, topics: [] }
   return (
     <div class="row" role="row">
       <span role="cell" class="name" title={group}>
@@ -92,7 +95,7 @@ function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
         {members ?? ''}
       </span>
       <span role="cell" class="number">
-        {lag === null ? '–' : lag === undefined ? '' : briefCount(lag)}
+        {figures === undefined ? '' : <LagFigure of={figures} />}
       </span>
       <span role="cell" class="faint name" title={topics.join(', ')}>
         {topics.join(', ')}

@@ -1,6 +1,6 @@
 // What several views need: answers that are kept fresh, keys, and text that is kept while it is
 // typed.
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { sentenceOf } from './ask.ts'
 
 export interface Polled<Answer> {
@@ -72,6 +72,15 @@ export function useKeys(keys: Readonly<Record<string, (event: KeyboardEvent) => 
     addEventListener('keydown', press)
     return () => removeEventListener('keydown', press)
   }, [])
+}
+
+/** The text of a field that stands for `value`: typing changes it, and a new `value` does, but no
+ * other rendering. */
+export function useTyped(value: string): readonly [string, (text: string) => void] {
+  const [typed, setTyped] = useState(value)
+  // At once: a later effect would overwrite what is typed until then.
+  useLayoutEffect(() => setTyped(value), [value])
+  return [typed, setTyped]
 }
 
 /** State that outlives the view, in this window. */

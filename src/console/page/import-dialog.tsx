@@ -1,108 +1,242 @@
-// Produces the records of a file, in portions: the file may be larger than the memory.
-import { useRef, useState } from 'preact/hooks'
-import type { RecordDraft } from '../contract.ts'
+// Imports a file: says what it has before anything is written, and how far the import has come.
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { RecordDraft, TopicFacts } from '../contract.ts'
 import { ask } from './ask.ts'
-import { type Action, Dialog, Failure, useAction } from './dialog.tsx'
-import { count, plural } from './format.ts'
-import { draftsIn } from './import-lines.ts'
+import { Dialog, Failure, useAction } from './dialog.tsx'
+import { count, inWords, plural, time } from './format.ts'
+import { useKept, usePolled } from './hooks.ts'
+import {
+  fromTheStart,
+  type Progress,
+  runImport,
+  survey,
+  type Survey,
+  withoutRefused,
+  writtenIn,
+} from './import-run.ts'
 
 interface ImportProps {
-  readonly topic: string
+  readonly topic: TopicFacts
   readonly onClose: () => void
 }
 
-const MOST_RECORDS = 2000
-const MOST_CHARACTERS = 4_000_000
-
-interface Importing extends Action<[]> {
-  readonly sent: number
-  readonly isDone: boolean
-  readonly stop: () => void
+interface Choice {
+  readonly file: File | undefined
+  readonly isWhole: boolean
+  readonly keepsPartitions: boolean
+  readonly isRetimed: boolean
+  /** Counts the times that the file has to be read anew. */
+  readonly turn: number
 }
 
-function useImport(topic: string, file: File | undefined, keepsPartitions: boolean): Importing {
-  const [sent, setSent] = useState(0)
-  const [isDone, setIsDone] = useState(false)
-  const isStopped = useRef(false)
-  const action = useAction(async () => {
-    setIsDone(false)
-    setSent(0)
-    isStopped.current = false
-    let portion: RecordDraft[] = []
-    let characters = 0
-    let total = 0
-    const send = async (): Promise<void> => {
-      if (portion.length === 0) return
-      await ask('produce', { topic, records: portion })
-      total += portion.length
-      setSent(total)
-      portion = []
-      characters = 0
-    }
-    for await (const { draft, length } of draftsIn(file!)) {
-      if (isStopped.current) return
-      portion.push(keepsPartitions ? draft : { ...draft, partition: null })
-      characters += length
-      if (portion.length >= MOST_RECORDS || characters >= MOST_CHARACTERS) await send()
-    }
-    await send()
-    setIsDone(true)
+const NO_CHOICE: Choice = {
+  file: undefined,
+  isWhole: false,
+  keepsPartitions: false,
+  isRetimed: false,
+  turn: 0,
+}
+
+export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: ImportProps) {
+  const [choice, setChoice] = useState(NO_CHOICE)
+  const { file, isWhole } = choice
+  const { answer: found, error: wrong } = usePolled(`${choice.turn}`, 0, async (signal) => {
+    return file === undefined ? undefined : survey(file, isWhole, signal)
   })
-  const stop = (): void => {
-    isStopped.current = true
-  }
-  return { ...action, sent, isDone, stop }
+  // A setting is changed outside of this dialog, and the import goes on afterwards.
+  const [kept, keep] = useKept<Progress | null>(`import ${topic} ${id}`, null)
+  const left = useMemo(() => new AbortController(), [])
+  useEffect(() => () => left.abort(), [])
+  const [triedTurn, setTriedTurn] = useState<number>()
+  const { isBusy, error, start } = useAction(async (from: Progress) => {
+    setTriedTurn(choice.turn)
+    const write = (records: readonly RecordDraft[]) => ask('write', { topic, records })
+    await runImport({ ...choice, file: file!, signal: left.signal, write, keep }, from)
+  })
+  const progress = kept !== null && kept.mark === found?.mark && kept.next > 0 ? kept : undefined
+  const isTried = triedTurn === choice.turn
+  return (
+    <Dialog title={`Import into ${topic}`} onClose={onClose}>
+      <Choosing choice={choice} found={found} isBusy={isBusy} set={setChoice} />
+      {found === undefined || !policy.includes('delete') ? null : (
+        <TooOld topic={topic} oldest={found.oldest} {...{ choice, isBusy }} set={setChoice} />
+      )}
+      <Failure error={wrong === undefined ? undefined : `${wrong} Nothing was written.`} />
+      <Failure error={isTried ? error : undefined} />
+      {found === undefined || kept === null || progress !== undefined || isTried ? null : (
+        <Earlier written={writtenIn(kept)} />
+      )}
+      <p class="faint" role="status">
+        {file === undefined || wrong !== undefined ? '' : statusOf(found, progress, isBusy)}
+      </p>
+      <Actions {...{ found, progress, isBusy, isTried, start, onClose }} />
+    </Dialog>
+  )
 }
 
-export function ImportDialog({ topic, onClose }: ImportProps) {
-  const [file, setFile] = useState<File>()
-  const [keepsPartitions, setKeepsPartitions] = useState(false)
-  const { isBusy, error, start, sent, isDone, stop } = useImport(topic, file, keepsPartitions)
-  const before = sent === 0 ? '' : ` ${plural(sent, 'record')} before it were imported.`
-  const close = (): void => {
-    stop()
-    onClose()
-  }
+function restOf({ total }: Survey, progress: Progress | undefined): number {
+  return progress === undefined ? total : total - writtenIn(progress) - progress.leftOut
+}
+
+function statusOf(
+  found: Survey | undefined,
+  progress: Progress | undefined,
+  isBusy: boolean,
+): string {
+  if (found === undefined) return 'Reading …'
+  if (found.total === 0) return 'The file has no records.'
+  if (progress === undefined) return ''
+  const { leftOut, unsure } = progress
+  const without = leftOut === 0 ? '' : `, ${count(leftOut)} left out`
+  const written = `${count(writtenIn(progress))} of ${count(found.total)} written${without}`
+  if (isBusy) return `${written} …`
+  if (restOf(found, progress) === 0) return `${written}. Done.`
+  if (unsure === 0) return `${written}.`
+  return `${written}. ${count(unsure)} more got no answer: sent again, they may be there twice.`
+}
+
+function Earlier({ written }: { readonly written: number }) {
+  if (written === 0) return null
   return (
-    <Dialog title={`Import into ${topic}`} onClose={close}>
-      <form
-        onSubmit={(event) => {
-          event.preventDefault()
-          start()
-        }}
-      >
-        <label class="stacked">
-          <span>JSON lines, or CSV with a first row of names</span>
-          <input
-            type="file"
-            required
-            accept=".jsonl,.ndjson,.json,.csv,.tsv,.txt"
-            onChange={(event) => setFile(event.currentTarget.files?.[0])}
-          />
-        </label>
+    <p class="notice">
+      The import before this one has written {plural(written, 'record')}. Any of them that this file
+      has too are written again.
+    </p>
+  )
+}
+
+interface ChoosingProps {
+  readonly choice: Choice
+  readonly found: Survey | undefined
+  readonly isBusy: boolean
+  readonly set: (choice: Choice) => void
+}
+
+function Choosing({ choice, found, isBusy, set }: ChoosingProps) {
+  const { isWhole, keepsPartitions } = choice
+  const turn = choice.turn + 1
+  const ignored = found?.ignored ?? []
+  return (
+    <>
+      <label class="stacked">
+        <span>JSON, or CSV with a row of names</span>
+        <input
+          type="file"
+          accept=".jsonl,.ndjson,.json,.csv,.tsv,.txt"
+          disabled={isBusy}
+          onChange={({ currentTarget }) => {
+            set({
+              ...choice,
+              file: currentTarget.files?.[0],
+              isWhole: false,
+              isRetimed: false,
+              turn,
+            })
+          }}
+        />
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={keepsPartitions}
+          disabled={isBusy}
+          onChange={() => set({ ...choice, keepsPartitions: !keepsPartitions })}
+        />
+        To the partitions that the file names, not by key
+      </label>
+      {ignored.length === 0 ? null : (
+        <p class="notice warn">A record has no place for these: {ignored.join(', ')}.</p>
+      )}
+      {ignored.length === 0 && !isWhole ? null : (
         <label class="check">
           <input
             type="checkbox"
-            checked={keepsPartitions}
-            onChange={() => setKeepsPartitions(!keepsPartitions)}
+            checked={isWhole}
+            disabled={isBusy}
+            onChange={() => set({ ...choice, isWhole: !isWhole, turn })}
           />
-          To the partitions that the file names, not by key
+          Each entry as a whole is the value, as JSON
         </label>
-        <Failure error={error === undefined ? undefined : error + before} />
-        <footer>
-          <span class="faint grow" role="status">
-            {sent === 0 ? '' : `${count(sent)} imported${isDone ? '. Done.' : ' …'}`}
-          </span>
-          <button type="button" class="button" onClick={close}>
-            {isDone ? 'Close' : 'Cancel'}
-          </button>
-          {isDone ? null : (
-            <button class="button main" disabled={isBusy || file === undefined}>
-              Import
-            </button>
-          )}
-        </footer>
-      </form>
-    </Dialog>
+      )}
+    </>
+  )
+}
+
+interface TooOldProps extends Omit<ChoosingProps, 'found'> {
+  readonly topic: string
+  readonly oldest: number
+}
+
+/** Seconds since 1970, read as milliseconds, lie in its first months. */
+const MOST_SECONDS = 10_000_000_000
+
+/** Retention goes by the timestamps: it would take old records minutes after their import. */
+function TooOld({ topic, oldest, choice, isBusy, set }: TooOldProps) {
+  const { answer } = usePolled('settings', 0, (signal) => ask('settings', { topic }, signal))
+  const retention = answer?.find(({ name }) => name === 'retention.ms')?.value ?? '-1'
+  const isExpired = Number(retention) >= 0 && oldest < Date.now() - Number(retention)
+  if (!isExpired && oldest >= MOST_SECONDS) return null
+  return (
+    <>
+      <p class="notice warn">
+        Its oldest record is of {time(oldest)}.
+        {oldest < MOST_SECONDS ? ' Timestamps are milliseconds, not seconds.' : ''}
+        {isExpired
+          ? ` The topic may delete records older than ${inWords('retention.ms', retention) || `${retention} ms`} at once.`
+          : ''}
+      </p>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={choice.isRetimed}
+          disabled={isBusy}
+          onChange={() => set({ ...choice, isRetimed: !choice.isRetimed })}
+        />
+        With the time of the import, not that of the file
+      </label>
+    </>
+  )
+}
+
+interface ActionsProps {
+  readonly found: Survey | undefined
+  readonly progress: Progress | undefined
+  readonly isBusy: boolean
+  /** An import of this file was started in this dialog. */
+  readonly isTried: boolean
+  readonly start: (from: Progress) => void
+  readonly onClose: () => void
+}
+
+function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsProps) {
+  const rest = found === undefined ? 0 : restOf(found, progress)
+  const isIdle = found !== undefined && !isBusy
+  return (
+    <footer>
+      <button class="button" onClick={onClose}>
+        {isBusy ? 'Stop' : progress === undefined ? 'Cancel' : 'Close'}
+      </button>
+      {!isIdle || progress === undefined || isTried ? null : (
+        <button class="button" onClick={() => start(fromTheStart(found))}>
+          Import all again
+        </button>
+      )}
+      {!isIdle || progress === undefined || progress.refused === null ? null : (
+        <button class="button" onClick={() => start(withoutRefused(progress))}>
+          Leave out record {count(progress.refused + 1)}
+        </button>
+      )}
+      {progress !== undefined && (rest === 0 || isBusy) ? null : (
+        <button
+          class="button main"
+          disabled={!isIdle || rest === 0}
+          onClick={() => start(progress ?? fromTheStart(found!))}
+        >
+          {rest === 0
+            ? 'Import'
+            : `Import ${rest === found?.total ? plural(rest, 'record') : `the other ${count(rest)}`}`}
+        </button>
+      )}
+    </footer>
   )
 }

@@ -124,6 +124,7 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
       </div>
       {standing.map(({ group, committed }) => {
         const offset = committed[partition]!
+        const behind = end - Math.max(start, offset)
         return (
           <div class="standing" key={group}>
             <span class="stand" style={{ left: at(Math.min(end, Math.max(first, offset))) }} />
@@ -132,7 +133,7 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
             </a>
             <span class="faint mono">
               {count(offset)}
-              {offset < end ? `, ${count(end - offset)} behind` : ', at the end'}
+              {behind > 0 ? `, ${count(behind)} behind` : ', at the end'}
             </span>
           </div>
         )

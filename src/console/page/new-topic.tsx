@@ -145,6 +145,9 @@ function Lifetime({ form: { policy, retention }, set }: LifetimeProps) {
           <option>delete</option>
           <option>compact</option>
           <option>compact,delete</option>
+          {['', 'delete', 'compact', 'compact,delete'].includes(policy) ? null : (
+            <option>{policy}</option>
+          )}
         </select>
       </label>
       <label class="stacked">

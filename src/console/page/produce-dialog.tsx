@@ -1,14 +1,26 @@
 // Writes records. What is typed stays until it is changed, also when the form is closed: the next
 // record is mostly like the last one.
-import { useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
-import type { Content, ProducedTo, RecordDraft, WholeRecord } from '../contract.ts'
+import type { ProducedTo, WholeRecord, Written } from '../contract.ts'
 import { pathTo, withQuery } from './address.ts'
 import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { count } from './format.ts'
 import { PartitionField } from './partition-field.tsx'
 import { useKept } from './hooks.ts'
+import {
+  draftsOf,
+  EMPTY,
+  type Entry,
+  formOf,
+  type HeaderEntry,
+  hintOf,
+  isHidden,
+  isLarge,
+  linesOf,
+  type RecordForm,
+} from './record-form.ts'
 
 interface ProduceProps {
   readonly topic: string
@@ -18,42 +30,29 @@ interface ProduceProps {
   readonly onClose: () => void
 }
 
-interface Form {
-  readonly key: string
-  readonly value: string
-  readonly headers: readonly (readonly [name: string, value: string])[]
-  readonly partition: string
-  readonly isTombstone: boolean
-  /** Each line of the value is a record. */
-  readonly isLines: boolean
-  /** Bytes that no text can hold are sent as they were, unless somebody types. */
-  readonly binary: { readonly key?: Content; readonly value?: Content }
-}
-
-const EMPTY: Form = {
-  key: '',
-  value: '',
-  headers: [],
-  partition: '',
-  isTombstone: false,
-  isLines: false,
-  binary: {},
-}
-
 export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps) {
-  const [kept, keep] = useKept(`produce ${topic}`, EMPTY)
-  const [form, setForm] = useState(like === undefined ? kept : formOf(like))
+  const [kept, keep] = useKept(`record form ${topic}`, EMPTY)
+  const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like)))
   const [sent, setSent] = useState<readonly ProducedTo[]>([])
-  const set = (changes: Partial<Form>): void => {
-    const next = { ...form, ...changes }
-    setForm(next)
-    keep(next)
+  const latest = useRef(form)
+  const set = (changes: Partial<RecordForm>): void => {
+    latest.current = { ...latest.current, ...changes }
+    setForm(latest.current)
+    if (!isLarge(latest.current)) keep(latest.current)
   }
   const records = draftsOf(form)
   const { isBusy, error, start } = useAction(async () => {
     setSent([])
-    setSent(await ask('produce', { topic, records }))
+    const answer = await ask('write', { topic, records })
+    if (answer.failure === null) return setSent(answer.written)
+    const isCut = answer.written.length > 0 && latest.current.value === form.value
+    if (isCut) {
+      const lines = linesOf(form.value)
+      set({ value: { text: answer.left.map((index) => lines[index]).join('\n') } })
+    }
+    throw new Error(failureOf(answer, records.length, isCut))
   })
+  const keyHint = useHint(form.key)
   return (
     <Dialog title={`Produce to ${topic}`} onClose={onClose} isWide>
       <form
@@ -62,7 +61,8 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
           start()
         }}
         onKeyDown={(event) => {
-          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey)) start()
+          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey) && records.length > 0)
+            start()
         }}
       >
         <div class="beside">
@@ -70,12 +70,10 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
             <span>Key</span>
             <input
               class="field mono"
-              value={form.key}
-              placeholder={form.binary.key === undefined ? 'none' : 'bytes, as they were'}
+              value={form.key.text}
+              placeholder={keyHint ?? 'none'}
               spellcheck={false}
-              onInput={(event) => {
-                set({ key: event.currentTarget.value, binary: { ...form.binary, key: null } })
-              }}
+              onInput={(event) => set({ key: { text: event.currentTarget.value } })}
             />
           </label>
           <PartitionField
@@ -102,12 +100,25 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
   )
 }
 
+function failureOf({ left, failure }: Written, total: number, isCut: boolean): string {
+  const { error, unsure } = failure!
+  const done = `${count(total - left.length)} of ${count(total)} written`
+  const said = total === 1 ? error : `${error} ${done}${isCut ? '; the form has the others' : ''}.`
+  return unsure === 0 ? said : `${said} ${count(unsure)} got no answer, and may be there too.`
+}
+
+/** Counting the bytes of a large value is too slow for each rendering. */
+function useHint(entry: Entry): string | undefined {
+  return useMemo(() => hintOf(entry), [entry])
+}
+
 interface PartProps {
-  readonly form: Form
-  readonly set: (changes: Partial<Form>) => void
+  readonly form: RecordForm
+  readonly set: (changes: Partial<RecordForm>) => void
 }
 
 function Value({ form, set }: PartProps) {
+  const hint = useHint(form.value)
   return (
     <div class="stacked">
       <span class="beside">
@@ -117,7 +128,7 @@ function Value({ form, set }: PartProps) {
           <input
             type="checkbox"
             checked={form.isLines}
-            disabled={form.isTombstone}
+            disabled={form.isTombstone || isHidden(form.value)}
             onChange={() => set({ isLines: !form.isLines })}
           />
           Each line is a record
@@ -141,11 +152,9 @@ function Value({ form, set }: PartProps) {
         dir="auto"
         spellcheck={false}
         disabled={form.isTombstone}
-        placeholder={form.binary.value === undefined ? '' : 'bytes, as they were'}
-        value={form.isTombstone ? '' : form.value}
-        onInput={(event) => {
-          set({ value: event.currentTarget.value, binary: { ...form.binary, value: null } })
-        }}
+        placeholder={form.isTombstone ? '' : (hint ?? '')}
+        value={form.isTombstone ? '' : form.value.text}
+        onInput={(event) => set({ value: { text: event.currentTarget.value } })}
       />
     </div>
   )
@@ -153,26 +162,26 @@ function Value({ form, set }: PartProps) {
 
 function Headers({ form, set }: PartProps) {
   const { headers } = form
-  const change = (at: number, header: readonly [string, string] | undefined): void => {
+  const change = (at: number, header: HeaderEntry | undefined): void => {
     set({ headers: headers.flatMap((each, i) => (i === at ? (header ? [header] : []) : [each])) })
   }
   return (
     <div class="stacked">
-      {headers.map(([name, value], i) => (
+      {headers.map(({ name, value }, i) => (
         <span class="beside" key={i}>
           <input
             class="field mono"
             aria-label="Header name"
             placeholder="Header"
             value={name}
-            onInput={(event) => change(i, [event.currentTarget.value, value])}
+            onInput={(event) => change(i, { name: event.currentTarget.value, value })}
           />
           <input
             class="field mono grow"
             aria-label="Header value"
-            placeholder="Value"
-            value={value}
-            onInput={(event) => change(i, [name, event.currentTarget.value])}
+            placeholder={hintOf(value) ?? 'Value'}
+            value={value.text}
+            onInput={(event) => change(i, { name, value: { text: event.currentTarget.value } })}
           />
           <button
             type="button"
@@ -187,7 +196,7 @@ function Headers({ form, set }: PartProps) {
       <button
         type="button"
         class="button plain add"
-        onClick={() => set({ headers: [...headers, ['', '']] })}
+        onClick={() => set({ headers: [...headers, { name: '', value: { text: '' } }] })}
       >
         + Header
       </button>
@@ -213,41 +222,4 @@ function Sent({ topic, sent, onClose }: SentProps) {
       </a>
     </p>
   )
-}
-
-function formOf({ key, value, headers }: WholeRecord): Form {
-  const binary = {
-    ...(key !== null && 'base64' in key ? { key } : {}),
-    ...(value !== null && 'base64' in value ? { value } : {}),
-  }
-  return {
-    ...EMPTY,
-    key: textOf(key),
-    value: textOf(value),
-    headers: headers.map(([name, content]) => [name, textOf(content)]),
-    isTombstone: value === null,
-    binary,
-  }
-}
-
-function textOf(content: Content): string {
-  return content !== null && 'text' in content ? content.text : ''
-}
-
-function draftsOf(form: Form): RecordDraft[] {
-  const { binary, isTombstone, isLines, partition } = form
-  const key = binary.key ?? (form.key === '' ? null : { text: form.key })
-  const headers = form.headers
-    .filter(([name]) => name !== '')
-    .map(([name, value]) => [name, { text: value }] as const)
-  const shared = {
-    key,
-    headers,
-    partition: partition === '' ? null : Number(partition),
-    timestamp: null,
-  }
-  if (isTombstone) return [{ ...shared, value: null }]
-  if (!isLines) return [{ ...shared, value: binary.value ?? { text: form.value } }]
-  const lines = form.value.split('\n').filter((line) => line.trim() !== '')
-  return lines.map((text) => ({ ...shared, value: { text } }))
 }

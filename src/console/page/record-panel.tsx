@@ -110,6 +110,7 @@ export const MARKS = {
 
 /** undefined: the list has only its beginning. */
 function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): WholeRecord | undefined {
+  if (row.hasMoreHeaders === true) return undefined
   const parts = [row.key, row.value, ...row.headers.map(({ value }) => value)]
   if (parts.some((part) => part?.isCut === true || part?.isBinary === true)) return undefined
   const headers = row.headers.map(({ name, value }) => [name, contentOf(value)] as const)

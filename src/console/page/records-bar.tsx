@@ -1,9 +1,11 @@
 // Which records are shown: searched for, from which place on, of which partition, and whether live.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { change } from './address.ts'
-import { localTime } from './format.ts'
-import { useKeys } from './hooks.ts'
-import { kindOf, type Wish } from './wish.ts'
+import { localTime, ZONE_NAME } from './format.ts'
+import { useKeys, useTyped } from './hooks.ts'
+import { PlaceInput } from './place-input.tsx'
+import { kindOf } from './search-kind.ts'
+import type { Wish } from './wish.ts'
 
 interface BarProps {
   readonly wish: Wish
@@ -48,13 +50,12 @@ export function RecordsBar({ wish, partitions }: BarProps) {
 }
 
 function SearchField({ wish }: { readonly wish: Wish }) {
-  const [typed, setTyped] = useState(wish.text)
+  const [typed, setTyped] = useTyped(wish.text)
   const field = useRef<HTMLInputElement>(null)
-  useEffect(() => setTyped(wish.text), [wish.text])
   useKeys({ '/': () => field.current?.focus() })
   const kind = typed === wish.text ? wish.kind : kindOf(typed)
   const search = (text: string): void => {
-    change({ q: text, as: null, record: null })
+    change({ q: text, record: null, ...(text === wish.text ? {} : { as: null }) })
   }
   const turn = (): void => {
     change({ q: typed, as: kind === 'text' ? 'expression' : 'text', record: null })
@@ -116,7 +117,7 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
     if (name === 'time') setTime(localTime(Date.now() - 3_600_000))
   }
   const setTime = (text: string): void => {
-    if (text !== '') change({ from: `time:${new Date(text).toISOString()}`, record: null })
+    change({ from: `time:${new Date(text).toISOString()}`, record: null })
   }
   // A search goes through everything, or through all from a time on.
   const names = search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCHED
@@ -135,27 +136,19 @@ function PlaceField({ wish }: { readonly wish: Wish }) {
         ))}
       </select>
       {chosen === 'offset' && search === undefined ? (
-        <input
-          class="field offset"
-          type="number"
-          min="0"
-          placeholder="Offset"
-          aria-label="Offset"
-          value={place.at === 'offset' ? place.offset : ''}
-          onChange={(event) => {
-            const { value } = event.currentTarget
-            if (value !== '') change({ from: `offset:${value}`, record: null })
-          }}
+        <PlaceInput
+          kind="offset"
+          label="Offset"
+          value={place.at === 'offset' ? `${place.offset}` : ''}
+          onDone={(text) => change({ from: `offset:${Number(text)}`, record: null })}
         />
       ) : null}
       {chosen === 'time' ? (
-        <input
-          class="field"
-          type="datetime-local"
-          step="1"
-          aria-label="Time"
+        <PlaceInput
+          kind="time"
+          label={`Time, ${ZONE_NAME}`}
           value={place.at === 'time' ? localTime(place.time) : ''}
-          onChange={(event) => setTime(event.currentTarget.value)}
+          onDone={setTime}
         />
       ) : null}
     </>

@@ -9,7 +9,9 @@ export interface RecordsQuestion {
   readonly topic: string
   readonly partitions: readonly number[] | null
   readonly place: Place
-  readonly search?: { readonly text: string } | { readonly expression: string }
+  readonly search?:
+    | { readonly text: string }
+    | { readonly expression: string; readonly zone: string }
   /** Milliseconds; of a search. */
   readonly since?: number
 }

@@ -5,12 +5,13 @@ import type { RecordRow, Shown, TopicFacts, WholeRecord } from '../contract.ts'
 import { textOfExact } from '../exact-json.ts'
 import { change } from './address.ts'
 import { Failure } from './dialog.tsx'
-import { count, fullTime, plural, size, time } from './format.ts'
+import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from './format.ts'
 import { useKeys } from './hooks.ts'
 import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
 import { type Records, useRecords } from './records-state.ts'
 import { Rows, ROW_HEIGHT } from './rows.tsx'
+import { mayBeExpression } from './search-kind.ts'
 import { type Wish, wishIn } from './wish.ts'
 import './records.css'
 
@@ -86,10 +87,7 @@ export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewP
 
 function Missing({ of: { leaderless, progress } }: { readonly of: Records }) {
   if (leaderless.length === 0) return null
-  const [one, last] = [leaderless.length === 1, leaderless.at(-1)]
-  const names = one
-    ? `Partition ${last}`
-    : `Partitions ${leaderless.slice(0, -1).join(', ')} and ${last}`
+  const [one, names] = [leaderless.length === 1, partitionNames(leaderless)]
   return (
     <p class="notice warn" role="status">
       {names} {one ? 'has' : 'have'} no leader: records are not{' '}
@@ -138,7 +136,7 @@ function List({ records, wish, at, scroller, show, produce }: ListProps) {
           />
         )}
       >
-        <Foot records={records} isSearch={wish.text !== ''} produce={produce} />
+        <Foot records={records} wish={wish} produce={produce} />
       </Rows>
     </div>
   )
@@ -154,7 +152,9 @@ function scrollTo(scroller: HTMLDivElement, index: number): void {
 function Heads() {
   return (
     <>
-      <span role="columnheader">Time</span>
+      <span role="columnheader" class="zone" title={`All times are those of ${ZONE}`}>
+        Time, {ZONE_NAME}
+      </span>
       <span role="columnheader" title="Partition and offset">
         Offset
       </span>
@@ -244,19 +244,40 @@ function Progress({ records }: { readonly records: Records }) {
 
 interface FootProps {
   readonly records: Records
-  readonly isSearch: boolean
+  readonly wish: Wish
   readonly produce: () => void
 }
 
-function Foot({ records, isSearch, produce }: FootProps) {
+function Foot({ records, wish, produce }: FootProps) {
+  const isSearch = wish.text !== ''
   const { isLoading, isAll, rows, error, skipped } = records
   if (isLoading) return <p class="empty">{isSearch ? 'Searching …' : 'Reading …'}</p>
+  if (wish.kind === 'expression' && error?.startsWith('The expression is wrong') === true) {
+    return (
+      <div class="empty">
+        <button class="button" onClick={() => change({ as: 'text' })}>
+          Search for it as text
+        </button>
+      </div>
+    )
+  }
   if (error !== undefined || !isAll) return null
   if (rows.length > 0) {
     const more = skipped > 0 ? `, and ${count(skipped)} of a burst: reload shows them` : ''
     return isSearch ? null : <p class="empty">These are all{more}.</p>
   }
-  if (isSearch) return <p class="empty">Nothing was found.</p>
+  if (isSearch) {
+    return (
+      <div class="empty">
+        <p>Nothing was found.</p>
+        {wish.kind === 'text' && mayBeExpression(wish.text) ? (
+          <button class="button" onClick={() => change({ as: 'expression' })}>
+            Read it as an expression
+          </button>
+        ) : null}
+      </div>
+    )
+  }
   return (
     <div class="empty">
       <p>No records here. New ones appear as they come.</p>

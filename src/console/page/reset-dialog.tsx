@@ -1,9 +1,10 @@
 // Moves a group: first where to, then a preview of each partition, and exactly that is done.
-import { useEffect, useState } from 'preact/hooks'
-import type { GroupFacts, OffsetChange, ResetTarget } from '../contract.ts'
-import { ask, sentenceOf } from './ask.ts'
+import { useState } from 'preact/hooks'
+import type { GroupFacts, OffsetChange, ResetPlan, ResetTarget } from '../contract.ts'
+import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
-import { count, localTime, plural } from './format.ts'
+import { count, localTime, partitionNames, plural, ZONE_NAME } from './format.ts'
+import { type Polled, usePolled } from './hooks.ts'
 import { PartitionField } from './partition-field.tsx'
 
 interface ResetProps {
@@ -29,31 +30,16 @@ interface Form {
   readonly number: string
 }
 
-interface Previewed {
-  readonly changes: readonly OffsetChange[] | undefined
-  readonly problem: string | undefined
-}
-
-/** What the form would do, as soon as it says something. */
-function usePreview({ group, state }: GroupFacts, form: Form): Previewed {
-  const [previewed, setPreviewed] = useState<Previewed>({ changes: undefined, problem: undefined })
-  useEffect(() => {
-    setPreviewed({ changes: undefined, problem: undefined })
-    const target = targetOf(form.name, form.name === 'time' ? form.time : form.number)
-    if (target === undefined || form.topic === '') return undefined
-    const left = new AbortController()
-    const partitions = form.partition === '' ? null : [Number(form.partition)]
-    ask('previewReset', { group, topic: form.topic, partitions, target }, left.signal).then(
-      (changes) => setPreviewed({ changes, problem: undefined }),
-      (error: unknown) => {
-        if (left.signal.aborted) return
-        setPreviewed({ changes: undefined, problem: sentenceOf(error) })
-      },
-    )
-    return () => left.abort()
-    // When the last member has left, what was refused is possible.
-  }, [JSON.stringify(form), state])
-  return previewed
+/** What the form would do, as soon as it says something; never what an earlier form would. */
+function usePlan({ group, state }: GroupFacts, form: Form): Polled<ResetPlan | undefined> {
+  const { topic, partition, name } = form
+  const target = targetOf(name, name === 'time' ? form.time : form.number)
+  const partitions = partition === '' ? null : [Number(partition)]
+  // When the last member has left, what was refused is possible.
+  return usePolled(JSON.stringify([topic, partitions, target, state]), 0, async (signal) => {
+    if (target === undefined || topic === '') return undefined
+    return ask('planReset', { group, topic, partitions, target }, signal)
+  })
 }
 
 export function ResetDialog({ group: facts, onClose }: ResetProps) {
@@ -65,7 +51,8 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
     time: localTime(Date.now() - 3_600_000),
     number: '0',
   }))
-  const { changes, problem } = usePreview(facts, form)
+  const { answer: plan, error: problem } = usePlan(facts, form)
+  const changes = plan?.changes
   const { isBusy, error, start } = useAction(async () => {
     const after = changes!.map((each) => [each.partition, each.after] as const)
     await ask('reset', { group, topic: form.topic, offsets: Object.fromEntries(after) })
@@ -78,21 +65,26 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
       <form
         onSubmit={(event) => {
           event.preventDefault()
-          start()
+          if (moved > 0) start()
         }}
       >
         <Scope form={form} set={set} offsets={offsets} />
         <Target form={form} set={set} />
         <Failure error={problem ?? error} />
-        {changes === undefined ? null : <Preview changes={changes} />}
+        {plan === undefined ? null : <LeftOut plan={plan} />}
+        {changes === undefined || changes.length === 0 ? null : <Preview changes={changes} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Cancel
           </button>
           <button class="button main" disabled={isBusy || moved === 0}>
-            {changes !== undefined && moved === 0
-              ? 'Nothing changes'
-              : `Reset ${moved === 0 ? '' : plural(moved, 'partition')}`}
+            <span class="clipped">
+              {moved > 0
+                ? `Reset ${plural(moved, 'partition')} of ${form.topic}`
+                : changes === undefined
+                  ? 'Reset'
+                  : 'Nothing changes'}
+            </span>
           </button>
         </footer>
       </form>
@@ -117,7 +109,7 @@ function Scope({ form, set, offsets }: PartProps & { offsets: GroupFacts['offset
           list="reset-topics"
           value={form.topic}
           spellcheck={false}
-          onChange={(event) => set({ topic: event.currentTarget.value })}
+          onInput={(event) => set({ topic: event.currentTarget.value, partition: '' })}
         />
         <datalist id="reset-topics">
           {topics.map((each) => (
@@ -154,11 +146,12 @@ function Target({ form: { name, time, number }, set }: PartProps) {
       </label>
       {name === 'time' ? (
         <label class="stacked">
-          <span>Time</span>
+          <span>Time, {ZONE_NAME}</span>
           <input
             class="field"
             type="datetime-local"
             step="1"
+            max="9999-12-31T23:59"
             value={time}
             onInput={(event) => set({ time: event.currentTarget.value })}
           />
@@ -182,11 +175,26 @@ function targetOf(name: TargetName, text: string): ResetTarget | undefined {
   if (name === 'earliest' || name === 'latest') return { to: name }
   if (name === 'time') {
     const time = Date.parse(text)
-    return Number.isNaN(time) ? undefined : { to: 'time', time }
+    // A year that is half typed lies before 1970.
+    return time >= 0 ? { to: 'time', time } : undefined
   }
   const value = Number(text)
   if (text === '' || !Number.isSafeInteger(value)) return undefined
   return name === 'offset' ? { to: 'offset', offset: value } : { to: 'shift', by: value }
+}
+
+function LeftOut({ plan: { withoutOffset, leaderless } }: { readonly plan: ResetPlan }) {
+  const reasons = [
+    [withoutOffset, 'the group has no offset there to count from'],
+    [leaderless, 'no node that is up has the records'],
+  ] as const
+  return reasons
+    .filter(([partitions]) => partitions.length > 0)
+    .map(([partitions, why]) => (
+      <p key={why} class="notice warn" role="status">
+        {partitionNames(partitions)} {partitions.length === 1 ? 'is' : 'are'} left out: {why}.
+      </p>
+    ))
 }
 
 function Preview({ changes }: { readonly changes: readonly OffsetChange[] }) {

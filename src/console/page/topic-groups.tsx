@@ -1,9 +1,10 @@
 // Who reads a topic, and how far behind.
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
-import { count } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
+import { LagFigure } from './lag-figure.tsx'
+import { MissingCoordinators } from './missing-coordinators.tsx'
 
 const EVERY_MS = 2000
 
@@ -16,12 +17,14 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
       <div class="empty">
         <p>No group has committed an offset of this topic.</p>
         <p>Consumers without a group, such as this page, are not listed.</p>
+        <MissingCoordinators of="groups" />
       </div>
     )
   }
   return (
     <div class="scroll">
       <Failure error={error} />
+      <MissingCoordinators of="groups" />
       <table>
         <thead>
           <tr>
@@ -31,7 +34,7 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
           </tr>
         </thead>
         <tbody>
-          {(answer ?? []).map(({ group, state, lag }) => (
+          {(answer ?? []).map(({ group, state, ...lag }) => (
             <tr key={group}>
               <td>
                 <a href={`/groups?group=${encodeURIComponent(group)}`}>
@@ -41,7 +44,9 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
               <td>
                 <GroupState state={state} />
               </td>
-              <td class="number">{lag === null ? '–' : count(lag)}</td>
+              <td class="number">
+                <LagFigure of={lag} />
+              </td>
             </tr>
           ))}
         </tbody>

@@ -103,8 +103,10 @@ function Summary({ facts }: { readonly facts: TopicFacts | undefined }) {
   const { partitions, policy } = facts
   const records = partitions.reduce((sum, { start, end }) => sum + end - start, 0)
   const bytes = partitions.reduce((sum, each) => sum + (each.bytes ?? 0), 0)
+  const isPart = partitions.some(({ leader }) => leader < 0)
   return (
     <span class="faint summary" title={count(records)}>
+      {isPart ? 'at least ' : ''}
       {briefCount(records)} {records === 1 ? 'record' : 'records'} ·{' '}
       {plural(partitions.length, 'partition')} · {size(bytes)}
       {policy === 'delete' ? '' : ` · ${policy}`}
@@ -132,7 +134,7 @@ function Doings({ topic, facts, query, doing, done }: DoingsProps) {
     case 'export':
       return <ExportDialog topic={topic} query={query} onClose={done} />
     case 'import':
-      return <ImportDialog topic={topic} onClose={done} />
+      return facts === undefined ? null : <ImportDialog topic={facts} onClose={done} />
     case 'clone':
       return facts === undefined ? null : <NewTopicDialog like={facts} onClose={done} />
     case 'empty':

@@ -179,6 +179,7 @@ function TopicRow({ topic, figures }: TopicRowProps) {
         {partitions}
       </span>
       <span role="cell" class="number" title={exact(found?.records)}>
+        {leaderless > 0 && typeof found?.records === 'number' ? '≥ ' : ''}
         {shown(found?.records, briefCount)}
       </span>
       <span role="cell" class="number">

@@ -7,6 +7,7 @@ import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
 import { age, count, fullTime } from './format.ts'
 import { usePolled } from './hooks.ts'
+import { MissingCoordinators } from './missing-coordinators.tsx'
 
 const EVERY_MS = 2000
 
@@ -23,6 +24,7 @@ export function TransactionsPage() {
         <span class="faint">{answer === undefined ? '' : `${count(answer.length)} open`}</span>
       </header>
       <Failure error={error} />
+      <MissingCoordinators of="transactions" />
       <div class="scroll">
         {answer?.length === 0 ? (
           <div class="empty">

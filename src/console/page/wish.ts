@@ -1,9 +1,9 @@
 // What the address of a topic says about its records:
 // ?from=time:2026-12-24T18:00:00&partition=2&q=text.
 import type { Place } from '../contract.ts'
+import { ZONE } from './format.ts'
 import type { RecordsQuestion } from './records-state.ts'
-
-export type SearchKind = 'text' | 'expression'
+import { kindOf, type SearchKind } from './search-kind.ts'
 
 export interface Wish {
   readonly question: RecordsQuestion
@@ -14,14 +14,6 @@ export interface Wish {
   readonly open: { readonly partition: number; readonly offset: number } | undefined
 }
 
-/** How an expression begins, and text hardly ever does. */
-const EXPRESSION =
-  /^[\s!(]*(key|value|headers|partition|offset|timestamp|time)\s*(\.\w|\[|\?\.|[=!<>]=|[<>])/
-
-export function kindOf(text: string): SearchKind {
-  return EXPRESSION.test(text) ? 'expression' : 'text'
-}
-
 export function wishIn(topic: string, query: URLSearchParams): Wish {
   const text = query.get('q') ?? ''
   const chosen = query.get('as')
@@ -29,7 +21,7 @@ export function wishIn(topic: string, query: URLSearchParams): Wish {
   const partition = query.get('partition')
   const place = placeOf(query.get('from') ?? '')
   const [, openPartition, openOffset] = /^(\d+):(\d+)$/.exec(query.get('record') ?? '') ?? []
-  const search = kind === 'expression' ? { expression: text } : { text }
+  const search = kind === 'expression' ? { expression: text, zone: ZONE } : { text }
   return {
     text,
     kind,

@@ -1,0 +1,204 @@
+// Records from a table: as transfer.ts writes it, as spreadsheets save it, and as people type it.
+import type { Content } from '../contract.ts'
+import { BASE64, FORMULA } from '../transfer.ts'
+import {
+  bytesIn,
+  type Cut,
+  FIELDS,
+  headersIn,
+  inLine,
+  jsonIn,
+  MOST_RECORD_CHARACTERS,
+  onlyValue,
+  partitionIn,
+  type ReadRecord,
+  timeIn,
+  wrongIn,
+  WrongLine,
+} from './import-fields.ts'
+
+/** What the row with the names of the columns says of the table. */
+export interface CsvHead {
+  /** As they are written, and in lower case. */
+  readonly titles: readonly string[]
+  readonly names: readonly string[]
+  /** '' with one column: its records are whole lines. */
+  readonly separator: string
+  /** There are spaces around the separators, so those around cells mean nothing either. */
+  readonly isPadded: boolean
+  /** Its line, and where the next one begins. */
+  readonly line: number
+  readonly end: number
+}
+
+/** Spreadsheets write semicolons where the comma is the decimal sign, and tabs in Unicode text. */
+const SEPARATORS = [',', ';', '\t', '|']
+/** A title, notes and empty rows may stand above the names. */
+const MOST_LINES_ABOVE = 20
+
+/** undefined: no row at the beginning of the file has a column called value. */
+export function csvHeadIn(beginning: string): CsvHead | undefined {
+  const lines = beginning.split(/(?<=\n|\r(?!\n))/, MOST_LINES_ABOVE + 1)
+  const named = /^"?sep=(.)"?\s*$/i.exec(lines[0] ?? '')?.[1]
+  let end = 0
+  for (const [i, text] of lines.entries()) {
+    end += text.length
+    for (const separator of named === undefined ? SEPARATORS : [named]) {
+      const cells = text.replace(/[\r\n]+$/, '').split(separator)
+      const titles = cells.map(titleIn)
+      const names = titles.map((title) => title.toLowerCase())
+      if (!names.includes('value')) continue
+      const isPadded = cells.slice(1).some((cell) => cell.startsWith(' '))
+      return {
+        titles,
+        names,
+        separator: cells.length > 1 ? separator : '',
+        isPadded,
+        line: i + 1,
+        end,
+      }
+    }
+  }
+  return undefined
+}
+
+function titleIn(text: string): string {
+  return text.trim().replaceAll('"', '').trim()
+}
+
+/** For the text behind the head. `isWhole`: each row becomes a JSON object, which is the value. */
+export function csvRecords(head: CsvHead, isWhole: boolean): Cut {
+  const { names } = head
+  const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
+  if (twice !== undefined) throw new WrongLine(`Two columns are called ${twice}.`)
+  const ignored = head.titles.filter(
+    (_, i) => !isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
+  )
+  const rows = new CsvRows(head)
+  return function* (piece, isLast) {
+    for (const { cells, line } of rows.push(piece, isLast)) {
+      if (cells.every(isEmpty)) continue
+      // Files that were joined have their names again.
+      if (
+        names.length > 1 &&
+        head.titles.every((title, i) => title === titleIn(cells[i]?.text ?? ''))
+      )
+        continue
+      yield { draft: inLine(line, () => draftOf(head, cells, isWhole)), ignored }
+    }
+  }
+}
+
+interface Cell {
+  readonly text: string
+  readonly isQuoted: boolean
+}
+
+function isEmpty({ text, isQuoted }: Cell): boolean {
+  return !isQuoted && text.trim() === ''
+}
+
+function draftOf(
+  { names, titles, separator }: CsvHead,
+  cells: readonly Cell[],
+  isWhole: boolean,
+): ReadRecord['draft'] {
+  if (!cells.slice(names.length).every(isEmpty)) {
+    const count = `it has ${cells.length} cells for ${names.length} columns`
+    throw new WrongLine(`${count}; put a cell with ${JSON.stringify(separator)} in it into quotes`)
+  }
+  if (isWhole) {
+    const fields = titles.map((title, i) => [title, cells[i]?.text ?? ''] as const)
+    return onlyValue({ text: JSON.stringify(Object.fromEntries(fields)) })
+  }
+  // A missing value would be a tombstone, which deletes.
+  if (cells.length <= names.indexOf('value')) throw new WrongLine('it ends before the column value')
+  const cell = (name: string): Cell => cells[names.indexOf(name)] ?? { text: '', isQuoted: false }
+  const headers = cell('headers').text.trim()
+  return {
+    key: contentOf(cell('key')),
+    value: contentOf(cell('value')),
+    headers: headers === '' ? [] : headersIn(jsonIn(headers, 'its headers are')),
+    partition: partitionIn(cell('partition').text),
+    timestamp: timeIn(cell('timestamp').text),
+  }
+}
+
+function contentOf({ text, isQuoted }: Cell): Content {
+  if (text === '' && !isQuoted) return null
+  if (text.startsWith(BASE64)) return bytesIn(text.slice(BASE64.length))
+  return { text: text.startsWith("'") && FORMULA.test(text) ? text.slice(1) : text }
+}
+
+interface Row {
+  readonly cells: readonly Cell[]
+  /** Where it begins. */
+  readonly line: number
+}
+
+/** Cuts rows out of text that comes in pieces; a quoted cell may have lines in it. */
+class CsvRows {
+  readonly #head: CsvHead
+  #cells: Cell[] = []
+  #text = ''
+  /** 'quote': behind a quote that ends the cell or is the first of two. */
+  #state: 'plain' | 'quoted' | 'quote' | 'closed' = 'plain'
+  #line: number
+  #firstLine: number
+  #previous = ''
+
+  constructor(head: CsvHead) {
+    this.#head = head
+    this.#line = this.#firstLine = head.line + 1
+  }
+
+  *push(piece: string, isLast: boolean): Generator<Row> {
+    for (const char of piece) {
+      const isLineEnd = char === '\r' || (char === '\n' && this.#previous !== '\r')
+      this.#previous = char
+      if (isLineEnd) this.#line++
+      if (this.#state === 'quoted') {
+        if (char === '"') this.#state = 'quote'
+        else this.#text += char
+      } else if (isLineEnd) yield this.#endRow()
+      else if (char !== '\n') this.#outsideQuotes(char)
+    }
+    if (this.#state === 'quoted' && (isLast || this.#text.length > MOST_RECORD_CHARACTERS)) {
+      throw wrongIn(this.#firstLine, 'a quote is never closed')
+    }
+    if (isLast) yield this.#endRow()
+  }
+
+  #outsideQuotes(char: string): void {
+    if (char === this.#head.separator) this.#endCell()
+    else if (this.#state === 'plain') {
+      if (char === '"' && /^ *$/.test(this.#text)) [this.#state, this.#text] = ['quoted', '']
+      else this.#text += char
+    } else if (char === '"' && this.#state === 'quote') {
+      this.#text += char
+      this.#state = 'quoted'
+    } else if (char === ' ' || char === '\t') this.#state = 'closed'
+    else
+      throw wrongIn(this.#firstLine, 'put a cell with quotes into quotes, and double those inside')
+  }
+
+  #endCell(): void {
+    this.#cells.push({ text: this.#text, isQuoted: this.#state !== 'plain' })
+    this.#text = ''
+    this.#state = 'plain'
+  }
+
+  #endRow(): Row {
+    this.#endCell()
+    const behind = this.#cells.slice(1).filter(({ text, isQuoted }) => !isQuoted && text !== '')
+    const isPadded =
+      this.#head.isPadded || (behind.length > 0 && behind.every(({ text }) => text.startsWith(' ')))
+    const cells = this.#cells.map((cell) => {
+      return isPadded && !cell.isQuoted ? { ...cell, text: cell.text.trim() } : cell
+    })
+    const row = { cells, line: this.#firstLine }
+    this.#cells = []
+    this.#firstLine = this.#line
+    return row
+  }
+}

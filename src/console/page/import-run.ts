@@ -1,0 +1,128 @@
+// Writes the records of a file in portions, since it may be larger than the memory, and keeps count
+// of which are in the topic: an import that has stopped goes on with the others.
+import type { RecordDraft, Written } from '../contract.ts'
+import { draftsIn } from './import-lines.ts'
+import { NoAnswer } from './no-answer.ts'
+
+/** What is known of a file before anything is written. */
+export interface Survey {
+  readonly total: number
+  /** Tells its records from those of another file with the same name. */
+  readonly mark: number
+  /** Fields that are not imported. */
+  readonly ignored: readonly string[]
+  /** The smallest timestamp; Infinity without any. */
+  readonly oldest: number
+}
+
+/** Records are counted from 0. */
+export interface Progress {
+  readonly mark: number
+  /** This record and those behind it were never sent. */
+  readonly next: number
+  /** Before `next`, and not known to be written. */
+  readonly left: readonly number[]
+  /** So many of `left` may be written nevertheless. */
+  readonly unsure: number
+  /** Given up by the person. */
+  readonly leftOut: number
+  /** The record that the topic has refused for what it is. */
+  readonly refused: number | null
+}
+
+export interface Importing {
+  readonly file: File
+  readonly isWhole: boolean
+  readonly keepsPartitions: boolean
+  /** The records get the time of the import. */
+  readonly isRetimed?: boolean
+  readonly signal: AbortSignal
+  /** Rejects with NoAnswer where it is not known what the server has done. */
+  readonly write: (records: readonly RecordDraft[]) => Promise<Written>
+  /** Called before and after each portion: the page may be closed at any time. */
+  readonly keep: (progress: Progress) => void
+}
+
+const MOST_RECORDS = 2000
+const MOST_CHARACTERS = 4_000_000
+const MOST_IGNORED = 8
+
+/** Reads the whole file, so that a wrong line is refused while nothing is written. */
+export async function survey(file: File, isWhole: boolean, signal: AbortSignal): Promise<Survey> {
+  const ignored = new Set<string>()
+  let [total, mark, oldest] = [0, 0, Infinity]
+  for await (const record of draftsIn(file, isWhole)) {
+    signal.throwIfAborted()
+    total++
+    oldest = Math.min(oldest, record.draft.timestamp ?? Infinity)
+    const text = JSON.stringify(record.draft)
+    for (let i = 0; i < text.length; i++) mark = Math.imul(mark ^ text.charCodeAt(i), 16_777_619)
+    for (const name of record.ignored) if (ignored.size < MOST_IGNORED) ignored.add(name)
+  }
+  return { total, mark, oldest, ignored: [...ignored] }
+}
+
+export function fromTheStart({ mark }: Survey): Progress {
+  return { mark, next: 0, left: [], unsure: 0, leftOut: 0, refused: null }
+}
+
+export function writtenIn({ next, left, leftOut }: Progress): number {
+  return next - left.length - leftOut
+}
+
+export function withoutRefused(progress: Progress): Progress {
+  const left = progress.left.filter((index) => index !== progress.refused)
+  return { ...progress, left, leftOut: progress.leftOut + 1, refused: null }
+}
+
+/** Sends what `from` has not written. Rejects with the sentence of the first failure. */
+export async function runImport(how: Importing, from: Progress): Promise<void> {
+  const again = new Set(from.left)
+  let progress = from
+  let portion = new Map<number, RecordDraft>()
+  let [index, characters] = [-1, 0]
+  how.keep(progress)
+  for await (const { draft } of draftsIn(how.file, how.isWhole)) {
+    if (how.signal.aborted) return
+    if (++index < from.next && !again.has(index)) continue
+    const partition = how.keepsPartitions ? draft.partition : null
+    const timestamp = how.isRetimed === true ? null : draft.timestamp
+    portion.set(index, { ...draft, partition, timestamp })
+    characters += lengthOf(draft)
+    if (portion.size < MOST_RECORDS && characters < MOST_CHARACTERS) continue
+    progress = await send(how, progress, portion)
+    portion = new Map()
+    characters = 0
+  }
+  if (portion.size > 0) await send(how, progress, portion)
+}
+
+async function send(
+  { write, keep }: Importing,
+  before: Progress,
+  portion: ReadonlyMap<number, RecordDraft>,
+): Promise<Progress> {
+  const indexes = [...portion.keys()]
+  const others = before.left.filter((index) => !portion.has(index))
+  const sent = { ...before, next: Math.max(before.next, indexes.at(-1)! + 1), refused: null }
+  keep({ ...sent, left: [...indexes, ...others], unsure: indexes.length })
+  const { left, failure } = await write([...portion.values()]).catch((error: unknown) => {
+    if (!(error instanceof NoAnswer)) keep(before)
+    throw error
+  })
+  const refused = failure?.isOfRecord === true ? indexes[failure.index]! : null
+  const unwritten = [...left.map((at) => indexes[at]!), ...others]
+  const after = { ...sent, left: unwritten, unsure: failure?.unsure ?? 0, refused }
+  keep(after)
+  if (failure === null) return after
+  throw new Error(
+    `${refused === null ? '' : `Record ${refused + 1} was refused. `}${failure.error}`,
+  )
+}
+
+function lengthOf({ key, value, headers }: RecordDraft): number {
+  return [key, value, ...headers.map(([, content]) => content)].reduce((sum, content) => {
+    if (content === null) return sum
+    return sum + ('text' in content ? content.text : content.base64).length
+  }, 0)
+}

@@ -1,0 +1,18 @@
+// Says that a list of groups or transactions may lack some, because their coordinator is down.
+import { ask } from './ask.ts'
+import { usePolled } from './hooks.ts'
+
+const EVERY_MS = 5000
+
+export function MissingCoordinators({ of }: { readonly of: 'groups' | 'transactions' }) {
+  const { answer = 0 } = usePolled(of, EVERY_MS, (signal) => {
+    return ask('missingCoordinators', { of }, signal)
+  })
+  if (answer === 0) return null
+  return (
+    <p class="notice warn" role="status">
+      Some {of} may be missing here: the node that coordinates them is down, and no other has their
+      state.
+    </p>
+  )
+}

@@ -1,0 +1,93 @@
+// What a check is given, and how it prepares a cluster and looks at it beside the page.
+import { type Kafka, Partitioners } from 'kafkajs'
+import type { Browser } from 'playwright-core'
+import type { Cluster } from '../apache/cluster.ts'
+import type { Visitor } from './visitor.ts'
+
+export interface Scene {
+  readonly browser: Browser
+  readonly kafka: Kafka
+  readonly cluster: Cluster
+  readonly url: string
+  /** A broker with its own console; undefined for Apache Kafka, which has none. */
+  readonly start: (() => Promise<OwnConsole>) | undefined
+}
+
+export interface OwnConsole {
+  readonly url: string
+  readonly bootstrap: string
+  stop(): Promise<void>
+}
+
+export type Check = (visitor: Visitor, scene: Scene) => Promise<void>
+
+const WAIT_MS = 60_000
+
+export async function create(
+  kafka: Kafka,
+  topic: string,
+  numPartitions: number,
+  settings: Record<string, string> = {},
+): Promise<void> {
+  const configEntries = Object.entries(settings).map(([name, value]) => ({ name, value }))
+  const admin = kafka.admin()
+  await admin.connect()
+  await admin.createTopics({
+    topics: [{ topic, numPartitions, configEntries }],
+    waitForLeaders: true,
+  })
+  await admin.disconnect()
+}
+
+export async function send(kafka: Kafka, topic: string, messages): Promise<void> {
+  // On a busy machine a request is sent again: its records must not be there twice.
+  const producer = kafka.producer({
+    idempotent: true,
+    createPartitioner: Partitioners.DefaultPartitioner,
+  })
+  await producer.connect()
+  await producer.send({ topic, messages })
+  await producer.disconnect()
+}
+
+export async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  const end = performance.now() + WAIT_MS
+  while (!(await isSo())) {
+    if (performance.now() > end) throw new Error(`never seen: ${what}`)
+    await new Promise((resolve) => setTimeout(resolve, 100))
+  }
+}
+
+/** A group without members that stands at these offsets, by partition. */
+export async function commit(
+  kafka: Kafka,
+  groupId: string,
+  topic: string,
+  offsets: Record<number, number>,
+) {
+  const admin = kafka.admin()
+  await admin.connect()
+  const partitions = Object.entries(offsets).map(([partition, offset]) => {
+    return { partition: Number(partition), offset: `${offset}` }
+  })
+  await admin.setOffsets({ groupId, topic, partitions })
+  await admin.disconnect()
+}
+
+/** Asks the console's API, as a program does. */
+export async function call({ url }: Scene, name: string, asked: unknown) {
+  const response = await fetch(`${url}/api/${name}`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(asked),
+  })
+  if (!response.ok) throw new Error(await response.text())
+  return JSON.parse(await response.text())
+}
+
+/** So many records in each of so many partitions. */
+export function numbered(partitions: number, each: number) {
+  return Array.from({ length: partitions * each }, (_, n) => {
+    return { partition: n % partitions, value: `${n}` }
+  })
+}

@@ -1,0 +1,48 @@
+// What a person means by a search: text or an expression, and times of the zone that is shown.
+import assert from 'node:assert/strict'
+import { type Check, create, send } from './scene.ts'
+
+export const SEARCH_CHECKS: Readonly<Record<string, Check>> = {
+  'searching: what finds nothing in one way is offered in the other': async (visitor, scene) => {
+    await create(scene.kafka, 'meant', 1)
+    await send(scene.kafka, 'meant', [{ value: '{"status":"Paid"}' }, { value: 'time > 5 s' }])
+    const { page } = visitor
+    const search = async (text: string) => {
+      await visitor.open(`/topics/meant?q=${encodeURIComponent(text)}`)
+    }
+    await search('/^paid/i.test(value.status)')
+    assert.equal(await page.getByTitle('Search in the other way').textContent(), 'expression')
+    await page.getByText('1 record found in 2').waitFor()
+    await search('status == "Paid"')
+    await visitor.button('Read it as an expression')
+    await page.getByText('try value.status').waitFor()
+    await search('time > 5 s')
+    await visitor.button('Search for it as text')
+    await page.getByText('1 record found in 2').waitFor()
+  },
+
+  'searching: times in an expression are those of the list, whose zone is shown': async (
+    visitor,
+    scene,
+  ) => {
+    await create(scene.kafka, 'zoned', 1)
+    const messages = [21, 22].map((hour) => {
+      return { value: `${hour} UTC`, timestamp: `${Date.UTC(2024, 11, 21, hour)}` }
+    })
+    await send(scene.kafka, 'zoned', messages)
+    const own = await visitor.elsewhere({ timezoneId: 'America/New_York' })
+    await own.open(`/topics/zoned?q=${encodeURIComponent("time >= '2024-12-21T16:30'")}`)
+    await own.page.getByText('found in 2').waitFor()
+    assert.deepEqual(await own.column(0), ['2024-12-21 17:00:00'])
+    await own.page.getByRole('columnheader', { name: 'New York' }).waitFor()
+    await own.button('More')
+    await own.page.getByRole('menuitem', { name: 'Export' }).click()
+    const to = await own.page.getByRole('link', { name: 'Download' }).getAttribute('href')
+    const lines = (await (await fetch(scene.url + to)).text()).trim().split('\n')
+    assert.deepEqual(
+      lines.map((line) => JSON.parse(line).value),
+      ['22 UTC'],
+    )
+    await own.leave()
+  },
+}
