@@ -1,4 +1,5 @@
 // kafka-topics: Apache Kafka's options and text over this client.
+import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
@@ -89,13 +90,21 @@ export function includeList(text: string): (name: string) => boolean {
     .replaceAll(',', '|')
     .replaceAll(' ', '')
     .replace(/^["']+|["']+$/g, '')
-  let expression: RegExp
+  let expression: JavaPattern
   try {
-    expression = new RegExp(`^(?:${pattern})$`)
-  } catch {
+    expression = new JavaPattern(pattern)
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error
     throw new ToolFailure(`${pattern} is an invalid regex.`)
   }
-  return (name) => expression.test(name)
+  return (name) => {
+    try {
+      return expression.matches(name)
+    } catch (error) {
+      if (!(error instanceof MatchTooCostly)) throw error
+      throw new ToolFailure(`${pattern} was given up on ${name}: ${error.message}.`)
+    }
+  }
 }
 
 async function existing(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
