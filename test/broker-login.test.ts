@@ -1,6 +1,8 @@
 // Logging in at a broker: what a listener with SASL takes before, and what clients are told.
 import { afterEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../base/random.ts'
+import { ZERO_UUID } from '../base/uuid.ts'
+import { Produce } from '../protocol/api/00-produce.ts'
 import { Metadata } from '../protocol/api/03-metadata.ts'
 import { SaslHandshake } from '../protocol/api/17-sasl-handshake.ts'
 import { ApiVersions } from '../protocol/api/18-api-versions.ts'
@@ -8,13 +10,19 @@ import { SaslAuthenticate } from '../protocol/api/36-sasl-authenticate.ts'
 import { AlterUserScramCredentials } from '../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../protocol/errors.ts'
 import { connectClient } from '../src/client/index.ts'
+import { unsecuredToken } from '../src/security/jwt.ts'
+import { oauthBearerToken } from '../src/security/oauthbearer.ts'
 import { plainToken } from '../src/security/plain.ts'
 import { saltedPassword, scramClient } from '../src/security/scram.ts'
 import { securedNetwork } from '../src/security/secured-network.ts'
+import { writeFile } from '../storage/fs/whole-file.ts'
+import { batchOf } from './support/batches.ts'
 import { BrokerBench } from './support/broker-bench.ts'
+import { produceDraft } from './support/requests.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule'
+const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule'
 const SASL = [
   'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
   'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
@@ -179,4 +187,115 @@ test('a session that has an end is renewed by the same user, or it ends', async 
   )
   expect([isServed(renewed), isServed(idle)]).toEqual([true, false])
   expect(idle.state()).toBe('closed')
+})
+
+describe('a request within a login', () => {
+  const TOKENS = [
+    'sasl.enabled.mechanisms=OAUTHBEARER,PLAIN',
+    `listener.name.clients.oauthbearer.sasl.jaas.config=${OAUTH} required;`,
+  ]
+  const errorCode = errors.ILLEGAL_SASL_STATE
+  const topics = [{ name: 't', topicId: ZERO_UUID }]
+  const produced = { responses: [{ name: 't', partitionResponses: [{ index: 0, errorCode }] }] }
+
+  test.each([
+    [Metadata, 6, { topics }, { brokers: [], topics: [{ name: 't', errorCode }] }],
+    [Metadata, 13, { topics: null }, { errorCode, topics: [] }],
+    [Produce, 9, produceDraft('t', batchOf(['a'])), produced],
+    [SaslHandshake, 1, { mechanism: 'PLAIN' }, { errorCode, mechanisms: [] }],
+    [ApiVersions, 3, VERSIONS, { errorCode, apiKeys: [] }],
+  ])('%# is refused in its own reply, and the connection closes', async (...row) => {
+    const [api, version, draft, refusal] = row
+    await start(...TOKENS)
+    const link = client()
+    const challenge = logIn(link, oauthBearerToken('no.token.'), 'OAUTHBEARER').reply
+    expect(`${challenge.authBytes}`).toContain('invalid_token')
+    const sent = link.send(api, version, draft)
+    const behind = link.send(SaslAuthenticate, 2, { authBytes: Buffer.of(1) })
+    bench.advance(99)
+    expect(sent.reply).toBeUndefined()
+    bench.advance(1)
+    expect(sent.reply).toMatchObject(refusal)
+    expect([behind.reply, link.state()]).toEqual([undefined, 'closed'])
+    expect(bench.parts.metadata.image().topicsByName.size).toBe(0)
+  })
+
+  test('does not cost a wrong password its reply', async () => {
+    await start()
+    const link = client()
+    link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
+    const refused = link.send(SaslAuthenticate, 0, { authBytes: plainToken('alice', 'wrong') })
+    const behind = link.send(Produce, 9, produceDraft('t', batchOf(['a'])))
+    bench.advance(100)
+    expect(refused.reply.errorCode).toBe(errors.SASL_AUTHENTICATION_FAILED)
+    expect([behind.reply, link.state()]).toEqual([undefined, 'closed'])
+  })
+})
+
+describe('the settings of a listener', () => {
+  async function startWithFile(modules, ...set) {
+    const text = Buffer.from(`KafkaServer { ${modules} };`)
+    bench = await BrokerBench.start({
+      prepare: (files) => writeFile(files, '/jaas.conf', text),
+      set: [...SASL.slice(0, 2), 'samsa.jaas.file=/jaas.conf', ...set],
+    })
+  }
+  const comesIn = (user, password) => {
+    const sent = logIn(client(), plainToken(user, password))
+    bench.advance(100)
+    return sent.reply.errorCode === errors.NONE
+  }
+  const offered = () => client().ask(SaslHandshake, 1, { mechanism: 'PLAIN' }).mechanisms
+
+  test('unsecured tokens are taken only where their module is named', async () => {
+    await startWithFile(
+      `${PLAIN} required user_alice="secret";`,
+      'listeners=TOKENS://localhost:9092,CLIENTS://localhost:9094',
+      'listener.security.protocol.map=TOKENS:SASL_PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
+      'inter.broker.listener.name=CLIENTS',
+      'sasl.enabled.mechanisms=OAUTHBEARER,PLAIN',
+      `listener.name.tokens.oauthbearer.sasl.jaas.config=${OAUTH} required;`,
+    )
+    const token = oauthBearerToken(unsecuredToken('alice', bench.clock.now()))
+    const link = bench.link()
+    logIn(link, token, 'OAUTHBEARER')
+    expect(isServed(link)).toBe(true)
+    expect(offered()).toEqual(['PLAIN'])
+    expect(bench.lines.join('\n')).toContain('CLIENTS takes no unsecured OAUTHBEARER tokens')
+  })
+
+  test('a section serves every mechanism, and all its modules count', async () => {
+    await startWithFile(
+      `${PLAIN} required user_alice="secret"; ${PLAIN} required user_alice="old" user_bob="b";`,
+      'sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512',
+    )
+    expect(offered()).toEqual(['PLAIN', 'SCRAM-SHA-512'])
+    const tried = [comesIn('alice', 'secret'), comesIn('alice', 'old'), comesIn('bob', 'b')]
+    expect(tried).toEqual([true, false, true])
+  })
+
+  test.each([
+    ['has the mechanism', `${PLAIN} required user_alice="secret";`, [true, false]],
+    ['lacks it', `${SCRAM} required;`, [false, true]],
+  ])('a module without a mechanism in its key, where the file %s', async (_, modules, areIn) => {
+    const bare = `sasl.jaas.config=${PLAIN} required user_bob="b";`
+    await startWithFile(modules, 'sasl.enabled.mechanisms=PLAIN', bare)
+    expect([comesIn('alice', 'secret'), comesIn('bob', 'b')]).toEqual(areIn)
+  })
+
+  test.each([
+    'listener.name.clients.plain.sasl.server.callback.handler.class=org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler',
+    'listener.name.clients.sasl.server.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler',
+  ])('passwords are checked as ever with %s', async (setting) => {
+    await start(setting)
+    expect([comesIn('alice', 'secret'), comesIn('alice', 'wrong')]).toEqual([true, false])
+  })
+
+  test('a listener has its own limit for the requests of a login', async () => {
+    await start('listener.name.clients.sasl.server.max.receive.size=1000')
+    const link = client()
+    link.send(SaslHandshake, 1, { mechanism: 'x'.repeat(2000) })
+    bench.settle()
+    expect(link.state()).toBe('closed')
+  })
 })

@@ -95,6 +95,7 @@ function doorOf(
     jaasFile: jaasFileOf(on),
     find: (mechanism) => credentials(mechanism, image, ofTokens),
     load: (url) => loadText(on, url),
+    warn: (warning) => on.log.warn(warning),
   })
   return { tls, admit: (connection) => askForLogin(on, connection, sasl, line) }
 }
@@ -132,7 +133,7 @@ function askForLogin(
     connection.refuse(`it did not log in within ${patienceMs} ms (samsa.login.timeout.ms)`),
   )
   connection.whenClosed(() => deadlines.cancel(patience))
-  connection.limitFrames(config.get('sasl.server.max.receive.size'))
+  connection.limitFrames(listener.maxReceiveBytes)
   connection.session = new SaslSession({
     listener,
     clock,

@@ -21,6 +21,10 @@ export function listenerValues(layers: ConfigLayers, listener: string): Listener
   return (name, mechanism) => {
     const ofMechanism =
       mechanism === undefined ? undefined : textOf(`${prefix}${mechanism.toLowerCase()}.${name}`)
+    // A login module without a mechanism is not that of each one: the JAAS file goes before it.
+    if (name === 'sasl.jaas.config' && mechanism !== undefined) {
+      return (ofMechanism ?? null) as BrokerValue<typeof name>
+    }
     // On SASL_SSL only the listener's own key asks for a certificate beside the login.
     const isLoginEnough =
       name === 'ssl.client.auth' && broker.protocols.get(listener.toUpperCase()) === 'SASL_SSL'

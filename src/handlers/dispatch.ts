@@ -21,7 +21,7 @@ import type { ReplySlot } from '../net/reply-slot.ts'
 import type { Telemetry } from '../telemetry/telemetry.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import { unsupportedVersion } from './18-api-versions.ts'
-import { takeBareToken } from './login.ts'
+import { takeBareToken, withinLogin } from './login.ts'
 import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
@@ -96,19 +96,23 @@ export class Dispatch {
     readRequestHeaderInto(header, input)
     connection.clientId = header.clientId
     const refusal = session === null ? undefined : session.refusal(header.apiKey)
-    if (refusal !== undefined) return refuse(slot, refusal)
+    if (refusal !== undefined && !session!.isWithinLogin) return refuse(slot, refusal)
     const handler = this.#tableOf(connection.listenerName)[header.apiKey]
     if (handler === undefined) {
       return refuse(slot, `API key ${header.apiKey} is not served here`)
     }
     const { min, max } = handler
     if (header.apiVersion < min || header.apiVersion > max) {
-      if (header.apiKey === API_VERSIONS_KEY) return this.#unsupported(slot, header, handler)
+      const isTold = header.apiKey === API_VERSIONS_KEY && refusal === undefined
+      if (isTold) return this.#unsupported(slot, header, handler)
       return refuse(slot, `${handler.api.name} ${header.apiVersion} is outside ${min}-${max}`)
     }
     // Bytes behind the body are not looked at, as with Apache Kafka: librdkafka 2.16 leaves three
     // there when it asks for all topics (Metadata 13).
     const request = reader(handler.api.request, header.apiVersion)(input)
+    if (refusal !== undefined) {
+      return new PendingRequest(this.#node, slot, withinLogin(handler), header).serve(request)
+    }
     const pending = new PendingRequest(this.#node, slot, handler, header)
     if (this.#node.telemetry !== undefined) pending.count(this.#node.telemetry, request)
     const { quotas } = this.#node.metadata.image()

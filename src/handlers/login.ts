@@ -1,8 +1,10 @@
 // What the two requests of a login share, and logins without requests: bare tokens.
+import { errors } from '../../protocol/errors.ts'
 import type { Connection, Started } from '../net/connection.ts'
 import type { ReplySlot } from '../net/reply-slot.ts'
-import type { Later, RequestContext } from './handler.ts'
+import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
+import { wholeRefusal } from './whole-refusal.ts'
 
 /** Refuses a login: the reply leaves after connection.failed.authentication.delay.ms, so that
  * nobody can try passwords quickly, and the connection closes behind it. */
@@ -16,6 +18,25 @@ export function stopLater<Reply>(
     connection.stop()
   })
   return later
+}
+
+/** Stands in for the handler of a request that came within a login: some clients take the challenge
+ * that refuses their token for a success, and learn only from this reply that they are not in. */
+export function withinLogin({ api, min, max }: Handler): Handler {
+  const serve: Handler['serve'] = (context, request) => {
+    const { node, connection, version } = context
+    const reason = `${api.name} came within its login`
+    connection.session!.fail(reason)
+    const later = context.later()
+    if ((request as { readonly acks?: number }).acks === 0) {
+      afterDelay(node, () => later.close(reason))
+      return later
+    }
+    const errorMessage = `This client has not finished its login, so ${api.name} is not served.`
+    const why = { errorCode: errors.ILLEGAL_SASL_STATE, errorMessage }
+    return stopLater(context, wholeRefusal(api, version, request, why), later)
+  }
+  return { api, min, max, orderIsFixed: false, serve }
 }
 
 /** One bare token (SaslHandshake version 0): it is answered with a bare token, or not at all. */

@@ -30,10 +30,14 @@ export interface Session {
   readonly isOpen: boolean
   /** The next frame is a bare token and no request: the client chose so with SaslHandshake 0. */
   readonly takesBareTokens: boolean
+  /** Between the choice of a mechanism and the end of its exchange. */
+  readonly isWithinLogin: boolean
   /** sasl.enabled.mechanisms */
   readonly mechanisms: readonly string[]
   /** Why a request of that API is not served now; undefined: it is. */
   refusal(apiKey: number): string | undefined
+  /** The login has failed; `reason` is for the log. */
+  fail(reason: string): void
   /** ApiVersions was answered with what is served. */
   versionsTold(): void
   /** The client chooses a mechanism; 'logged in': there is nothing to log in for. */

@@ -12,7 +12,8 @@ const INITIAL = /^n,(?:a=([^,]+))?,\x01((?:[A-Za-z]+=[\x21-\x7e \t\r\n]+\x01)*)\
 const BEARER = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i
 
 export function oauthBearerExchange(check: CheckToken): Exchange {
-  /** Told to the client as a challenge; it answers with one byte and is then refused. */
+  /** Told to the client as a challenge; it answers with one byte and is then refused, or tries
+   * another token. */
   let refusal: string | undefined
 
   function checked(valid: ValidToken, authorizationId: string): Step {
@@ -39,7 +40,8 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
   return {
     step(token, answer) {
       const text = Buffer.from(token).toString('utf8')
-      if (refusal !== undefined) return answer(refused(refusal))
+      if (refusal !== undefined && text === SEPARATOR) return answer(refused(refusal))
+      refusal = undefined
       const match = INITIAL.exec(text)
       const auth = match?.[2]!.split(SEPARATOR).find((pair) => pair.startsWith('auth='))
       const bearer = BEARER.exec(auth?.slice('auth='.length) ?? '')

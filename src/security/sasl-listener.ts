@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { ListenerValue } from '../config/listener-values.ts'
 import type { Exchange } from './exchange.ts'
-import { type JaasError, type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
+import { JaasError, type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
 import { Jwks } from './jwks.ts'
 import { checkUnsecured, type SignedRules, type UnsecuredRules } from './jwt.ts'
 import { type CheckToken, oauthBearerExchange } from './oauthbearer.ts'
@@ -22,7 +22,10 @@ export interface SaslSurroundings {
   readonly find: (mechanism: ScramMechanism) => FindCredential
   /** Content of a file or web address. */
   readonly load: (url: string) => Promise<string>
+  readonly warn: (line: string) => void
 }
+
+type Options = LoginModule['options']
 
 const MODULES: Readonly<Record<string, string>> = {
   PLAIN: 'org.apache.kafka.common.security.plain.PlainLoginModule',
@@ -38,6 +41,14 @@ const SIGNED = [
   `${OF_TOKENS}OAuthBearerValidatorCallbackHandler`,
   `${OF_TOKENS}secured.OAuthBearerValidatorCallbackHandler`,
 ]
+
+const OF_SCRAM = 'org.apache.kafka.common.security.scram.internals.ScramServerCallbackHandler'
+const USUAL_HANDLERS: Readonly<Record<string, string>> = {
+  PLAIN: 'org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler',
+  'SCRAM-SHA-256': OF_SCRAM,
+  'SCRAM-SHA-512': OF_SCRAM,
+  OAUTHBEARER: UNSECURED,
+}
 
 /** Settings that a listener cannot work with: a sentence for people, without secrets. */
 export class SaslError extends Error {
@@ -58,21 +69,34 @@ export function saslListener(
         `${MECHANISMS.join(', ')}.`,
     )
   }
-  const makers = new Map(
-    mechanisms.map((mechanism) => {
-      const module = loginModule(listener, mechanism, value, around.jaasFile)
-      return [mechanism, exchangeMaker(mechanism, module, value, around)]
-    }),
-  )
+  const makers = new Map<string, () => Exchange>()
+  for (const mechanism of mechanisms) {
+    const modules = loginModules(listener, mechanism, value, around.jaasFile)
+    const options = optionsOf(modules, mechanism)
+    const handler = callbackHandler(mechanism, value)
+    // Apache Kafka would let in whoever writes a token there, at its controllers too.
+    if (options === undefined && mechanism === 'OAUTHBEARER' && handler === UNSECURED) {
+      around.warn(
+        `Listener ${listener} takes no unsecured OAUTHBEARER tokens, because it has no login module ` +
+          `for them: ${keyOf(listener, mechanism)} would name one.`,
+      )
+      continue
+    }
+    const settings = { handler, options: options ?? new Map<string, string>() }
+    makers.set(mechanism, exchangeMaker(mechanism, settings, value, around))
+  }
+  if (makers.size === 0 && mechanisms.length > 0) throw moduleMissing(listener, 'OAUTHBEARER')
   return {
-    mechanisms,
+    mechanisms: [...makers.keys()],
+    maxReceiveBytes: value('sasl.server.max.receive.size'),
     begin: (mechanism) => makers.get(mechanism)!(),
     maxSessionMs: (mechanism) => value('connections.max.reauth.ms', mechanism),
   }
 }
 
-/** Where Apache Kafka looks for it, in this order: the key of listener and mechanism, then the
- * sections of the JAAS file. Throws SaslError. */
+/** The users of a mechanism on a listener, and the one that this node is there. PLAIN and SCRAM
+ * take name and password from each other's module where they have none, as in Java. Throws
+ * SaslError. */
 export function loginModule(
   listener: string,
   mechanism: string,
@@ -80,51 +104,98 @@ export function loginModule(
   jaasFile: string | undefined,
 ): LoginModule {
   const className = MODULES[mechanism]!
-  const key = `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
-  const text = value('sasl.jaas.config', mechanism)
+  const modules = loginModules(listener, mechanism, value, jaasFile)
+  const options = optionsOf(modules, mechanism)
+  if (options !== undefined) return { className, options }
+  if (mechanism === 'OAUTHBEARER') throw moduleMissing(listener, mechanism)
+  const other = optionsOf(modules, mechanism === 'PLAIN' ? 'SCRAM-SHA-256' : 'PLAIN') ?? []
+  const own = [...other].filter(([name]) => name === 'username' || name === 'password')
+  return { className, options: new Map(own) }
+}
+
+/** Where Apache Kafka looks, in this order: the key of listener and mechanism, the listener's
+ * section of the JAAS file, the section KafkaServer. What it finds may be for other mechanisms
+ * only. Beyond that, a `sasl.jaas.config` without a mechanism counts where the file has nothing for
+ * this one. */
+function loginModules(
+  listener: string,
+  mechanism: string,
+  value: ListenerValue,
+  jaasFile: string | undefined,
+): readonly LoginModule[] {
+  const own = value('sasl.jaas.config', mechanism)
+  const ofAll = value('sasl.jaas.config')
+  const modules =
+    own === null
+      ? [...sectionOf(jaasFile, listener)]
+      : [read(keyOf(listener, mechanism), parseJaasConfig, own)]
+  if (own === null && ofAll !== null && optionsOf(modules, mechanism) === undefined) {
+    modules.push(read('sasl.jaas.config', parseJaasConfig, ofAll))
+  }
+  if (modules.length === 0) throw moduleMissing(listener, mechanism)
+  const known = Object.values(MODULES)
+  const isUsable = ({ className }: LoginModule): boolean => known.includes(className)
+  // A foreign module may be meant for this mechanism, unless that has its own.
+  if (optionsOf(modules, mechanism) !== undefined || modules.every(isUsable)) return modules
+  const foreign = modules.find((module) => !isUsable(module))!
+  throw new SaslError(
+    `The login module of ${mechanism} on listener ${listener} is ${foreign.className}: allowed is ` +
+      `${MODULES[mechanism]}.`,
+  )
+}
+
+function sectionOf(jaasFile: string | undefined, listener: string): readonly LoginModule[] {
+  if (jaasFile === undefined) return []
+  const sections = read('The JAAS file', parseJaasFile, jaasFile)
+  return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
+}
+
+function read<Read>(place: string, parse: (text: string) => Read, text: string): Read {
   try {
-    const module =
-      text === null
-        ? inFile(jaasFile, `${listener.toLowerCase()}.KafkaServer`, className)
-        : parseJaasConfig(text)
-    if (module === undefined) {
-      throw new SaslError(`${mechanism} on listener ${listener} needs a login module: set ${key}.`)
-    }
-    if (module.className === className) return module
-    throw new SaslError(
-      `The login module of ${mechanism} on listener ${listener} is ${module.className}: allowed is ` +
-        `${className}.`,
-    )
+    return parse(text)
   } catch (error) {
-    if ((error as JaasError).name !== 'JaasError') throw error
-    const place = text === null ? 'The JAAS file' : key
-    throw new SaslError(`${place} is not valid: ${(error as Error).message}.`)
+    if (!(error instanceof JaasError)) throw error
+    throw new SaslError(`${place} is not valid: ${error.message}.`)
   }
 }
 
-function inFile(
-  text: string | undefined,
-  section: string,
-  className: string,
-): LoginModule | undefined {
-  if (text === undefined) return undefined
-  const sections = parseJaasFile(text)
-  const modules = sections.get(section) ?? sections.get('KafkaServer') ?? []
-  return modules.find((module) => module.className === className)
+/** Of all modules of the mechanism; the first that has an option counts. undefined without one. */
+function optionsOf(modules: readonly LoginModule[], mechanism: string): Options | undefined {
+  const own = modules.filter(({ className }) => className === MODULES[mechanism])
+  if (own.length === 0) return undefined
+  return new Map(own.toReversed().flatMap(({ options }) => [...options]))
+}
+
+function keyOf(listener: string, mechanism: string): string {
+  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
+}
+
+function moduleMissing(listener: string, mechanism: string): SaslError {
+  const key = keyOf(listener, mechanism)
+  return new SaslError(`${mechanism} on listener ${listener} needs a login module: set ${key}.`)
+}
+
+/** One for tokens that is set without a mechanism is meant for OAUTHBEARER alone. */
+function callbackHandler(mechanism: string, value: ListenerValue): string {
+  const named = value('sasl.server.callback.handler.class', mechanism)
+  const isOfOther =
+    mechanism !== 'OAUTHBEARER' &&
+    named === value('sasl.server.callback.handler.class') &&
+    named?.startsWith(OF_TOKENS) === true
+  return named === null || isOfOther ? USUAL_HANDLERS[mechanism]! : named
 }
 
 function exchangeMaker(
   mechanism: string,
-  { options }: LoginModule,
+  { handler, options }: { readonly handler: string; readonly options: Options },
   value: ListenerValue,
   around: SaslSurroundings,
 ): () => Exchange {
-  const handler = value('sasl.server.callback.handler.class', mechanism)
   if (mechanism === 'OAUTHBEARER') {
     const check = tokenCheck(handler, options, value, around)
     return () => oauthBearerExchange(check)
   }
-  if (handler !== null) {
+  if (handler !== USUAL_HANDLERS[mechanism]) {
     throw new SaslError(
       `sasl.server.callback.handler.class is ${handler}, a Java class that would decide who logs ` +
         `in with ${mechanism}: Samsa cannot run it, so leave it out.`,
@@ -140,13 +211,13 @@ function exchangeMaker(
 }
 
 function tokenCheck(
-  handler: string | null,
+  handler: string,
   options: ReadonlyMap<string, string>,
   value: ListenerValue,
   around: SaslSurroundings,
 ): CheckToken {
   const { clock } = around
-  if (handler === null || handler === UNSECURED) {
+  if (handler === UNSECURED) {
     const rules = unsecuredRules(options)
     return (token) => checkUnsecured(token, rules, clock.now())
   }

@@ -12,6 +12,8 @@ import { type Exchange, refused, type Step } from './exchange.ts'
 export interface SaslListener {
   /** sasl.enabled.mechanisms */
   readonly mechanisms: readonly string[]
+  /** sasl.server.max.receive.size */
+  readonly maxReceiveBytes: number
   begin(mechanism: string): Exchange
   /** connections.max.reauth.ms of the mechanism; 0: sessions have no end of their own. */
   maxSessionMs(mechanism: string): number
@@ -60,6 +62,10 @@ export class SaslSession implements Session {
     return this.#state === 'open'
   }
 
+  get isWithinLogin(): boolean {
+    return this.#state === 'logging in'
+  }
+
   refusal(apiKey: number): string | undefined {
     switch (this.#state) {
       case 'open':
@@ -96,7 +102,7 @@ export class SaslSession implements Session {
       this.#renewedAt = clock.monotonic()
     }
     if (!listener.mechanisms.includes(mechanism)) {
-      this.#refuse(`it asked for the mechanism ${printable(mechanism)}`)
+      this.fail(`it asked for the mechanism ${printable(mechanism)}`)
       return 'not enabled'
     }
     this.#exchange =
@@ -114,6 +120,11 @@ export class SaslSession implements Session {
     this.#exchange!.step(token, (step) => told(this.#stepped(step)))
   }
 
+  fail(reason: string): void {
+    this.#state = 'refused'
+    this.#options.refused(reason)
+  }
+
   #stepped(step: Step): LoginOutcome {
     if (step.kind === 'continue') {
       if (step.reason !== undefined) this.#options.refused(step.reason)
@@ -121,13 +132,13 @@ export class SaslSession implements Session {
     }
     const phase = this.#principal === undefined ? 'authentication' : 're-authentication'
     if (step.kind === 'failed') {
-      this.#refuse(step.reason)
+      this.fail(step.reason)
       const usual = `Authentication failed during ${phase} due to invalid credentials with SASL mechanism ${this.#mechanism}`
       return { kind: 'refused', message: step.message ?? usual }
     }
     const before = this.#principal
     if (before !== undefined && before.name !== step.name) {
-      this.#refuse(`it logged in as ${printable(step.name)} after ${printable(before.name)}`)
+      this.fail(`it logged in as ${printable(step.name)} after ${printable(before.name)}`)
       const message = `Cannot change principals during re-authentication from ${before.type}.${before.name}: User.${step.name}`
       return { kind: 'refused', message }
     }
@@ -148,11 +159,6 @@ export class SaslSession implements Session {
     const lifetimeMs = Math.min(longest, left)
     this.#endsAt = clock.monotonic() + lifetimeMs
     return lifetimeMs === Infinity ? 0 : lifetimeMs
-  }
-
-  #refuse(reason: string): void {
-    this.#state = 'refused'
-    this.#options.refused(reason)
   }
 }
 

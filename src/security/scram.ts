@@ -39,6 +39,11 @@ const CLIENT_FINAL = new RegExp(
 )
 const SERVER_FIRST = new RegExp(`^r=([\\x21-\\x2b\\x2d-\\x7e]+),s=(${BASE64}),i=(\\d{1,9})`)
 
+/** Apache Kafka refuses it too, since 3.8.1. */
+const OLD_NONCE =
+  'it repeats its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, confluent-kafka): use a newer ' +
+  'librdkafka, or PLAIN'
+
 function hashOf(mechanism: ScramMechanism): 'sha256' | 'sha512' {
   return mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
 }
@@ -81,7 +86,8 @@ export function scramExchange(
     const match = CLIENT_FINAL.exec(text)
     if (match === null) return failed('invalid SCRAM client final message')
     const [, withoutProof, finalNonce, proofText] = match
-    if (finalNonce !== nonce) return failed('another nonce')
+    if (finalNonce !== nonce)
+      return failed(finalNonce!.endsWith(nonce) ? OLD_NONCE : 'another nonce')
     const { credential, name } = known
     const authMessage = `${messages},${withoutProof}`
     const signature = hmac(hash, credential.storedKey, authMessage)

@@ -71,6 +71,17 @@ describe('SCRAM', () => {
     expect(() => client.answer(Buffer.from('v=d3Jvbmc='))).toThrow('does not know the credentials')
   })
 
+  test('names the old client that puts its nonce before the whole one', () => {
+    const random = seededRandom(7)
+    const known = credentialOf('SCRAM-SHA-256', 'right', random)
+    const exchange = scramExchange('SCRAM-SHA-256', () => known, random)
+    const [, nonce] = /^r=([^,]+)/.exec(`${play(exchange, 'n,,n=a,r=mine').token}`)!
+    expect(play(exchange, `c=biws,r=mine${nonce},p=AAAA`)).toEqual({
+      kind: 'failed',
+      reason: expect.stringContaining('librdkafka before 2.6.1'),
+    })
+  })
+
   test('refuses a wrong password and an unknown user without saying which', () => {
     const random = seededRandom(7)
     const known = credentialOf('SCRAM-SHA-256', 'right', random)
@@ -113,5 +124,17 @@ describe('OAUTHBEARER', () => {
     const first = play(login, oauthBearerToken(unsecured(claims)))
     expect(JSON.parse(Buffer.from(first.token).toString())).toMatchObject({ status })
     expect(play(login, '\u0001')).toMatchObject({ kind: 'failed' })
+  })
+
+  test('behind a refused token comes its acknowledgement, another token, or a refusal', () => {
+    const after = (answer) => {
+      const login = exchange()
+      play(login, oauthBearerToken(unsecured({})))
+      return play(login, answer)
+    }
+    const valid = unsecured({ sub: 'alice', exp: NOW / 1000 + 60, scope: 'k' })
+    expect(after('\u0001').message).toContain('invalid_token')
+    expect(after(oauthBearerToken(valid))).toMatchObject({ kind: 'done', name: 'alice' })
+    expect(after('')).toEqual({ kind: 'failed', reason: expect.any(String) })
   })
 })

@@ -28,6 +28,10 @@ test.each([
   ['a login for clients, none between brokers', SASL],
   ['mechanisms between nodes that nobody uses', [...SASL, 'sasl.mechanism.controller.protocol=X']],
   [
+    'the authorizer of the time of ZooKeeper',
+    ['authorizer.class.name=kafka.security.authorizer.AclAuthorizer'],
+  ],
+  [
     'the classes that are the default',
     [
       ...SASL,
