@@ -44,3 +44,8 @@ test('a node with a wrong password does not become one of them', async () => {
   expect(bench.node(3).state).toBe('starting')
   expect(bench.lines.join('\n')).toContain('its login failed')
 })
+
+test('new nodes that nobody has formatted find each other, though none answers a login yet', async () => {
+  const bench = await ClusterBench.start({ security, set: sasl('secret'), findsClusterId: true })
+  expect(bench.metadata.brokers.size).toBe(3)
+})

@@ -88,7 +88,7 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
 
   const nodeId = inspection.nodeId ?? config.nodeId
   const controllers = controllersOf(config, nodeId, inspection.voters)
-  const asking = { ...on, network: toControllers }
+  const asking = { ...on, toControllers }
   const clusterId = await on.fromOthers(clusterIdToTake(asking, inspection, controllers))
   const identity = openIdentity({
     ...on,
@@ -139,7 +139,7 @@ async function securityOf(
 
 /** For a directory that has none yet; undefined: a new one. */
 async function clusterIdToTake(
-  on: Surroundings,
+  on: Surroundings & Pick<ClaimedNode, 'toControllers'>,
   { nodeId: known }: Inspection,
   controllers: Controllers,
 ): Promise<string | undefined> {

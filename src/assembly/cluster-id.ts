@@ -25,7 +25,9 @@ export interface ClusterIdParts {
   readonly config: BrokerConfig
   readonly controllers: Controllers
   readonly nodeId: number
+  /** Without TLS and login. */
   readonly network: Network
+  readonly toControllers: Network
   readonly clock: Clock
   readonly deadlines: Deadlines
   note(line: string): void
@@ -64,7 +66,7 @@ function ask(
   parts: ClusterIdParts,
   addresses: readonly Address[],
 ): Promise<{ readonly clusterId?: Uuid; readonly areAllNew: boolean }> {
-  const { network, clock, deadlines, nodeId } = parts
+  const { toControllers: network, clock, deadlines, nodeId } = parts
   const pool = new BufferPool()
   const draft = () => ({
     includeClusterAuthorizedOperations: false,
@@ -88,13 +90,39 @@ function ask(
       })
       link.call({ api: DescribeCluster, draft, isKept: true }, (result) => {
         link.close()
-        open--
         const clusterId = 'reply' in result ? result.reply.clusterId : ''
         if (clusterId !== '') return resolve({ clusterId, areAllNew: false })
-        if (result instanceof PeerError && result.code === 'REQUEST_TIMED_OUT') silent++
-        if (open === 0) resolve({ areAllNew: silent === addresses.length })
+        const count = (isSilent: boolean): void => {
+          if (isSilent) silent++
+          if (--open === 0) resolve({ areAllNew: silent === addresses.length })
+        }
+        if (!(result instanceof PeerError)) return count(false)
+        const isOverdue = result.code === 'CONNECT_FAILED' && result.cause === undefined
+        if (isOverdue && network !== parts.network) return findListener(parts, address, count)
+        count(result.code === 'REQUEST_TIMED_OUT')
       })
     }
+  })
+}
+
+/** A new node answers no handshake and no login either. Only a bare connection tells it from an
+ * address that leads nowhere. */
+function findListener(
+  { network, clock, deadlines }: ClusterIdParts,
+  address: Address,
+  done: (isThere: boolean) => void,
+): void {
+  let isOver = false
+  const end = (isThere: boolean): void => {
+    if (!isOver) done(isThere)
+    isOver = true
+  }
+  const patience = deadlines.set(clock.monotonic() + SILENCE_MS, () => end(false))
+  const deaf = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
+  network.connect(address, deaf, (result) => {
+    deadlines.cancel(patience)
+    if (!(result instanceof Error)) result.destroy()
+    end(!(result instanceof Error))
   })
 }
 
