@@ -18,6 +18,7 @@ import {
   type Settings,
 } from './clients.ts'
 import { checkPassedOn, PASSED_ON } from './passed-on.ts'
+import { checkRotation, ROTATION } from './rotation.ts'
 
 const NAMES = ['localhost', '127.0.0.1']
 const YEAR_MS = 365 * 86_400_000
@@ -96,7 +97,8 @@ export const security: Check = {
     const scenario = trial.settings.get('scenario') ?? ''
     const cases = CASES.filter(({ name }) => name.includes(scenario))
     if (PASSED_ON.includes(scenario)) await checkPassedOn(trial)
-    if (cases.length === 0 && PASSED_ON.includes(scenario)) return
+    if (ROTATION.includes(scenario)) await checkRotation(trial)
+    if (cases.length === 0 && [PASSED_ON, ROTATION].some((name) => name.includes(scenario))) return
     const prepared = clients.map((client) => ({ client, play: client.prepare() }))
     const directory = trial.directory()
     const files = certificates(directory)
