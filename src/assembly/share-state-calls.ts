@@ -126,7 +126,7 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
   ): void {
     this.#ask(call, (reply) => {
       const { clock, deadlines } = this.#node
-      const isFinal = !MOVING.has(reply.errorCode) || this.#isStopped
+      const isFinal = !MOVING.has(reply.errorCode) || this.#isStopped || !this.#exists(call.of)
       if (isFinal || clock.monotonic() + waitMs > until) return done(reply)
       const again = { until, waitMs: Math.min(2 * waitMs, LONGEST_WAIT_MS) }
       const resume = (): void => {
@@ -136,6 +136,13 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
       const deadline = deadlines.set(clock.monotonic() + waitMs, resume)
       this.#waits.set(deadline, resume)
     })
+  }
+
+  /** A coordinator may not have heard of a new partition yet; of one that this broker does not know
+   * either it never will. */
+  #exists({ topicId, partition }: SharePartition): boolean {
+    const topic = this.#node.metadata.image().topicsById.get(topicId)
+    return topic?.partitions[partition] !== undefined
   }
 
   #ask(asked: Call, done: (reply: Reply<ShareCallKind>) => void): void {

@@ -2,6 +2,7 @@
 import { EndQuorumEpoch } from '../../protocol/api/54-end-quorum-epoch.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
 import { isNode, NODES_ONLY } from './rights.ts'
 
 type Request = RequestOf<typeof EndQuorumEpoch>
@@ -11,5 +12,7 @@ export const endQuorumEpoch = handle(
   EndQuorumEpoch,
   '0-1',
   (context: RequestContext<Reply>, request: Request): Reply =>
-    isNode(context) ? context.node.quorum.endEpoch(request) : NODES_ONLY,
+    isNode(context)
+      ? inVersion(context.node.quorum.endEpoch(request), context.version)
+      : NODES_ONLY,
 )

@@ -2,6 +2,7 @@
 import { FetchSnapshot } from '../../protocol/api/59-fetch-snapshot.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
 import { isNode, NODES_ONLY } from './rights.ts'
 
 type Request = RequestOf<typeof FetchSnapshot>
@@ -11,5 +12,7 @@ export const fetchSnapshot = handle(
   FetchSnapshot,
   '0-1',
   (context: RequestContext<Reply>, request: Request): Reply =>
-    isNode(context) ? context.node.quorum.fetchSnapshot(request) : NODES_ONLY,
+    isNode(context)
+      ? inVersion(context.node.quorum.fetchSnapshot(request), context.version)
+      : NODES_ONLY,
 )

@@ -41,6 +41,11 @@ function describeGroup(
   if (!servesShareGroups(node)) return refuse(errors.UNSUPPORTED_VERSION)
   if (!may(context, 'DESCRIBE', 'GROUP', groupId)) return refuse(errors.GROUP_AUTHORIZATION_FAILED)
   if (topics !== null) {
+    const wrong = topics.find((topic) => hasNegativePartition(context, topic))
+    if (wrong !== undefined) {
+      const errorMessage = `Topic ${wrong.topicName} has no negative partitions.`
+      return done({ groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage, topics: [] })
+    }
     const questions = topics.map((topic) => (found: (topic: Topic) => void) => {
       if (may(context, 'DESCRIBE', 'TOPIC', topic.topicName)) {
         describeTopic(context, { groupId, ...topic }, found)
@@ -68,6 +73,18 @@ interface AskedTopic {
   readonly groupId: string
   readonly topicName: string
   readonly partitions: readonly number[]
+}
+
+/** Apache Kafka fails the whole group for it. */
+function hasNegativePartition(
+  context: Context,
+  { topicName, partitions }: Omit<AskedTopic, 'groupId'>,
+): boolean {
+  return (
+    partitions.some((partition) => partition < 0) &&
+    context.node.metadata.image().topicsByName.has(topicName) &&
+    has(context, 'DESCRIBE', 'TOPIC', topicName)
+  )
 }
 
 /** What is not there has no offset, which is no error. */

@@ -3,10 +3,13 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../protocol/schema/message.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
 import { isNode } from './rights.ts'
 
 type Request = RequestOf<typeof Fetch>
 type Reply = ResponseDraft<typeof Fetch>
+
+const WITH_ENDPOINTS = 16
 
 export const fetchMetadata = handle(
   Fetch,
@@ -18,7 +21,7 @@ export const fetchMetadata = handle(
     const later = context.later()
     context.node.quorum.fetch(request, (reply, release) => {
       if (release !== undefined) context.whenSent(release)
-      later.answer(reply)
+      later.answer(inVersion(reply, context.version, WITH_ENDPOINTS))
     })
     return later
   },

@@ -151,12 +151,15 @@ export class RaftServer {
 
   fetchSnapshot(request: RequestOf<typeof FetchSnapshot>): ResponseDraft<typeof FetchSnapshot> {
     const asked = request.topics[0]?.partitions[0]
-    const isMetadata = request.topics[0]?.name === METADATA_TOPIC
-    const refused = this.#refusal(request.clusterId, isMetadata && asked !== undefined)
+    const refused = this.#refusal(request.clusterId, asked !== undefined)
     if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
     const { driver } = this.#options
     const { position, snapshotId } = asked
-    const errorCode = this.#leaderError(asked.currentLeaderEpoch)
+    const { name } = request.topics[0]!
+    const errorCode =
+      name === METADATA_TOPIC && asked.partition === 0
+        ? this.#leaderError(asked.currentLeaderEpoch)
+        : errors.UNKNOWN_TOPIC_OR_PARTITION
     const bytes = errorCode === errors.NONE ? driver.copy.readSnapshot(snapshotId) : undefined
     const isInside = bytes !== undefined && position >= 0 && position < bytes.length
     if (isInside) {
@@ -166,7 +169,7 @@ export class RaftServer {
     }
     const missing = bytes === undefined ? errors.SNAPSHOT_NOT_FOUND : errors.POSITION_OUT_OF_RANGE
     const partition = {
-      index: 0,
+      index: asked.partition,
       errorCode: errorCode !== errors.NONE ? errorCode : isInside ? errors.NONE : missing,
       snapshotId,
       currentLeader: this.#leader(),
@@ -176,7 +179,7 @@ export class RaftServer {
         ? bytes.subarray(position, position + request.maxBytes)
         : Buffer.alloc(0),
     }
-    const topics = [{ name: METADATA_TOPIC, partitions: [partition] }]
+    const topics = [{ name, partitions: [partition] }]
     return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }
   }
 
@@ -246,7 +249,7 @@ export class RaftServer {
     }
   }
 
-  #noted<Asked extends { readonly leaderId: number; readonly leaderEpoch: number }>(
+  #noted<Asked extends Indexed & { readonly leaderId: number; readonly leaderEpoch: number }>(
     request: {
       readonly clusterId: string | null
       readonly topics: readonly {
@@ -315,10 +318,17 @@ function partsOf({ parts, byteLength }: LogSlice) {
 const NOWHERE = { epoch: -1, endOffset: -1 }
 
 /** A request of the quorum is about one partition, 0 of the metadata. */
-function onlyPartition<Partition>(
+function onlyPartition<Partition extends Indexed>(
   topics: readonly { readonly topicName?: string; readonly partitions: readonly Partition[] }[],
   isMetadata = topics[0]?.topicName === METADATA_TOPIC,
 ): Partition | undefined {
   if (topics.length !== 1 || !isMetadata || topics[0]!.partitions.length !== 1) return undefined
-  return topics[0]!.partitions[0]
+  const only = topics[0]!.partitions[0]!
+  return (only.partitionIndex ?? only.partition) === 0 ? only : undefined
+}
+
+/** Requests have one name or the other for it. */
+interface Indexed {
+  readonly partitionIndex?: number
+  readonly partition?: number
 }

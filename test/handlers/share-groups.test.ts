@@ -1,5 +1,6 @@
 // Share groups on a whole broker: both coordinators, and what administrators ask.
 import { beforeEach, expect, test } from 'vitest'
+import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { ListGroups } from '../../protocol/api/16-list-groups.ts'
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
@@ -125,4 +126,42 @@ test('without share.version there are no share groups', async () => {
   const reply = plain.link().ask(ShareGroupHeartbeat, 1, draft)
   expect(reply.errorCode).toBe(errors.UNSUPPORTED_VERSION)
   await plain.stop()
+})
+
+test('a share group has no committed offsets, which is no error', () => {
+  join()
+  const named = [{ name: 't', partitionIndexes: [0] }]
+  const groups = [null, named].map((topics) => ({ groupId: 'g', topics }))
+  const replies = groups.map((group) => link.ask(OffsetFetch, 8, { groups: [group] }).groups[0])
+  expect(replies).toMatchObject([
+    { errorCode: errors.NONE, topics: [] },
+    {
+      errorCode: errors.NONE,
+      topics: [{ partitions: [{ committedOffset: -1, errorCode: errors.NONE }] }],
+    },
+  ])
+})
+
+test('a partition that does not exist has no offset', () => {
+  join()
+  expect(offsets([{ topicName: 't', partitions: [2] }]).topics[0].partitions).toMatchObject([
+    { partitionIndex: 2, startOffset: -1, lag: -1, errorCode: errors.NONE },
+  ])
+})
+
+test('a negative partition fails the whole group, and changes nothing', () => {
+  const failed = { errorCode: errors.UNKNOWN_SERVER_ERROR }
+  const partitions = [0, -1].map((partitionIndex) => ({ partitionIndex, startOffset: 0 }))
+  const topics = [{ topicName: 't', partitions }]
+  expect(link.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })).toMatchObject(failed)
+  expect(offsets([{ topicName: 't', partitions: [0, -1] }])).toMatchObject(failed)
+  expect(offsets().topics).toEqual([])
+})
+
+test('offsets for a partition beyond the end of a topic make an empty group', () => {
+  const topics = [{ topicName: 't', partitions: [{ partitionIndex: 2, startOffset: 0 }] }]
+  link.ask(AlterShareGroupOffsets, 0, { groupId: 'g', topics })
+  expect(
+    link.ask(ShareGroupDescribe, 1, { groupIds: ['g'], includeAuthorizedOperations: false }).groups,
+  ).toMatchObject([{ errorCode: errors.NONE, groupState: 'Empty' }])
 })

@@ -35,7 +35,13 @@ function idleLeader() {
     listener: 'CONTROLLER',
     requestTimeoutMs: 1000,
   })
-  const asked = { currentLeaderEpoch: 1, fetchOffset: 5, lastFetchedEpoch: 1, highWatermark: 5 }
+  const asked = {
+    partition: 0,
+    currentLeaderEpoch: 1,
+    fetchOffset: 5,
+    lastFetchedEpoch: 1,
+    highWatermark: 5,
+  }
   const topics = [{ topic: '', topicId: ONE_UUID, partitions: [asked] }]
   const request = { clusterId: 'c', replicaState: { replicaId: 2 }, maxWaitMs: 500, topics }
   const answers: number[] = []
@@ -59,7 +65,7 @@ test('a node with another disk answers for no voter that it was', () => {
   } as never)
   const candidate = { replicaId: 1, replicaEpoch: 3, lastOffset: 9, lastOffsetEpoch: 2 }
   const ask = (voterDirectoryId: string) => {
-    const partitions = [{ ...candidate, preVote: false, voterDirectoryId }]
+    const partitions = [{ ...candidate, partitionIndex: 0, preVote: false, voterDirectoryId }]
     const topics = [{ topicName: '__cluster_metadata', partitions }]
     const { topics: answers } = server.vote({ clusterId: 'c', voterId: 2, topics } as never)
     return answers[0]!.partitions[0]

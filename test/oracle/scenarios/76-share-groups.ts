@@ -69,7 +69,7 @@ async function describe(t: Trial, groupId: string, topic: Topic): Promise<void> 
   const listing = { statesFilter: [], typesFilter: ['share'] }
   await t.call('ListGroups', 5, listing)
   const topics = [
-    { topicName: topic.name, partitions: [0, 1, 7] },
+    { topicName: topic.name, partitions: [0, 1] },
     { topicName: t.named('missing'), partitions: [0] },
   ]
   const asked = [

@@ -21,6 +21,7 @@ import * as consumerGroups from './68-consumer-groups.ts'
 import * as streamsGroups from './88-streams-groups.ts'
 import * as shareGroups from './76-share-groups.ts'
 import * as shares from './78-share-fetch.ts'
+import * as mismatches from './90-mismatches.ts'
 
 export const scenarios: readonly Scenario[] = [
   produce,
@@ -44,4 +45,5 @@ export const scenarios: readonly Scenario[] = [
   shareGroups,
   shares,
   streamsGroups,
+  mismatches,
 ].flatMap((module) => Object.values<Scenario>(module))

@@ -17,7 +17,7 @@ import type {
   ShareGroupExchange,
   StatesToMake,
 } from './messages.ts'
-import { type Draft, newDraft, shareGroupOf } from './share-group.ts'
+import { type Draft, newDraft, shareGroupOf, write } from './share-group.ts'
 import { startDeletion, watchAttempts, writeInitializing } from './states.ts'
 
 type Reply<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['reply']
@@ -37,7 +37,7 @@ export function alterOffsets(
   const { groupId } = request
   const result = attempt(turn, () => {
     const draft = emptyGroup(turn, groupId, 'made')
-    return isRefusal(draft) ? draft : alter(draft, request)
+    return isRefusal(draft) ? draft : (negativePartition(turn, request) ?? alter(draft, request))
   })
   if (isRefusal(result)) {
     return { response: { throttleTimeMs: 0, ...result, responses: [] }, toMake: [] }
@@ -45,6 +45,17 @@ export function alterOffsets(
   watchAttempts(turn, groupId, result.toMake)
   const response = { throttleTimeMs: 0, ...WELL, responses: result.responses }
   return { response, toMake: result.toMake }
+}
+
+/** The whole request fails, with the code that Apache Kafka has for it. */
+function negativePartition(turn: Turn, { topics }: AlterOffsetsRequest): Refusal | undefined {
+  const { topicsByName } = turn.around.image.cluster
+  const found = topics.find(
+    ({ topicName, partitions }) =>
+      topicsByName.has(topicName) && partitions.some(({ partitionIndex }) => partitionIndex < 0),
+  )
+  if (found === undefined) return undefined
+  return refuse(errors.UNKNOWN_SERVER_ERROR, `Topic ${found.topicName} has no negative partitions.`)
 }
 
 function alter(
@@ -79,6 +90,11 @@ function alter(
     }
   })
   writeInitializing(draft, named)
+  // A topic that exists makes the group, even where none of the named partitions does.
+  const isNew = shareGroupOf(draft.turn.state, draft.groupId) === undefined
+  if (isNew && named.length === 0 && responses.some(({ topicId }) => topicId !== ZERO_UUID)) {
+    write(draft, 'ShareGroupStatePartitionMetadata', {}, draft.group.states)
+  }
   return { responses, toMake }
 }
 

@@ -39,7 +39,8 @@ export const shareProtocol: OtherProtocol = {
   delete: (turn, groupId) => writeDeletion(draftOf(turn, shareGroupOf(turn.state, groupId)!)),
   admitCommit: NO_OFFSETS,
   admitTxnCommit: NO_OFFSETS,
-  admitFetch: NO_OFFSETS,
+  // As for a group that does not exist: monitors ask for the offsets of all groups at once.
+  admitFetch: () => errors.NONE,
   admitOffsetDelete: NO_OFFSETS,
   isSubscribedTo: () => true,
   // It stays until somebody deletes it: it knows which partitions have a state.
