@@ -5,13 +5,15 @@ import type { ClientProperties } from '../security/client-security.ts'
 import { type CommandContext, latestText, readText } from './context.ts'
 
 /** The same command on a network whose connections are encrypted and logged in as the file says.
- * Throws StartFailure when somebody connects and the file is wrong. */
+ * `given` are properties of the command line, which win over those of the file. Throws StartFailure
+ * when somebody connects and they are wrong. */
 export function withCommandConfig(
   context: CommandContext,
   path: string | undefined,
+  given: ClientProperties = new Map(),
 ): CommandContext {
-  if (path === undefined) return context
-  const text = readText(context, path)
+  if (path === undefined && !given.has('security.protocol')) return context
+  const text = path === undefined ? '' : readText(context, path)
   return {
     ...context,
     network: async () => {
@@ -20,8 +22,10 @@ export function withCommandConfig(
         import('../security/configured-stores.ts'),
         import('../security/secured-network.ts'),
       ])
-      const properties = propertiesOf(text)
-      const latest = latestProperties(context, path, properties)
+      const first = propertiesOf(text)
+      const ofFile = path === undefined ? () => first : latestProperties(context, path, first)
+      const properties = new Map([...first, ...given])
+      const latest = (): ClientProperties => new Map([...ofFile(), ...given])
       try {
         return securedNetwork(
           await context.network(),
@@ -30,7 +34,9 @@ export function withCommandConfig(
         )
       } catch (error) {
         const isExpected = ['StoreError', 'JaasError'].includes((error as Error).name)
-        throw isExpected ? usageFailure(`${path}: ${(error as Error).message}`) : error
+        throw isExpected
+          ? usageFailure(`${path ?? '--command-property'}: ${(error as Error).message}`)
+          : error
       }
     },
   }

@@ -208,7 +208,7 @@ async function run(one: Case, address: string, isApache: boolean): Promise<Print
   // Without a configuration Java logs to the ordinary output.
   const logged = /^.*\bWARN (?:\S+ - )?(.*)\n/gm
   const warnings = one.comparesWarnings ? [...(error + out).matchAll(logged)] : []
-  const rest = one.comparesWarnings ? out.replace(logged, '') : out
+  const rest = one.comparesWarnings ? out.replace(logged, '').trimStart() : out
   const said = warnings.map(([, sentence]) => `${sentence}\n`).join('') + rest
   const text = comparable(said.replaceAll(home, 'HOME'), address)
   return {

@@ -15,7 +15,19 @@ function tokens(text: string, more: Partial<Case> = {}): Case {
 const ERROR = { comparesError: true }
 const ALONE = { isAlone: true, comparesError: true }
 
+const LOGIN = [
+  'security.protocol=SASL_PLAINTEXT',
+  'sasl.mechanism=PLAIN',
+  'sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required ' +
+    'username="admin" password="secret";',
+].flatMap((property) => ['--command-property', property])
+
 export const SECURITY_CASES: readonly Case[] = [
+  { tool: 'kafka-console-producer', words: ['--topic', 'logged-in', ...LOGIN], input: 'one\n' },
+  {
+    tool: 'kafka-console-consumer',
+    words: ['--topic', 'logged-in', '--from-beginning', '--max-messages', '1', ...LOGIN],
+  },
   acls('--list'),
   acls('--add --topic orders --allow-principal User:ann --operation Read --operation write'),
   acls('--add --topic orders --topic pay --allow-principal User:bob --allow-host 10.0.0.1'),

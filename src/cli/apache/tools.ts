@@ -17,6 +17,8 @@ import {
 interface Tool {
   readonly declaration: ToolDeclaration
   readonly run: (context: CommandContext, options: ToolOptions) => Promise<number>
+  /** The client's properties on the command line, where they are not given one by one. */
+  readonly propertiesOf?: (options: ToolOptions) => ReadonlyMap<string, string>
 }
 
 const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
@@ -98,7 +100,8 @@ const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
   },
   'producer-perf-test': async () => {
     const tool = await import('./producer-performance.ts')
-    return { declaration: tool.producerPerformanceTool, run: tool.producerPerformance }
+    const { producerPerformanceTool: declaration, producerPerformance: run } = tool
+    return { declaration, run, propertiesOf: tool.loadProperties }
   },
   'consumer-perf-test': async () => {
     const tool = await import('./consumer-performance.ts')
@@ -118,6 +121,8 @@ const CONFIG_OPTIONS = [
   'admin.config',
   'config',
 ]
+
+const PROPERTY_OPTIONS = ['consumer-property', 'producer-property', 'command-property']
 
 const INSTEAD_OF_ZOOKEEPER =
   'ZooKeeper is gone since Apache Kafka 4: name a broker, --bootstrap-server localhost:9092.\n'
@@ -141,7 +146,7 @@ export async function apacheTool(
     )
     return isAsked ? 0 : 2
   }
-  const { declaration, run } = await load()
+  const { declaration, run, propertiesOf } = await load()
   try {
     const options = parseToolOptions(declaration, words)
     if (options.has('version')) {
@@ -163,7 +168,8 @@ export async function apacheTool(
     )
       .map((option) => options.all(option).at(-1))
       .find((path) => path !== undefined)
-    return await run(withCommandConfig(context, config), options)
+    const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
+    return await run(withCommandConfig(context, config, given), options)
   } catch (error) {
     if (error instanceof ToolRefusal) {
       context.error(`${error.message}\n`)

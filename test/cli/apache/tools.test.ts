@@ -98,6 +98,17 @@ test('a formatter that prints something else is refused', async () => {
   await bench.stop()
 })
 
+test.each([
+  ['console-consumer', '--consumer-property'],
+  ['console-producer', '--command-property'],
+  ['producer-perf-test', '--num-records 1 --record-size 1 --throughput 1 --producer-props acks=1'],
+])('%s takes how to log in from its command line too', async (tool, option) => {
+  const words = `${tool} --bootstrap-server localhost:9092 --topic t ${option}`.split(' ')
+  await expect(apacheTool(fakeContext(), [...words, 'security.protocol=SASL'])).rejects.toThrow(
+    'security.protocol is SASL: allowed are',
+  )
+})
+
 test('the old --broker-list is a name of --bootstrap-server', () => {
   const options = parseToolOptions(consoleProducerTool, ['--broker-list', 'a:1', '--topic=t'])
   expect([options.one('broker-list'), options.one('topic')]).toEqual(['a:1', 't'])
