@@ -22,4 +22,4 @@ ENV SAMSA_CONTAINER=true
 HEALTHCHECK --interval=5s --timeout=5s --start-period=5s \
   CMD file=/mnt/shared/config/server.properties; samsa ready $([ -f "$file" ] && echo "$file")
 ENTRYPOINT ["samsa-entrypoint"]
-CMD ["samsa-run"]
+CMD ["/etc/confluent/docker/run"]

@@ -1,8 +1,9 @@
 // The options with which `start`, `config` and `storage` say what the configuration is.
+import type { FileSystem } from '../../storage/fs/fs.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import type { Environment } from '../config/environment.ts'
 import { textOf } from '../config/file-text.ts'
-import { withImageSecurity } from '../config/image-security.ts'
+import { type ReadText, withImageSecurity } from '../config/image-security.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
@@ -65,10 +66,14 @@ export function loadConfiguration(
 /** In a container it may have what the images of others know. Throws StartFailure. */
 function environmentOf({ environment, fs }: CommandContext): Environment {
   if (environment['SAMSA_CONTAINER'] !== 'true') return environment
-  return withImageSecurity(environment, (path) => {
+  return withImageSecurity(environment, imageFiles(fs))
+}
+
+export function imageFiles(fs: FileSystem): ReadText {
+  return (path) => {
     const bytes = readFile(fs, path)
     return bytes && (textOf(bytes) ?? '')
-  })
+  }
 }
 
 /** Throws StartFailure. */

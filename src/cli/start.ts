@@ -15,6 +15,7 @@ import type { Address } from '../net/network.ts'
 import type { ConsoleDoor } from './console-door.ts'
 import type { CommandContext } from './context.ts'
 import { asTyped, bootstrapOption, bracketed, LEVEL_LINE } from './hints.ts'
+import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortSurroundings } from './other-ports.ts'
 import { type PortToken, portToken } from './port-token.ts'
 import { WITH_CLUSTER } from './process-life.ts'
@@ -92,19 +93,14 @@ export async function start(
   const plain = configurationOf(context, parsed)
   const secure = parsed.options.secure ? await secureSetup(context, plain) : undefined
   const config = secure === undefined ? plain : configurationOf(context, parsed, secure.set)
-  const log = createLogger({
-    level: config.get('samsa.log.level') as LogLevel,
-    format: config.get('samsa.log.format') as 'text' | 'json',
-    clock: context.clock,
-    write: context.log,
-  })
-  for (const warning of config.warnings) log.warn(asTyped(warning, context.program))
+  const log = logOf(context, config)
   const { memory, 'data-dir': dataDir } = parsed.options
   if (memory && dataDir !== undefined) {
     log.warn(`Everything is kept in memory (--memory): --data-dir ${dataDir} is not used`)
   }
   remarkOn(config, log)
   refuseUnsupported(config)
+  writeClientFiles(context, log)
   const token = portToken(config, context.random)
   const ports = await OtherPorts.take({ context, config, log, token }, parsed.options)
   const stopSignal = context.stopSignal()
@@ -194,6 +190,18 @@ function consoleOf(
     host: config.get('samsa.container') ? '' : '127.0.0.1',
     ...(token !== undefined && { token: token.text }),
   })
+}
+
+/** Begins with the warnings of the configuration. */
+function logOf(context: CommandContext, config: BrokerConfig): Logger {
+  const log = createLogger({
+    level: config.get('samsa.log.level') as LogLevel,
+    format: config.get('samsa.log.format') as 'text' | 'json',
+    clock: context.clock,
+    write: context.log,
+  })
+  for (const warning of config.warnings) log.warn(asTyped(warning, context.program))
+  return log
 }
 
 function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address {

@@ -16,7 +16,7 @@ export interface EnvironmentEntry {
 const BITNAMI_PREFIX = 'KAFKA_CFG_'
 
 /** Variables whose names are not made from the key: the images format a new directory with them. */
-const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']
+const CLUSTER_ID_VARIABLES = ['CLUSTER_ID', 'KAFKA_CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']
 
 /** No key: the native module is shared by all brokers of a process (base/accelerator.ts). */
 const NATIVE_VARIABLE = 'SAMSA_NATIVE'

@@ -1,6 +1,7 @@
 // What the container images of Apache, Confluent and Bitnami make of variables that are no keys:
 // key stores in a folder of secrets with passwords in files beside them, and users by name. They
-// become the variables of the keys that mean the same. Files are read by the caller's function.
+// become the variables of the keys that mean the same, and Bitnami's files for clients. Files are
+// read by the caller's function.
 import { type Environment, variableOf } from './environment.ts'
 import { usageFailure } from './start-failure.ts'
 
@@ -13,9 +14,47 @@ type Variables = Record<string, string | undefined>
 export function withImageSecurity(environment: Environment, read: ReadText): Environment {
   const variables: Variables = { ...environment }
   takeSecrets(variables, read)
-  const isBitnami = Object.keys(environment).some((name) => name.startsWith('KAFKA_CFG_'))
-  if (isBitnami) new BitnamiVariables(variables, read).take()
+  if (isBitnami(environment)) new BitnamiVariables(variables, read).take()
   return variables
+}
+
+function isBitnami(environment: Environment): boolean {
+  return Object.keys(environment).some((name) => name.startsWith('KAFKA_CFG_'))
+}
+
+/** Stands in the files for clients that are this package's own. */
+const REWRITTEN = '# In a container the broker writes this file anew at its start'
+const FROM_VARIABLES = '# From the variables of the container:\n'
+
+/** By path, the new texts of producer.properties and consumer.properties: that of a mounted file or
+ * of the package, and then how to log in. Throws StartFailure. */
+export function bitnamiClientFiles(environment: Environment, read: ReadText): Map<string, string> {
+  const files = new Map<string, string>()
+  if (!isBitnami(environment)) return files
+  const variables: Variables = { ...environment }
+  takeSecrets(variables, read)
+  const login = new BitnamiVariables(variables, read).take()
+  const lines = Array.from(login, ([name, value]) => `${name}=${escaped(value)}\n`).join('')
+  for (const name of ['producer.properties', 'consumer.properties']) {
+    const path = FOLDERS[0] + name
+    const old = read(path) ?? ''
+    if (!old.includes(REWRITTEN)) continue
+    const mounted = read(MOUNTED + name)
+    const own =
+      mounted === undefined ? old.split(FROM_VARIABLES)[0]! : `${REWRITTEN}.\n${mounted}\n`
+    const text = lines === '' ? own : own + FROM_VARIABLES + lines
+    if (text !== old) files.set(path, text)
+  }
+  return files
+}
+
+/** As a value in a properties file, which Java reads as Latin-1. */
+function escaped(value: string): string {
+  return value.replace(/^ |\\|[^ -~]/g, (character) => {
+    if (character === ' ' || character === '\\') return `\\${character}`
+    if (character === '\n') return '\\n'
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  })
 }
 
 /** Where the images of Apache and Confluent want the mounted files. */
@@ -62,6 +101,19 @@ const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
 const MOUNTED = '/bitnami/kafka/config/'
 const FOLDERS = ['/opt/bitnami/kafka/config/', MOUNTED]
 
+/** The strongest first. */
+const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']
+/** The tools of the container show the broker's own certificate. */
+const OF_BOTH = [
+  'ssl.key.password',
+  'ssl.keystore.certificate.chain',
+  'ssl.keystore.key',
+  'ssl.keystore.location',
+  'ssl.keystore.password',
+  'ssl.truststore.location',
+  'ssl.truststore.password',
+]
+
 interface User {
   readonly name: string
   readonly password: string
@@ -76,8 +128,15 @@ class BitnamiVariables {
     this.#read = read
   }
 
-  take(): void {
+  /** Returns the properties with which a client gets in. */
+  take(): Map<string, string> {
     const clients = this.#clients()
+    const oldName = this.#own('CLIENT_LISTENER')
+    const ofClients = {
+      listener: this.#own('CLIENT_LISTENER_NAME') ?? oldName ?? 'CLIENT',
+      mechanism: this.#own('CLIENT_SASL_MECHANISM'),
+      user: clients[0],
+    }
     const ofBrokers = this.#user('INTER_BROKER', 'user')
     const ofControllers = this.#user('CONTROLLER', 'controller_user')
     const tls = {
@@ -88,7 +147,7 @@ class BitnamiVariables {
     }
     // With a file of their own none of these variables counts in the image. The other folder always
     // has one: that of this package.
-    if (this.#read(`${MOUNTED}server.properties`) !== undefined) return
+    if (this.#read(`${MOUNTED}server.properties`) !== undefined) return new Map()
     const protocols = this.#protocols()
     const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL_'))
     if ([...protocols.values()].some((protocol) => protocol.endsWith('SSL'))) this.#takeStores(tls)
@@ -98,6 +157,37 @@ class BitnamiVariables {
         { clients, ofBrokers, ofControllers },
       )
     }
+    return this.#login({ ...ofClients, storeType: tls.type })
+  }
+
+  #login(wish: {
+    readonly listener: string
+    readonly mechanism: string | undefined
+    readonly user: User | undefined
+    readonly storeType: string
+  }): Map<string, string> {
+    const protocols = this.#protocols()
+    const controllers = this.#key('CONTROLLER_LISTENER_NAMES')?.split(',') ?? []
+    for (const name of controllers) protocols.delete(name.trim())
+    // Without a listener of that name there is no doubt either where all others are alike.
+    const [only, ...others] = new Set(protocols.values())
+    const protocol = protocols.get(wish.listener) ?? (others.length === 0 ? only : undefined)
+    const login = new Map<string, string>()
+    if (protocol !== undefined && protocol !== 'PLAINTEXT') login.set('security.protocol', protocol)
+    if ([...protocols.values()].some((one) => one.endsWith('SSL'))) {
+      for (const name of OF_BOTH) {
+        const value = this.#key(variableOf(name).slice('KAFKA_'.length))
+        if (value !== undefined) login.set(name, value)
+      }
+      for (const store of ['key', 'trust']) login.set(`ssl.${store}store.type`, wish.storeType)
+    }
+    const enabled = this.#key('SASL_ENABLED_MECHANISMS') ?? ''
+    const mechanism = wish.mechanism ?? MECHANISMS.find((name) => enabled.includes(name))
+    if (protocol?.startsWith('SASL_') === true && mechanism !== undefined) {
+      login.set('sasl.mechanism', mechanism)
+      login.set('sasl.jaas.config', module(mechanism === 'PLAIN' ? PLAIN : SCRAM, wish.user, []))
+    }
+    return login
   }
 
   /** KAFKA_name, or the content of the file that KAFKA_name_FILE names. */
@@ -223,7 +313,7 @@ class BitnamiVariables {
   }
 }
 
-/** `own`: as whom this node logs in at others. */
+/** `own`: as whom this node or client logs in at others. */
 function module(name: string, own: User | undefined, users: readonly User[]): string {
   const options = [
     ...(own === undefined

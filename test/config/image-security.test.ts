@@ -3,14 +3,18 @@
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import { withImageSecurity } from '../../src/config/image-security.ts'
+import { writeClientFiles } from '../../src/cli/image-clients.ts'
+import { bitnamiClientFiles, withImageSecurity } from '../../src/config/image-security.ts'
 import { loadConfig } from '../../src/config/load.ts'
+import { parseProperties } from '../../src/config/properties.ts'
 import { refuseUnsupported } from '../../src/config/supported.ts'
+import { clientSecurity } from '../../src/security/client-security.ts'
 import { ownCertificates } from '../../src/security/own-authority.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import { parentOf } from '../../storage/fs/path.ts'
-import { writeFile } from '../../storage/fs/whole-file.ts'
+import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
+import { fakeContext } from '../cli/fake-context.ts'
 import { BrokerBench, DATA } from '../support/broker-bench.ts'
 
 const store = (name) => readFileSync(new URL(`../security/stores/${name}`, import.meta.url))
@@ -163,6 +167,67 @@ describe('Bitnami', () => {
     await start(variables, { '/run/secrets/kafka': 'of-a-file\n' })
     expect(logsIn(9092, 'user', 'of-a-file')).toBe(true)
     expect(logsIn(9092, 'user', 'bitnami')).toBe(false)
+  })
+
+  const PRODUCER = '/opt/bitnami/kafka/config/producer.properties'
+  const CONSUMER = '/opt/bitnami/kafka/config/consumer.properties'
+  const brought = (name) => readFileSync(new URL(`../../config/${name}`, import.meta.url), 'utf8')
+  const BROUGHT = {
+    [PRODUCER]: brought('producer.properties'),
+    [CONSUMER]: brought('consumer.properties'),
+  }
+  const propertiesOf = (text) => new Map(parseProperties(text).map((one) => [one.name, one.value]))
+  const filesOf = (variables, files = {}) =>
+    bitnamiClientFiles(variables, (path) => ({ ...BROUGHT, ...files })[path])
+
+  test('the files for its tools let the first user in, also after the password has changed', async () => {
+    const users = (password) => ({
+      KAFKA_CLIENT_USERS: 'ann,bob',
+      KAFKA_CLIENT_PASSWORDS: `${password},b`,
+    })
+    const around = fakeContext()
+    for (const [path, text] of Object.entries(BROUGHT)) around.addFile(path, text)
+    const password = 'a\\"ä'
+    for (const one of ['outdated', password]) {
+      const environment = { SAMSA_CONTAINER: 'true', ...KRAFT, ...users(one) }
+      writeClientFiles({ ...around, environment }, { warn: expect.unreachable })
+    }
+    await start({ ...KRAFT, ...users(password) })
+    for (const path of [PRODUCER, CONSUMER]) {
+      const text = readFile(around.fs, path).toString()
+      expect(text).not.toContain('outdated')
+      const { login } = await clientSecurity(propertiesOf(text), () => undefined)
+      expect(login).toMatchObject({ mechanism: 'SCRAM-SHA-512', user: 'ann', password })
+      expect(logsIn(9092, login.user, login.password, login.mechanism)).toBe(true)
+    }
+  })
+
+  test('they are for the listener of clients, on top of a mounted file, and never over another’s', () => {
+    const variables = {
+      ...KRAFT,
+      KAFKA_CFG_LISTENERS: 'INTERNAL://:9092,OUTSIDE://:9094',
+      KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'INTERNAL:PLAINTEXT,OUTSIDE:SASL_SSL',
+      KAFKA_CLIENT_SASL_MECHANISM: 'PLAIN',
+      KAFKA_CERTIFICATE_PASSWORD: 'changeit',
+    }
+    expect(filesOf(variables).get(PRODUCER)).not.toContain('security.protocol')
+    const files = filesOf(
+      { ...variables, KAFKA_CLIENT_LISTENER_NAME: 'OUTSIDE' },
+      { '/bitnami/kafka/config/producer.properties': 'acks=1', [CONSUMER]: 'group.id=mine' },
+    )
+    expect([...files.keys()]).toEqual([PRODUCER])
+    expect(Object.fromEntries(propertiesOf(files.get(PRODUCER)))).toMatchObject({
+      acks: '1',
+      'security.protocol': 'SASL_SSL',
+      'ssl.keystore.location': '/bitnami/kafka/config/certs/kafka.keystore.jks',
+      'ssl.truststore.password': 'changeit',
+      'sasl.jaas.config': expect.stringMatching(/PlainLoginModule .*"user" password="bitnami";$/),
+    })
+  })
+
+  test('KAFKA_CLUSTER_ID names the cluster', () => {
+    const environment = { KAFKA_CLUSTER_ID: 'MkU3OEVBNTcwNTJENDM2Qk' }
+    expect(loadConfig({ environment }).get('samsa.cluster.id')).toBe('MkU3OEVBNTcwNTJENDM2Qk')
   })
 
   test('a JAAS file and PEM files in its folders', async () => {

@@ -10,6 +10,9 @@ export interface Service {
   readonly mounts?: readonly { readonly from: string; readonly to: string }[]
   /** undefined: that of the image. */
   readonly command?: readonly string[]
+  readonly entrypoint?: string
+  /** Folders of the image that are mount points, as those of named volumes are. */
+  readonly volumes?: readonly string[]
 }
 
 interface Written {

@@ -28,15 +28,20 @@ export function startContainer(image: Image, networks: Networks, service: Servic
     ...Object.entries(service.environment).map(([name, value]) => `${name}=${value}`),
   ]
   const [entrypoint, ...usual] = image.command
-  const command = [entrypoint!, ...(service.command ?? usual)]
+  const command = [service.entrypoint ?? entrypoint!, ...(service.command ?? usual)]
   const root = image.root
   writeFileSync(path.join(root, 'etc', 'hosts'), networks.hosts('broker'))
   for (const { from, to } of service.mounts ?? []) mount(from, to, root)
   const inside = ['chroot', '--userspec=1000:1000', root, 'env', '-i', '-C', '/home/node']
   const enter = ['netns', 'exec', networks.name('broker')]
-  const mounts = `mount -t proc proc ${root}/proc && mount --rbind /dev ${root}/dev`
+  const mounts = [
+    `mount -t proc proc ${root}/proc`,
+    `mount --rbind /dev ${root}/dev`,
+    ...(service.volumes ?? []).map((folder) => `mount -t tmpfs volume ${root}${folder}`),
+  ].join(' && ')
   const isolate = ['unshare', '--mount', '--pid', '--fork', '--kill-child']
-  const shell = ['sh', '-c', `${mounts} && exec "$@"`, 'sh']
+  // Not sh, which may drop variables on their way.
+  const shell = ['bash', '-c', `${mounts} && exec "$@"`, 'sh']
   const words = [...enter, ...isolate, ...shell, ...inside, ...environment, ...command]
   const program = startProgram('ip', words, { logFile: path.join(root, 'tmp', 'container.log') })
   /** With the first process of a tree all others end. */

@@ -1,6 +1,14 @@
 // docker/Dockerfile built by buildah. Its base stands in for the official image of Node: Debian's
 // packages, kept in the cache, with the Node and npm of this machine.
-import { existsSync, mkdtempSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdtempSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { cacheDir } from '../apache/libs.ts'
@@ -11,7 +19,7 @@ export interface Image {
   readonly root: string
   readonly environment: readonly string[]
   readonly command: readonly string[]
-  /** Volumes are empty again. */
+  /** Volumes are empty again, and the files that containers edit as they were. */
   reset(): void
   remove(): void
 }
@@ -19,6 +27,12 @@ export interface Image {
 const MINUTES = 60_000
 const BASE = `localhost/samsa-base:${process.version}`
 const IMAGE = 'localhost/samsa'
+const EDITED = [
+  '/etc/confluent/docker/configure',
+  '/etc/confluent/docker/ensure',
+  '/usr/local/lib/node_modules/samsa/config/producer.properties',
+  '/usr/local/lib/node_modules/samsa/config/consumer.properties',
+]
 
 /** Keeps the base from run to run, in the cache. */
 export function buildImage(): Image {
@@ -43,11 +57,14 @@ export function buildImage(): Image {
   const root = buildah('mount', container)
   const { config } = (JSON.parse(buildah('inspect', container)) as Inspected).Docker
   assertHealthcheck(config)
+  const edited = EDITED.map((file) => path.join(root, file))
+  const texts = edited.map((file) => readFileSync(file))
   return {
     root,
     environment: config.Env,
     command: [...config.Entrypoint, ...config.Cmd],
     reset() {
+      for (const [i, file] of edited.entries()) writeFileSync(file, texts[i]!)
       for (const volume of Object.keys(config.Volumes)) {
         rmSync(path.join(root, volume), { recursive: true, force: true })
         mkdirSync(path.join(root, volume))

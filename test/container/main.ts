@@ -27,7 +27,16 @@ const LOGINS: Readonly<Record<string, readonly string[]>> = {
   'bitnami-sasl': [...options('SASL_PLAINTEXT', 'PLAIN'), ...USER],
   'bitnami-tls': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
   'confluent-sasl-ssl': [...options('SASL_SSL', 'PLAIN'), ...TLS, ...USER],
+  'confluent-scram': [...options('SASL_PLAINTEXT', 'SCRAM-SHA-512'), ...USER],
+  'testcontainers-scram': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
+  'testcontainers-scram-zookeeper': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
 }
+/** What Bitnami's README has people type inside. */
+const toolOf = (role: string): string =>
+  `kafka-console-${role}.sh --${role}.config /opt/bitnami/kafka/config/${role}.properties ` +
+  '--bootstrap-server broker:9092 --topic inside'
+const README = `echo hello | ${toolOf('producer')} && ${toolOf('consumer')} --from-beginning --max-messages 1 | grep -x hello`
+const TYPED: Readonly<Record<string, string>> = { bitnami: README, 'bitnami-sasl': README }
 const READY = /Transitioning from RECOVERY to RUNNING/
 
 /** All where none is named. */
@@ -49,12 +58,13 @@ for (const file of readdirSync(folder).filter((each) => each.endsWith('.yml'))) 
   if (!isWanted(name)) continue
   await check(name, readCompose(path.join(folder, file), 'broker'), INSIDE[name] ?? 9092)
 }
-for (const { name, service, start, ready } of MODULES) {
+for (const { name, service, start, ready, afterwards, inside = 9092 } of MODULES) {
   if (!isWanted(name)) continue
   running = startContainer(image, networks, service)
   await running.write(start.file, start.text)
   await running.line(ready)
-  await reached(name, service, 9092)
+  if (afterwards !== undefined) await running.run(afterwards)
+  await reached(name, service, inside)
   await running.kill()
   done(name)
 }
@@ -65,6 +75,7 @@ async function check(name: string, service: Service, inside: number): Promise<vo
   await running.line(READY)
   await reached(name, service, inside)
   if (service.healthcheck !== undefined) await running.run(service.healthcheck)
+  if (name in TYPED) await running.run(TYPED[name]!)
   assert.equal(await running.stop(), 0, `${name} did not stop cleanly`)
   done(name)
 }

@@ -1,5 +1,6 @@
 // What the Kafka modules of Testcontainers do with an image: an environment, a command that waits for a
 // script, the script that they copy in once the mapped port is known, and the line they wait for.
+import path from 'node:path'
 import type { Service } from './compose.ts'
 
 export interface Module {
@@ -7,6 +8,10 @@ export interface Module {
   readonly service: Service
   readonly start: { readonly file: string; readonly text: string }
   readonly ready: RegExp
+  /** A shell command that it runs inside before clients come. */
+  readonly afterwards?: string
+  /** The port for other containers; 9092 where nothing is said. */
+  readonly inside?: number
 }
 
 const COMMON = {
@@ -61,9 +66,76 @@ function java(name: string, run: string): Module {
 const LISTENERS = 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094'
 const FORMAT = 'kafka-storage format --ignore-formatted -t'
 
+const STORE = path.resolve(import.meta.dirname, '../security/stores/ec.p12')
+const ADD_USER = `${FORMAT} "${KRAFT.CLUSTER_ID}" -c /etc/kafka/kafka.properties --add-scram`
+
+/** The module for Node with a listener for SCRAM over TLS. Its shell is the first process. */
+function withScram(name: string, mode: Record<string, string>, before: string): Module {
+  const file = `/tmp/${name}.sh`
+  const [entrypoint, ...command] = waitingFor(file)
+  const controller = 'KAFKA_PROCESS_ROLES' in mode ? ',CONTROLLER://0.0.0.0:9094' : ''
+  const advertised = `BROKER://broker:9092,SECURE://localhost:${MAPPED},INSIDE://broker:9097`
+  return {
+    name,
+    service: {
+      environment: {
+        ...mode,
+        KAFKA_LISTENERS: `SECURE://0.0.0.0:9096,INSIDE://0.0.0.0:9097,BROKER://0.0.0.0:9092${controller}`,
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:
+          'BROKER:PLAINTEXT,SECURE:SASL_SSL,INSIDE:SASL_SSL,CONTROLLER:PLAINTEXT',
+        KAFKA_SSL_PROTOCOL: 'TLSv1.2',
+        KAFKA_SSL_KEYSTORE_LOCATION: '/etc/kafka/secrets/server.keystore.pfx',
+        KAFKA_SSL_KEYSTORE_PASSWORD: 'changeit',
+        KAFKA_SSL_KEYSTORE_TYPE: 'PKCS12',
+        KAFKA_SASL_ENABLED_MECHANISMS: 'SCRAM-SHA-512',
+        ...Object.fromEntries(
+          ['SECURE', 'INSIDE'].map((listener) => [
+            `KAFKA_LISTENER_NAME_${listener}_SCRAM-SHA-512_SASL_JAAS_CONFIG`,
+            'org.apache.kafka.common.security.scram.ScramLoginModule required;',
+          ]),
+        ),
+      },
+      mounts: [{ from: STORE, to: '/etc/kafka/secrets/server.keystore.pfx' }],
+      // The user has to be made in the directory that the broker then opens.
+      volumes: ['/var/lib/kafka/data'],
+      ports: [{ host: MAPPED, container: 9096 }],
+      healthcheck: undefined,
+      entrypoint: entrypoint!,
+      command,
+    },
+    start: {
+      file,
+      text: `#!/bin/bash
+export KAFKA_ADVERTISED_LISTENERS=${advertised}
+${before}
+/etc/confluent/docker/run
+`,
+    },
+    ready: RUNNING,
+    inside: 9097,
+  }
+}
+
 export const MODULES: readonly Module[] = [
   java('testcontainers-java-apache', '/etc/kafka/docker/run'),
   java('testcontainers-java-confluent', '/etc/confluent/docker/run'),
+  withScram(
+    'testcontainers-scram',
+    KRAFT,
+    `echo '${ADD_USER} "SCRAM-SHA-512=[name=client,password=client-secret]"' >> /etc/confluent/docker/configure`,
+  ),
+  {
+    ...withScram(
+      'testcontainers-scram-zookeeper',
+      { ...COMMON, KAFKA_BROKER_ID: '1', KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181' },
+      `echo '' > /etc/confluent/docker/ensure
+echo 'clientPort=2181' > zookeeper.properties
+zookeeper-server-start zookeeper.properties &`,
+    ),
+    afterwards:
+      'until nc -z localhost 2181; do sleep 0.1; done; kafka-configs --alter --zookeeper localhost:2181 ' +
+      "--entity-type users --entity-name client --add-config 'SCRAM-SHA-512=[password=client-secret]'",
+  },
   {
     name: 'testcontainers-go',
     service: {
