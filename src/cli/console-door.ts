@@ -23,6 +23,9 @@ export interface DoorOptions {
   readonly token?: string
 }
 
+/** Connections that the console has not taken yet: they hold descriptors of the broker. */
+const MOST_WAITING = 256
+
 /** Rejects with StartFailure. */
 export async function openConsoleDoor(options: DoorOptions): Promise<ConsoleDoor> {
   let serving: Promise<ConsoleProcess> | undefined
@@ -36,7 +39,10 @@ export async function openConsoleDoor(options: DoorOptions): Promise<ConsoleDoor
     }
     void serving.then((child) => child.take(socket))
   })
+  server.maxConnections = MOST_WAITING
   const port = await listenNear(server, options.host, options.port)
+  // What fails from now on is one accept (too many open files), which must not end the broker.
+  server.on('error', () => undefined)
   // The broker decides how long its process lives.
   server.unref()
   return {

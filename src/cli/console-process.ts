@@ -39,8 +39,14 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
     ended()
     if (child.connected) child.disconnect()
   }
-  child.once('exit', ended)
-  child.once('error', ended)
+  // Node hands over one at a time, and forgets the others when the process ends.
+  const waiting = new Set<Socket>()
+  const gone = (): void => {
+    ended()
+    for (const socket of waiting) socket.destroy()
+  }
+  child.once('exit', gone)
+  child.once('error', gone)
   child.on('message', (message: IdleConsole | object) => {
     if (!('taken' in message)) {
       void answerTo(message, askNodes, (answer) => {
@@ -54,8 +60,10 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
   return {
     take: (socket) => {
       given++
+      waiting.add(socket)
       // A process that has just ended: the browser tries again by itself.
       child.send(CONNECTION, socket, (error) => {
+        waiting.delete(socket)
         if (error !== null) socket.destroy()
       })
     },

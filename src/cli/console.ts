@@ -2,10 +2,11 @@
 // cluster start` run it too, at the first visit, and hand over the connections that they accept
 // (console-door.ts).
 import { withCommandConfig } from './command-config.ts'
-import { createServer, type Server } from 'node:http'
+import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import path from 'node:path'
 import process from 'node:process'
+import { httpServer } from '../net/http-server.ts'
 import { ASKS_FOR_TOKEN, bringsToken } from '../net/token.ts'
 import { ConsoleServer, searchHere, searchInThread } from '../console/index.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
@@ -87,7 +88,7 @@ export async function runConsole(
     path.join(built, 'pages/console'),
   )
   const token = isHanded ? context.environment[PAGE_TOKEN] : undefined
-  const server = createServer((request, response) => {
+  const server = httpServer(context, (request, response) => {
     if (token === undefined || bringsToken(request, token)) void console.serve(request, response)
     else
       response.writeHead(401, ASKS_FOR_TOKEN).end('The broker printed the password at its start.')
@@ -134,13 +135,14 @@ function serveHanded(server: Server): Promise<void> {
   process.on('message', (message: HandedSocket | object, socket: Socket | undefined) => {
     if (message !== CONNECTION) return
     taken++
-    // The browser was faster, and is gone.
-    if (socket === undefined) return
     open++
     clearTimeout(idle)
-    socket.once('close', () => {
+    const closed = (): void => {
       if (--open === 0) idle = setTimeout(tell, IDLE_MS).unref()
-    })
+    }
+    // The browser was faster, and is gone.
+    if (socket === undefined) return closed()
+    socket.once('close', closed)
     server.emit('connection', socket)
     socket.resume()
   })

@@ -2,11 +2,12 @@
 // came with the package, and lessons that somebody has written.
 import { ownValue } from '../../base/own-value.ts'
 import { spawn } from 'node:child_process'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import path from 'node:path'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure } from '../config/start-failure.ts'
 import { BadLesson, readLesson } from '../lab/lesson.ts'
+import { httpServer } from '../net/http-server.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { builtFiles } from './built-files.ts'
 import { portNumber } from './configuration.ts'
@@ -48,7 +49,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
   const own = operands.map((file) => ownLesson(context, file))
   const page = path.join(builtFiles(), 'pages/lab')
-  const server = createServer((request, response) => {
+  const server = httpServer(context, (request, response) => {
     serve(request, response, (file) => contentOf(context, path.join(page, file), own))
   })
   const address = `http://localhost:${await listenNear(server, '127.0.0.1', port)}`
@@ -76,7 +77,7 @@ function serve(
   response: ServerResponse,
   read: (file: string) => Uint8Array | string | undefined,
 ): void {
-  const file = new URL(request.url ?? '/', 'http://localhost').pathname.slice(1) || 'index.html'
+  const file = (request.url ?? '/').replace(/^\/|\?.*$/g, '') || 'index.html'
   const type = ownValue(TYPES, file)
   const content = type === undefined ? undefined : read(file)
   if (type === undefined || content === undefined) response.writeHead(404).end()

@@ -1,9 +1,11 @@
 // The control port: TestKafka over HTTP, for tests in any language. It obeys programs of this
 // machine and no web page that happens to be open in a browser here: such a page can send requests
 // to localhost too, but it cannot hide from where it comes.
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { systemClock } from '../../base/clock.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { StartFailure } from '../config/start-failure.ts'
+import { httpServer } from '../net/http-server.ts'
 import type { Address } from '../net/network.ts'
 import { mayBeJson, strangerIn } from '../net/stranger.ts'
 import { ASKS_FOR_TOKEN, bringsToken } from '../net/token.ts'
@@ -40,7 +42,7 @@ export async function openControlPort(
 ): Promise<ControlPort> {
   // A client may send its next request just when the server closes an idle connection, and does not
   // repeat a POST: Java then fails with 'header parser received no bytes'.
-  const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
+  const server = httpServer({ clock: systemClock(), keepsIdle: true }, (request, response) => {
     if (token === undefined || bringsToken(request, token)) {
       void serve(target, request, response, version)
     } else fail(response, 401, WANTS_TOKEN, ASKS_FOR_TOKEN)

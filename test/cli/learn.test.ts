@@ -25,6 +25,8 @@ test('lessons of your own come first, and commands are named as samsa was called
     { name: '01-log', text: 'it ships' },
   ])
   expect((await fetch(`${address}/../package.json`)).status).toBe(404)
+  // No URL, and no reason to end.
+  expect((await fetch(`${address}//`)).status).toBe(404)
   context.signal('SIGINT')
   expect(await running).toBe(0)
 })

@@ -18,6 +18,8 @@ type Answer = { readonly reply: unknown } | { readonly failure: string; readonly
 const SOCKET = 'control.sock'
 /** Of a request; an answer has some hundred bytes for each node. */
 const MAX_BYTES = 64 * 1024
+/** Before a command is whole. */
+const SILENCE_MS = 30_000
 /** Longest name of a socket on macOS; Linux has some more. */
 const MAX_PATH = 103
 
@@ -29,11 +31,14 @@ export async function serveCommands(
   const server = createServer((socket) => {
     let text = ''
     socket.on('error', () => undefined)
+    socket.setTimeout(SILENCE_MS, () => socket.destroy())
     socket.setEncoding('utf8')
     socket.on('data', (chunk: string) => {
       text += chunk
       if (text.length > MAX_BYTES) socket.destroy()
       else if (text.endsWith('\n')) {
+        // A command may take long.
+        socket.setTimeout(0)
         void answerTo(text, run).then((answer) => socket.end(`${JSON.stringify(answer)}\n`))
       }
     })

@@ -1,0 +1,108 @@
+// An HTTP server whose connections are limited in number, and in the time that they have for a
+// request. Node's own limits hold only for a server that listens itself, which the console of a
+// broker does not: it is handed its connections. It does not know what is served.
+import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
+import type { Alarm, Clock } from '../../base/clock.ts'
+
+/** Of more, the one is closed that has waited longest for a request; or else the new one. */
+export const MOST_HTTP_CONNECTIONS = 1024
+/** For the whole head of a request, and for the next bytes of its body. */
+const PATIENCE_MS = 30_000
+/** For a whole body, however it drips. */
+const BODY_MS = 300_000
+
+export interface HttpOptions {
+  readonly clock: Clock
+  /** A connection stays open between two requests for as long as its client likes. */
+  readonly keepsIdle?: boolean
+  /** Default: MOST_HTTP_CONNECTIONS. */
+  readonly mostConnections?: number
+}
+
+type Socket = IncomingMessage['socket']
+
+export function httpServer(options: HttpOptions, serve: RequestListener): Server {
+  const connections = new HttpConnections(options)
+  // Node's own limit is the one for a head that stops on an idle connection.
+  const ofIdle = { keepAliveTimeout: 0, headersTimeout: PATIENCE_MS }
+  const server = createServer(options.keepsIdle === true ? ofIdle : {}, (request, response) => {
+    response.once('close', connections.begin(request))
+    serve(request, response)
+  })
+  server.on('connection', (socket) => connections.add(socket))
+  // What fails after listen() is one accept (too many open files); the server goes on.
+  server.once('listening', () => server.on('error', () => undefined))
+  return server
+}
+
+class HttpConnections {
+  readonly #options: HttpOptions
+  /** Unanswered requests of each. */
+  readonly #open = new Map<Socket, number>()
+  /** Those without a request, the oldest first, with the end of their time. */
+  readonly #waiting = new Map<Socket, Alarm | undefined>()
+
+  constructor(options: HttpOptions) {
+    this.#options = options
+  }
+
+  add(socket: Socket): void {
+    // The system ends a connection whose peer has vanished.
+    socket.setKeepAlive(true)
+    socket.once('close', () => this.#forget(socket))
+    this.#open.set(socket, 0)
+    this.#awaitRequest(socket, true)
+    if (this.#open.size <= (this.#options.mostConnections ?? MOST_HTTP_CONNECTIONS)) return
+    const oldest = this.#waiting.keys().next().value!
+    this.#forget(oldest)
+    oldest.destroy()
+  }
+
+  /** The head of a request has come. Returns what is called when it is answered. */
+  begin(request: IncomingMessage): () => void {
+    const { socket } = request
+    const { clock, keepsIdle = false } = this.#options
+    this.#endWaiting(socket)
+    this.#count(socket, 1)
+    const beganAt = clock.monotonic()
+    let body: Alarm
+    const watch = (bytesBefore: number): void => {
+      body = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+        if (request.complete) return
+        const isLate = socket.bytesRead === bytesBefore || clock.monotonic() - beganAt >= BODY_MS
+        if (isLate) socket.destroy()
+        else watch(socket.bytesRead)
+      })
+    }
+    watch(socket.bytesRead)
+    return () => {
+      body.cancel()
+      const isLimited = !keepsIdle || !request.complete
+      if (this.#count(socket, -1) === 0) this.#awaitRequest(socket, isLimited)
+    }
+  }
+
+  /** undefined: the connection has closed. */
+  #count(socket: Socket, change: number): number | undefined {
+    const before = this.#open.get(socket)
+    if (before !== undefined) this.#open.set(socket, before + change)
+    return this.#open.get(socket)
+  }
+
+  #awaitRequest(socket: Socket, isLimited: boolean): void {
+    const { clock } = this.#options
+    const close = (): void => void socket.destroy()
+    const end = isLimited ? clock.at(clock.monotonic() + PATIENCE_MS, close) : undefined
+    this.#waiting.set(socket, end)
+  }
+
+  #endWaiting(socket: Socket): void {
+    this.#waiting.get(socket)?.cancel()
+    this.#waiting.delete(socket)
+  }
+
+  #forget(socket: Socket): void {
+    this.#endWaiting(socket)
+    this.#open.delete(socket)
+  }
+}
