@@ -14,17 +14,21 @@ import { pipelined } from './pipelined.ts'
 import { cpuMs, megabytes, residentBytes } from './process.ts'
 import { reached, sleep, until, type Check, type Trial } from './trial.ts'
 import { unfolding } from './unfolding.ts'
+import { visitors } from './visitors.ts'
 
 export const limits: Check = {
   name: 'limits',
-  about: 'idle, slow, hostile and pipelining connections against CPU, memory and order',
+  about:
+    'idle, slow, hostile, pipelining and unfinished connections against CPU, memory, order and descriptors',
   async run(trial) {
-    await crowd(trial)
-    await compare(trial)
-    await pipelined(trial)
-    await garbage(trial)
-    await announcements(trial)
-    await unfolding(trial)
+    const parts = { crowd, compare, pipelined, garbage, announcements, unfolding, visitors }
+    const chosen = trial.settings.get('scenario')
+    if (chosen !== undefined && !Object.hasOwn(parts, chosen)) {
+      throw new Error(`limits has the scenarios ${Object.keys(parts).join(', ')}`)
+    }
+    for (const [name, part] of Object.entries(parts)) {
+      if (chosen === undefined || chosen === name) await part(trial)
+    }
   },
 }
 

@@ -2,8 +2,8 @@
 // [--scenario=TEXT] [--write] [--kills=FROM-TO] [--minutes=N] [--seed=N]`: real clients and tools against a broker of
 // this checkout, one check per file. `--prepare` only fetches what is needed. The brokers run as Apache Kafka would
 // (samsa.profile=kafka) unless `--development` is given. `--client` and `--scenario` say which part of the matrix
-// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups; `--write`
-// writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster,
+// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups or limits; `--write`
+// writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster, limits,
 // full-load and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
 // `--secure` lets the nodes of cluster and full-load ask for TLS and a login on each listener.
 import { existsSync } from 'node:fs'
