@@ -45,8 +45,12 @@ beforeAll(async () => {
   for (const id of NODES) cluster.boot(id)
   await cluster.pass(3000)
   const topics = [newTopic('orders', 1)]
-  const made = await ask(clientPort(1), CreateTopics, 7, { topics, timeoutMs: 1000 })
-  orders = { topic: 'orders', topicId: made.topics[0].topicId, partition: 0 }
+  await ask(clientPort(1), CreateTopics, 7, { topics, timeoutMs: 1000 })
+  orders = {
+    topic: 'orders',
+    topicId: cluster.metadata!.topicsByName.get('orders')!.id,
+    partition: 0,
+  }
   for (const [keyType, key] of ['g', 't', `g:${orders.topicId}:0`].entries()) {
     await ask(clientPort(1), FindCoordinator, 6, { keyType, coordinatorKeys: [key] })
   }
@@ -71,7 +75,7 @@ async function ask(port: number, api: Api, version: number, draft: Fields) {
   const sent = link.send(api, version, draft as never)
   await cluster.pass(1)
   link.close()
-  return sent.reply as Record<string, never> | undefined
+  return sent.reply as Fields | undefined
 }
 
 /** Of the node that is the coordinator. */
