@@ -73,7 +73,7 @@ test('a node with another disk answers for no voter that it was', () => {
   expect(ask('old disk')).toMatchObject({ errorCode: errors.INVALID_VOTER_KEY, voteGranted: false })
   expect(step).not.toHaveBeenCalled()
   expect(ask('new disk')).toMatchObject({ errorCode: errors.NONE, voteGranted: true })
-  const told = { leaderId: 1, leaderEpoch: 3, voterDirectoryId: 'old disk' }
+  const told = { partitionIndex: 0, leaderId: 1, leaderEpoch: 3, voterDirectoryId: 'old disk' }
   const topics = [{ topicName: '__cluster_metadata', partitions: [told] }]
   const begin = { clusterId: 'c', voterId: 2, topics, leaderEndpoints: [] }
   const { topics: noted } = server.beginEpoch(begin as never)
