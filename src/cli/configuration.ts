@@ -38,6 +38,7 @@ export interface ConfigurationOptions {
   readonly 'data-dir': string | undefined
   readonly set: readonly string[]
   readonly 'strict-config': boolean
+  readonly defaultListeners?: string | undefined
 }
 
 /** Throws StartFailure (exit code 2). */
@@ -57,6 +58,7 @@ export function loadConfiguration(
   return loadConfig({
     environment: environmentOf(context),
     set,
+    defaultListeners: options.defaultListeners,
     strict: options['strict-config'],
     ...(file === undefined ? {} : { file: { name: file, text: readText(context, file) } }),
     ...(options.port === undefined ? {} : { port: portNumber('--port', options.port) }),

@@ -6,6 +6,8 @@ import path from 'node:path'
 export interface Machine {
   /** Names and addresses by which clients reach it; the first is a name. */
   names(): readonly string[]
+  /** A path that holds in any working directory. */
+  absolute(path: string): string
   /** Writes a file for its owner alone. */
   keepSecret(path: string, text: string): void
   /** A new directory for its owner alone. */
@@ -22,6 +24,7 @@ export function thisMachine(): Machine {
         .map(({ address }) => address)
       return [...new Set(['localhost', hostname(), ...addresses.sort()])]
     },
+    absolute: (name) => path.resolve(name),
     keepSecret(name, text) {
       const temporary = `${name}.tmp`
       writeFileSync(temporary, text, { mode: 0o600 })

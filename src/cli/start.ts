@@ -20,7 +20,7 @@ import { OtherPorts, type PortSurroundings } from './other-ports.ts'
 import { type PortToken, portToken } from './port-token.ts'
 import { WITH_CLUSTER } from './process-life.ts'
 import { CONSOLE_OPTIONS, hasConsole, openConsole, telemetryOf } from './start-console.ts'
-import { SECURE_LISTENER, secureSetup } from './start-secure.ts'
+import { secureSetup, type SecureWishes } from './start-secure.ts'
 import { ROUTE_OPTIONS } from './mqtt-options.ts'
 
 export interface RunningBroker {
@@ -90,9 +90,11 @@ export async function start(
   startBroker: StartBroker,
 ): Promise<number> {
   const parsed = parseArguments(startDeclaration, words)
-  const plain = configurationOf(context, parsed)
-  const secure = parsed.options.secure ? await secureSetup(context, plain) : undefined
-  const config = secure === undefined ? plain : configurationOf(context, parsed, secure.set)
+  const load = (wishes?: SecureWishes): BrokerConfig => configurationOf(context, parsed, wishes)
+  const secure = parsed.options.secure
+    ? await secureSetup(context, parsed.options, load)
+    : undefined
+  const config = secure?.config ?? load()
   const log = logOf(context, config)
   const { memory, 'data-dir': dataDir } = parsed.options
   if (memory && dataDir !== undefined) {
@@ -120,7 +122,7 @@ export async function start(
     broker = await (ports.startBroker ?? startBroker)(wishes)
   } catch (error) {
     await ports.stop()
-    if (given === undefined) throw error
+    if (given === undefined) throw secure?.explained(error) ?? error
     log.info('Stopped before the broker was ready', { signal: given })
     return 0
   }
@@ -135,9 +137,7 @@ export async function start(
   }
   const { mqtt, control } = ports
   announce(context, config, broker, { log, mqtt, control, console: console?.port, token })
-  const secured = broker.listeners.find(({ name }) => name === SECURE_LISTENER)
-  if (secure !== undefined && secured !== undefined)
-    context.log(`\n${secure.clients(secured.port)}`)
+  secure?.announce(broker.listeners, log)
   context.ready?.((question) => reportOf(broker, question))
   const signal = await Promise.race([stopSignal, failure])
   log.info('Stopping', { signal })
@@ -214,13 +214,13 @@ function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address
 function configurationOf(
   context: CommandContext,
   { options, operands }: Arguments<typeof startDeclaration>,
-  secure: readonly string[] = [],
+  secure?: SecureWishes,
 ): BrokerConfig {
-  const set = [...secure, ...options.set]
+  const set = [...(secure?.set ?? []), ...options.set]
   if (options['control-port'] !== undefined) set.unshift(...CONTROLLED)
   if (options['log-level'] !== undefined) set.push(`samsa.log.level=${options['log-level']}`)
   if (options['log-format'] !== undefined) set.push(`samsa.log.format=${options['log-format']}`)
-  return loadConfiguration(context, operands[0], { ...options, set })
+  return loadConfiguration(context, operands[0], { ...options, ...secure, set })
 }
 
 interface Announced {

@@ -37,6 +37,8 @@ export interface ConfigInput {
   readonly set?: readonly string[]
   /** Port of the first listener that is not the controller's, over all sources. */
   readonly port?: number
+  /** The value of `listeners` where nobody sets it, over that of any profile. */
+  readonly defaultListeners?: string | undefined
   /** Makes an unknown key in the file an error. */
   readonly strict?: boolean
 }
@@ -78,6 +80,9 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   if (input.file) gatherFile(gathered, input.file, input.strict ?? false)
   gatherEnvironment(gathered, input.environment ?? {})
   for (const assignment of input.set ?? []) gatherAssignment(gathered, assignment)
+  if (input.defaultListeners !== undefined && !gathered.settings.has('listeners')) {
+    gathered.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
+  }
   const isFromAdvertised = listenOnAdvertised(gathered)
   applyContainer(gathered)
   applyProfile(gathered)

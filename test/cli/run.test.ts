@@ -45,6 +45,7 @@ test('a command that has to log in finds how, and nothing of it stays', async ()
   const removed = []
   const machine = {
     names: () => ['localhost'],
+    absolute: (path) => path,
     keepSecret: (path, text) => void files.set(path, text),
     temporary: () => ({ path: '/tmp/samsa-1', remove: () => removed.push('/tmp/samsa-1') }),
   }
