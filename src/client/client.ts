@@ -3,6 +3,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
+import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import { BufferPool } from '../net/buffer-pool.ts'
@@ -37,6 +38,8 @@ export type ClusterMetadata = ResponseOf<typeof Metadata>
 /** Replies are at most this long: fetch.max.bytes and what stands around it. */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
 const RETRY_MS = 50
+/** DescribeCluster's endpoint type. */
+const CONTROLLERS = 2
 
 /** Connects to the first bootstrap address that answers. Rejects with ClientError NO_BROKER. */
 export async function connectClient(options: ClientOptions): Promise<Client> {
@@ -113,7 +116,7 @@ export class Client {
   /** The connection to a node; made if it is not there. */
   async link(to: SendOptions['to'] = 'any'): Promise<Link> {
     if (to === 'any') return this.bootstrap()
-    if (!this.#brokers.has(to === 'controller' ? this.#controllerId : to)) await this.metadata([])
+    if (!this.#brokers.has(to === 'controller' ? this.#controllerId : to)) await this.#findNodes()
     const nodeId = to === 'controller' ? this.#controllerId : to
     const address = this.#brokers.get(nodeId)
     if (address === undefined) {
@@ -126,6 +129,20 @@ export class Client {
       this.#forgetLeader(nodeId)
       throw this.#unreachable(address, error)
     }
+  }
+
+  /** The bootstrap address is that of a controller, which serves no Metadata (KIP-919). */
+  async isAtControllers(): Promise<boolean> {
+    return (await this.bootstrap()).range(Metadata) === undefined
+  }
+
+  async #findNodes(): Promise<void> {
+    if (!(await this.isAtControllers())) return void (await this.metadata([]))
+    const draft = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS }
+    const { errorCode, brokers, controllerId } = await this.send(DescribeCluster, draft)
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeCluster')
+    this.#brokers = new Map(brokers.map(({ brokerId, host, port }) => [brokerId, { host, port }]))
+    this.#controllerId = controllerId
   }
 
   /** A broker that is down never answers NOT_LEADER_OR_FOLLOWER: its topics are asked for anew. */

@@ -262,7 +262,9 @@ export async function alterSettings(
     ...deleted.map((key) => ({ name: key, configOperation: DELETE, value: null })),
   ]
   const resources = [{ resourceType, resourceName: name, configs: changes }]
-  const to = nodeFor(type as ResourceType, name)
+  const node = nodeFor(type as ResourceType, name)
+  // Brokers pass a change on; of the controllers only the active one takes it.
+  const to = (await client.isAtControllers()) ? 'controller' : node
   const reply = await client.send(
     IncrementalAlterConfigs,
     { resources, validateOnly: false },
