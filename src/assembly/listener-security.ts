@@ -111,10 +111,10 @@ function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string)
 }
 
 function nameByCertificate(connection: Connection, map: MapName): void {
-  const { peerSubject } = connection.socket
-  if (peerSubject === undefined) return
+  const { peerCertificate } = connection.socket
+  if (peerCertificate === undefined) return
   try {
-    connection.principal = { type: 'User', name: map(distinguishedName(peerSubject)) }
+    connection.principal = { type: 'User', name: map(distinguishedName(peerCertificate)) }
   } catch (error) {
     connection.refuse((error as Error).message)
   }

@@ -94,7 +94,7 @@ async function entrance(
     const tls = hasTls ? { tls: storedTls(context, config, name), refused } : undefined
     if (protocol === 'SSL') {
       const map = principalMapping(value('ssl.principal.mapping.rules'))
-      return { tls, identify: ({ peerSubject }) => certified(peerSubject, map) }
+      return { tls, identify: ({ peerCertificate }) => certified(peerCertificate, map) }
     }
     const path = config.get('samsa.jaas.file')
     const jaasFile = path === null ? undefined : read(path)?.toString('utf8')
@@ -127,12 +127,12 @@ async function entrance(
 }
 
 function certified(
-  peerSubject: string | undefined,
+  peerCertificate: Uint8Array | undefined,
   map: (name: string) => string,
 ): ReturnType<Guard['identify']> {
-  if (peerSubject === undefined) return ANONYMOUS
+  if (peerCertificate === undefined) return ANONYMOUS
   try {
-    return { type: 'User', name: map(distinguishedName(peerSubject)) }
+    return { type: 'User', name: map(distinguishedName(peerCertificate)) }
   } catch {
     // No rule names this certificate.
     return undefined

@@ -45,9 +45,8 @@ export interface SocketEvents {
 
 export interface Socket {
   readonly id: number
-  /** Subject of the certificate that the peer has shown, a line for each part. Known when the
-   * socket is secured. */
-  readonly peerSubject?: string
+  /** The certificate that the peer has shown, in DER. Known when the socket is secured. */
+  readonly peerCertificate?: Uint8Array
   /** Of a TLS listener, which hands a socket over before its handshake: `run` is called behind the
    * handshake and before the first bytes, or never. A paused socket begins no handshake. */
   whenSecured?(run: () => void): void

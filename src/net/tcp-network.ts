@@ -192,8 +192,8 @@ class TcpNetwork implements Network {
 
   #secured(raw: TLSSocket): Secured {
     const socket = this.#overTls(raw)
-    const peerSubject = raw.getPeerX509Certificate()?.subject
-    return { socket, peerSubject, begin: (events) => this.#begin(socket, raw, events) }
+    const peerCertificate = raw.getPeerX509Certificate()?.raw
+    return { socket, peerCertificate, begin: (events) => this.#begin(socket, raw, events) }
   }
 
   #overTls(raw: TLSSocket): TcpSocket {

@@ -14,7 +14,7 @@ const HANDSHAKE_MS = 30_000
 /** The connection behind its handshake. */
 export interface Secured {
   readonly socket: TcpSocket
-  readonly peerSubject: string | undefined
+  readonly peerCertificate: Uint8Array | undefined
   /** Tells `events` from now on, and begins to read unless the socket is paused. */
   begin(events: SocketEvents): void
 }
@@ -33,7 +33,7 @@ export class TlsSocket implements Socket {
   readonly id: number
   readonly local: Address
   readonly remote: Address
-  peerSubject?: string
+  peerCertificate?: Uint8Array
   /** The TCP connection. */
   readonly #carrier: NodeSocket
   readonly #around: TlsSocketSurroundings
@@ -130,11 +130,11 @@ export class TlsSocket implements Socket {
   }
 
   #secured(secured: Secured): void {
-    const { socket, peerSubject } = secured
+    const { socket, peerCertificate } = secured
     this.#state = 'secured'
     this.#patience?.cancel()
     this.#inner = socket
-    if (peerSubject !== undefined) this.peerSubject = peerSubject
+    if (peerCertificate !== undefined) this.peerCertificate = peerCertificate
     if (this.#isPaused) socket.pause()
     // Bytes are told in a later tick, behind everything that follows here.
     secured.begin(this.#events!)

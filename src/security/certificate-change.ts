@@ -86,7 +86,7 @@ function parsed(pems: readonly string[]): X509Certificate[] {
 }
 
 function subjectOf(certificate: X509Certificate): string {
-  return distinguishedName(certificate.subject ?? '')
+  return distinguishedName(certificate.raw)
 }
 
 /** Java compares names without case and without runs of spaces. */

@@ -2,51 +2,60 @@
 // (RFC 2253), shortened by ssl.principal.mapping.rules (KIP-371).
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { usageFailure } from '../config/start-failure.ts'
+import { identifier, parseValue, part, type Value } from './asn1.ts'
+import { inner } from './der.ts'
 
 /** The attributes that Java names; others stand as numbers with their encoded value. */
-const NAMED = new Set(['CN', 'C', 'L', 'ST', 'O', 'OU', 'STREET', 'DC', 'UID'])
-const NUMBERS: Readonly<Record<string, string>> = {
-  emailAddress: '1.2.840.113549.1.9.1',
-  serialNumber: '2.5.4.5',
-  SN: '2.5.4.4',
-  GN: '2.5.4.42',
-  title: '2.5.4.12',
-  postalCode: '2.5.4.17',
-  dnQualifier: '2.5.4.46',
-  organizationIdentifier: '2.5.4.97',
-}
+const NAMED: ReadonlyMap<string, string> = new Map([
+  ['2.5.4.3', 'CN'],
+  ['2.5.4.6', 'C'],
+  ['2.5.4.7', 'L'],
+  ['2.5.4.8', 'ST'],
+  ['2.5.4.9', 'STREET'],
+  ['2.5.4.10', 'O'],
+  ['2.5.4.11', 'OU'],
+  ['0.9.2342.19200300.100.1.1', 'UID'],
+  ['0.9.2342.19200300.100.1.25', 'DC'],
+])
+const VERSION = 0xa0
+/** In a certificate without a version. */
+const SUBJECT_PLACE = 4
 const UTF8_STRING = 0x0c
-const PRINTABLE_STRING = 0x13
-const IA5_STRING = 0x16
+const BMP_STRING = 0x1e
+/** Printable, Teletex, IA5 and General strings. */
+const ONE_BYTE_STRINGS = [0x13, 0x14, 0x16, 0x1b]
 
-/** `subject` has a line for each part, in the order of the certificate; Java begins with the last.
- * */
-export function distinguishedName(subject: string): string {
-  const parts = subject.split('\n').filter((line) => line !== '')
-  return parts
+/** Of a certificate in DER. OpenSSL's text of a subject would not do: it has lost how each value
+ * was encoded. Java begins with the last part. Throws StoreError. */
+export function distinguishedName(certificate: Uint8Array): string {
+  const signed = part(parseValue(Buffer.from(certificate)), 0)
+  const subject = part(signed, SUBJECT_PLACE + (part(signed, 0).tag === VERSION ? 1 : 0))
+  return subject.parts
     .toReversed()
-    .map((part) =>
-      part
-        .split(/(?<!\\)\+(?=[\w.]+=)/)
-        .map(attribute)
-        .join('+'),
-    )
+    .map(({ parts }) => parts.map(attribute).join('+'))
     .join(',')
 }
 
-function attribute(text: string): string {
-  const equals = text.indexOf('=')
-  const type = text.slice(0, equals).trim()
-  if (NAMED.has(type.toUpperCase())) return `${type.toUpperCase()}${text.slice(equals)}`
-  const value = Buffer.from(text.slice(equals + 1).replace(/\\(.)/g, '$1'))
-  const tag =
-    type === 'emailAddress'
-      ? IA5_STRING
-      : /^[A-Za-z0-9 '()+,\-./:=?]*$/.test(value.toString())
-        ? PRINTABLE_STRING
-        : UTF8_STRING
-  const encoded = Buffer.concat([Buffer.from([tag, value.length]), value])
-  return `${NUMBERS[type] ?? type}=#${encoded.toString('hex')}`
+function attribute(pair: Value): string {
+  const type = identifier(part(pair, 0))
+  const value = part(pair, 1)
+  const name = NAMED.get(type)
+  const text = name === undefined ? undefined : textOf(value)
+  if (text === undefined) {
+    return `${name ?? type}=#${inner(value.tag, value.content).toString('hex')}`
+  }
+  const escaped = text
+    .replaceAll(/[,=+<>#;"\\]/g, '\\$&')
+    .replaceAll('\0', '\\00')
+    .replaceAll(/^[ \r]+|(?<![ \r])[ \r]+$/g, (ends) => ends.replaceAll(/[ \r]/g, '\\$&'))
+  return `${name}=${escaped}`
+}
+
+function textOf({ tag, content }: Value): string | undefined {
+  if (tag === UTF8_STRING) return content.toString('utf8')
+  if (ONE_BYTE_STRINGS.includes(tag)) return content.toString('latin1')
+  if (tag !== BMP_STRING || content.length % 2 !== 0) return undefined
+  return Buffer.from(content).swap16().toString('utf16le')
 }
 
 /** Throws where no rule fits, or where it cannot be said whether one does. */

@@ -46,8 +46,8 @@ export function tooWeakForJava(der: Buffer): string | undefined {
 
 /** For sentences. A certificate with alternative names needs no subject. */
 export function nameOf(certificate: X509Certificate): string {
-  const subject = certificate.subject as string | undefined
-  return subject ? `the certificate of ${distinguishedName(subject)}` : 'a certificate'
+  const subject = distinguishedName(certificate.raw)
+  return subject ? `the certificate of ${subject}` : 'a certificate'
 }
 
 /** Nothing is known of a kind of key that is newer than this OpenSSL. */

@@ -1,5 +1,6 @@
 // Connections as they really come to a listener, with and without TLS: those that say nothing,
 // stop in the handshake or leave while they wait. Real sockets, virtual time.
+import { X509Certificate } from 'node:crypto'
 import { connect as connectTls } from 'node:tls'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
@@ -172,7 +173,7 @@ describe.each(['requested', 'required'])('where a certificate is %s', (clientCer
     const subjects: string[] = []
     const { ask, until } = await start({
       shows: { clientCertificate, trusted: [authority] },
-      admit: ({ socket }) => subjects.push(socket.peerSubject),
+      admit: ({ socket }) => subjects.push(new X509Certificate(socket.peerCertificate).subject),
     })
     const client = ask(shown)
     await until(() => client.isClosed)

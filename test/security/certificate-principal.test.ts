@@ -1,10 +1,28 @@
 import { expect, test } from 'vitest'
 import { distinguishedName, principalMapping } from '../../src/security/certificate-principal.ts'
 
-test('a name has the order and the attributes of Java', () => {
-  expect(distinguishedName('C=DE\nO=A\\, B\nOU=x+CN=y')).toBe('OU=x+CN=y,O=A\\, B,C=DE')
-  expect(distinguishedName('CN=me\nemailAddress=a@b.c')).toBe(
-    '1.2.840.113549.1.9.1=#16056140622e63,CN=me',
+/** Made by OpenSSL, with every kind of attribute in its subject. */
+const CERTIFICATE = `
+MIICzzCCAnWgAwIBAgIUIbrx3ibB6oJInqm1ofWJF6vwcQUwCgYIKoZIzj0EAwIw
+gbsxEzARBgoJkiaJk/IsZAEZFgNvcmcxCzAJBgNVBAYTAkRFMSEwCgYDVQQLDANi
+PWMwEwYDVQQKDAxNw7xsbGVyLCAiQSIxEDAOBgNVBAkMB3g7eSM8ej4xCzAJBgNV
+BAwMAkRyMQswCQYDVQQrDAJBQjEKMAgGA1UEBRMBNzEUMBIGCSqGSIb3DQEJARYF
+YUBiLmMxETAPBgoJkiaJk/IsZAEBDAF1MRMwEQYDVQQDDAogIGFsIGljZSAgMCAX
+DTI2MTIyNTE4NTczMVoYDzIxMjYxMjAxMTg1NzMxWjCBuzETMBEGCgmSJomT8ixk
+ARkWA29yZzELMAkGA1UEBhMCREUxITAKBgNVBAsMA2I9YzATBgNVBAoMDE3DvGxs
+ZXIsICJBIjEQMA4GA1UECQwHeDt5Izx6PjELMAkGA1UEDAwCRHIxCzAJBgNVBCsM
+AkFCMQowCAYDVQQFEwE3MRQwEgYJKoZIhvcNAQkBFgVhQGIuYzERMA8GCgmSJomT
+8ixkAQEMAXUxEzARBgNVBAMMCiAgYWwgaWNlICAwWTATBgcqhkjOPQIBBggqhkjO
+PQMBBwNCAAS7UO35p09GY4vbgtVr566gIkloXT6KgWJt8Q6PTUbFZmkFU3hIuIXA
+jYlrL1EcjA3q5hC6fnk2YiZPvz+2MEh4o1MwUTAdBgNVHQ4EFgQU4kAOAmvVW9ZX
+iaj4cTQOx5/2U9kwHwYDVR0jBBgwFoAU4kAOAmvVW9ZXiaj4cTQOx5/2U9kwDwYD
+VR0TAQH/BAUwAwEB/zAKBggqhkjOPQQDAgNIADBFAiAS0tt3BbQS7aR8AbmN3yjp
+PDNxM8QBqICq4ykIW6yi/AIhAOwRU9pN4h5XzerIb0D3TRgugMDAJBbU/snZ2qOI
+NozU`
+
+test('a name has the order, the attributes and the escapes that Java 17 gave it', () => {
+  expect(distinguishedName(Buffer.from(CERTIFICATE, 'base64'))).toBe(
+    'CN=\\ \\ al ice\\ \\ ,UID=u,1.2.840.113549.1.9.1=#16056140622e63,2.5.4.5=#130137,2.5.4.43=#0c024142,2.5.4.12=#0c024472,STREET=x\\;y\\#\\<z\\>,OU=b\\=c+O=Müller\\, \\"A\\",C=DE,DC=org',
   )
 })
 

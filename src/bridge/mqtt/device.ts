@@ -271,8 +271,8 @@ export class Device implements Occupant {
   #logIn({ username, password }: IConnectPacket): boolean {
     const { guard } = this.#around
     if (guard === undefined) return true
-    const { peerSubject, remote } = this.#socket
-    const login = { username, password: password?.toString(), peerSubject }
+    const { peerCertificate, remote } = this.#socket
+    const login = { username, password: password?.toString(), peerCertificate }
     const principal = guard.identify(login)
     if (principal !== undefined) {
       this.principal = principal

@@ -8,8 +8,8 @@ import type { TlsListening } from '../../net/tls-server.ts'
 export interface DeviceLogin {
   readonly username: string | undefined
   readonly password: string | undefined
-  /** Subject of its certificate, a line for each part. */
-  readonly peerSubject: string | undefined
+  /** In DER. */
+  readonly peerCertificate: Uint8Array | undefined
 }
 
 /** What somebody may do with Kafka topics. Each call goes by the rights of that moment. */
