@@ -55,6 +55,8 @@ export interface Opened {
 }
 
 const CONNECT_TIMEOUT_MS = 10_000
+/** A device that has left is not seen while it waits. A Kafka client is closed as idle by then. */
+const LONGEST_WAIT_MS = 600_000
 const ACCEPTED = 0
 const IDENTIFIER_REJECTED = 2
 const BAD_USER_NAME_OR_PASSWORD = 4
@@ -181,7 +183,7 @@ export class Device implements Occupant {
   #wait(ms = 0): void {
     if (ms === 0 || this.link.isClosed()) return
     const { clock, deadlines } = this.#around
-    const untilMs = clock.monotonic() + ms
+    const untilMs = clock.monotonic() + Math.min(ms, LONGEST_WAIT_MS)
     if (this.#throttle !== undefined) {
       if (untilMs <= this.#throttle.untilMs) return
       deadlines.cancel(this.#throttle.end)

@@ -41,8 +41,14 @@ export class Intake {
   /** While it is throttled the connection is not read; what has come is acknowledged. */
   throttle(isThrottled: boolean): void {
     this.#isThrottled = isThrottled
-    if (isThrottled) this.#pause()
-    else this.#resume()
+    if (isThrottled) {
+      this.#pause()
+      this.#link.hold()
+      return
+    }
+    // What was held may exceed the quota again.
+    this.#link.release()
+    this.#resume()
   }
 
   /** `acknowledging` is called just before the acknowledgement leaves. */

@@ -19,6 +19,7 @@ export interface PacketLinkOptions {
 /** After end() a peer that takes nothing any more is cut off. */
 const LINGER_MS = 5000
 const PEER_ENDED = 'the other side closed the connection'
+const NOTHING = Buffer.alloc(0)
 const PUBACK = 0x40
 const PUBREC = 0x50
 
@@ -33,6 +34,7 @@ export class PacketLink implements SocketEvents {
   #reason: string | null = null
   #isTold = false
   #isSilent = true
+  #hasPeerEnded = false
   #linger: Alarm | null = null
   /** Packets that were received, for keep-alives. */
   receivedCount = 0
@@ -87,6 +89,19 @@ export class PacketLink implements SocketEvents {
     if (!this.#isClosed) this.#socket?.resume()
   }
 
+  /** Packets that have arrived are not told for now, and neither is the end behind them. The
+   * caller pauses the link, which bounds them. */
+  hold(): void {
+    this.#cutter.isHolding = true
+  }
+
+  /** Tells what was held, before it returns. */
+  release(): void {
+    this.#cutter.isHolding = false
+    this.bytes(NOTHING)
+    if (this.#hasPeerEnded) this.ended()
+  }
+
   /** Sends what is left, then closes. */
   end(): void {
     if (this.#isClosed) return
@@ -134,7 +149,8 @@ export class PacketLink implements SocketEvents {
   }
 
   ended(): void {
-    this.destroy(PEER_ENDED)
+    this.#hasPeerEnded = true
+    if (!this.#cutter.isHolding) this.destroy(PEER_ENDED)
   }
 
   closed(error: Error | null): void {

@@ -82,6 +82,8 @@ function refuseLevel(bytes: Buffer): void {
 /** Cuts a stream of bytes into packets. */
 export class PacketCutter {
   readonly #maxBytes: number
+  /** While it is set, whole packets are kept too: the next offer takes them. */
+  isHolding = false
   /** The beginning of a packet whose end has not come yet. */
   #rest: Buffer | null = null
   #length = 0
@@ -95,7 +97,7 @@ export class PacketCutter {
   offer(chunk: Buffer, take: (packet: Buffer) => boolean): void {
     const bytes = this.#rest === null ? chunk : this.#append(chunk)
     let at = 0
-    for (;;) {
+    while (!this.isHolding) {
       const size = packetSize(bytes, at)
       if (size > this.#maxBytes) {
         const what = `a packet of ${size} bytes is over the limit of ${this.#maxBytes}`

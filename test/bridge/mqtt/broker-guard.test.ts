@@ -149,6 +149,18 @@ describe('byte rates', () => {
     expect(await timeToPublish(await device('bob'), 8)).toBeLessThan(1000)
   })
 
+  test('messages that come in one piece wait each for its time, and none is lost', async () => {
+    const { bench, port, limit, device, timeUntil } = await start()
+    limit('producer_byte_rate', 1000)
+    const alice = await device('alice')
+    for (let sent = 0; sent < 30; sent++) alice.publish('a1/x', 'x'.repeat(996), 0)
+    alice.link.end()
+    bench.settle()
+    expect(port.traffic().received).toBe(11)
+    expect(await timeUntil(() => port.traffic().delivered === 30)).toBeGreaterThan(10_000)
+    await timeUntil(() => port.connections() === 0)
+  })
+
   test('a new connection goes on waiting, and wills count', async () => {
     const { bench, limit, device, timeToPublish } = await start()
     limit('producer_byte_rate', 1000)
