@@ -150,11 +150,24 @@ test('a broker whose altered store is gone starts with the configured one, and s
   await bench.pass(5000)
   expect(bench.shown(PORT)).toBe(OWN.certificate)
   expect(bench.lines.filter((line) => line.includes('/new.pem'))).toEqual([
-    expect.stringContaining('PLAINTEXT starts with its stores from before AlterConfigs'),
+    expect.stringContaining('PLAINTEXT starts without a store of AlterConfigs'),
   ])
   bench.put(1, { '/new.pem': RENEWED.store })
   await bench.pass(2100)
   expect(bench.shown(PORT)).toBe(RENEWED.certificate)
+})
+
+test('a key store that is gone brings back no authority that was taken out', async () => {
+  const bench = await start()
+  const both = AUTHORITY.certificate + OTHER.certificate
+  bench.put(1, { '/trust.pem': both, '/new.pem': RENEWED.store, '/one.pem': AUTHORITY.certificate })
+  await bench.alter(1, { ...NEW_KEY, [TRUST_STORE]: '/one.pem' })
+  await bench.stop(1)
+  bench.disk(1).unlink('/new.pem')
+  bench.boot(1)
+  await bench.running(1)
+  expect(bench.shown(PORT)).toBe(OWN.certificate)
+  expect(bench.served.get(PORT).trusted).toEqual([AUTHORITY.certificate.trim()])
 })
 
 test('a file that is half written changes nothing, and holds up no other change', async () => {

@@ -2,7 +2,7 @@
 // follow AlterConfigs and the files. Stores that are refused leave those in use in place, with one
 // line in the log. It opens no connection: listeners and ways to other nodes ask it.
 import { controllerListener, interBrokerListener, isAlone } from '../config/inter-broker.ts'
-import { type ConfigLayers, type Overrides, staticLayers } from '../config/layers.ts'
+import { type ConfigLayers, type Overrides } from '../config/layers.ts'
 import { listenerPrefix, listenerValues } from '../config/listener-values.ts'
 import type { Certificates } from '../handlers/node.ts'
 import type { ServerTls } from '../net/tls-server.ts'
@@ -12,8 +12,9 @@ import { type ReadFile, storeReader } from '../security/configured-stores.ts'
 import {
   listenerStamp,
   type ListenerTls,
-  listenerTls,
+  nodeTls,
   serverTls,
+  startingTls,
 } from '../security/listener-tls.ts'
 import { StoreError } from '../security/stores.ts'
 import type { Surroundings } from './surroundings.ts'
@@ -106,16 +107,12 @@ export class NodeCertificates implements Certificates {
     )
   }
 
-  /** Nobody could take back an altered value if it ended the start. */
   #first(name: string): Held {
     const stamp = this.#stamp(name)
-    const found = this.#load(name, this.#layers)
-    const inUse =
-      found instanceof StoreError ? this.#load(name, staticLayers(this.#on.config)) : found
-    if (inUse instanceof StoreError) throw found
-    const refusal = found instanceof StoreError ? found.message : undefined
+    const { tls: inUse, passedOver } = startingTls(this.#layers, name, this.#read)
+    const [found, refusal] = [passedOver ?? inUse, passedOver?.message]
     if (refusal !== undefined) {
-      this.#on.log.warn(`${name} starts with its stores from before AlterConfigs: ${refusal}`)
+      this.#on.log.warn(`${name} starts without a store of AlterConfigs: ${refusal}`)
     }
     const held = { inUse, stamp, found, refusal, watchers: [] }
     if (this.#held.size === 0) this.#checkFilesLater()
@@ -191,9 +188,7 @@ export class NodeCertificates implements Certificates {
 
   #load(name: string, layers: ConfigLayers): ListenerTls | StoreError {
     try {
-      const tls = listenerTls(listenerValues(layers, name), this.#read)
-      if (this.#on.config.listeners.some((own) => own.name === name)) serverTls(tls)
-      return tls
+      return nodeTls(layers, name, this.#read)
     } catch (error) {
       if (error instanceof StoreError) return error
       throw error

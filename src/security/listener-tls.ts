@@ -1,6 +1,7 @@
 // The TLS settings of a listener: from keys of the configuration, and the stores that they name, to
 // what a handshake needs. Messages are sentences for people and hold no secret.
-import type { ListenerValue } from '../config/listener-values.ts'
+import { type ConfigLayers, staticLayers } from '../config/layers.ts'
+import { type ListenerValue, listenerValues } from '../config/listener-values.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import type { ServerTls } from '../net/tls-server.ts'
 import { clientTls, type ReadFile, stampOf, usable } from './configured-stores.ts'
@@ -13,7 +14,7 @@ const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 
 /** It has no key where none is configured: a node that only connects may do without. Throws
  * StoreError with a whole sentence. */
-export function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
+function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
   const stores = clientTls(value, read)
   const versions = VERSIONS.filter((version) => value('ssl.enabled.protocols').includes(version))
   const [minVersion, maxVersion] = [versions[0], versions.at(-1)]
@@ -42,7 +43,39 @@ export function serverTls(tls: ListenerTls): ServerTls {
   throw new StoreError('ssl.keystore.location is not set: TLS needs a key and its certificate')
 }
 
-/** Changes with everything that `listenerTls` reads. */
+/** Nobody could take back an altered value if it ended the start. So a store that cannot be read
+ * gives way to the configured one, and the other altered values stay. `passedOver` says why. Throws
+ * StoreError. */
+export function startingTls(
+  layers: ConfigLayers,
+  listener: string,
+  read: ReadFile,
+): { readonly tls: ListenerTls; readonly passedOver: StoreError | undefined } {
+  const without = (keys: RegExp): ConfigLayers => {
+    const kept = [...layers.brokerOverrides].filter(([name]) => !keys.test(name))
+    return { ...layers, brokerOverrides: new Map(kept) }
+  }
+  const stores = [/\.ssl\.key/, /\.ssl\.truststore/, /\.ssl\.(key|truststore)/]
+  let passedOver: StoreError | undefined
+  for (const tried of [layers, ...stores.map(without), staticLayers(layers.broker)]) {
+    try {
+      return { tls: nodeTls(tried, listener, read), passedOver }
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+      passedOver ??= error
+    }
+  }
+  throw passedOver!
+}
+
+/** With a key where the node itself has the listener. Throws StoreError. */
+export function nodeTls(layers: ConfigLayers, listener: string, read: ReadFile): ListenerTls {
+  const tls = listenerTls(listenerValues(layers, listener), read)
+  if (layers.broker.listeners.some(({ name }) => name === listener)) serverTls(tls)
+  return tls
+}
+
+/** Changes with everything that `nodeTls` reads. */
 export function listenerStamp(value: ListenerValue, read: ReadFile): string {
   const rules = [
     value('ssl.client.auth'),

@@ -10,7 +10,9 @@ const MOST_REASONS = 10
 /** Nobody is there to refuse anything. */
 const ABSENT = /^(ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|ETIMEDOUT|EADDRNOTAVAIL)/
 /** With TLS 1.3 a client has finished before its certificate is looked at. */
-const CLOSED = 'it closed the connection before its first answer, and its own log says why'
+const CLOSED =
+  'it closed the connection before its first answer; if it asks for a certificate, it may not ' +
+  'accept that of this node'
 
 interface Refusals {
   /** Monotonic time of the first. */
