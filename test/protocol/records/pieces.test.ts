@@ -11,6 +11,7 @@ import {
   PieceDecoder,
   unfoldsToMore,
 } from '../../../protocol/records/compression/codecs.ts'
+import { zstdEncode } from '../../../protocol/records/compression/zstd-encode.ts'
 import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
 import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite-pieces.ts'
 import { walkPieces } from '../../../protocol/records/record-pieces.ts'
@@ -18,7 +19,8 @@ import { RecordCursor } from '../../../protocol/records/record.ts'
 import { runsOf } from '../../support/seeds.ts'
 
 const MB = 1024 * 1024
-const COMPRESSING = [1, 2, 3, 4]
+const ZSTD = 4
+const COMPRESSING = [1, 2, 3, ZSTD]
 const codecs = new Codecs()
 
 /** All output, what it took at most, and in how many pieces it came. */
@@ -72,7 +74,9 @@ describe('a decoder in pieces', () => {
   test.each(COMPRESSING)(
     'holds a few megabytes of 24, and stops at the cap (codec %i)',
     (codec) => {
-      const packed = codecs.compress(codec, Buffer.alloc(24 * MB, 'some text, '))
+      const text = Buffer.alloc(24 * MB, 'some text, ')
+      // The same frame on every Node: the zstd of newer ones asks its reader for a larger window.
+      const packed = codec === ZSTD ? zstdEncode(text) : codecs.compress(codec, text)
       const all = inPieces(codec, packed, 24 * MB)
       expect([all.fault, all.output.length]).toEqual([undefined, 24 * MB])
       expect(all.room).toBeLessThanOrEqual(4 * MB)
@@ -84,6 +88,14 @@ describe('a decoder in pieces', () => {
       expect(unfoldsToMore(codec, packed, 25 * MB)).toBe(false)
     },
   )
+
+  test('holds twice the window that a zstd frame asks for, and a block', () => {
+    const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
+    // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default level.
+    packed[5] = 11 << 3
+    const { fault, output, room } = inPieces(ZSTD, packed, 24 * MB)
+    expect([fault, output.length, room]).toEqual([undefined, 24 * MB, 5.25 * MB])
+  })
 
   test.each(COMPRESSING)('survives flipped bits and cuts (codec %i)', (codec) => {
     const packed = Buffer.from(codecs.compress(codec, Buffer.alloc(9000, 'some text, ')))
