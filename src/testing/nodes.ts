@@ -124,6 +124,8 @@ export class Nodes {
     return [
       `node.id=${id}`,
       'samsa.cluster.id=dGVzdHMtb2Ytc2Ftc2EtMQ',
+      // As for one broker: with Apache Kafka's defaults each new group waits three seconds.
+      'samsa.profile=development',
       'process.roles=broker,controller',
       `controller.quorum.voters=${ids.map((voter) => `${voter}@127.0.0.1:${voter}`).join(',')}`,
       'controller.listener.names=CONTROLLER',
