@@ -33,7 +33,7 @@ export default defineConfig({
       { find: /^samsa\/(protocol|storage)$/, replacement: path.resolve('$1/index.ts') },
       { find: /^samsa\/(streams|testing)$/, replacement: path.resolve('src/$1/index.ts') },
       {
-        find: /^samsa\/testing\/(jest|node|vitest)$/,
+        find: /^samsa\/testing\/(jest|node|remote|vitest)$/,
         replacement: path.resolve('src/testing/$1.ts'),
       },
     ],

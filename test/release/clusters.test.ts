@@ -57,45 +57,50 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
   }
 }
 
-test('three nodes that were killed have their transactions, and end the open one', async () => {
-  const { bench, contents, links } = found('9b417b4/cluster')
-  for (const id of [1, 2, 3]) bench.boot(id)
-  for (const id of [1, 2, 3]) expect((await bench.running(id)).clusterId).toBe(contents.clusterId)
-  for (const [topic, values] of Object.entries(contents.committed)) {
-    await expectValues(links, topic, values)
-  }
-  for (const [groupId, topics] of Object.entries(contents.groups)) {
-    const draft = { groups: [{ groupId, topics: null }], requireStable: false }
-    let offsets: unknown
-    await links.settled(
-      () => links.coordinatorOf(0, groupId),
-      async (to) => {
-        const group = (await links.ask(to, OffsetFetch, 8, draft))?.groups[0]
-        offsets = Object.fromEntries(
-          (group?.topics ?? []).map(({ name, partitions }) => [
-            name,
-            Object.fromEntries(
-              partitions.map(({ partitionIndex, committedOffset }) => [
-                partitionIndex,
-                committedOffset,
-              ]),
-            ),
-          ]),
-        )
-        return group?.errorCode
-      },
-    )
-    expect(offsets).toEqual(topics)
-  }
-  // The next producer of that id fences the one that is gone, and readers go on behind it.
-  const producer = new TxnClient(links, contents.open!, false)
-  expect(await producer.init(TIMEOUT_MS)).toBe(errors.NONE)
-  expect(await producer.write('orders', 0, 'next')).toBe(errors.NONE)
-  expect(await producer.end(true)).toBe(errors.NONE)
-  const [first] = contents.committed['orders']!
-  await expectValues(links, 'orders', [[...first!, 'next']])
-  expect(bench.failures).toEqual([])
-})
+const KILLED = ['9b417b4/cluster', 'cef1a64/cluster']
+
+test.each(KILLED)(
+  'three killed nodes have their transactions, and end the open one (%s)',
+  async (name) => {
+    const { bench, contents, links } = found(name)
+    for (const id of [1, 2, 3]) bench.boot(id)
+    for (const id of [1, 2, 3]) expect((await bench.running(id)).clusterId).toBe(contents.clusterId)
+    for (const [topic, values] of Object.entries(contents.committed)) {
+      await expectValues(links, topic, values)
+    }
+    for (const [groupId, topics] of Object.entries(contents.groups)) {
+      const draft = { groups: [{ groupId, topics: null }], requireStable: false }
+      let offsets: unknown
+      await links.settled(
+        () => links.coordinatorOf(0, groupId),
+        async (to) => {
+          const group = (await links.ask(to, OffsetFetch, 8, draft))?.groups[0]
+          offsets = Object.fromEntries(
+            (group?.topics ?? []).map(({ name, partitions }) => [
+              name,
+              Object.fromEntries(
+                partitions.map(({ partitionIndex, committedOffset }) => [
+                  partitionIndex,
+                  committedOffset,
+                ]),
+              ),
+            ]),
+          )
+          return group?.errorCode
+        },
+      )
+      expect(offsets).toEqual(topics)
+    }
+    // The next producer of that id fences the one that is gone, and readers go on behind it.
+    const producer = new TxnClient(links, contents.open!, false)
+    expect(await producer.init(TIMEOUT_MS)).toBe(errors.NONE)
+    expect(await producer.write('orders', 0, 'next')).toBe(errors.NONE)
+    expect(await producer.end(true)).toBe(errors.NONE)
+    const [first] = contents.committed['orders']!
+    await expectValues(links, 'orders', [[...first!, 'next']])
+    expect(bench.failures).toEqual([])
+  },
+)
 
 test('new voters that were killed begin no cluster without the node that has the records', async () => {
   const { bench, contents, links } = found('9b417b4/growing')
