@@ -98,7 +98,8 @@ test('a suite in another process drives the broker, and starts further ones', as
   await kafka.reset()
 
   const body = JSON.stringify({ name: 'second', topics: { prices: 1 } })
-  expect((await fetch(`${controlUrl}/clusters`, { method: 'POST', body })).status).toBe(200)
+  const start = { method: 'POST', headers: { 'content-type': 'application/json' }, body }
+  expect((await fetch(`${controlUrl}/clusters`, start)).status).toBe(200)
   expect(await (await fetch(`${controlUrl}/clusters`)).json()).toMatchObject([{ name: 'second' }])
   expect((await fetch(`${controlUrl}/clusters/second`, { method: 'DELETE' })).status).toBe(204)
   broker.context.signal('SIGTERM')
