@@ -40,14 +40,23 @@ export const mixedGroup: Scene = {
     const random = randomOf(seed, 'settings of the mixed group')
     return [
       `samsa.profile=${evictsGhosts(seed, size) ? 'development' : 'kafka'}`,
-      `group.consumer.migration.policy=${POLICIES[below(random, POLICIES.length)]}`,
+      policyOf(random),
       `group.consumer.assignors=${below(random, 2) === 0 ? 'uniform' : 'range'}`,
     ]
+  },
+  // In some runs a group meets another policy with each coordinator.
+  settingsOfStart(seed, start) {
+    const changes = below(randomOf(seed, 'changes of the policy'), 4) === 0
+    return changes ? [policyOf(randomOf(seed, `policy of start ${start}`))] : []
   },
   async cast(stage) {
     await stage.preparation.createTopic(TOPIC, PARTITIONS)
     return new MixedGroup(stage)
   },
+}
+
+function policyOf(random: Random): string {
+  return `group.consumer.migration.policy=${POLICIES[below(random, POLICIES.length)]}`
 }
 
 /** As the development profile does with one broker. */

@@ -10,6 +10,8 @@ export interface Scene {
   readonly sizes: readonly number[]
   /** Of all brokers, over those of simulation-settings.ts. */
   settings(seed: number, size: number): readonly string[]
+  /** Over those, for one start of a node. The starts of all nodes are counted together. */
+  settingsOfStart?(seed: number, start: number): readonly string[]
   /** Makes topics and clients, when all nodes run and before the first fault. */
   cast(stage: Stage): Promise<Cast>
 }

@@ -58,7 +58,13 @@ class ShortRun {
     }
     const set = [...shortSettingsOf(seed, size), ...own]
     const delayMs = below(random, 2) === 0 ? 0 : 1 + below(random, 10)
-    const cluster = new Cluster({ nodes: size, seed, set, said })
+    let starts = 0
+    const setOf = (id: number): readonly string[] => {
+      const changed = scene.settingsOfStart?.(seed, ++starts) ?? []
+      if (changed.length > 0) this.#note(`node ${id} has ${changed.join(' ')}`)
+      return changed
+    }
+    const cluster = new Cluster({ nodes: size, seed, set, setOf, said })
     cluster.wires.delayMs = () => delayMs
     this.#seed = seed
     this.#scene = scene
