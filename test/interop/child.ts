@@ -52,6 +52,14 @@ export class Child {
     return this.ended
   }
 
+  pause(): void {
+    this.#process.signal('SIGSTOP')
+  }
+
+  resume(): void {
+    this.#process.signal('SIGCONT')
+  }
+
   async kill(): Promise<void> {
     this.#process.signal('SIGKILL')
     await this.ended

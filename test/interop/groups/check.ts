@@ -1,5 +1,6 @@
 // Consumers of four libraries in one group of the consumer protocol, while members and the broker are
-// killed; then the same through a rolling change from the classic protocol and back.
+// killed; then the same through a rolling change from the classic protocol and back, and with one member of the
+// new protocol that is taken back.
 import path from 'node:path'
 import { hostPort } from '../../apache/apache.ts'
 import type { Cluster } from '../../apache/cluster.ts'
@@ -39,6 +40,7 @@ export const groups: Check = {
     const stage = await Stage.open(trial)
     if (isWanted('killed')) await killed(stage)
     if (isWanted('changed')) await changed(stage)
+    if (isWanted('canary')) await canary(stage)
     await stage.close()
   },
 }
@@ -191,6 +193,31 @@ async function changed(stage: Stage): Promise<void> {
   }
   await stage.judge(group, members)
   await leave(trial, living)
+}
+
+/** A member of the new protocol joins two classic ones and closes. No other member comes or goes, so only the
+ * coordinator can make them take over; the second time it is killed first. */
+async function canary(stage: Stage): Promise<void> {
+  const group = 'canary'
+  const { trial } = stage
+  const old = [stage.start('java', group, 'classic'), stage.start('java', group, 'classic')]
+  const members = old.slice()
+  await stage.settled(old)
+  for (const isKilled of [false, true]) {
+    const tried = stage.start('java', group, 'consumer')
+    members.push(tried)
+    await stage.settled([...old, tried])
+    // Stopped processes send no heartbeat before the broker is gone.
+    if (isKilled) for (const { child } of old) child.pause()
+    await leave(trial, [tried])
+    if (isKilled) await stage.restartBroker()
+    for (const { child } of old) child.resume()
+    await stage.settled(old)
+    const how = isKilled ? 'after a kill of the broker' : 'at once'
+    trial.equal(`the classic members take over ${how}`, await stage.typeOf(group), 'classic')
+  }
+  await stage.judge(group, members)
+  await leave(trial, old)
 }
 
 async function leave(trial: Trial, members: readonly GroupMember[]): Promise<void> {
