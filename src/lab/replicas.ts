@@ -4,6 +4,7 @@ import type { PartitionImage } from '../controller/image.ts'
 import { batchesIn } from './batches.ts'
 import type { Cluster } from './cluster.ts'
 import { bytesOf } from './history.ts'
+import { type StoredRecord, storedRecords } from './log-check.ts'
 
 const READ_BYTES = 1 << 20
 
@@ -27,6 +28,24 @@ function isInStep(
     .flatMap((partition) => [partition!.log.logEndOffset, partition!.highWatermark])
   const isOpen = held.some((one) => one?.log.producers.firstUnstableOffset() !== undefined)
   return !isOpen && ends.length === 2 * replicas.length && new Set(ends).size === 1
+}
+
+/** In the newest metadata; undefined without a leader. */
+export function leaderOf(cluster: Cluster, topic: string, index = 0): number | undefined {
+  const leader = cluster.metadata?.topicsByName.get(topic)?.partitions[index]?.leader ?? -1
+  return leader < 0 ? undefined : leader
+}
+
+/** The records of each partition of a topic whose replicas are in step. */
+export function storedIn(
+  cluster: Cluster,
+  topic: string,
+  nodes: readonly number[],
+): (readonly StoredRecord[])[] {
+  const { partitions } = cluster.metadata!.topicsByName.get(topic)!
+  return partitions.map(({ index }) =>
+    storedRecords(`${topic}-${index}`, logOf(cluster, topic, index, nodes)),
+  )
 }
 
 /** All bytes of the partition on the first of these nodes that has it. */

@@ -1,8 +1,10 @@
 // The scenes of short runs. Seeds take turns among them.
 import { mixedGroup } from './mixed-group.ts'
 import type { Scene } from './scene.ts'
+import { shareScene } from './share-scene.ts'
+import { transactionScene } from './transaction-scene.ts'
 
-export const scenes: readonly Scene[] = [mixedGroup]
+export const scenes: readonly Scene[] = [mixedGroup, shareScene, transactionScene]
 
 export function sceneOf(seed: number): Scene {
   return scenes[seed % scenes.length]!

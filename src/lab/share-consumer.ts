@@ -22,6 +22,8 @@ export interface ShareConsumerOptions {
   readonly ledger: ShareLedger
   /** What members need for the records of one answer, at most. */
   readonly mostWorkMs: number
+  /** How long it waits for the answer of a leader. */
+  readonly timeoutMs: number
 }
 
 type Heard = ResponseOf<typeof ShareGroupHeartbeat>
@@ -50,9 +52,9 @@ export class ShareConsumer {
     for (const node of options.nodes) void this.#read(node)
   }
 
-  /** From now on it accepts everything at once. */
-  hurry(): void {
-    this.#isDiligent = true
+  /** In a hurry it accepts everything at once. */
+  hurry(isDiligent: boolean): void {
+    this.#isDiligent = isDiligent
   }
 
   /** Its process has ended. */
@@ -92,12 +94,13 @@ export class ShareConsumer {
 
   /** Returns when that node leads no partition of this member. */
   async #talk(node: number, stay: ShareStay): Promise<void> {
-    const { client, groupId, memberId, topic, ledger, random, mostWorkMs } = this.#options
+    const { client, groupId, memberId, topic, ledger, random, mostWorkMs, timeoutMs } =
+      this.#options
     if ((await this.#ledBy(node)).length === 0) return
     const link = await client.link(node)
     link.peer.whenClosed(() => ledger.end(stay))
     const { topicId } = await client.topic(topic)
-    const session = new ShareSession({ link, groupId, memberId, topicId })
+    const session = new ShareSession({ link, groupId, memberId, topicId, timeoutMs })
     let fates: readonly Fate[] = []
     while (!this.#membership.hasLeft) {
       const partitions = await this.#ledBy(node)

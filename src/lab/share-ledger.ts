@@ -2,10 +2,12 @@
 // given to nobody else, and its lock lasts as long as it should. What was accepted or rejected, and
 // confirmed, never comes again. Each leader counts deliveries, up to the limit; what it could not
 // write down is forgotten with it, as in Apache Kafka. In the end every record was accepted,
-// rejected or delivered as often as it may be.
+// rejected or delivered as often as it may be, and its coordinator has that in writing: a record of
+// a refused acknowledgement is written as done, or comes again.
 import type { Partition } from '../partition/partition.ts'
-import type { Cluster } from './cluster.ts'
+import type { Cluster, SimulatedNode } from './cluster.ts'
 import type { StoredRecord } from './log-check.ts'
+import { leaderOf } from './replicas.ts'
 import type { Delivery, Fate } from './share-session.ts'
 
 export interface ShareRules {
@@ -13,6 +15,8 @@ export interface ShareRules {
   readonly deliveryCountLimit: number
   /** Records of aborted transactions are given to nobody. */
   readonly onlyCommitted: boolean
+  /** Records before the first one that a member gets are not for the group. */
+  readonly beginsAtEnd: boolean
 }
 
 export interface ShareLedgerOptions extends ShareRules {
@@ -34,6 +38,32 @@ export interface ShareQuestion {
   readonly reigns: ReadonlyMap<number, Reign | undefined>
 }
 
+/** A question without an answer may have taken one delivery of each record in these bounds. */
+interface Reach {
+  /** By partition: the start that was written when it was sent. */
+  readonly from: ReadonlyMap<number, number>
+  /** The ends of the logs when its node was done with it for certain; undefined before. */
+  until: ReadonlyMap<number, number> | undefined
+  readonly process: SimulatedNode | undefined
+  /** When its member stopped waiting. */
+  givenUpAt: number
+}
+
+/** What the coordinator has of one partition. */
+export interface WrittenState {
+  readonly startOffset: number
+  readonly stateBatches: readonly {
+    readonly firstOffset: number
+    readonly lastOffset: number
+    readonly deliveryState: number
+  }[]
+}
+
+/** The states `acknowledged` and `archived`. */
+const DONE: ReadonlySet<number> = new Set([2, 4])
+/** A node that runs has noticed by then that a connection was closed. */
+const NOTICED_MS = 10_000
+
 /** One leader of a partition, as long as the whole cluster takes it for the leader, and as long as
  * any member talks to it: without members it keeps nothing in memory. */
 interface Reign {
@@ -51,6 +81,8 @@ interface Seen {
   deliveries: number
   /** Somebody has accepted or rejected it, and may not know whether that holds. */
   isDecided: boolean
+  /** The coordinator has written it as done. */
+  isWritten: boolean
   /** Since when it must not come again. */
   settledAt: number
   reign: Reign | undefined
@@ -63,8 +95,10 @@ export class ShareLedger {
   readonly #options: ShareLedgerOptions
   /** By partition and offset. */
   readonly #seen = new Map<string, Seen>()
-  /** Questions without an answer, by partition: each may have taken a delivery of any record. */
-  readonly #unanswered = new Map<number, number>()
+  readonly #unanswered = new Map<ShareQuestion, Reach>()
+  /** By partition: the highest start that was written, and the lowest offset that was delivered. */
+  readonly #starts = new Map<number, number>()
+  readonly #firsts = new Map<number, number>()
   readonly #stays = new Set<ShareStay>()
   /** How often each node has lost its last member. */
   readonly #lives = new Map<number, number>()
@@ -84,28 +118,37 @@ export class ShareLedger {
     const { node, state } = stay
     stay.state = 'over'
     this.#stays.delete(stay)
+    for (const [question, reach] of this.#unanswered) {
+      if (question.stay === stay) reach.givenUpAt = Math.min(reach.givenUpAt, this.#now())
+    }
     const others = [...this.#stays].filter((one) => one.node === node && one.state === 'heard')
     if (state !== 'heard' || others.length > 0) return
     this.#lives.set(node, (this.#lives.get(node) ?? 0) + 1)
   }
 
   asks(stay: ShareStay, partitions: readonly number[]): ShareQuestion {
-    for (const index of partitions) this.#countUnanswered(index, 1)
+    this.#boundReaches()
     const reigns = new Map(partitions.map((index) => [index, this.#reign(stay.node, index)]))
-    return { stay, sentAt: this.#now(), reigns }
+    const question = { stay, sentAt: this.#now(), reigns }
+    const from = new Map(partitions.map((index) => [index, this.#starts.get(index) ?? 0]))
+    const process = this.#options.cluster.node(stay.node)
+    this.#unanswered.set(question, { from, until: undefined, process, givenUpAt: Infinity })
+    return question
   }
 
-  delivered({ stay, sentAt, reigns }: ShareQuestion, deliveries: readonly Delivery[]): void {
+  delivered(question: ShareQuestion, deliveries: readonly Delivery[]): void {
+    const { stay, sentAt, reigns } = question
     if (stay.state === 'beginning') stay.state = 'heard'
-    for (const index of reigns.keys()) this.#countUnanswered(index, -1)
+    this.#unanswered.delete(question)
     for (const delivery of deliveries) {
-      const { partition } = delivery
+      const { partition, offset } = delivery
+      this.#firsts.set(partition, Math.min(offset, this.#firsts.get(partition) ?? Infinity))
       const now = this.#reign(stay.node, partition)
       const reign = isSame(reigns.get(partition), now) ? now : undefined
       const complaint = this.#take(delivery, { stay, until: sentAt + this.#options.lockMs }, reign)
       if (complaint === undefined) continue
       const place = `${this.#options.topic}-${partition}`
-      this.#options.broken(`${place}: record ${delivery.offset} ${complaint}`)
+      this.#options.broken(`${place}: record ${offset} ${complaint}`)
     }
   }
 
@@ -127,20 +170,67 @@ export class ShareLedger {
     }
   }
 
-  /** A record that was lost to the group. */
+  /** As the coordinator tells it. */
+  written(partition: number, { startOffset, stateBatches }: WrittenState): void {
+    this.#starts.set(partition, Math.max(startOffset, this.#starts.get(partition) ?? 0))
+    for (const { firstOffset, lastOffset, deliveryState } of stateBatches) {
+      for (let offset = firstOffset; offset <= lastOffset; offset++) {
+        this.#recordOf({ partition, offset }).isWritten = DONE.has(deliveryState)
+      }
+    }
+  }
+
+  /** Those of the records of a partition that are for the group. */
+  due(partition: number, records: readonly StoredRecord[]): readonly StoredRecord[] {
+    const { onlyCommitted, beginsAtEnd } = this.#options
+    const first = beginsAtEnd ? (this.#firsts.get(partition) ?? Infinity) : 0
+    return records.filter(
+      ({ offset, isAborted }) => offset >= first && !(isAborted && onlyCommitted),
+    )
+  }
+
+  /** A record that was lost to the group, or is not done yet. */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
-    const { deliveryCountLimit, topic, onlyCommitted } = this.#options
+    const { deliveryCountLimit, topic } = this.#options
     for (const [partition, records] of partitions.entries()) {
-      const unanswered = this.#unanswered.get(partition) ?? 0
-      for (const { offset, value, isAborted } of records) {
-        if (isAborted && onlyCommitted) continue
-        const { isDecided, deliveries } = this.#recordOf({ partition, offset })
-        if (isDecided || deliveries + unanswered >= deliveryCountLimit) continue
+      const start = this.#starts.get(partition) ?? 0
+      for (const { offset, value } of this.due(partition, records)) {
+        const { isDecided, isWritten, deliveries } = this.#recordOf({ partition, offset })
         const name = `${value} (${topic}-${partition}, offset ${offset})`
+        if (offset >= start && !isWritten) return `${name} is not done, and nobody gets it`
+        if (isDecided || deliveries + this.#unseen(partition, offset) >= deliveryCountLimit)
+          continue
         return `${name} was delivered ${deliveries}x, and accepted by nobody`
       }
     }
     return undefined
+  }
+
+  /** Deliveries of a record that no member may have seen, at most. */
+  #unseen(partition: number, offset: number): number {
+    return [...this.#unanswered.values()].filter(({ from, until, givenUpAt }) => {
+      const isBehind = offset >= (until?.get(partition) ?? Infinity)
+      return givenUpAt < Infinity && offset >= (from.get(partition) ?? Infinity) && !isBehind
+    }).length
+  }
+
+  #boundReaches(): void {
+    const { cluster } = this.#options
+    for (const [{ stay }, reach] of this.#unanswered) {
+      if (reach.until !== undefined) continue
+      const quietSince = Math.max(reach.givenUpAt, cluster.wellSince(stay.node))
+      const isGone = cluster.node(stay.node) !== reach.process
+      if (!isGone && this.#now() - quietSince < NOTICED_MS) continue
+      const ends = new Map(Array.from(reach.from.keys(), (index) => [index, this.#endOf(index)]))
+      if (![...ends.values()].includes(Infinity)) reach.until = ends
+    }
+  }
+
+  /** Behind every record that was given out; Infinity where no leader can tell. */
+  #endOf(index: number): number {
+    const leader = leaderOf(this.#options.cluster, this.#options.topic, index)
+    const reign = leader === undefined ? undefined : this.#reign(leader, index)
+    return reign?.held.log.logEndOffset ?? Infinity
   }
 
   /** Returns what is wrong with it. Where another leader may have followed already, both may give
@@ -174,6 +264,7 @@ export class ShareLedger {
     const seen: Seen = {
       deliveries: 0,
       isDecided: false,
+      isWritten: false,
       settledAt: Infinity,
       reign: undefined,
       counts: [],
@@ -192,10 +283,6 @@ export class ShareLedger {
     const { leaderEpoch } = held
     const life = this.#lives.get(node) ?? 0
     return leaderEpoch === known.leaderEpoch ? { held, leaderEpoch, life } : undefined
-  }
-
-  #countUnanswered(index: number, change: number): void {
-    this.#unanswered.set(index, (this.#unanswered.get(index) ?? 0) + change)
   }
 
   #now(): number {

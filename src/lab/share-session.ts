@@ -40,6 +40,8 @@ export interface ShareSessionOptions {
   readonly groupId: string
   readonly memberId: string
   readonly topicId: string
+  /** For each answer. */
+  readonly timeoutMs: number
 }
 
 /** How many records are wanted, and whether whole batches may bring more. */
@@ -69,7 +71,7 @@ export class ShareSession {
     fates: readonly Fate[],
     { maxRecords, isStrict }: ShareWish,
   ): Promise<ShareReply> {
-    const { link, groupId, memberId, topicId } = this.#options
+    const { link, groupId, memberId, topicId, timeoutMs } = this.#options
     const spoken = fates.map(({ partition }) => partition)
     const added = partitions.filter((index) => !this.#partitions.has(index))
     const dropped = [...this.#partitions].filter((index) => !partitions.includes(index))
@@ -87,7 +89,7 @@ export class ShareSession {
       topics: topicsOf(topicId, named, fates),
       forgottenTopicsData: dropped.length === 0 ? [] : [{ topicId, partitions: dropped }],
     }
-    const reply = await link.call({ api: ShareFetch, draft })
+    const reply = await link.call({ api: ShareFetch, draft, timeoutMs })
     this.#goOn(reply.errorCode)
     // The broker forgets last, also what the same request speaks of.
     const known = [...this.#partitions, ...named].filter((index) => !dropped.includes(index))
@@ -107,11 +109,11 @@ export class ShareSession {
 
   /** Returns the partitions for which the fates hold. Rejects when the session is over. */
   async acknowledge(fates: readonly Fate[]): Promise<ReadonlySet<number>> {
-    const { link, groupId, memberId, topicId } = this.#options
+    const { link, groupId, memberId, topicId, timeoutMs } = this.#options
     const spoken = fates.map(({ partition }) => partition)
     const topics = topicsOf(topicId, [...new Set(spoken)], fates)
     const draft = { groupId, memberId, shareSessionEpoch: this.#epoch, topics }
-    const reply = await link.call({ api: ShareAcknowledge, draft })
+    const reply = await link.call({ api: ShareAcknowledge, draft, timeoutMs })
     this.#goOn(reply.errorCode)
     return settledIn(
       spoken,

@@ -1,16 +1,17 @@
 // A share group of the simulation: members that come, leave and crash, and accept, release, reject
 // and forget records by chance. In the end every record of its topic must be accepted or given up.
+import { below } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
-import type { Client } from '../client/client.ts'
-import { coordinatorOf } from '../client/group-offsets.ts'
-import { sharePlaces } from '../client/share-offsets.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
 import { Crowd, type GroupSurroundings } from './crowd.ts'
 import type { StoredRecord } from './log-check.ts'
+import { ShareClerk } from './share-clerk.ts'
 import { ShareConsumer } from './share-consumer.ts'
 import { ShareLedger, type ShareRules } from './share-ledger.ts'
 
-const LOOK_MS = 500
+const MOST_WORK_MS = 6000
+/** Members with the Java client's timeout hear of a write that their leader gives up. */
+const TIMEOUTS_MS = [4000, 30_000, 30_000]
 /** Of the client that asks how much is left. */
 const CLERK = 900
 
@@ -25,23 +26,26 @@ export class SimulatedShareGroup {
   readonly #options: SimulatedShareGroupOptions
   readonly #ledger: ShareLedger
   readonly #crowd: Crowd<ShareConsumer>
-  /** What is left in each partition, as the group says in the end. */
-  #lags: ReadonlyMap<number, number | null> = new Map()
+  readonly #clerk: ShareClerk
 
   constructor(options: SimulatedShareGroupOptions) {
-    const { group, topic, cluster, nodes, random, rules, broken } = options
+    const { group, topic, cluster, nodes, random, rules, broken, firstId } = options
     this.group = group
     this.#options = options
     const ledger = new ShareLedger({ cluster, topic, broken, ...rules })
     this.#ledger = ledger
-    // Some take longer than their locks last.
-    const mostWorkMs = 1.2 * rules.lockMs
+    // Some take longer than short locks last.
+    const mostWorkMs = Math.min(1.2 * rules.lockMs, MOST_WORK_MS)
     const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
       const memberId = randomUuid(random)
-      const member = { client, nodes, groupId: group, memberId, topic, random, ledger, mostWorkMs }
-      return new ShareConsumer(member)
+      const timeoutMs = TIMEOUTS_MS[below(random, TIMEOUTS_MS.length)]!
+      const member = { client, nodes, groupId: group, memberId, topic, random, ledger }
+      return new ShareConsumer({ ...member, mostWorkMs, timeoutMs })
     }
     this.#crowd = new Crowd({ ...options, kind: 'share consumer', join })
+    const name = `clerk of ${group}`
+    const { client } = startClient(cluster, { id: firstId + CLERK, name, nodes })
+    this.#clerk = new ShareClerk({ client, group, topic, ledger })
   }
 
   act(): void {
@@ -49,41 +53,29 @@ export class SimulatedShareGroup {
   }
 
   hurry(): void {
-    for (const member of this.#crowd.members) member.hurry()
+    for (const member of this.#crowd.members) member.hurry(true)
   }
 
   /** Whoever is there accepts the rest. */
   finish(): void {
-    const { cluster, nodes, firstId, group } = this.#options
     this.#crowd.finish()
     this.hurry()
-    const { client } = startClient(cluster, {
-      id: firstId + CLERK,
-      name: `clerk of ${group}`,
-      nodes,
-    })
-    void this.#ask(client)
+    this.#clerk.isThorough = true
+  }
+
+  /** After `finish`: members take their time again, and faults may follow. */
+  linger(): void {
+    for (const member of this.#crowd.members) member.hurry(false)
+    this.#clerk.isThorough = false
   }
 
   /** What is not accepted or given up yet. */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
-    const open = partitions.findIndex((_records, index) => this.#lags.get(index) !== 0)
+    const { places } = this.#clerk
+    const open = partitions.findIndex((records, index) => {
+      return this.#ledger.due(index, records).length > 0 && places.get(index)?.lag !== 0
+    })
     if (open < 0) return this.#ledger.missing(partitions)
-    const lag = this.#lags.get(open) ?? 'unknown'
-    return `the lag of ${this.#options.topic}-${open} is ${lag}`
-  }
-
-  async #ask(client: Client): Promise<void> {
-    const { topic } = this.#options
-    for (;;) {
-      const places = await coordinatorOf(client, this.group)
-        .then((to) => sharePlaces(client, [this.group], to))
-        .catch(() => undefined)
-      const found = places?.get(this.group)?.get(topic)
-      if (found !== undefined) {
-        this.#lags = new Map(Array.from(found, ([index, { lag }]) => [index, lag]))
-      }
-      await client.sleep(LOOK_MS)
-    }
+    return `the lag of ${this.#options.topic}-${open} is ${places.get(open)?.lag ?? 'unknown'}`
   }
 }

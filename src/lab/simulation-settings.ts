@@ -67,14 +67,16 @@ function sessionsOf(protocol: string): string[] {
 export function shareRulesOf(seed: number): ShareRules {
   const random = randomOf(seed, 'rules of share groups')
   const lockMs = 1000 + below(random, 4000)
-  return { lockMs, deliveryCountLimit: 2 + below(random, 5), onlyCommitted: below(random, 2) === 0 }
+  const deliveryCountLimit = 2 + below(random, 5)
+  const onlyCommitted = below(random, 2) === 0
+  return { lockMs, deliveryCountLimit, onlyCommitted, beginsAtEnd: below(random, 3) === 0 }
 }
 
 /** What is set for the share group alone. */
 export function shareGroupSettings(seed: number): Readonly<Record<string, string>> {
-  const { onlyCommitted } = shareRulesOf(seed)
+  const { onlyCommitted, beginsAtEnd } = shareRulesOf(seed)
   return {
-    'share.auto.offset.reset': 'earliest',
+    'share.auto.offset.reset': beginsAtEnd ? 'latest' : 'earliest',
     'share.isolation.level': onlyCommitted ? 'read_committed' : 'read_uncommitted',
   }
 }

@@ -3,6 +3,7 @@
 // looked at; each actor draws from random numbers of its own.
 import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
+import { TRANSACTION_VERSION } from '../controller/features.ts'
 import { SimulatedAdministrator } from './administrator.ts'
 import { Checker } from './checker.ts'
 import { SimulatedClient } from './client.ts'
@@ -125,8 +126,7 @@ class Simulation {
     await this.#prepare()
     const producers = [0, 1].map((index) => this.#producer(index))
     const committers = [2, 3].map((index) => new SimulatedCommitter(this.#client(index)))
-    const random = randomOf(seed, 'outcomes of transactions')
-    const transactor = new SimulatedTransactor(this.#client(8), random, PARTITIONS)
+    const transactor = this.#transactor()
     const owners = [
       this.#owner(10, 'pair', PAIR),
       this.#owner(11, 'synced', SYNCED),
@@ -163,7 +163,7 @@ class Simulation {
         .map((producer) => `${producer.open} (${[...producer.refusals.values()].join(', ')})`)
         .join(' and ')
       const read = committers.map(({ found }) => found ?? 'nothing').join(', ')
-      const txn = transactor.isDone ? '' : 'a transaction does not end, '
+      const txn = transactor.isDone ? '' : 'no transaction is committed, '
       return `${txn}producers wait for ${open} batches, groups have read ${read}`
     }
     const isWhole = (): boolean =>
@@ -314,6 +314,17 @@ class Simulation {
           this.#broken ??= new Error(what)
         },
       },
+    })
+  }
+
+  #transactor(): SimulatedTransactor {
+    const random = randomOf(this.#options.seed, 'outcomes of transactions')
+    const level = this.#cluster.metadata?.features.get(TRANSACTION_VERSION) ?? 0
+    return new SimulatedTransactor(this.#client(8), {
+      random,
+      partitions: PARTITIONS,
+      raisesEpochs: level >= 2 && below(random, 4) > 0,
+      note: (line) => this.#note(line),
     })
   }
 

@@ -1,178 +1,254 @@
-// A transactional producer: each transaction writes one value to every partition and is committed
-// or aborted. Where it does not learn how one ended, it starts anew, as applications do.
+// A transactional producer: each transaction writes one value to every partition, some commit an
+// offset too, and it is committed or aborted. It may give up a write that takes long, and go on
+// with the next epoch while that write still waits at a broker. Where it does not learn how a
+// transaction ended, it starts anew, as applications do.
 import { below, type Random } from '../../base/random.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
+import { AddOffsetsToTxn } from '../../protocol/api/25-add-offsets-to-txn.ts'
 import { EndTxn } from '../../protocol/api/26-end-txn.ts'
+import { TxnOffsetCommit } from '../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { Api } from '../../protocol/schema/message.ts'
+import type { Read, Shape } from '../../protocol/schema/field.ts'
+import type { LinkCall } from '../link/link.ts'
 import { batchOf } from './batches.ts'
 import type { SimulatedClient } from './client.ts'
 
 const TIMEOUT_MS = 10_000
 /** So often a request is sent before the transaction is given up. */
 const MOST_TRIES = 30
-const TRANSACTION = 1
+/** Of an impatient transaction: how long it waits for the answer to a write. */
+const LEAST_PATIENCE_MS = 200
+const MOST_PATIENCE_MS = 2000
 
 /** `unknown`: whole or not at all. */
 export type TxnOutcome = 'committed' | 'aborted' | 'unknown'
 
-/** Versions before KIP-890, in which a producer names its partitions itself. */
-function upTo<A extends Api>(api: A, max: number): A {
-  return { ...api, versions: { ...api.versions, max } }
+export interface TransactorOptions {
+  readonly random: Random
+  readonly partitions: number
+  /** transaction.version 2 (KIP-890): a write adds its partition, and each end brings an epoch. */
+  readonly raisesEpochs: boolean
+  readonly note: (line: string) => void
 }
 
-const ADD = upTo(AddPartitionsToTxn, 3)
-const END = upTo(EndTxn, 4)
-const WRITE = upTo(Produce, 11)
+/** The newest versions of each protocol. */
+const VERSIONS = {
+  first: { produce: 11, commit: 4, end: 4 },
+  second: { produce: 12, commit: 5, end: 5 },
+} as const
+/** Later ones are for brokers. */
+const ADD_VERSION = 3
+
+/** Who is asked: a coordinator by its key type, or the leader of a partition. */
+type Addressee = typeof GROUP | typeof TRANSACTION | { readonly partition: number }
+const GROUP = 0
+const TRANSACTION = 1
+
+interface Question<Q extends Shape, R extends Shape> extends LinkCall<Q, R> {
+  readonly to: Addressee
+  readonly errorOf: (reply: Read<R>) => number | undefined
+  readonly tries?: number
+}
+
+/** How long a transaction waits for each write. */
+type Patience = { readonly tries?: number; readonly timeoutMs?: number }
 
 export class SimulatedTransactor {
   readonly id: string
   /** By the value that the transaction wrote. */
   readonly outcomes = new Map<string, TxnOutcome>()
   readonly #client: SimulatedClient
-  readonly #random: Random
+  readonly #options: TransactorOptions
+  readonly #versions: (typeof VERSIONS)[keyof typeof VERSIONS]
   readonly #partitions: readonly number[]
-  #coordinator = -1
-  #producer = { producerId: -1, producerEpoch: -1 }
+  /** By key type. Its group has the name of its transactional id. */
+  readonly #coordinators = new Map<number, number>()
+  /** undefined where it has to ask for an epoch. */
+  #producer: { readonly producerId: number; readonly producerEpoch: number } | undefined
   #sequences: number[] = []
-  #state: 'new' | 'busy' | 'ready' | 'done' = 'new'
-  #isLast = false
-  #count = 0
+  #isBusy = false
+  #owesCommit = false
 
-  constructor(client: SimulatedClient, random: Random, partitions: number) {
+  constructor(client: SimulatedClient, options: TransactorOptions) {
     this.#client = client
-    this.#random = random
-    this.#partitions = Array.from({ length: partitions }, (_, i) => i)
+    this.#options = options
+    this.#versions = options.raisesEpochs ? VERSIONS.second : VERSIONS.first
+    this.#partitions = Array.from({ length: options.partitions }, (_, i) => i)
     this.id = `txn-${client.id}`
   }
 
+  /** No transaction is open, and none is to come. */
   get isDone(): boolean {
-    return this.#state === 'done'
+    return !this.#isBusy
   }
 
-  /** One more transaction, unless one is open. */
+  /** One more transaction, unless one is open; the next follows at once if it is given up. */
   act(): void {
-    if (this.#state === 'new') this.#begin()
-    else if (this.#state === 'ready') this.#transact()
+    if (!this.#isBusy) void this.#work()
   }
 
-  /** What is open is aborted, by a producer that starts with the same id. */
+  /** It goes on until a transaction that begins from now on is committed. */
   finish(): void {
-    this.#isLast = true
-    if (this.#state !== 'busy') this.#begin()
+    this.#owesCommit = true
+    this.act()
   }
 
-  #begin(): void {
-    this.#state = 'busy'
+  async #work(): Promise<void> {
+    this.#isBusy = true
+    for (let hasEnded = false; !hasEnded || this.#owesCommit;) {
+      while (this.#producer === undefined) await this.#begin()
+      const isLast = this.#owesCommit
+      hasEnded = await this.#transact(isLast)
+      if (hasEnded && isLast) this.#owesCommit = false
+    }
+    this.#isBusy = false
+  }
+
+  /** Aborts what is open. */
+  async #begin(): Promise<void> {
     const draft = () => ({ transactionalId: this.id, transactionTimeoutMs: TIMEOUT_MS })
-    this.#ask(InitProducerId, draft, Infinity, (reply) => {
-      if (reply === undefined) return this.#begin()
-      const { producerId, producerEpoch } = reply
-      this.#producer = { producerId, producerEpoch }
-      this.#sequences = this.#partitions.map(() => 0)
-      this.#state = this.#isLast ? 'done' : 'ready'
-    })
+    this.#take(await this.#ask({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
   }
 
-  #transact(): void {
-    this.#state = 'busy'
-    const value = `${this.id}:${this.#count++}`
+  #take(given: { producerId: number; producerEpoch: number } | undefined): void {
+    this.#producer = given && { producerId: given.producerId, producerEpoch: given.producerEpoch }
+    this.#sequences = this.#partitions.map(() => 0)
+  }
+
+  /** True when it has ended as it was meant to. */
+  async #transact(isLast: boolean): Promise<boolean> {
+    const { random, raisesEpochs, note } = this.#options
+    const value = `${this.id}:${this.outcomes.size}`
     this.outcomes.set(value, 'aborted')
-    const { producerId, producerEpoch } = this.#producer
-    const topic = { name: this.#client.topic, partitions: [...this.#partitions] }
-    const draft = () => ({
-      v3AndBelowTransactionalId: this.id,
-      v3AndBelowProducerId: producerId,
-      v3AndBelowProducerEpoch: producerEpoch,
-      v3AndBelowTopics: [topic],
-    })
-    this.#ask(ADD, draft, MOST_TRIES, (reply) => {
-      if (reply === undefined) return this.#begin()
-      this.#write(value, 0)
-    })
+    const timeoutMs = LEAST_PATIENCE_MS + below(random, MOST_PATIENCE_MS)
+    const patience = below(random, 3) === 0 ? {} : { tries: 2, timeoutMs }
+    const writes = this.#partitions.map((index) => () => this.#write(value, index, patience))
+    if (below(random, 2) === 0) {
+      writes.splice(below(random, writes.length + 1), 0, () => this.#commitOffset(patience))
+    }
+    for (const write of raisesEpochs ? writes : [() => this.#addPartitions(), ...writes]) {
+      if (await write()) continue
+      note(`${this.id} gives up a write of epoch ${this.#producer!.producerEpoch}`)
+      if (raisesEpochs) await this.#end(false)
+      else this.#producer = undefined
+      return false
+    }
+    const commits = isLast || below(random, 4) > 0
+    if (commits) this.outcomes.set(value, 'unknown')
+    const hasEnded = await this.#end(commits)
+    if (commits && hasEnded) this.outcomes.set(value, 'committed')
+    return hasEnded
   }
 
-  #write(value: string, index: number, tries = 0): void {
-    const client = this.#client
-    if (index === this.#partitions.length) return this.#end(value)
-    if (tries === MOST_TRIES) return this.#begin()
-    const again = (): void =>
-      client.later(() => client.findLeaders(() => this.#write(value, index, tries + 1)))
-    const leader = client.leaderOf(index)
-    if (leader < 0) return again()
+  async #addPartitions(): Promise<boolean> {
+    const { producerId, producerEpoch } = this.#producer!
+    const reply = await this.#ask({
+      to: TRANSACTION,
+      api: AddPartitionsToTxn,
+      newest: ADD_VERSION,
+      draft: () => ({
+        v3AndBelowTransactionalId: this.id,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: this.#client.topic, partitions: [...this.#partitions] }],
+      }),
+      errorOf: ({ resultsByTopicV3AndBelow: [topic] }) =>
+        topic?.resultsByPartition.find((one) => one.partitionErrorCode !== errors.NONE)
+          ?.partitionErrorCode ?? errors.NONE,
+    })
+    return reply !== undefined
+  }
+
+  async #write(value: string, index: number, patience: Patience): Promise<boolean> {
     const baseSequence = this.#sequences[index]!
-    const draft = () => {
-      const fields = { ...this.#producer, baseSequence, transactional: true }
-      const partitionData = [{ index, records: batchOf([value], fields) }]
-      const topicData = [{ name: client.topic, partitionData }]
-      return { transactionalId: this.id, acks: -1, timeoutMs: 3000, topicData }
-    }
-    client.call(leader, { api: WRITE, draft }, (reply) => {
-      const errorCode = reply?.responses[0]?.partitionResponses[0]?.errorCode
-      if (errorCode !== errors.NONE) return again()
-      this.#sequences[index] = baseSequence + 1
-      this.#write(value, index + 1)
+    const fields = { ...this.#producer!, baseSequence, transactional: true }
+    const reply = await this.#ask({
+      to: { partition: index },
+      api: Produce,
+      newest: this.#versions.produce,
+      draft: () => {
+        const partitionData = [{ index, records: batchOf([value], fields) }]
+        const topicData = [{ name: this.#client.topic, partitionData }]
+        return { transactionalId: this.id, acks: -1, timeoutMs: 3000, topicData }
+      },
+      errorOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode,
+      ...patience,
     })
+    this.#sequences[index] = baseSequence + 1
+    return reply !== undefined
   }
 
-  #end(value: string): void {
-    const committed = below(this.#random, 4) > 0
-    if (committed) this.outcomes.set(value, 'unknown')
-    const draft = () => ({ transactionalId: this.id, ...this.#producer, committed })
-    this.#ask(END, draft, MOST_TRIES, (reply) => {
-      if (reply === undefined) return this.#begin()
-      if (committed) this.outcomes.set(value, 'committed')
-      if (this.#isLast) this.#begin()
-      else this.#state = 'ready'
+  async #commitOffset(patience: Patience): Promise<boolean> {
+    const about = { transactionalId: this.id, groupId: this.id, ...this.#producer! }
+    if (!this.#options.raisesEpochs) {
+      const add = { to: TRANSACTION, api: AddOffsetsToTxn, draft: () => about, errorOf } as const
+      if ((await this.#ask(add)) === undefined) return false
+    }
+    const committedOffset = this.outcomes.size
+    const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: null }]
+    const reply = await this.#ask({
+      to: GROUP,
+      api: TxnOffsetCommit,
+      newest: this.#versions.commit,
+      draft: () => ({ ...about, topics: [{ name: this.#client.topic, partitions }] }),
+      errorOf: ({ topics }) => topics[0]?.partitions[0]?.errorCode,
+      ...patience,
     })
+    return reply !== undefined
   }
 
-  /** Asks the coordinator; `done` gets undefined where it refuses for good. */
-  #ask(
-    api: Api,
-    draft: () => object,
-    tries: number,
-    done: (
-      reply: { readonly producerId: number; readonly producerEpoch: number } | undefined,
-    ) => void,
-  ): void {
-    const client = this.#client
-    if (tries === 0) return done(undefined)
-    const again = (): void => client.later(() => this.#ask(api, draft, tries - 1, done))
-    if (this.#coordinator < 0) {
-      const find = () => ({ keyType: TRANSACTION, coordinatorKeys: [this.id] })
-      client.call(client.anyNode(), { api: FindCoordinator, draft: find }, (reply) => {
-        this.#coordinator = reply?.coordinators[0]?.nodeId ?? -1
-        again()
-      })
-      return
+  async #end(committed: boolean): Promise<boolean> {
+    const about = { transactionalId: this.id, ...this.#producer!, committed }
+    const newest = this.#versions.end
+    const draft = () => about
+    const reply = await this.#ask({ to: TRANSACTION, api: EndTxn, newest, draft, errorOf })
+    if (reply === undefined || this.#options.raisesEpochs) this.#take(reply)
+    return reply !== undefined
+  }
+
+  /** undefined where it is refused for good, or given up. A timeout closes the connection. */
+  async #ask<Q extends Shape, R extends Shape>(
+    question: Question<Q, R>,
+  ): Promise<Read<R> | undefined> {
+    const { to, tries = MOST_TRIES } = question
+    for (let left = tries; left > 0; left--) {
+      const node = await this.#find(to)
+      const reply = node < 0 ? undefined : await this.#call(node, question)
+      const errorCode = reply === undefined ? undefined : question.errorOf(reply)
+      if (errorCode === errors.NONE) return reply
+      await new Promise<void>((resolve) => this.#client.later(resolve))
+      if (errorCode !== undefined && FINAL.has(errorCode)) return undefined
+      if (typeof to === 'number') this.#coordinators.delete(to)
+      else await new Promise<void>((resolve) => this.#client.findLeaders(resolve))
     }
-    client.call(this.#coordinator, { api, draft }, (answer) => {
-      const reply = answer as unknown as Reply | undefined
-      const codes = reply?.resultsByTopicV3AndBelow?.flatMap(({ resultsByPartition }) =>
-        resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
-      )
-      const errorCode = codes?.find((code) => code !== errors.NONE) ?? reply?.errorCode
-      if (reply !== undefined && (errorCode === errors.NONE || errorCode === undefined)) {
-        return done(reply)
-      }
-      if (errorCode !== undefined && FINAL.has(errorCode)) return done(undefined)
-      this.#coordinator = -1
-      again()
-    })
+    return undefined
+  }
+
+  /** -1 while it is unknown. */
+  async #find(to: Addressee): Promise<number> {
+    if (typeof to !== 'number') return this.#client.leaderOf(to.partition)
+    const known = this.#coordinators.get(to)
+    if (known !== undefined) return known
+    const draft = () => ({ keyType: to, coordinatorKeys: [this.id] })
+    const reply = await this.#call(this.#client.anyNode(), { api: FindCoordinator, draft })
+    const node = reply?.coordinators[0]?.nodeId ?? -1
+    this.#coordinators.set(to, node)
+    return node
+  }
+
+  #call<Q extends Shape, R extends Shape>(
+    node: number,
+    call: LinkCall<Q, R>,
+  ): Promise<Read<R> | undefined> {
+    return new Promise((resolve) => this.#client.call(node, call, resolve))
   }
 }
 
-interface Reply {
-  readonly errorCode?: number
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly resultsByTopicV3AndBelow?: readonly {
-    readonly resultsByPartition: readonly { readonly partitionErrorCode: number }[]
-  }[]
+function errorOf({ errorCode }: { readonly errorCode: number }): number {
+  return errorCode
 }
 
 /** Somebody else ended the transaction, or another producer has the id. */
@@ -181,4 +257,5 @@ const FINAL = new Set<number>([
   errors.PRODUCER_FENCED,
   errors.INVALID_TXN_STATE,
   errors.INVALID_PRODUCER_ID_MAPPING,
+  errors.TRANSACTION_ABORTABLE,
 ])

@@ -19,6 +19,7 @@ const RECONFIGURATION = 'src/raft/reconfiguration.ts'
 const ELIGIBLE = 'src/controller/eligible-leaders.ts'
 const PARTITION = 'src/controller/partition-change.ts'
 const CLASSIC_MEMBERS = 'src/coordinator/group/consumer/classic-members.ts'
+const SHARE_LEADER = 'src/share/share-leader.ts'
 
 const reconfiguration = ['test/raft/reconfiguration.test.ts']
 const schedules = ['test/raft/quorum.test.ts']
@@ -228,4 +229,49 @@ const mixedGroups: readonly Rule[] = [
   },
 ]
 
-export const rules: readonly Rule[] = [...voters, ...eligibleLeaders, ...mixedGroups]
+/** KIP-890, KIP-932: what waits for a coordinator that is away. */
+const absentCoordinators: readonly Rule[] = [
+  {
+    name: 'writes of two epochs do not make each other ask again',
+    file: 'src/handlers/verifications.ts',
+    text: 'const guard = this.#guardOf(partition, producerId)',
+    broken: `if (this.#guardOf(partition, producerId).newest?.epoch !== epoch) this.end(partition, producerId)
+      const guard = this.#guardOf(partition, producerId)`,
+    ...byShortRuns,
+  },
+  {
+    name: 'the lock of a share record runs out after its acknowledgement was refused',
+    file: SHARE_LEADER,
+    text: 'else this.#arm(this.#records!.nextExpiry())',
+    broken: 'else if (this.#records!.nextExpiry() <= this.#now()) this.#arm(this.#now())',
+    ...byShortRuns,
+  },
+  {
+    name: 'share records that were given up are written when the coordinator is back',
+    file: SHARE_LEADER,
+    text: 'else if (change.isFinal) this.#restateLater()',
+    broken: "else if (this.#start === 'on its way') this.#restateLater()",
+    found: ['test/share/share-leader.test.ts'],
+  },
+  {
+    name: 'the start of a share group is written before its first record leaves',
+    file: SHARE_LEADER,
+    text: "if (this.#partition.startMoves()) this.#start = 'unwritten'",
+    broken: '',
+    ...byShortRuns,
+  },
+  {
+    name: 'the next leader gives out share records of which the state says nothing',
+    file: 'src/share/share-partition.ts',
+    text: 'this.#records.append(firstOffset - 1, free)',
+    broken: "this.#records.append(firstOffset - 1, { ...free, state: 'archived' })",
+    ...byShortRuns,
+  },
+]
+
+export const rules: readonly Rule[] = [
+  ...voters,
+  ...eligibleLeaders,
+  ...mixedGroups,
+  ...absentCoordinators,
+]

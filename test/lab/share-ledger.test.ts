@@ -3,7 +3,8 @@ import { beforeEach, expect, test } from 'vitest'
 import { ShareLedger, type ShareLedgerOptions } from '../../src/lab/share-ledger.ts'
 
 const LOCK_MS = 1000
-const partition = { leaderEpoch: 1 }
+const partition = { leaderEpoch: 1, log: { logEndOffset: 8 } }
+const node = { parts: { partitions: { held: () => partition } } }
 const image = { leader: 1, leaderEpoch: 1 }
 
 let now: number
@@ -17,7 +18,8 @@ beforeEach(() => {
   Object.assign(image, { leader: 1, leaderEpoch: 1 })
   const cluster = {
     clock: { monotonic: () => now },
-    node: () => ({ parts: { partitions: { held: () => partition } } }),
+    node: () => node,
+    wellSince: () => 0,
     metadata: { topicsByName: new Map([['t', { partitions: [image] }]]) },
   }
   ledger = new ShareLedger({
@@ -26,6 +28,7 @@ beforeEach(() => {
     lockMs: LOCK_MS,
     deliveryCountLimit: 3,
     onlyCommitted: true,
+    beginsAtEnd: false,
     broken: (what) => complaints.push(what),
   })
 })
@@ -96,13 +99,45 @@ test('each delivery counts, up to the limit; what a leader did not write down is
   ])
 })
 
+const storedAt = (offset) => [[{ offset, value: 'v', isAborted: false }]]
+const startsAt = (startOffset) => ledger.written(0, { startOffset, stateBatches: [] })
+
+function loseAnswers(count): void {
+  for (let i = 0; i < count; i++) {
+    const stay = ledger.begin(1)
+    ledger.asks(stay, [0])
+    ledger.end(stay)
+  }
+}
+
 test('a record that nobody has accepted is missing, unless it came as often as it may', () => {
-  const stored = [[{ offset: 7, value: 'v', isAborted: false }]]
+  give(ledger.begin(1))
+  loseAnswers(1)
+  startsAt(8)
+  const complaint = 'v (t-0, offset 7) was delivered 1x, and accepted by nobody'
+  expect(ledger.missing(storedAt(7))).toBe(complaint)
+})
+
+test('answers that were lost may have held a record, but no earlier or later one', () => {
+  startsAt(7)
+  loseAnswers(3)
+  now += 10_000
+  give(ledger.begin(1))
+  startsAt(9)
+  expect([6, 7, 8].map((offset) => ledger.missing(storedAt(offset)))).toEqual([
+    'v (t-0, offset 6) was delivered 0x, and accepted by nobody',
+    undefined,
+    'v (t-0, offset 8) was delivered 0x, and accepted by nobody',
+  ])
+})
+
+test('a record whose acknowledgement was refused is missing until it is written as done', () => {
   const a = ledger.begin(1)
   give(a)
-  expect(ledger.missing(stored)).toBe('v (t-0, offset 7) was delivered 1x, and accepted by nobody')
-  // Answers that were lost may have held it.
-  ledger.asks(a, [0])
-  ledger.asks(a, [0])
-  expect(ledger.missing(stored)).toBeUndefined()
+  ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])
+  startsAt(7)
+  expect(ledger.missing(storedAt(7))).toBe('v (t-0, offset 7) is not done, and nobody gets it')
+  const batch = { firstOffset: 7, lastOffset: 7, deliveryState: 2, deliveryCount: 1 }
+  ledger.written(0, { startOffset: 7, stateBatches: [batch] })
+  expect(ledger.missing(storedAt(7))).toBeUndefined()
 })
