@@ -2,15 +2,16 @@
 // [--scenario=TEXT] [--write] [--kills=FROM-TO] [--minutes=N] [--seed=N]`: real clients and tools against a broker of
 // this checkout, one check per file. `--prepare` only fetches what is needed. The brokers run as Apache Kafka would
 // (samsa.profile=kafka) unless `--development` is given. `--client` and `--scenario` say which part of the matrix
-// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups or limits; `--write`
+// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, limits or cut-off; `--write`
 // writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster, limits,
-// full-load and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
+// full-load, share-kills and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
 // `--secure` lets the nodes of cluster and full-load ask for TLS and a login on each listener.
 import { existsSync } from 'node:fs'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { confluent } from './confluent.ts'
 import { cluster } from './cluster.ts'
 import { crash } from './crash.ts'
+import { cutOff } from './cut-off.ts'
 import { exactlyOnce, exactlyOnceCluster, exactlyOnceStreams } from './exactly-once.ts'
 import { retried } from './fetched.ts'
 import { fullDisk } from './full-disk.ts'
@@ -32,6 +33,7 @@ import { mqtt } from './mqtt.ts'
 import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
 import { security } from './security/check.ts'
+import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
 import { streamsCluster } from './streams-cluster.ts'
 import { taxi } from './taxi.ts'
@@ -50,6 +52,9 @@ const checks: readonly Check[] = [
   groups,
   crash,
   cluster,
+  cutOff,
+  shareKills,
+  shareCutOff,
   fullLoad,
   fullDisk,
   directories,

@@ -12,8 +12,8 @@ import { Child } from './child.ts'
 import { JVM } from './toolbox.ts'
 import { type Check, type Trial, sleep, until } from './trial.ts'
 
-const TOPIC = 'work'
-const GROUP = 'workers'
+export const TOPIC = 'work'
+export const GROUP = 'workers'
 const DEAD_LETTERS = 'dlq.work'
 const PARTITIONS = 4
 const MEMBERS = 3
@@ -61,7 +61,14 @@ async function prepareGroup(at: Endpoint): Promise<void> {
   const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 2, upgradeType: 1 }]
   await ask(at, 'UpdateFeatures', 1, { featureUpdates, timeoutMs: 10_000 })
   await createTopics(at, [TOPIC], PARTITIONS)
-  const configs = Object.entries(OF_GROUP).map(([name, value]) => ({
+  await configureGroup(at, OF_GROUP)
+}
+
+export async function configureGroup(
+  at: Endpoint,
+  settings: Readonly<Record<string, string>>,
+): Promise<void> {
+  const configs = Object.entries(settings).map(([name, value]) => ({
     name,
     configOperation: 0,
     value,
@@ -129,10 +136,10 @@ async function valuesOf(broker: Cluster, topic: string): Promise<ReadonlySet<str
   return new Set((await programOutput('kcat', args)).trimEnd().split('\n'))
 }
 
-type Place = readonly [partition: number, offset: number]
+export type Place = readonly [partition: number, offset: number]
 
 /** What the members have reported, held against each other by the clock of this machine. */
-function storyOf(members: readonly Child[]) {
+export function storyOf(members: readonly Child[]) {
   const confirmedAt = new Map<string, number>()
   for (const { at, records } of members.flatMap((member) => member.of('accepted'))) {
     for (const place of records as Place[]) confirmedAt.set(place.join(), at as number)

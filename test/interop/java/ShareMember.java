@@ -1,5 +1,5 @@
 // A member of a share group that says of each record what became of it, at random from a seed, and reports
-// what the broker has confirmed. Values that begin with "bad" are never accepted.
+// what the broker has confirmed or refused. Values that begin with "bad" are never accepted.
 // Java ShareMember.java HOST:PORT TOPIC GROUP SEED
 import java.time.Duration;
 import java.util.*;
@@ -35,9 +35,12 @@ public class ShareMember {
         var confirmed = new StringJoiner(",");
         for (var result : consumer.commitSync().entrySet()) {
           var error = result.getValue();
+          var places = accepted.get(result.getKey().partition());
           if (error.isPresent()) System.err.println(result.getKey() + ": " + error.get());
-          else if (accepted.containsKey(result.getKey().partition()))
-            confirmed.add(accepted.get(result.getKey().partition()).toString());
+          if (places == null) continue;
+          if (error.isEmpty()) confirmed.add(places.toString());
+          else System.out.printf("{\"event\":\"refused\",\"error\":\"%s\",\"records\":[%s]}%n",
+              error.get().getClass().getSimpleName(), places);
         }
         System.out.printf("{\"event\":\"accepted\",\"at\":%d,\"records\":[%s]}%n",
             System.currentTimeMillis(), confirmed);

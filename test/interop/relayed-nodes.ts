@@ -1,0 +1,193 @@
+// Three nodes as processes of their own, which reach each other through relays of the harness: the way
+// between two of them can be cut while clients reach both. A relay knows who calls from the client id
+// of the first request.
+import { writeFileSync } from 'node:fs'
+import { connect, createServer, type Socket } from 'node:net'
+import path from 'node:path'
+import { seededRandom } from '../../base/random.ts'
+import { randomUuid } from '../../base/uuid.ts'
+import { hostPort } from '../apache/apache.ts'
+import type { Cluster, Endpoint } from '../apache/cluster.ts'
+import { stablePort } from '../apache/port.ts'
+import { ask, list } from './ask.ts'
+import { type Trial, until } from './trial.ts'
+
+export const NODES = [1, 2, 3]
+const HOST = '127.0.0.1'
+/** Of a request's client id: behind size, key, version and correlation id. */
+const CLIENT_ID_AT = 12
+const REPLICATED = {
+  'default.replication.factor': '3',
+  // Others go on without a node that is cut off.
+  'replica.lag.time.max.ms': '3000',
+  'offsets.topic.replication.factor': '3',
+  'offsets.topic.num.partitions': '3',
+  'transaction.state.log.replication.factor': '3',
+  'transaction.state.log.min.isr': '2',
+  'transaction.state.log.num.partitions': '3',
+  'share.coordinator.state.topic.num.partitions': '3',
+}
+
+type Listener = 'BROKERS' | 'CONTROLLER'
+
+export interface Cut {
+  readonly node: number
+  /** Between it and the other nodes, in both directions. */
+  readonly listeners: readonly Listener[]
+  /** `silent`: bytes wait, as behind a broken cable. `refusing`: connections end at once. */
+  readonly how: 'silent' | 'refusing'
+}
+
+interface Way {
+  readonly from: number
+  readonly to: number
+  readonly listener: Listener
+  readonly caller: Socket
+  readonly callee: Socket
+}
+
+export class RelayedNodes {
+  /** Requests that nodes have sent each other, by API key. */
+  readonly requests = new Map<number, number>()
+  readonly #nodes: Cluster[] = []
+  readonly #ways = new Set<Way>()
+  #cut: Cut | undefined
+
+  static async start(trial: Trial): Promise<RelayedNodes> {
+    const nodes = new RelayedNodes()
+    const directory = trial.directory()
+    const clusterId = randomUuid(seededRandom(1))
+    const places = await Promise.all(NODES.map((id) => nodes.#place(trial, id)))
+    const voters = places.map(({ id, relayed }) => `${id}@${HOST}:${relayed.CONTROLLER}`)
+    const started = places.map(({ id, own, relayed }) => {
+      const named = (ports: Readonly<Record<string, number>>): string =>
+        Object.entries(ports)
+          .map(([name, port]) => `${name}://${HOST}:${port}`)
+          .join()
+      const settings = [
+        'process.roles=broker,controller',
+        `node.id=${id}`,
+        `samsa.cluster.id=${clusterId}`,
+        `log.dirs=${path.join(directory, `node${id}`)}`,
+        `listeners=${named(own)}`,
+        `advertised.listeners=${named({ ...own, ...relayed })}`,
+        'listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT',
+        'inter.broker.listener.name=BROKERS',
+        'controller.listener.names=CONTROLLER',
+        `controller.quorum.voters=${voters.join()}`,
+      ]
+      const properties = path.join(directory, `node${id}.properties`)
+      writeFileSync(properties, `${settings.join('\n')}\n`)
+      return trial.broker({ properties, port: own.CLIENTS, config: REPLICATED })
+    })
+    nodes.#nodes.push(...(await Promise.all(started)))
+    // The last one to stop in order would wait for a quorum.
+    trial.after(() => nodes.stop())
+    await until('three brokers', 60_000, async () => {
+      const reply = await ask(nodes.endpoint(1), 'Metadata', 12, { topics: [] })
+      return list(reply, 'brokers').length === NODES.length
+    })
+    return nodes
+  }
+
+  get brokers(): string {
+    return this.#nodes.map(({ bootstrap }) => hostPort(bootstrap)).join()
+  }
+
+  endpoint(id: number): Endpoint {
+    return this.#nodes[id - 1]!.bootstrap
+  }
+
+  async stop(): Promise<void> {
+    for (const node of this.#nodes) await node.kill()
+  }
+
+  /** The node that coordinates this key, once there is one. */
+  async coordinator(keyType: number, key: string): Promise<number> {
+    let found = -1
+    await until(`a coordinator of ${key}`, 60_000, async () => {
+      const request = { keyType, coordinatorKeys: [key] }
+      const reply = await ask(this.endpoint(1), 'FindCoordinator', 6, request)
+      found = Number(list(reply, 'coordinators')[0]!['nodeId'])
+      return found > 0
+    })
+    return found
+  }
+
+  cut(cut: Cut): void {
+    this.#cut = cut
+    for (const way of this.#ways) this.#obey(way)
+  }
+
+  mend(): void {
+    this.#cut = undefined
+    for (const way of this.#ways) this.#obey(way)
+  }
+
+  async #place(trial: Trial, id: number) {
+    const own = {
+      CLIENTS: await stablePort(),
+      BROKERS: await stablePort(),
+      CONTROLLER: await stablePort(),
+    }
+    const relayed = { BROKERS: await stablePort(), CONTROLLER: await stablePort() }
+    for (const listener of ['BROKERS', 'CONTROLLER'] as const) {
+      const relay = createServer({ noDelay: true }, (caller) => {
+        caller.on('error', () => caller.destroy())
+        caller.once('data', (first: Buffer) => {
+          caller.pause().unshift(first)
+          const callee = connect({ host: HOST, port: own[listener], noDelay: true })
+          this.#join({ from: nodeOf(first), to: id, listener, caller, callee })
+        })
+      })
+      relay.listen(relayed[listener], HOST)
+      trial.after(() => void relay.close())
+    }
+    return { id, own, relayed }
+  }
+
+  #join(way: Way): void {
+    const { caller, callee } = way
+    const end = (): void => {
+      this.#ways.delete(way)
+      caller.destroy()
+      callee.destroy()
+    }
+    let unread = Buffer.alloc(0)
+    caller.on('data', (bytes: Buffer) => {
+      callee.write(bytes)
+      unread = Buffer.concat([unread, bytes])
+      while (unread.length >= 6 && unread.length >= 4 + unread.readInt32BE(0)) {
+        const key = unread.readInt16BE(4)
+        this.requests.set(key, (this.requests.get(key) ?? 0) + 1)
+        unread = unread.subarray(4 + unread.readInt32BE(0))
+      }
+    })
+    callee.on('data', (bytes: Buffer) => caller.write(bytes))
+    for (const socket of [caller, callee]) socket.on('error', end).on('close', end)
+    this.#ways.add(way)
+    this.#obey(way)
+  }
+
+  #obey({ from, to, listener, caller, callee }: Way): void {
+    const cut = this.#cut
+    const isCut =
+      cut !== undefined &&
+      cut.listeners.includes(listener) &&
+      (from === cut.node) !== (to === cut.node)
+    for (const socket of [caller, callee]) {
+      if (!isCut) socket.resume()
+      else if (cut.how === 'silent') socket.pause()
+      else socket.destroy()
+    }
+  }
+}
+
+/** Nodes call themselves `node-1` or `broker-1-fetcher`. */
+function nodeOf(request: Buffer): number {
+  const from = CLIENT_ID_AT + 2
+  const clientId = request.toString('utf8', from, from + request.readInt16BE(CLIENT_ID_AT))
+  const id = /^(?:node|broker)-(\d+)/.exec(clientId)?.[1]
+  if (id === undefined) throw new Error(`'${clientId}' calls a relay, and is no node`)
+  return Number(id)
+}
