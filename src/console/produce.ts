@@ -2,6 +2,7 @@
 import { consume, type Client, type OutgoingRecord } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { CopyLine, ProducedTo, ProduceWish, RecordDraft, Written } from './contract.ts'
+import { partitionsOf } from './leaders.ts'
 import { Refused } from './sentences.ts'
 import { bytesOf } from './shown.ts'
 import { writeInOrder } from './write-in-order.ts'
@@ -13,11 +14,12 @@ export async function writeRecords(
   return writeInOrder(await around.client(), topic, records.map(outgoing))
 }
 
-/** For programs that take any failure as a refusal. */
+/** For programs: waits for missing leaders, and any failure is a refusal. */
 export async function produceRecords(
   around: Around,
   wish: ProduceWish,
 ): Promise<readonly ProducedTo[]> {
+  await partitionsOf(await around.client(), wish.topic, null)
   const { written, left, failure } = await writeRecords(around, wish)
   if (failure === null) return written
   const { length } = wish.records

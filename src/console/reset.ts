@@ -8,7 +8,7 @@ import type { Around } from './around.ts'
 import type { OffsetChange, ResetOrder, ResetPlan, ResetWish } from './contract.ts'
 import { placesOf } from './group-places.ts'
 import { groupNamed, type ListedGroup } from './groups.ts'
-import { readablePartitions, withoutLeader } from './leaders.ts'
+import { partitionsOf, readablePartitions, withoutLeader } from './leaders.ts'
 import { mapOf } from './records.ts'
 import { Refused, refused } from './sentences.ts'
 
@@ -31,11 +31,12 @@ export async function planReset(around: Around, wish: ResetWish): Promise<ResetP
   return { changes, withoutOffset: all.filter((each) => !canMove(each)), leaderless }
 }
 
-/** The changes alone, for programs that know of no partitions that are left out. */
+/** The changes alone, for programs: waits for missing leaders instead of leaving out. */
 export async function previewReset(
   around: Around,
   wish: ResetWish,
 ): Promise<readonly OffsetChange[]> {
+  await partitionsOf(await around.client(), wish.topic, null)
   const { changes, withoutOffset, leaderless } = await planReset(around, wish)
   if (leaderless.length > 0) throw withoutLeader(wish.topic, leaderless)
   if (changes.length > 0) return changes
