@@ -1,4 +1,5 @@
 // What the console tools read, print and commit, where a reset leads, and subscriptions to metrics.
+import { stringHash } from '../../base/java-map.ts'
 import type { Case } from './cases.ts'
 
 function of(tool: Case['tool']) {
@@ -24,6 +25,8 @@ function send(topic: string, input: string, ...properties: readonly string[]): C
 const HEADERS = 'parse.headers=true'
 const SHOWN = ['headers', 'key', 'epoch'].map((name) => `--formatter-property print.${name}=true`)
 const FORMATTER = '--formatter org.apache.kafka.tools.consumer.'
+/** The partition of __consumer_offsets that keeps the group; in the others the readers' own groups write. */
+const OF_AWAY = stringHash('away') % 50
 const LONG = 'a-topic-with-a-name-of-many-letters'
 const RESET = '--reset-offsets --group away --dry-run'
 
@@ -44,7 +47,7 @@ export const CONSOLE_CASES: readonly Case[] = [
   ),
   ...['Offsets', 'GroupMetadata'].map((name) =>
     read(
-      `--topic __consumer_offsets --from-beginning --max-messages 3 ${FORMATTER}${name}MessageFormatter`,
+      `--topic __consumer_offsets --partition ${OF_AWAY} --offset 0 --max-messages 3 ${FORMATTER}${name}MessageFormatter`,
       { onFirstBroker: true },
     ),
   ),
