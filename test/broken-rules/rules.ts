@@ -20,11 +20,13 @@ const ELIGIBLE = 'src/controller/eligible-leaders.ts'
 const PARTITION = 'src/controller/partition-change.ts'
 const CLASSIC_MEMBERS = 'src/coordinator/group/consumer/classic-members.ts'
 const SHARE_LEADER = 'src/share/share-leader.ts'
+const UPGRADE = 'src/coordinator/group/consumer/upgrade.ts'
 
 const reconfiguration = ['test/raft/reconfiguration.test.ts']
 const schedules = ['test/raft/quorum.test.ts']
 const eligible = ['test/controller/eligible-leaders.test.ts']
 const events = ['test/controller/eligible-random.test.ts']
+const migration = ['test/coordinator/group/consumer/migration.test.ts']
 /** As `npm run sim -- --groups --seeds 1-200` plays them. */
 const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
 
@@ -226,6 +228,27 @@ const mixedGroups: readonly Rule[] = [
     text: 'sighted(turn, caller, request, memberId)',
     broken: '',
     ...byShortRuns,
+  },
+  {
+    name: 'a rebalance that an upgrade interrupts goes on',
+    file: UPGRADE,
+    text: 'if (isUnfinished) renewEpoch(draft, true)',
+    broken: '',
+    found: migration,
+  },
+  {
+    name: 'an upgrade gives away nothing that a cooperative member still reads',
+    file: UPGRADE,
+    text: 'for (const moved of members) writeUnrevoked(draft, moved)',
+    broken: '',
+    found: migration,
+  },
+  {
+    name: 'a static member that returns to an incomplete generation causes the next',
+    file: 'src/coordinator/group/classic/join.ts',
+    text: 'if (hasUnassignedPartitions(turn.around.image.cluster, group))',
+    broken: 'if (group.members.size === 0)',
+    found: migration,
   },
 ]
 
