@@ -226,8 +226,7 @@ function replaceStaticMember(turn: Turn, group: ClassicGroup, join: Join, member
 }
 
 /** Version 0 has no rebalance timeout: the session timeout counts. */
-function rebalanceTimeoutIn(join: Join): number {
-  const { request, caller } = join
+export function rebalanceTimeoutIn({ request, caller }: Omit<Join, 'token'>): number {
   return caller.apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs
 }
 

@@ -6,6 +6,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../protocol/wire/reader.ts'
 import { EMPTY_ASSIGNMENT, ownBytes } from '../classic/classic-group.ts'
 import { admitted, sighted } from '../classic/ghosts.ts'
+import { rebalanceTimeoutIn } from '../classic/join.ts'
 import { joinFailure } from '../classic/rebalance.ts'
 import { syncFailure } from '../classic/sync.ts'
 import type {
@@ -83,7 +84,7 @@ function join(turn: Turn, caller: Caller, request: JoinGroupRequest): JoinGroupR
     admitted(turn, caller, groupId, member)
     stopTimer(turn, { kind: 'consumer-join', groupId, memberId })
     renewSession(turn, groupId, member)
-    startTimer(turn, { kind: 'consumer-sync', groupId, memberId }, request.rebalanceTimeoutMs)
+    startTimer(turn, { kind: 'consumer-sync', groupId, memberId }, member.rebalanceTimeoutMs)
   }
   return {
     ...joinFailure(errors.NONE, memberId),
@@ -132,7 +133,7 @@ function describeSelf(
       name,
       metadata: ownBytes(metadata),
     }))
-    const { sessionTimeoutMs, rebalanceTimeoutMs } = request
+    const { sessionTimeoutMs } = request
     const member: ConsumerMember = {
       ...before,
       instanceId: request.groupInstanceId,
@@ -141,7 +142,7 @@ function describeSelf(
       clientHost: caller.clientHost,
       subscribedTopicNames: topics,
       subscribedTopicRegex: '',
-      rebalanceTimeoutMs,
+      rebalanceTimeoutMs: rebalanceTimeoutIn({ caller, request }),
       classicMemberMetadata: { sessionTimeoutMs, supportedProtocols },
     }
     return { member, owned }

@@ -6,6 +6,7 @@ import {
   ConsumerProtocolSubscription,
 } from '../../../../protocol/state/blobs.ts'
 import { decodeForward, encodeVersioned, readPrefix } from '../../../../protocol/state/prefixed.ts'
+import { MalformedFrame } from '../../../../protocol/wire/reader.ts'
 import { type Assignment, assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
 import type { ClusterView } from '../shard-state.ts'
 
@@ -39,13 +40,24 @@ export function encodeAssignment(
   assignment: Assignment,
   subscription: Uint8Array,
 ): Buffer {
-  const { max } = ConsumerProtocolAssignment.versions
-  const version = Math.min(readPrefix(ConsumerProtocolSubscription, subscription), max)
+  const version = versionFor(subscription)
   const assignedPartitions = topicPartitionsOf(assignment).flatMap(({ topicId, partitions }) => {
     const topic = topicsById.get(topicId)?.name
     return topic === undefined ? [] : [{ topic, partitions }]
   })
   return encodeVersioned(ConsumerProtocolAssignment, version, { assignedPartitions })
+}
+
+/** Only one of a member's protocols is read when it joins. The others may hold anything, and a
+ * later change of the group must not fail over them. */
+function versionFor(subscription: Uint8Array): number {
+  const { min, max } = ConsumerProtocolAssignment.versions
+  try {
+    return Math.max(min, Math.min(readPrefix(ConsumerProtocolSubscription, subscription), max))
+  } catch (error) {
+    if (!(error instanceof MalformedFrame)) throw error
+    return min
+  }
 }
 
 function withIds(

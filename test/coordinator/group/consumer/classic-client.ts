@@ -15,6 +15,15 @@ import { topicId } from './topics.ts'
 
 type Owned = Map<string, number[]>
 
+interface Options {
+  readonly isEager?: boolean
+  readonly instanceId?: string
+  /** Its JoinGroup has version 0, which lacks the rebalance timeout. */
+  readonly isOldest?: boolean
+  /** Sent for its second protocol in place of a subscription. */
+  readonly secondMetadata?: Buffer
+}
+
 export class ClassicClient {
   memberId = ''
   generation = -1
@@ -25,12 +34,9 @@ export class ClassicClient {
   #assignments: { memberId: string; assignment: Buffer }[] = []
   #life = 0
   readonly #bench: ShardBench
-  readonly #options: { readonly isEager?: boolean; readonly instanceId?: string }
+  readonly #options: Options
 
-  constructor(
-    bench: ShardBench,
-    options: { readonly isEager?: boolean; readonly instanceId?: string } = {},
-  ) {
+  constructor(bench: ShardBench, options: Options = {}) {
     this.#bench = bench
     this.#options = options
   }
@@ -51,22 +57,24 @@ export class ClassicClient {
       ownedPartitions: [{ topic: 'orders', partitions: this.#partitions() }],
     })
     const name = this.#options.isEager === true ? 'range' : 'cooperative-sticky'
+    const { isOldest = false, secondMetadata = metadata } = this.#options
+    const caller = { ...this.#caller(), ...(isOldest && { apiVersion: 0 }) }
     this.#bench.ask(
       'join',
       {
         groupId: 'g',
         sessionTimeoutMs: 10_000,
-        rebalanceTimeoutMs: 20_000,
+        rebalanceTimeoutMs: isOldest ? -1 : 20_000,
         memberId: this.memberId,
         groupInstanceId: this.#options.instanceId ?? null,
         protocolType: 'consumer',
         protocols: [
           { name, metadata },
-          { name: 'shared', metadata },
+          { name: 'shared', metadata: secondMetadata },
         ],
         reason: null,
       },
-      { caller: this.#caller(), answered: (reply) => life === this.#life && this.#joined(reply) },
+      { caller, answered: (reply) => life === this.#life && this.#joined(reply) },
     )
   }
 

@@ -60,6 +60,30 @@ test('a new member of the classic protocol joins a consumer group', () => {
   expect([typeOfGroup(), ...sizes([member, old])]).toEqual(['consumer', 3, 3])
 })
 
+test('a member whose JoinGroup has no rebalance timeout has its session timeout for that', () => {
+  const member = new ConsumerClient(bench, 'a')
+  run([member])
+  const old = new ClassicClient(bench, { isOldest: true })
+  run([member, old])
+  expect(sizes([member, old])).toEqual([3, 3])
+})
+
+test.each([
+  ['nothing', Buffer.alloc(0)],
+  ['a negative version', Buffer.of(0xff, 0xff)],
+])('a group is downgraded to a protocol for which a member has sent %s', (_, secondMetadata) => {
+  const member = new ConsumerClient(bench, 'a')
+  const eager = new ClassicClient(bench, { isEager: true })
+  const odd = new ClassicClient(bench, { secondMetadata })
+  run([member])
+  run([member, eager, odd])
+  member.leave()
+  expect(typeOfGroup()).toBe('classic')
+  odd.leave()
+  run([eager])
+  expect(eager.owned.size).toBe(6)
+})
+
 test('offsets stay when a group changes its protocol', () => {
   const commit = {
     groupId: 'g',
