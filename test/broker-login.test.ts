@@ -4,6 +4,7 @@ import { seededRandom } from '../base/random.ts'
 import { ZERO_UUID } from '../base/uuid.ts'
 import { Produce } from '../protocol/api/00-produce.ts'
 import { Metadata } from '../protocol/api/03-metadata.ts'
+import { DescribeGroups } from '../protocol/api/15-describe-groups.ts'
 import { SaslHandshake } from '../protocol/api/17-sasl-handshake.ts'
 import { ApiVersions } from '../protocol/api/18-api-versions.ts'
 import { SaslAuthenticate } from '../protocol/api/36-sasl-authenticate.ts'
@@ -197,6 +198,16 @@ describe('a request within a login', () => {
   const errorCode = errors.ILLEGAL_SASL_STATE
   const topics = [{ name: 't', topicId: ZERO_UUID }]
   const produced = { responses: [{ name: 't', partitionResponses: [{ index: 0, errorCode }] }] }
+
+  test('gets no reply where that would cost much: anybody can send it', async () => {
+    await start(...TOKENS)
+    const link = client()
+    link.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
+    const sent = link.send(DescribeGroups, 6, { groups: Array(10_000).fill('') })
+    bench.settle()
+    bench.advance(100)
+    expect([sent.reply !== undefined, link.state()]).toEqual([false, 'closed'])
+  })
 
   test.each([
     [Metadata, 6, { topics }, { brokers: [], topics: [{ name: 't', errorCode }] }],

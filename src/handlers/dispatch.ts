@@ -21,7 +21,7 @@ import type { ReplySlot } from '../net/reply-slot.ts'
 import type { Telemetry } from '../telemetry/telemetry.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
 import { unsupportedVersion } from './18-api-versions.ts'
-import { takeBareToken, withinLogin } from './login.ts'
+import { MOST_REFUSED_BYTES, takeBareToken, withinLogin } from './login.ts'
 import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
@@ -96,7 +96,9 @@ export class Dispatch {
     readRequestHeaderInto(header, input)
     connection.clientId = header.clientId
     const refusal = session === null ? undefined : session.refusal(header.apiKey)
-    if (refusal !== undefined && !session!.isWithinLogin) return refuse(slot, refusal)
+    if (refusal !== undefined && !(session!.isWithinLogin && end - start <= MOST_REFUSED_BYTES)) {
+      return refuse(slot, refusal)
+    }
     const handler = this.#tableOf(connection.listenerName)[header.apiKey]
     if (handler === undefined) {
       return refuse(slot, `API key ${header.apiKey} is not served here`)

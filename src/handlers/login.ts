@@ -6,6 +6,10 @@ import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { wholeRefusal } from './whole-refusal.ts'
 
+/** A larger request within a login gets no reply. That has an element for each one of the request,
+ * so anybody could hold up the node for seconds. */
+export const MOST_REFUSED_BYTES = 8 * 1024
+
 /** Refuses a login: the reply leaves after connection.failed.authentication.delay.ms, so that
  * nobody can try passwords quickly, and the connection closes behind it. */
 export function stopLater<Reply>(
