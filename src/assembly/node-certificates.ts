@@ -175,7 +175,7 @@ export class NodeCertificates implements Certificates {
 
   /** For AlterConfigs, which changes one broker while the others keep what they have. */
   #stepFault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
-    if (inUse.trusted.length === 0 && next.trusted.length > 0) {
+    if (inUse.trusted === undefined && next.trusted !== undefined) {
       return 'it was started without a trust store, and gets one only by a restart'
     }
     if (name !== interBrokerListener(this.#on.config)) return undefined
@@ -199,7 +199,7 @@ export class NodeCertificates implements Certificates {
     return listenerStamp(listenerValues(this.#layers, name), this.#read)
   }
 
-  #warnIfOutdated(name: string, { chain = [], trusted }: ListenerTls): void {
+  #warnIfOutdated(name: string, { chain = [], trusted = [] }: ListenerTls): void {
     const outdated = [...chain, ...trusted].map(outdatedPart).find((part) => part !== undefined)
     if (outdated === undefined) return
     this.#on.notices.once(

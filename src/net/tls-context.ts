@@ -13,8 +13,8 @@ export interface TlsSettings {
   readonly key?: string
   /** The certificate of the key first. */
   readonly chain?: readonly string[]
-  /** Authorities of the peer's certificate; empty: those that Node trusts. */
-  readonly trusted: readonly string[]
+  /** Authorities of the peer's certificate; undefined: those that Node trusts. */
+  readonly trusted: readonly string[] | undefined
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3'
   readonly maxVersion?: 'TLSv1.2' | 'TLSv1.3'
   /** By their names in Java or OpenSSL; empty: those of Node. */
@@ -33,7 +33,7 @@ export function contextOf(tls: TlsSettings): SecureContextOptions {
   return {
     ...(key !== undefined && { key, cert: chain.join('\n') }),
     // As in Java, a chain may end at any certificate of the trust store, not only at a root.
-    ...(trusted.length > 0 && { ca: [...trusted], allowPartialTrustChain: true }),
+    ...(trusted !== undefined && { ca: [...trusted], allowPartialTrustChain: true }),
     ...(minVersion !== undefined && { minVersion }),
     ...(maxVersion !== undefined && { maxVersion }),
     ...(ciphers.length > 0 && { ciphers: ciphers.join(':') }),

@@ -45,7 +45,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
   return {
     listen: () => Promise.reject(new Error('this network is for outgoing connections only')),
     connect(address, events, connected) {
-      const trusted = ca === undefined ? [] : [typeof ca === 'string' ? ca : ca()]
+      const trusted = ca === undefined ? undefined : [typeof ca === 'string' ? ca : ca()]
       openTls(address, { trusted, checksHost: true }, (raw) => {
         if (raw instanceof Error) return connected(raw)
         const socket = new TcpSocket(nextId++, raw, around)

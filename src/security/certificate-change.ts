@@ -47,7 +47,7 @@ export function meetingFault(
 
 function trustFault(
   chain: readonly string[],
-  trusted: readonly string[],
+  trusted: ListenerTls['trusted'],
   { purpose, now }: { readonly purpose: keyof typeof PURPOSES; readonly now: number },
 ): string | undefined {
   const [own, ...others] = parsed(chain)
@@ -57,7 +57,7 @@ function trustFault(
   if (usages?.includes(PURPOSES[purpose]) === false) {
     return `${nameOf(own)} is not for a TLS ${purpose} (extended key usage)`
   }
-  const anchors = parsed(trusted.length > 0 ? trusted : usualAuthorities())
+  const anchors = parsed(trusted ?? usualAuthorities())
   // An authority may be there twice, from before and after its renewal.
   const issuers = [...anchors, ...others].toSorted(
     (one, other) => Number(isValid(other, now)) - Number(isValid(one, now)),

@@ -59,9 +59,9 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   if (entry?.chain.length === 0)
     throw new StoreError('the key store lacks the certificate of its key')
   const trust = trustStore(value, read)
-  const ofKeys = trust?.keys.flatMap(({ chain }) => chain) ?? []
-  const trusted = [...(trust?.certificates ?? []), ...ofKeys]
-  const hasOutdated = [...(entry?.chain ?? []), ...trusted].some(isOutdated)
+  // An empty store trusts nobody, as in Java.
+  const trusted = trust && [...trust.certificates, ...trust.keys.flatMap(({ chain }) => chain)]
+  const hasOutdated = [...(entry?.chain ?? []), ...(trusted ?? [])].some(isOutdated)
   return usable({
     ...entry,
     trusted,

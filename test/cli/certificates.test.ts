@@ -173,6 +173,21 @@ test('the options that samsa/streams gives kafkajs follow the files', async () =
   expect(await strictly()).toBe(NEW.name)
 })
 
+test('a trust store that has become empty does not give way to the authorities of Node', async () => {
+  const emptyJks = Buffer.concat([Buffer.from('feedfeed0000000200000000', 'hex'), Buffer.alloc(20)])
+  const authorities = async (more) => {
+    const security = { 'security.protocol': 'SSL', ...more }
+    return Object.assign({}, (await wayTo(tcpNetwork(), security, clock)).kafkaJs.ssl)['ca']
+  }
+  const file = folder()
+  expect(await authorities({})).toBeUndefined()
+  expect(await authorities({ 'ssl.truststore.location': file('empty.jks', emptyJks) })).toEqual([])
+  file('own.pem', old.store)
+  file('trust.pem', emptyJks)
+  const { out } = await start(file)
+  expect(await visit(await networkOf(file, old, OLD.certificate), out)).not.toBe('served')
+})
+
 test('a chain may end at an authority that is no root, as in Java', async () => {
   const file = folder()
   const between = issue('between', { by: OLD, isAuthority: true })
