@@ -5,6 +5,7 @@ import { ZERO_UUID } from '../base/uuid.ts'
 import { Metadata } from '../protocol/api/03-metadata.ts'
 import { FindCoordinator } from '../protocol/api/10-find-coordinator.ts'
 import { SaslHandshake } from '../protocol/api/17-sasl-handshake.ts'
+import { DeleteTopics } from '../protocol/api/20-delete-topics.ts'
 import { CreateAcls } from '../protocol/api/30-create-acls.ts'
 import { SaslAuthenticate } from '../protocol/api/36-sasl-authenticate.ts'
 import { StreamsGroupHeartbeat } from '../protocol/api/88-streams-group-heartbeat.ts'
@@ -212,4 +213,18 @@ test('a controller without an authorizer keeps no ACLs, whatever the broker has'
   const open = await start([], AUTHORIZER)
   const { results } = await asked(open, open.link(2), CreateAcls, 3, { creations: [acl('a')] })
   expect(results).toMatchObject([{ errorCode: errors.SECURITY_DISABLED }])
+})
+
+const KEEPS = ['delete.topic.enable=false']
+
+test.each([
+  ['controller', KEEPS, []],
+  ['broker', [], KEEPS],
+])('delete.topic.enable=false on the %s alone keeps a topic', async (_, ofController, ofBroker) => {
+  const other = await start(ofController, ofBroker)
+  const named = [{ name: 'kept', topicId: ZERO_UUID }]
+  await asked(other, other.link(2), Metadata, 12, { topics: named, allowAutoTopicCreation: true })
+  const reply = await asked(other, other.link(2), DeleteTopics, 6, { topics: named, timeoutMs })
+  expect(codesIn(reply)).toEqual(['TOPIC_DELETION_DISABLED'])
+  expect(other.metadata.topicsByName.has('kept')).toBe(true)
 })

@@ -20,7 +20,9 @@ export const deleteTopics = handle(
   },
 )
 
-/** delete.topic.enable=false: every topic of the request, without a look at whether it exists. */
+/** delete.topic.enable=false: every topic of the request, without a look at whether it exists. In
+ * Apache Kafka only the controller's value counts. Here the broker's does too, because a deletion
+ * cannot be taken back (docs/differences.md). */
 function refused(version: number, request: Request): Reply {
   const errorCode = version < 3 ? errors.INVALID_REQUEST : errors.TOPIC_DELETION_DISABLED
   const topics =
