@@ -17,9 +17,22 @@ export interface Difference {
   used: boolean
 }
 
+const HEAD = '| api | versions | scenario | path | kind | why |'
+
 export function readDifferences(file = path.resolve('docs', 'differences.md')): Difference[] {
-  const rows = readFileSync(file, 'utf8').split('\n')
-  return rows.filter((row) => row.startsWith('| `')).map(parseRow)
+  return differencesIn(readFileSync(file, 'utf8'))
+}
+
+/** The rows of the table with HEAD. The other tables of the page are for people. */
+export function differencesIn(page: string): Difference[] {
+  const lines = page.split('\n')
+  const [head, ...more] = lines.flatMap((line, at) => (line === HEAD ? [at] : []))
+  if (head === undefined || more.length > 0) {
+    throw new Error(`docs/differences.md: one table has to begin with ${HEAD}`)
+  }
+  const below = lines.slice(head + 2)
+  const end = below.findIndex((line) => !line.startsWith('|'))
+  return (end === -1 ? below : below.slice(0, end)).map(parseRow)
 }
 
 function parseRow(row: string): Difference {

@@ -1,0 +1,30 @@
+// The oracle needs Apache Kafka and runs seldom: whether it can read docs/differences.md is seen here.
+import { expect, test } from 'vitest'
+import { handlers } from '../src/handlers/index.ts'
+import { differencesIn, readDifferences } from './oracle/differences.ts'
+
+const HEAD = '| api | versions | scenario | path | kind | why |\n|---|---|---|---|---|---|\n'
+const ROW = '| `Fetch` | `4+` | `*` | `sessionId` | id | drawn by chance |\n'
+
+test('the oracle reads its rows, and each names an API and versions', () => {
+  const rows = readDifferences()
+  expect(rows).not.toEqual([])
+  for (const { api, versions } of rows) {
+    expect(['*', ...handlers.map((handler) => handler.api.name)]).toContain(api)
+    expect(versions).toMatch(/^(\*|\d+(\+|-\d+)?)$/)
+  }
+})
+
+test('a row of another table may begin with a backtick', () => {
+  const other = '| when | Apache Kafka | Samsa |\n|---|---|---|\n| `a.key` | ignored | counts |\n'
+  expect(differencesIn([other, HEAD + ROW, other].join('\n'))).toMatchObject([{ api: 'Fetch' }])
+})
+
+test.each([
+  ['no table', ROW, 'one table'],
+  ['two tables', `${HEAD}\n${HEAD}`, 'one table'],
+  ['a short row', `${HEAD}| Fetch | 4+ |`, 'six cells'],
+  ['another kind of row', HEAD + ROW.replace('| id |', '| taste |'), 'is no reason'],
+])('a page with %s is refused', (_, page, sentence) => {
+  expect(() => differencesIn(page)).toThrow(sentence)
+})
