@@ -11,7 +11,13 @@ import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
 import { partitionAssigner } from './runtime/assignor.ts'
-import { connect, createProducer, receivedFrom, RETRY } from './runtime/connection.ts'
+import {
+  connect,
+  createProducer,
+  isSettledMember,
+  receivedFrom,
+  RETRY,
+} from './runtime/connection.ts'
 import { isFenced, isFromKafkaJs, isOfRebalance, persist, rejoin } from './runtime/failures.ts'
 import { loadKafkaJs } from './runtime/kafkajs.ts'
 import { wayTo } from './runtime/login.ts'
@@ -100,6 +106,8 @@ export class KafkaStreams {
   /** What close() has to do, the last one first. */
   readonly #closers: (() => Promise<unknown>)[] = []
   #assigned: (() => void) | null = null
+  /** Of the consumer, when it joined last. */
+  #memberId = ''
 
   constructor(topology: Topology, options: KafkaStreamsOptions) {
     checkOptions(topology, options)
@@ -268,6 +276,7 @@ export class KafkaStreams {
 
   async #join({ consumer, planner, worker }: Running): Promise<void> {
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+      this.#memberId = payload.memberId
       const mine = payload.memberAssignment as Record<string, number[]>
       const assign = async () => {
         // Another member may have seen new partitions first.
@@ -383,10 +392,17 @@ export class KafkaStreams {
       }
     }
     this.#alarm?.cancel()
-    const wait = Math.min(30_000, Math.max(0, worker.nextPunctuation() - this.#clock.now()))
+    const longest = worker.hasFenced() ? RETRY_MS : 30_000
+    const wait = Math.min(longest, Math.max(0, worker.nextPunctuation() - this.#clock.now()))
     this.#alarm = this.#clock.at(this.#clock.monotonic() + wait, () => {
-      void this.#ownTurn(() => worker.punctuate())
+      void this.#ownTurn(() => this.#punctuate(running))
     })
+  }
+
+  /** Only a batch makes the consumer join again, and the topics of a fenced task may be silent. */
+  async #punctuate({ worker, consumer }: Running): Promise<void> {
+    if (worker.hasFenced() && (await isSettledMember(consumer, this.#memberId))) worker.confirm()
+    await worker.punctuate()
   }
 
   async #followGlobalTables(client: Client): Promise<void> {

@@ -2,8 +2,13 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
+import { connectClient } from '../../src/client/index.ts'
 import { partitionOfKey } from '../../src/client/partitioner.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
+import { Names } from '../../src/streams/runtime/plan.ts'
+import { Planner } from '../../src/streams/runtime/planner.ts'
+import { Worker } from '../../src/streams/runtime/worker.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
 const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
@@ -128,12 +133,49 @@ test.each(GUARANTEES)(
   },
 )
 
-test('a task goes on after a failed transaction of its punctuator, without a record', async () => {
+test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH'] as const)(
+  'a task goes on without a record after a transaction of its punctuator failed with %s',
+  async (error) => {
+    const kafka = await cluster({ topics: { in: 1, out: 1 } })
+    const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error } })
+    await run(kafka, punctuating('tick'), { processingGuarantee: 'exactly_once_v2' })
+    expect(await valuesOf(kafka, 'out', 1)).toEqual(['tick'])
+    expect(fault.fired).toBe(1)
+  },
+)
+
+test('markers that were fetched before a rebalance make a task skip no record', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
-  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error: 'NOT_COORDINATOR' } })
-  await run(kafka, punctuating('tick'), { processingGuarantee: 'exactly_once_v2' })
-  expect(await valuesOf(kafka, 'out', 1)).toEqual(['tick'])
-  expect(fault.fired).toBe(1)
+  await kafka.produce('in', 'not committed')
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  const topology = builder.build()
+  const [host, port] = kafka.bootstrapServers.split(':')
+  const clock = systemClock()
+  const bootstrap = [{ host, port: Number(port) }]
+  const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'app' })
+  onTestFinished(() => client.close())
+  const names = new Names(topology, 'app')
+  const plan = (await Planner.open({ client, topology, names })).plan()
+  const sent: string[] = []
+  const deliver = async ({ requests }) =>
+    void sent.push(...requests.flat().map(({ value }) => Buffer.from(value).toString()))
+  const worker = new Worker({
+    topology,
+    plan,
+    names,
+    client,
+    clock,
+    group: 'app',
+    globalStores: new Map(),
+    unreadable: 'fail',
+    failed: 'fail',
+    openOutlet: async () => ({ deliver, close: async () => undefined }),
+    warn: () => undefined,
+  })
+  await worker.assign(plan, [...plan.tasks.keys()])
+  await worker.pass('in', 0, 1)
+  expect(sent).toEqual(['not committed'])
 })
 
 test('a task is opened anew while the node that led its changelog stays away', async () => {

@@ -82,10 +82,12 @@ export class ActiveTask {
     if (place.next >= next) return
     const { partition } = this
     const from = new Map([[partition, place.next]])
-    const options = { codecs, partitions: [partition], from, committed: true }
+    const reset = () => 'earliest' as const
+    const options = { codecs, partitions: [partition], from, reset, committed: true }
     for await (const records of consume(client, topic, options)) {
       const missed = records.filter(({ offset }) => offset < next)
-      for (const record of missed) this.task.add({ ...record, topic: place.name })
+      const raw = missed.map((record) => ({ ...record, topic }))
+      this.add(topic, raw, (missed.at(-1)?.offset ?? -1) + 1, place.end)
       if (missed.length < records.length) break
     }
     this.add(topic, [], next, place.end)

@@ -98,6 +98,13 @@ export async function commitAll(
   await consumer.commitOffsets(texts)
 }
 
+/** Whether the assignment that the member has is still that of the group. A coordinator that does
+ * not answer confirms nothing. */
+export async function isSettledMember(consumer: Consumer, memberId: string): Promise<boolean> {
+  const group = await consumer.describeGroup().catch(() => undefined)
+  return group?.state === 'Stable' && group.members.some((each) => each.memberId === memberId)
+}
+
 function headersOf(headers: Headers): IHeaders {
   const all: IHeaders = {}
   for (const { key, value } of headers) {

@@ -97,6 +97,16 @@ export class Worker {
     for (const id of ids) await this.#task(this.#plan.tasks.get(id)!)
   }
 
+  hasFenced(): boolean {
+    return this.#fenced.size > 0
+  }
+
+  /** The group has not changed, so no other instance has the fenced tasks: their transactions timed
+   * out. */
+  confirm(): void {
+    this.#fenced.clear()
+  }
+
   async close(): Promise<void> {
     for (const id of this.#tasks.keys()) await this.#drop(id)
   }
@@ -134,7 +144,12 @@ export class Worker {
   async pass(topic: string, partition: number, next: number): Promise<void> {
     const planned = this.#plannedFor(topic, partition)
     if (planned === undefined || !this.#assigned.has(planned.id)) return
-    this.#handedOver.set(`${topic} ${partition}`, next)
+    const place = `${topic} ${partition}`
+    // The first batch may have been fetched before the group changed, behind uncommitted records.
+    if (!this.#handedOver.has(place) && !this.#fenced.has(planned.id)) {
+      await (await this.#task(planned)).catchUp(topic, next)
+    }
+    this.#handedOver.set(place, next)
     if (this.#fenced.has(planned.id)) return
     const task = await this.#task(planned)
     task.add(topic, [], next, next)
