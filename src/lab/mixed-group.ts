@@ -82,12 +82,16 @@ class MixedGroup implements Cast {
   readonly #claims = new Claims((name) => this.#seats.get(name)!.ownsUntil)
   /** Of four members so many are static. */
   readonly #statics: number
+  /** One of so many members speaks the consumer protocol: where they are rare, the group is often
+   * upgraded and downgraded. */
+  readonly #rarity: number
 
   constructor(stage: Stage) {
     this.#stage = stage
     this.#random = randomOf(stage.seed, 'mixed group')
     this.#administrator = new SimulatedClient(stage.cluster, ADMINISTRATOR, TOPIC, stage.nodes)
     this.#statics = below(this.#random, 4)
+    this.#rarity = 2 + below(this.#random, 3)
     this.#come()
   }
 
@@ -126,7 +130,8 @@ class MixedGroup implements Cast {
     const { cluster, nodes, note } = this.#stage
     const random = this.#random
     const id = FIRST_MEMBER + this.#seats.size
-    const kind = (['eager', 'cooperative', 'consumer', 'consumer'] as const)[below(random, 4)]!
+    const classic = below(random, 3) === 0 ? 'eager' : 'cooperative'
+    const kind = below(random, this.#rarity) === 0 ? 'consumer' : classic
     const name = `${kind} ${id}`
     const process = startClient(cluster, { id, name, nodes })
     const seat = this.#seat(name, process)
