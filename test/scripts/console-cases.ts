@@ -38,9 +38,6 @@ export const CONSOLE_CASES: readonly Case[] = [
   send('quiet', 'one\ntwo\nthree\n'),
   read('--topic quiet --group away --max-messages 3'),
   groups('--describe --group away --verbose'),
-  read('--topic quiet --group away --partition 0', ERROR),
-  read('--topic quiet --offset 1', ERROR),
-  read('--topic quiet --from-beginning --command-property auto.offset.reset=latest', ERROR),
   read(
     '--topic quiet --partition 0 --offset 0 --max-messages 3 --value-deserializer ' +
       'org.apache.kafka.common.serialization.LongDeserializer',

@@ -56,7 +56,7 @@ export async function consoleConsumer(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
-  checkPlaces(options)
+  checkPlaces(context, options)
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   const properties = clientProperties(context, options, 'consumer')
   const named = namedGroup(context, options)
@@ -82,7 +82,7 @@ export async function consoleConsumer(
   })
 }
 
-function checkPlaces(options: ToolOptions): void {
+function checkPlaces(context: CommandContext, options: ToolOptions): void {
   const has = (name: string): boolean => options.has(name)
   if (has('topic') === has('include')) {
     throw new ToolFailure('Exactly one of the following arguments is required: [topic], [include]')
@@ -91,31 +91,29 @@ function checkPlaces(options: ToolOptions): void {
     throw new ToolFailure('The topic is required when partition is specified.')
   }
   if (has('offset') && !has('partition')) {
-    throw new ToolFailure('The partition is required when offset is specified.')
+    passOver(context, '--offset', 'without --partition')
   }
-  if (has('offset') && has('from-beginning')) {
-    throw new ToolFailure('Options from-beginning and offset cannot be specified together.')
+  if (has('offset') && has('partition') && has('from-beginning')) {
+    passOver(context, '--from-beginning', 'with --offset')
   }
+}
+
+/** Apache Kafka's tool refuses such a command line. Released versions of Samsa took it, so scripts
+ * that have one go on working. */
+function passOver(context: CommandContext, what: string, why: string): void {
+  context.error(`Warning: ${what} has no effect ${why}; Apache Kafka refuses that.\n`)
 }
 
 function namedGroup(context: CommandContext, options: ToolOptions): string | undefined {
   const given = [
     options.one('group'),
-    propertiesIn(context, options, 'consumer.config', 'command-config').get('group.id'),
-    options.pairs('consumer-property', 'command-property').get('group.id'),
+    clientProperties(context, options, 'consumer').get('group.id'),
   ]
-  const ids = [...new Set(given.filter((id) => id !== undefined))]
-  if (ids.length > 1) {
-    throw new ToolFailure(
-      "The group ids provided in different places (directly using '--group', via " +
-        "'--consumer-property', or via '--consumer.config') do not match. Detected group ids: " +
-        ids.map((id) => `'${id}'`).join(', '),
-    )
-  }
-  if (ids.length > 0 && options.has('partition')) {
-    throw new ToolFailure('Options group and partition cannot be specified together.')
-  }
-  return ids[0]
+  const [id, other] = new Set(given.filter((each) => each !== undefined))
+  if (other !== undefined) passOver(context, `group.id=${other}`, `with --group ${id}`)
+  if (id === undefined || !options.has('partition')) return id
+  passOver(context, `the group ${id}`, 'with --partition')
+  return undefined
 }
 
 function settingsOf(
@@ -127,13 +125,9 @@ function settingsOf(
   const all = new Map([['enable.auto.commit', String(isNamed)], ...properties])
   if (options.has('from-beginning')) {
     const reset = properties.get('auto.offset.reset') ?? 'earliest'
-    if (reset !== 'earliest') {
-      throw new ToolRefusal(
-        `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${reset}', please ` +
-          'remove one option',
-      )
-    }
-    all.set('auto.offset.reset', reset)
+    if (reset !== 'earliest')
+      passOver(context, `auto.offset.reset=${reset}`, 'with --from-beginning')
+    all.set('auto.offset.reset', 'earliest')
   }
   const level = options.one('isolation-level')
   if (level !== undefined) all.set('isolation.level', level)

@@ -126,13 +126,25 @@ test('a load that is read with --group counts for that group', async () => {
 })
 
 test.each([
-  ['--group g --partition 0', 'Options group and partition cannot be specified together.'],
-  ['--offset 3', 'The partition is required when offset is specified.'],
-  ['--partition 0 --offset 3 --from-beginning', 'Options from-beginning and offset cannot be'],
-  ['--group a --command-property group.id=b', "do not match. Detected group ids: 'a', 'b'"],
-  ['--from-beginning --command-property auto.offset.reset=latest', "Can't simultaneously"],
   ['--command-property auto.offset.reset=first', 'for configuration auto.offset.reset'],
   ['--isolation-level committed', 'for configuration isolation.level'],
 ])('%s is refused, not passed over', async (words, sentence) => {
   expect(await read(`--topic t ${words}`)).toContain(sentence)
+})
+
+test.each([
+  ['--from-beginning --group g --partition 0', 'a', 'the group g has no effect with --partition'],
+  ['--from-beginning --offset 1', 'a', '--offset has no effect without --partition'],
+  [
+    '--from-beginning --partition 0 --offset 1',
+    'b',
+    '--from-beginning has no effect with --offset',
+  ],
+  ['--from-beginning --group a --command-property group.id=b', 'a', 'group.id=b has no effect'],
+  ['--from-beginning --command-property auto.offset.reset=latest', 'a', 'latest has no effect'],
+])('%s goes on as in the releases, and says what has no effect', async (words, first, warning) => {
+  await send('both', 'a\nb\n')
+  const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
+  await reader.until(() => reader.isOver())
+  expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
 })
