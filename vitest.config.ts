@@ -1,7 +1,9 @@
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { brokenRule } from './test/broken-rules/plugin.ts'
 
 /** What replaces modules, or asks what the process has open, needs a worker of its own. */
@@ -14,6 +16,18 @@ const ACCELERATED = [
   'test/partition/{append,partition}.test.ts',
 ]
 const NOT_HERE = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
+/** Take ten seconds or more. Begun last, one of them would run while the other cores are idle. */
+const LONG = /test\/(simulation|streams)\/|log-crash/
+
+class LongFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const usual = await super.sort(files)
+    const place = (file: TestSpecification): number =>
+      usual.findIndex(({ project }) => project === file.project) -
+      (LONG.test(file.moduleId) ? 0.5 : 0)
+    return usual.toSorted((one, other) => place(one) - place(other))
+  }
+}
 
 // SEEDS=COUNT: so many fresh seeds for the random tests, the same in each worker (test/support/seeds.ts).
 if (/^\d+$/.test(process.env['SEEDS'] ?? '')) {
@@ -23,6 +37,30 @@ if (/^\d+$/.test(process.env['SEEDS'] ?? '')) {
 }
 
 const BROKEN_RULE = process.env['BROKEN_RULE']
+/** Node loads the source by itself, unless Vite has to see it: to change it, count in it or watch it. */
+const isSeenByVite =
+  BROKEN_RULE !== undefined ||
+  !process.argv.includes('run') ||
+  process.argv.some((word) => /^--(coverage|changed)/.test(word))
+const ROOT = path
+  .resolve()
+  .replaceAll('\\', '/')
+  .replace(/[^\w/]/g, String.raw`\$&`)
+const SOURCE = new RegExp(`^${ROOT}/(base|protocol|storage|src|test|bench)/.*(?<!\\.test)\\.ts$`)
+/** The modules are loaded, and compiled by V8, once for each worker and not once for each file. */
+const shared = {
+  isolate: false,
+  ...(!isSeenByVite && {
+    server: { deps: { external: [SOURCE] } },
+    execArgv: [
+      `--import=${pathToFileURL('test/support/load-source.mjs').href}`,
+      '--enable-source-maps',
+      // Most objects of a test die young: with this much room they are never copied.
+      '--min-semi-space-size=64',
+      '--max-semi-space-size=64',
+    ],
+  }),
+}
 
 export default defineConfig({
   plugins: brokenRule(BROKEN_RULE),
@@ -41,8 +79,9 @@ export default defineConfig({
   test: {
     // A run of few files costs two thirds of the CPU when their modules are transformed already.
     experimental: { fsModuleCache: (process.env['CI'] ?? BROKEN_RULE) === undefined },
-    setupFiles: ['test/support/seeds.ts'],
-    pool: 'threads',
+    setupFiles: ['test/support/seeds.ts', 'test/support/stack-lines.ts'],
+    pool: 'forks',
+    sequence: { sequencer: LongFirst },
     // For what waits for ever: how long work takes is the machine's affair.
     testTimeout: 600_000,
     hookTimeout: 600_000,
@@ -56,14 +95,13 @@ export default defineConfig({
           name: 'together',
           include: ['test/**/*.test.ts'],
           exclude: [...NOT_HERE, ...APART],
-          // The modules are loaded, and compiled by V8, once for each worker and not once for each file.
-          isolate: false,
+          ...shared,
         },
       },
       { extends: true, test: { name: 'apart', include: APART } },
       {
         extends: true,
-        test: { name: 'not native', include: ACCELERATED, env: { SAMSA_NATIVE: '0' } },
+        test: { name: 'not native', include: ACCELERATED, env: { SAMSA_NATIVE: '0' }, ...shared },
       },
     ],
   },

@@ -30,7 +30,7 @@ export class Deadlines {
   readonly #unexpected: ((error: unknown) => void) | undefined
   readonly #origin: number
   /** Heads of circular lists, made when a slot is first used. */
-  readonly #slots: (Deadline | undefined)[] = Array.from({ length: SLOTS })
+  readonly #slots: (Deadline | undefined)[] = Array<undefined>(SLOTS).fill(undefined)
   /** One bit per slot: its list is not empty. */
   readonly #occupied = new Int32Array(WORDS)
   /** Every deadline with a tick <= cursor has fired. */

@@ -51,11 +51,11 @@ export const NO_TOPICS: ClusterView = {
   topicsByName: new Map(),
 }
 
-const DEFAULTS = staticLayers(loadConfig({ set: ['samsa.profile=kafka'] }))
+const DEFAULTS = groupConfig(staticLayers(loadConfig({ set: ['samsa.profile=kafka'] })), new Map())
 
 /** Every group has the settings of a broker without configuration. */
 export function groupDefaults() {
-  return groupConfig(DEFAULTS, new Map())
+  return DEFAULTS
 }
 
 export const CALLER: Caller = {
