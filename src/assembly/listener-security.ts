@@ -101,7 +101,7 @@ function doorOf(
 }
 
 function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string): void {
-  const wish = config.get('ssl.client.auth')
+  const wish = config.explicit.get('ssl.client.auth')?.trim() ?? 'none'
   const own = `${listenerPrefix(listener)}ssl.client.auth`
   if (wish === 'none' || config.explicit.has(own)) return
   log.warn(

@@ -40,6 +40,7 @@ beforeEach(() => {
   }
   const image = () => ({
     topicsByName: new Map([['__share_group_state', { partitions: [{ leader }] }]]),
+    topicsById: new Map([[of.topicId, { partitions: [{ leader }] }]]),
   })
   const node = {
     id: 1,
