@@ -110,11 +110,12 @@ const STAGES: readonly Stage[] = [
     name: 'sim',
     command:
       'npm run sim -- --quorum --seeds $SEED-$((SEED + 19999)) && ' +
+      'npm run sim -- --groups --seeds $SEED-$((SEED + 10 * ${SIM_SEEDS:-300} - 1)) && ' +
       'npm run sim -- --seeds $SEED-$((SEED + ${SIM_SEEDS:-300} - 1)) && ' +
       'npm run sim -- --elr --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --voters --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --nodes 5 --moves --seeds $SEED-$((SEED + 49))',
-    covers: 'src/raft, replication, failover: clusters under faults (SIM_SEEDS=2000 plays more)',
+    covers: 'src/raft, replication, groups: clusters under faults (SIM_SEEDS=2000 plays more)',
     touchedBy: [
       'src/raft/',
       'src/controller/',
@@ -128,8 +129,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'rules',
     command: 'npx tsx test/broken-rules/main.ts',
-    covers:
-      'src/raft, src/controller: a test fails for each rule of KIP-853 and KIP-966 that is taken out',
+    covers: 'quorum, elections, groups, transactions: a test fails for each rule that is taken out',
     touchedBy: [
       'src/raft/',
       'src/controller/',
@@ -159,8 +159,8 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'limits',
-    command: 'npm run interop -- limits',
-    covers: 'src/net: idle, slow, hostile and pipelining connections',
+    command: 'npm run interop -- limits --minutes=${MINUTES:-10}',
+    covers: 'src/net: idle, slow and hostile connections, and 5,000 unfinished ones to every port',
     touchedBy: ['src/net/', 'src/quotas/'],
   },
   {
@@ -184,7 +184,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'security',
     command: 'npm run interop -- security',
-    covers: 'TLS and logins: eight clients with each mechanism, refusals beside Apache Kafka',
+    covers: 'TLS and logins: eight clients, refusals beside Apache Kafka, certificates that change',
     touchedBy: [
       'src/security/',
       'src/net/tls-',
