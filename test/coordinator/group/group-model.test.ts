@@ -1,6 +1,7 @@
 // Model clients on a random schedule: they join, sync, heartbeat, commit, crash and leave as
 // a consumer does. Whatever happens: assignments of a generation are disjoint and complete, a
 // committed offset never goes back, every request is answered, and the log gives the state back.
+import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { type Random, below, seededRandom } from '../../../base/random.ts'
@@ -190,7 +191,7 @@ class World {
       const owner = this.#owners.get(key) ?? memberId
       // A static member may take over from itself under a new id, within a generation.
       const isSame = owner === memberId || (isStatic(owner) && isStatic(memberId))
-      expect(isSame, `${key} has one owner`).toBe(true)
+      assert.equal(isSame, true, `${key} has one owner`)
       this.#owners.set(key, memberId)
     }
   }
@@ -244,7 +245,7 @@ function checkOffsets(bench: ShardBench, world: World): void {
   const request = { groupId: 'g', memberId: null, memberEpoch: -1, requireStable: true, topics }
   for (const topic of bench.now('offset-fetch', request).topics) {
     const { partitionIndex, committedOffset } = topic.partitions[0]!
-    expect(committedOffset).toBe(world.committed.get(partitionIndex))
+    assert.equal(committedOffset, world.committed.get(partitionIndex))
   }
 }
 

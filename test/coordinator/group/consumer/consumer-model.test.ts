@@ -2,6 +2,7 @@
 // leave and come back, topics change, the coordinator starts over. No partition is ever read by two of
 // them, epochs never go back, the log gives the state back, and once all is quiet every partition is
 // read by somebody.
+import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { type Random, below, seededRandom } from '../../../../base/random.ts'
 import type { ConsumerGroup } from '../../../../src/coordinator/group/consumer/consumer-group.ts'
@@ -85,7 +86,7 @@ function seatsOf(bench: ShardBench, random: Random, hasClassic: boolean): Seat[]
 
 function checkOwners(seats: readonly Seat[]): void {
   const owned = seats.flatMap(({ client }) => [...client.owned])
-  expect(new Set(owned).size, 'a partition has one reader').toBe(owned.length)
+  assert.equal(new Set(owned).size, owned.length, 'a partition has one reader')
 }
 
 class Epochs {
@@ -99,12 +100,13 @@ class Epochs {
       this.#members.clear()
       return
     }
-    expect(group.epoch).toBeGreaterThanOrEqual(this.#group)
-    expect(group.epoch).toBeGreaterThanOrEqual(group.assignmentEpoch)
+    assert.ok(group.epoch >= this.#group, 'the group epoch never falls')
+    assert.ok(group.epoch >= group.assignmentEpoch, 'no assignment is ahead of its group')
     this.#group = group.epoch
     for (const { memberId, epoch } of group.members.values()) {
       // A static member that is away has epoch -2.
-      if (epoch >= 0) expect(epoch).toBeGreaterThanOrEqual(this.#members.get(memberId) ?? 0)
+      const last = this.#members.get(memberId) ?? 0
+      if (epoch >= 0) assert.ok(epoch >= last, 'a member epoch never falls')
       this.#members.set(memberId, epoch)
     }
   }
