@@ -101,6 +101,7 @@ class MixedGroup implements Cast {
     const kind = below(random, 16)
     const chosen = present[below(random, present.length)]
     if (chosen === undefined || (kind < 6 && present.length < MOST_MEMBERS)) this.#come()
+    else if (kind < 9 && this.#isMixed()) this.#rollBack()
     else if (kind < 10) this.#go(chosen)
     else if (kind < 12) this.#restart(chosen)
     else if (kind < 14) this.#reconnect(chosen)
@@ -189,6 +190,17 @@ class MixedGroup implements Cast {
     if (!crashes) return void member.leave()
     member.seat.vacate()
     process.kill()
+  }
+
+  #isMixed(): boolean {
+    const classic = this.#present.filter(({ member }) => member instanceof ClassicMember)
+    return classic.length > 0 && classic.length < this.#present.length
+  }
+
+  /** The consumer protocol was only tried: all its members go. */
+  #rollBack(): void {
+    const tried = this.#present.filter(({ member }) => member instanceof ConsumerMember)
+    for (const member of tried) this.#go(member)
   }
 
   /** As in a rolling change of the protocol, in either direction. */
