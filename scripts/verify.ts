@@ -205,6 +205,12 @@ const STAGES: readonly Stage[] = [
     ],
   },
   {
+    name: 'groups',
+    command: 'npm run interop -- groups share-groups share-kills share-cut-off cut-off',
+    covers: 'groups of each protocol with real clients; coordinators that are killed or cut off',
+    touchedBy: ['src/coordinator/', 'src/share/', 'src/handlers/admit-writes.ts'],
+  },
+  {
     name: 'streams',
     command: 'npm run interop -- streams-cluster --seed=$SEED --minutes=${MINUTES:-1}',
     covers: 'src/streams: no result is missing while leaders move and nodes are killed',

@@ -7,7 +7,8 @@ const ofVitest = Error.prepareStackTrace
 function withSourceLines(error: Error, sites: NodeJS.CallSite[]): string {
   const stack = String(ofVitest?.(error, sites))
   return stack.replaceAll(/(file:\S+\.ts):(\d+):(\d+)/g, (place, url, line, column) => {
-    const origin = findSourceMap(url)?.findOrigin(Number(line), Number(column)) ?? {}
+    const origin = findSourceMap(url)?.findOrigin(Number(line), Number(column))
+    if (origin === undefined) return place
     return 'lineNumber' in origin ? `${url}:${origin.lineNumber}:${origin.columnNumber}` : place
   })
 }
