@@ -73,8 +73,9 @@ function isHomogeneous(members: readonly Candidate[]): boolean {
 function keepAssigned({ id, owners, subscribers }: Topic): void {
   for (const load of subscribers) {
     for (const partition of load.member.assignment.get(id)?.keys() ?? []) {
-      const isFree = partition < owners.length && owners[partition] === undefined
-      if (isFree) give({ id, owners }, partition, load)
+      // The leader of a classic group may have assigned any number before the upgrade.
+      const exists = partition >= 0 && partition < owners.length
+      if (exists && owners[partition] === undefined) give({ id, owners }, partition, load)
     }
   }
 }

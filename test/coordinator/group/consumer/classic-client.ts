@@ -22,6 +22,8 @@ interface Options {
   readonly isOldest?: boolean
   /** Sent for its second protocol in place of a subscription. */
   readonly secondMetadata?: Buffer
+  /** As a leader it gives these partitions, which the topic has not, to the first member. */
+  readonly invented?: readonly number[]
 }
 
 export class ClassicClient {
@@ -86,7 +88,7 @@ export class ClassicClient {
     if (reply.errorCode !== errors.NONE) return this.#failed(reply.errorCode)
     this.memberId = reply.memberId
     this.generation = reply.generationId
-    this.#assignments = reply.leader === this.memberId ? share(reply) : []
+    this.#assignments = reply.leader === this.memberId ? share(reply, this.#options) : []
     this.state = 'joined'
   }
 
@@ -168,7 +170,10 @@ function partitionsIn(assignment: Uint8Array): number[] {
 export const CLASSIC_PARTITIONS = 6
 
 /** What a member has goes to nobody else before it has given it up. */
-function share(reply: JoinGroupResponse): { memberId: string; assignment: Buffer }[] {
+function share(
+  reply: JoinGroupResponse,
+  { invented = [] }: Options,
+): { memberId: string; assignment: Buffer }[] {
   const owned: Owned = new Map(
     reply.members.map(({ memberId, metadata }) => {
       const { ownedPartitions } = decodeForward(ConsumerProtocolSubscription, metadata)
@@ -182,6 +187,7 @@ function share(reply: JoinGroupResponse): { memberId: string; assignment: Buffer
       .filter((partition) =>
         ids.every((other) => other === memberId || !owned.get(other)!.includes(partition)),
       )
+    if (i === 0) partitions.unshift(...invented)
     const assignedPartitions = [{ topic: 'orders', partitions }]
     return {
       memberId,

@@ -52,6 +52,17 @@ test.each([true, false])('a rolling change there and back (eager: %s)', (isEager
   expect([typeOfGroup(), ...sizes([old[1]!])]).toEqual(['classic', 6])
 })
 
+test('partitions that a classic leader has invented end with the upgrade', () => {
+  const old = new ClassicClient(bench, { invented: [-2, -1, CLASSIC_PARTITIONS] })
+  run([old])
+  expect(sizes([old])).toEqual([9])
+  const member = new ConsumerClient(bench, 'a')
+  run([old, member])
+  const partitions = [...old.owned, ...member.owned].map((one) => one.split(':')[1])
+  expect(partitions.map(Number).sort((left, right) => left - right)).toEqual([0, 1, 2, 3, 4, 5])
+  expect(sizes([old, member])).toEqual([3, 3])
+})
+
 test('a new member of the classic protocol joins a consumer group', () => {
   const member = new ConsumerClient(bench, 'a')
   run([member])
