@@ -2,7 +2,8 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
-import { connectClient } from '../../src/client/index.ts'
+import { Codecs } from '../../protocol/records/index.ts'
+import { connectClient, consume, Producer } from '../../src/client/index.ts'
 import { partitionOfKey } from '../../src/client/partitioner.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
@@ -62,6 +63,41 @@ test.each(GUARANTEES)(
     expect(await valuesOf(kafka, 'out', 4)).toEqual(['before 0', 'after 0', 'before 1', 'after 1'])
   },
 )
+
+test('headers pass whatever they are called, and one without a value becomes empty', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const [host, port] = kafka.bootstrapServers.split(':')
+  const bootstrap = [{ host, port: Number(port) }]
+  const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  onTestFinished(() => client.close())
+  const named = ['constructor', '__proto__', 'toString', 'toString'].map((key, i) => [key, `${i}`])
+  const headers = [...named, ['none', null]].map(([key, value]) => {
+    return { key, value: value === null ? null : Buffer.from(value) }
+  })
+  const record = { timestamp: Date.now(), key: null, value: Buffer.from('x'), headers }
+  await new Promise((resolve) => new Producer({ client }).send('in', record, resolve))
+  const builder = new StreamsBuilder()
+  const pairs = (all) => all.map(({ key, value }) => [key, value && Buffer.from(value).toString()])
+  let seen
+  builder
+    .stream('in', text)
+    .process(
+      (context) => (received) => {
+        seen = pairs(received.headers)
+        context.forward(received)
+      },
+      text,
+    )
+    .to('out')
+  const { stopped } = await run(kafka, builder)
+  expect(await Promise.race([stopped, valuesOf(kafka, 'out', 1)])).toEqual(['x'])
+  expect(seen).toEqual([...named, ['none', null]])
+  const written = []
+  for await (const records of consume(client, 'out', { codecs: new Codecs() })) {
+    written.push(...records.map((each) => pairs(each.headers)))
+  }
+  expect(written).toEqual([[...named, ['none', '']]])
+})
 
 test('results reach a partition that their topic got while the application ran', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })

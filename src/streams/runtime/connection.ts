@@ -105,8 +105,10 @@ export async function isSettledMember(consumer: Consumer, memberId: string): Pro
   return group?.state === 'Stable' && group.members.some((each) => each.memberId === memberId)
 }
 
+/** kafkajs cannot send a header without a value: it gets an empty one. */
 function headersOf(headers: Headers): IHeaders {
-  const all: IHeaders = {}
+  // Without a prototype, so that `constructor` and `__proto__` are names like all others.
+  const all = Object.create(null) as IHeaders
   for (const { key, value } of headers) {
     const known = all[key]
     const bytes = asBuffer(value) ?? Buffer.alloc(0)
@@ -116,12 +118,14 @@ function headersOf(headers: Headers): IHeaders {
   return all
 }
 
+/** kafkajs collects headers in a plain object. For a name such as `constructor` it takes the
+ * inherited property for a first value, which is dropped here. */
 function fromHeaders(headers: IHeaders | undefined): Headers {
-  return Object.entries(headers ?? {}).flatMap(([key, value]) =>
-    (Array.isArray(value) ? value : [value]).map((each) => ({
-      key,
-      value: each === undefined ? null : Buffer.from(each),
-    })),
+  return Object.entries<unknown>(headers ?? {}).flatMap(([key, values]) =>
+    [values]
+      .flat()
+      .filter((value) => value === null || ArrayBuffer.isView(value))
+      .map((value) => ({ key, value: value === null ? null : Buffer.from(value as Uint8Array) })),
   )
 }
 
