@@ -42,19 +42,28 @@ export class JavaPattern {
   /** Replaces every match, an empty one behind another one too. Throws MatchTooCostly. */
   replaceAll(text: string, replacement: (groups: Groups) => string): string {
     const search = new Search(text)
-    const whole: Term = { kind: 'group', index: 0, body: this.#term }
     let result = ''
     let copied = 0
-    let from = 0
-    while (from <= search.text.length) {
-      const found = search.find(whole, from)
-      if (found === undefined) break
+    for (const found of search.all(this.#term)) {
       const groups = Array.from(search.captures, (span) => span && search.textOf(span))
       result += search.textOf([copied, found[0]]) + replacement(groups)
       copied = found[1]
-      from = found[1] + (found[0] === found[1] ? 1 : 0)
     }
     return result + search.textOf([copied, search.text.length])
+  }
+
+  /** The parts between the matches, empty ones at the end too. An empty match at the start makes no
+   * part. Throws MatchTooCostly. */
+  split(text: string): string[] {
+    const search = new Search(text)
+    const parts: string[] = []
+    let from = 0
+    for (const [start, end] of search.all(this.#term)) {
+      if (end === 0) continue
+      parts.push(search.textOf([from, start]))
+      from = end
+    }
+    return [...parts, search.textOf([from, search.text.length])]
   }
 }
 
@@ -81,8 +90,18 @@ class Search {
       .join('')
   }
 
+  /** Each match in turn; `captures` are those of the last one. */
+  *all(term: Term): Generator<Span> {
+    const whole: Term = { kind: 'group', index: 0, body: term }
+    let found = this.#find(whole, 0)
+    while (found !== undefined) {
+      yield found
+      found = this.#find(whole, found[1] + (found[0] === found[1] ? 1 : 0))
+    }
+  }
+
   /** The first match of group 0 that starts at `from` or later. */
-  find(whole: Term, from: number): Span | undefined {
+  #find(whole: Term, from: number): Span | undefined {
     this.captures = []
     for (let at = from; at <= this.text.length; at++) {
       if (this.match(whole, at, () => true)) return this.captures[0]

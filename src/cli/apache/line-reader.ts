@@ -1,5 +1,6 @@
 // How kafka-console-producer makes a record of a line, by the rules of Apache Kafka's
 // LineMessageReader: HEADERS, KEY and VALUE with separators between them. Bytes stay as they are.
+import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { OutgoingRecord } from '../../client/index.ts'
 import { ToolRefusal } from './options.ts'
 
@@ -93,26 +94,25 @@ function splitter(separator: string): (text: string) => string[] {
 }
 
 /** undefined: the separator stands for itself. As a pattern `|` or `.` would split nothing useful. */
-function patternOf(separator: string): RegExp | undefined {
-  if (separator.length < 2) return undefined
+function patternOf(separator: string): JavaPattern | undefined {
+  if (separator.length < 2 || !/[\\^$.|?*+()[{]/.test(separator)) return undefined
   try {
-    const pattern = new RegExp(separator, 'g')
-    return ''.search(pattern) < 0 ? pattern : undefined
-  } catch {
+    const pattern = new JavaPattern(separator)
+    return pattern.matches('') ? undefined : pattern
+  } catch (error) {
     // Such as `++`, which is no pattern.
-    return undefined
+    if (error instanceof PatternError || error instanceof MatchTooCostly) return undefined
+    throw error
   }
 }
 
-/** String.split would put the groups of the pattern among the parts. */
-function partsBetween(text: string, pattern: RegExp): string[] {
-  const parts: string[] = []
-  let from = 0
-  for (const { index, 0: found } of text.matchAll(pattern)) {
-    parts.push(text.slice(from, index))
-    from = index + found.length
+function partsBetween(text: string, pattern: JavaPattern): string[] {
+  try {
+    return pattern.split(text)
+  } catch (error) {
+    if (!(error instanceof MatchTooCostly)) throw error
+    throw refusal(`headers.separator cannot split the headers of a line: ${error.message}`)
   }
-  return [...parts, text.slice(from)]
 }
 
 const RETURN = 0x0d

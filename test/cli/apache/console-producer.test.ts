@@ -26,6 +26,11 @@ test.each([
   [HEADERS, 'a:1,,\tv\n', 'a:1\t<null>\tv\n'],
   [`${HEADERS} headers.separator=(;|&)+`, 'a:1;&b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
   [`${HEADERS} headers.separator=|`, 'a:1|b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=\\Q||\\E`, 'a:1||b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=;\\h*+`, 'a:1;  b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=(?=\\p{Upper})`, 'A:1B:2\tv\n', 'A:1,B:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=++`, 'a:1++b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
+  [`${HEADERS} headers.separator=||`, 'a:1||b:2\tv\n', 'a:1,b:2\t<null>\tv\n'],
   ['parse.key=true', 'a\t1\rb\t2\r\n', 'NO_HEADERS\ta\t1\nNO_HEADERS\tb\t2\n'],
 ])('with %s the input %j is %j', async (given, input, expected) => {
   const topic = `t${topics++}`
