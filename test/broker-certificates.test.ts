@@ -1,5 +1,6 @@
 // Which stores a running broker takes from AlterConfigs and from its files, and with which it starts.
 import { describe, expect, test } from 'vitest'
+import { CreateAcls } from '../protocol/api/30-create-acls.ts'
 import { AlterConfigs } from '../protocol/api/33-alter-configs.ts'
 import { errors } from '../protocol/errors.ts'
 import { clientPort } from '../src/lab/cluster.ts'
@@ -24,6 +25,69 @@ async function start({ own = OWN.store, stores = undefined } = {}, set = []) {
 }
 
 const keyOf = ({ store, chain }) => store.replace(chain, '')
+
+test('a key store that serves as a trust store trusts the authorities in its chain', async () => {
+  const stores = ['ssl.keystore.location=/own.pem', 'ssl.truststore.location=/own.pem']
+  const bench = await start({ own: OWN.store + AUTHORITY.certificate, stores })
+  const trusted = bench.served.get(PORT).trusted.map((pem) => pem.trim())
+  expect(trusted).toEqual([OWN.certificate.trim(), AUTHORITY.certificate.trim()])
+})
+
+describe('a broker without an authorizer, whose controller has one,', () => {
+  async function startBoth(...rights) {
+    const controller = [
+      'process.roles=controller',
+      'listeners=CONTROLLER://127.0.0.1:9501',
+      'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found=true',
+    ]
+    const files = {
+      '/own.pem': OWN.store,
+      '/trust.pem': AUTHORITY.certificate,
+      '/new.pem': ours({}, 'secret name').store,
+    }
+    const setOf = (id) => (id === 1 ? controller : [])
+    const bench = new TlsCluster(() => files, { nodes: 2, voters: 1, setOf })
+    await bench.running(2)
+    const cluster = { resourceType: 4, resourceName: 'kafka-cluster', resourcePatternType: 3 }
+    const allowed = { ...cluster, principal: 'User:*', host: '*', permissionType: 3 }
+    const creations = rights.map((operation) => ({ ...allowed, operation }))
+    const sent = bench.link(2).send(CreateAcls, 3, { creations })
+    await bench.until(() => sent.reply !== undefined)
+    return bench
+  }
+  const [CLUSTER_ACTION, ALTER_CONFIGS] = [9, 11]
+
+  test('tells nothing of its files to a client without the right', async () => {
+    const bench = await startBoth(CLUSTER_ACTION)
+    for (const path of ['/own.pem', '/new.pem', '/none.pem']) {
+      const { errorCode, errorMessage } = await bench.alter(2, { [KEY_STORE]: path })
+      expect(errorMessage ?? '').not.toMatch(/secret|pem/)
+      expect(errorCode).toBe(errors.CLUSTER_AUTHORIZATION_FAILED)
+    }
+    const resources = [
+      { resourceType: 4, resourceName: '2', configs: [{ name: KEY_STORE, value: '/new.pem' }] },
+      { resourceType: 2, resourceName: 'topic', configs: [] },
+    ]
+    const sent = bench.link(2).send(AlterConfigs, 2, { resources, validateOnly: false })
+    await bench.until(() => sent.reply !== undefined)
+    expect(sent.reply.responses[0].errorCode).toBe(errors.INVALID_REQUEST)
+    expect(sent.reply.responses[0].errorMessage).not.toMatch(/secret|pem/)
+  })
+
+  test('tells a client with the right what is wrong, and changes nothing', async () => {
+    const bench = await startBoth(CLUSTER_ACTION, ALTER_CONFIGS)
+    await bench.alter(2, { 'log.cleaner.threads': '2' })
+    const configs = [{ name: KEY_STORE, value: '/new.pem' }]
+    const resources = [{ resourceType: 4, resourceName: '2', configs }]
+    const sent = bench.link(2).send(AlterConfigs, 2, { resources, validateOnly: false })
+    await bench.pass(100)
+    expect(sent.reply.responses).toMatchObject([
+      { errorCode: errors.INVALID_REQUEST, errorMessage: expect.stringContaining('secret name') },
+    ])
+    expect([...bench.metadata.config(4, '2').keys()]).toEqual(['log.cleaner.threads'])
+  })
+})
 
 describe('AlterConfigs', () => {
   const hosts = ['localhost']

@@ -8,7 +8,7 @@ import type { Overrides } from '../config/layers.ts'
 import { DELETE, listAfter, SET } from '../controller/configs.ts'
 import type { ReplyTo, RequestTo } from '../controller/controller.ts'
 import { RESOURCE_BROKER } from '../controller/image.ts'
-import { askController } from './ask-controller.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import type { Later, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
@@ -25,11 +25,17 @@ export function askToAlterConfigs<K extends Kind>(
   const { node, connection } = context
   // A controller takes what brokers have checked.
   const isChecked = node.isControllerListener(connection.listenerName)
-  const refusals = request.resources.map(
-    (resource) =>
-      (isChecked ? undefined : refusalOf(resource, node.id)) ??
-      certificateRefusal(context, kind, resource),
-  )
+  const faults = request.resources.map((resource) => certificateRefusal(context, kind, resource))
+  // The reason may quote a file, and only the controller knows whether this client may hear it.
+  const isStranger = context.rights === null && isDecidedElsewhere(context)
+  if (isStranger && faults.length === 1 && faults[0] !== undefined) {
+    return tellIfEntitled(context, kind, faults[0])
+  }
+  const refusals = request.resources.map((resource, i) => {
+    const fault = faults[i]
+    if (fault === undefined) return isChecked ? undefined : refusalOf(resource, node.id)
+    return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+  })
   const allowed = request.resources.filter((_, i) => refusals[i] === undefined)
   const merged = ({ responses, ...reply }: Reply): Reply => {
     const decided = responses.values()
@@ -40,7 +46,20 @@ export function askToAlterConfigs<K extends Kind>(
   return askController(context, kind, { ...request, resources: allowed }, merged)
 }
 
-/** Only the node itself has its files. They are not opened for a client without the right. */
+const REASON_WITHHELD =
+  'The broker cannot take this change. A request for this resource alone is told why.'
+
+/** The controller checks the client's right on a request that changes nothing. */
+function tellIfEntitled(context: RequestContext<Reply>, kind: Kind, fault: Result): Later<Reply> {
+  const { resourceType, resourceName } = fault
+  const trial = { resources: [{ resourceType, resourceName, configs: [] }], validateOnly: true }
+  return askController(context, kind, trial, (reply) =>
+    reply.responses[0]?.errorCode === errors.NONE ? { ...reply, responses: [fault] } : reply,
+  )
+}
+
+/** Only the node itself has its files. They are not opened for a client of which the node knows
+ * that it lacks the right. */
 function certificateRefusal(
   context: RequestContext<Reply>,
   kind: Kind,

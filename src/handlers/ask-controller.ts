@@ -97,6 +97,9 @@ export function creatorOf(
 }
 
 /** The request goes on to another node, whose settings and ACLs decide it. */
-export function isDecidedElsewhere({ node, connection }: RequestContext<never>): boolean {
+export function isDecidedElsewhere({
+  node,
+  connection,
+}: Pick<RequestContext<unknown>, 'connection' | 'node'>): boolean {
   return !node.metadata.isActive() && !node.isControllerListener(connection.listenerName)
 }

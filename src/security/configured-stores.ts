@@ -59,7 +59,8 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   if (entry?.chain.length === 0)
     throw new StoreError('the key store lacks the certificate of its key')
   const trust = trustStore(value, read)
-  // An empty store trusts nobody, as in Java.
+  // An empty store trusts nobody, as in Java. Of a key's chain Java trusts only the first
+  // certificate; set-ups that have one file for both stores rely on the authorities behind it.
   const trusted = trust && [...trust.certificates, ...trust.keys.flatMap(({ chain }) => chain)]
   const hasOutdated = [...(entry?.chain ?? []), ...(trusted ?? [])].some(isOutdated)
   return usable({
