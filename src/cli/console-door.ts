@@ -26,8 +26,11 @@ export interface DoorOptions {
 /** Connections that the console has not taken yet: they hold descriptors of the broker. */
 const MOST_WAITING = 256
 
-/** Rejects with StartFailure. */
-export async function openConsoleDoor(options: DoorOptions): Promise<ConsoleDoor> {
+/** `start` makes the process that takes the connections. Rejects with StartFailure. */
+export async function openConsoleDoor(
+  options: DoorOptions,
+  start = startProcess,
+): Promise<ConsoleDoor> {
   let serving: Promise<ConsoleProcess> | undefined
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     socket.on('error', () => undefined)
@@ -54,6 +57,6 @@ export async function openConsoleDoor(options: DoorOptions): Promise<ConsoleDoor
   }
 }
 
-async function start(options: DoorOptions, ended: () => void): Promise<ConsoleProcess> {
+async function startProcess(options: DoorOptions, ended: () => void): Promise<ConsoleProcess> {
   return (await import('./console-process.ts')).startConsole(options, ended)
 }

@@ -1,5 +1,6 @@
 // max.connections: who waits for a place, who gets it, and who has to go.
 import { expect, test } from 'vitest'
+import { ConnectionCount } from '../../src/net/connection-count.ts'
 import { reply, request, World } from './kit.ts'
 
 async function start(places) {
@@ -65,4 +66,15 @@ test('a listener that closes lets those go that wait', async () => {
   world.clock.advance(10_000)
   await closed
   expect(waiting.sawEnd).toBe(true)
+})
+
+test('nodes have 16 descriptors beyond those that clients have used up', () => {
+  const limits = { total: Infinity, usualPerHost: Infinity, exceptions: new Map() }
+  const count = new ConnectionCount(() => ({ ...limits, ofNodes: new Set(['NODES']) }), 3)
+  const entered = (listener) =>
+    Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
+  expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])
+  // A place of the reserve is not a client's.
+  count.leave('host', 'NODES')
+  expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([0, 1])
 })
