@@ -56,6 +56,7 @@ export type BrokerParts = Pick<
   | 'partitions'
   | 'quorum'
   | 'shares'
+  | 'toBrokers'
 >
 
 /** Starts a broker. `watch` is called when its parts are made and before they start, which may take

@@ -43,7 +43,7 @@ const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
 
 export function nodeOf(
   on: Surroundings & { readonly layers: () => ConfigLayers },
-  { identity, listeners, certificates }: ClaimedNode,
+  { identity, listeners, certificates, toBrokers }: ClaimedNode,
   parts: NodeParts,
 ): Node {
   const { config, clock, random, turn, fs, directory } = on
@@ -78,6 +78,7 @@ export function nodeOf(
     ...shareGroups(on, () => node),
     verifications: new Verifications(),
     brokers: links,
+    toBrokers,
     producerIds: new ProducerIds((done) =>
       allocateProducerIds({ id, metadata }, parts.metadata.brokerEpoch(), done),
     ),

@@ -1,16 +1,23 @@
 // The MQTT port of a broker lets devices in as one of the broker's listeners does: with its TLS,
 // its users and the names that it makes of certificates, with the broker's ACLs, quotas and limits
 // of connections.
+import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
+import { errors } from '../../protocol/errors.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { ALL_RIGHTS, type Guard } from '../bridge/mqtt/guard.ts'
 import type { BrokerParts } from '../broker.ts'
+import { KafkaError } from '../client/index.ts'
 import { staticLayers } from '../config/layers.ts'
 import type { Listener } from '../config/listeners.ts'
 import { listenerValues } from '../config/listener-values.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { scramKey } from '../controller/access.ts'
+import type { Answer } from '../controller/active-controller.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
+import type { ReplyTo } from '../controller/controller.ts'
+import type { Client } from '../controller/envelope.ts'
+import { askerOf } from '../handlers/ask-controller.ts'
 import { javaAddress } from '../net/java-address.ts'
 import { ANONYMOUS } from '../net/session.ts'
 import type { TlsListening } from '../net/tls-server.ts'
@@ -49,6 +56,8 @@ export async function mqttGuard(listener: Listener, around: GuardSurroundings): 
     ...(await entrance(listener, around)),
     ...loginTime(listener, around.config),
     rightsOf: rightsBy(around),
+    creatorOf: (principal, host, clientId) => (topic) =>
+      controllerLetsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
     meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
     partitionsToCreate: (topic) =>
       broker().metadata.image().topicsByName.has(topic) ? 0 : around.config.get('num.partitions'),
@@ -79,6 +88,36 @@ function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
         rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
     }
   }
+}
+
+/** Answers of the controller to a client that has the right. */
+const PERMITTED: ReadonlySet<number> = new Set([
+  errors.NONE,
+  errors.TOPIC_ALREADY_EXISTS,
+  // The device's own meter slows it down.
+  errors.THROTTLING_QUOTA_EXCEEDED,
+])
+const CONTROLLER_PATIENCE_MS = 30_000
+
+/** The port creates topics with the rights of its process. The active controller may have an
+ * authorizer where this broker has none, so it is asked first, in the name of the device. */
+async function controllerLetsCreate(
+  { authorizer, metadata }: BrokerParts,
+  client: Client,
+  name: string,
+): Promise<boolean> {
+  const rights = authorizer?.rightsOf(client.principal, client.host) ?? null
+  const by = askerOf({ client, rights, version: CreateTopics.versions.max })
+  const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
+  const request = { topics: [topic], timeoutMs: CONTROLLER_PATIENCE_MS, validateOnly: true }
+  const errorCode = await new Promise<number>((resolve) => {
+    const answer: Answer<ReplyTo<'createTopics'>> = (reply) =>
+      resolve('refused' in reply ? errors.REQUEST_TIMED_OUT : reply.topics[0]!.errorCode)
+    metadata.call('createTopics', request, answer, by)
+  })
+  if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) return false
+  if (PERMITTED.has(errorCode)) return true
+  throw new KafkaError(errorCode, `create ${name}`)
 }
 
 async function entrance(

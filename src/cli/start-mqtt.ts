@@ -2,6 +2,8 @@
 import { descriptorShares } from '../assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../bridge/mqtt/port.ts'
 import { loadPacketFormat, MissingPackage } from '../bridge/mqtt/packets.ts'
+import type { BrokerParts } from '../broker.ts'
+import { interBrokerListener } from '../config/inter-broker.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { StartFailure } from '../config/start-failure.ts'
 import type { Address, Network, Socket } from '../net/network.ts'
@@ -68,9 +70,13 @@ export async function takeMqttPort(
       }
       running = await openMqttPort({
         network: {
-          // The broker advertises an address for others, which may lead nowhere from here: the only
-          // broker there is stands in this process.
-          connect: (_advertised, events, connected) => own.network.connect(here, events, connected),
+          connect: (advertised, events, connected) => {
+            const parts = own.parts()!
+            const other = advertised === here ? undefined : otherBroker(parts, config, advertised)
+            // The own broker advertises an address for others, which may lead nowhere from here.
+            if (other === undefined) own.network.connect(here, events, connected)
+            else parts.toBrokers.connect(other, events, connected)
+          },
           listen: (_, accept) => {
             accepting.resolve(accept)
             return Promise.resolve(listening)
@@ -81,6 +87,7 @@ export async function takeMqttPort(
         address,
         guard,
         bootstrap: [here],
+        prefersBootstrap: true,
         routes,
         deadLetterTopic,
         say: (level, message, facts) => log[level](message, facts),
@@ -92,6 +99,22 @@ export async function takeMqttPort(
       await (running ?? { stop: () => listening.close() }).stop()
     },
   }
+}
+
+/** Where this node reaches the broker that advertises an address to clients: on the listener
+ * between brokers, for which it has a login. undefined: no other broker advertises it. */
+function otherBroker(
+  { id, metadata }: BrokerParts,
+  config: BrokerConfig,
+  { host, port }: Address,
+): Address | undefined {
+  const found = [...metadata.image().brokers].filter(([, { endpoints }]) =>
+    [...endpoints.values()].some((one) => one.host === host && one.port === port),
+  )
+  if (found.some(([brokerId]) => brokerId === id)) return undefined
+  // A broker that has gone stays registered, and another one may have its address by now.
+  const [, broker] = found.find(([, { fenced }]) => !fenced) ?? found[0] ?? []
+  return broker && (broker.endpoints.get(interBrokerListener(config)) ?? { host, port })
 }
 
 /** Until the broker counts them, devices must not take the descriptors with which it starts. */

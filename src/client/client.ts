@@ -18,6 +18,8 @@ export interface ClientOptions {
   readonly network: Network
   readonly clock: Clock
   readonly bootstrap: readonly Address[]
+  /** Requests that any broker answers go to a bootstrap address while one answers. */
+  readonly prefersBootstrap?: boolean | undefined
   /** Default 'samsa'. */
   readonly clientId?: string
   /** Default 30,000. */
@@ -78,7 +80,9 @@ export class Client {
   async bootstrap(): Promise<Link> {
     if (this.#isClosed) throw new ClientError('CLOSED', 'the client is closed')
     const failures: string[] = []
-    const known = [...this.#brokers.values(), ...this.#options.bootstrap]
+    const { bootstrap, prefersBootstrap = false } = this.#options
+    const brokers = this.#brokers.values()
+    const known = prefersBootstrap ? [...bootstrap, ...brokers] : [...brokers, ...bootstrap]
     const hasFailed = (address: Address): number => (this.#failed.has(textOf(address)) ? 1 : 0)
     for (const address of known.toSorted((one, other) => hasFailed(one) - hasFailed(other))) {
       try {

@@ -18,8 +18,9 @@ export type Delivered = (error: Error | null) => void
 export interface ProducerRecord extends NewRecord {
   /** Default: by the key, or in turn without one. */
   readonly partition?: number
-  /** Asked when the topic is looked for. False: it is not created for the sake of this record. */
-  readonly mayCreate?: ((topic: string) => boolean) | undefined
+  /** Asked when the topic is not there. False: it is not created for the sake of this record. A
+   * rejection counts as a failure to find the topic. */
+  readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
 }
 
 export interface ProducerOptions {
@@ -332,11 +333,11 @@ export class Producer {
     if (topic.isAsked) return
     topic.isAsked = true
     while (topic.found === null && !this.#isClosed) {
-      const mayCreate = mayBeCreated(topic)
       try {
-        topic.found = await this.#client.topic(topic.name, mayCreate)
+        topic.found = await (creatorsOf(topic).has(undefined)
+          ? this.#client.topic(topic.name, true)
+          : this.#findOrCreate(topic))
       } catch (error) {
-        if (!mayCreate && mayBeCreated(topic)) continue
         if (isFinal(error)) {
           this.#giveUp(topic, asError(error))
           break
@@ -349,6 +350,18 @@ export class Producer {
     if (topic.found === null || this.#isClosed) return
     for (const queued of topic.unplaced.splice(0)) this.#place(topic, queued)
     this.#flushLater()
+  }
+
+  /** Creates a missing topic only where one of the records that wait allows it. */
+  async #findOrCreate(topic: Topic): Promise<TopicMetadata> {
+    const { name } = topic
+    try {
+      return await this.#client.topic(name)
+    } catch (error) {
+      if (!isMissing(error)) throw error
+    }
+    if (await mayBeCreated(topic)) return this.#client.topic(name, true)
+    throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `create ${name}`)
   }
 
   async #identify(): Promise<void> {
@@ -444,16 +457,32 @@ function sizeOf({ key, value, headers }: NewRecord): number {
   return bytes
 }
 
-function mayBeCreated({ name, unplaced, lanes }: Topic): boolean {
-  const may = ({ record }: Queued): boolean => record.mayCreate?.(name) ?? true
-  const waits = ({ queue, batch }: Lane): boolean => queue.some(may) || !!batch?.records.some(may)
-  return unplaced.some(may) || [...lanes.values()].some(waits)
+/** Each `mayCreate` of the records that wait, once. */
+function creatorsOf({ unplaced, lanes }: Topic): Set<ProducerRecord['mayCreate']> {
+  const placed = [...lanes.values()].flatMap(({ queue, batch }) => [queue, batch?.records ?? []])
+  return new Set([unplaced, ...placed].flat().map(({ record }) => record.mayCreate))
+}
+
+async function mayBeCreated(topic: Topic): Promise<boolean> {
+  const refusing = new Set<ProducerRecord['mayCreate']>()
+  // Records of others may come while one is asked.
+  for (;;) {
+    const unasked = [...creatorsOf(topic)].filter((may) => !refusing.has(may))
+    if (unasked.length === 0) return false
+    for (const may of unasked) {
+      if (may === undefined || (await may(topic.name))) return true
+      refusing.add(may)
+    }
+  }
 }
 
 /** The topic is refused, or was not there for as long as a new one may take. */
 function isFinal(error: unknown): boolean {
-  if (!(error instanceof KafkaError)) return false
-  return !error.isRetriable || error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+  return isMissing(error) || (error instanceof KafkaError && !error.isRetriable)
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
 }
 
 function asError(error: unknown): Error {

@@ -22,6 +22,7 @@ import type { ShareCoordinator } from '../coordinator/share-states.ts'
 import type { TransactionCoordinator } from '../coordinator/transactions.ts'
 import type { LinkCall } from '../link/link.ts'
 import type { GateOptions } from '../net/gate.ts'
+import type { Network } from '../net/network.ts'
 import type { HostNames } from '../net/host-names.ts'
 import type { Replied } from '../net/peer.ts'
 import type { ServerTls } from '../net/tls-server.ts'
@@ -120,6 +121,8 @@ export interface Node {
   readonly hostNames: HostNames
   /** For a further port of this process, whose connections count with those of the listeners. */
   gateOptions(name: string): GateOptions
+  /** Connects to the listener between brokers of other nodes, with this node's TLS and login. */
+  readonly toBrokers: Network
   /** Of what followers fetch from this broker. */
   readonly leaderThrottle: ReplicationThrottle
   readonly metadata: {

@@ -270,7 +270,7 @@ export class Device implements Occupant {
   }
 
   /** False: it is refused. */
-  #logIn({ username, password }: IConnectPacket): boolean {
+  #logIn({ username, password, clientId }: IConnectPacket): boolean {
     const { guard } = this.#around
     if (guard === undefined) return true
     const { peerCertificate, remote } = this.#socket
@@ -279,7 +279,8 @@ export class Device implements Occupant {
     if (principal !== undefined) {
       this.principal = principal
       this.rights = guard.rightsOf(principal, remote.host)
-      this.#intake.mayCreate = this.rights.mayCreate
+      this.#intake.mayCreate =
+        guard.creatorOf?.(principal, remote.host, clientId) ?? this.rights.mayCreate
       if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
       return true
     }
@@ -407,7 +408,7 @@ export class Device implements Occupant {
     if (will !== null && will !== undefined) {
       const { topic, qos = 0, retain = false } = will
       const payload = will.payload as Buffer
-      const { mayCreate } = this.rights
+      const { mayCreate } = this.#intake
       const missing = this.#admit(will)
       if (missing === undefined) {
         forwarder.forward({ topic, payload, qos, retain, mayCreate }, () => undefined)

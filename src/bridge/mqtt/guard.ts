@@ -37,6 +37,13 @@ export interface Guard {
   identify(login: DeviceLogin): Principal | undefined
   /** `host` is the address of the device. */
   rightsOf(principal: Principal, host: string): TopicRights
+  /** The last word on a topic that is about to be created for a device, which may be another
+   * node's. Rejects with KafkaError. Without it `TopicRights.mayCreate` has the last word. */
+  creatorOf?(
+    principal: Principal,
+    host: string,
+    clientId: string,
+  ): (topic: string) => Promise<boolean>
   /** How long a login lasts; without it as long as its connection. */
   readonly loginMs?: number
   /** Without it there are no quotas. */

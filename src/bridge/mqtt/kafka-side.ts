@@ -19,6 +19,7 @@ export interface KafkaSideOptions {
   readonly network: Network
   readonly clock: Clock
   readonly bootstrap: readonly Address[]
+  readonly prefersBootstrap?: boolean
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
   readonly say: Say
@@ -47,7 +48,8 @@ export class KafkaSide {
     const { network, clock, bootstrap, routes, deadLetterTopic, say, unrouted, retain, written } =
       options
     const clientId = 'samsa-mqtt'
-    this.client = new Client({ network, clock, bootstrap, clientId })
+    const { prefersBootstrap } = options
+    this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
     this.producer = new Producer({
       client: this.client,
       trouble: (error) => this.#troubled(error),

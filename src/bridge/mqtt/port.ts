@@ -87,7 +87,13 @@ class MqttPort implements RunningMqttPort {
       producer,
       warn: (line) => peers.line('warn', RETAINED_TOPIC, line),
     })
-    this.#reading = new Client({ network, clock, bootstrap, clientId: 'samsa-mqtt-subscribers' })
+    this.#reading = new Client({
+      network,
+      clock,
+      bootstrap,
+      prefersBootstrap: options.prefersBootstrap,
+      clientId: 'samsa-mqtt-subscribers',
+    })
     this.#feed = new Feed({
       clock,
       reading: this.#reading,

@@ -26,6 +26,8 @@ interface Kept {
   readonly number: number
 }
 
+const READ_AGAIN_MS = 200
+
 export class RetainedMessages {
   readonly #options: RetainedOptions
   readonly #messages = new Map<string, Kept>()
@@ -39,29 +41,40 @@ export class RetainedMessages {
 
   /** Makes the topic, or reads what it holds. Rejects with KafkaError, PeerError, ClientError. */
   async load(): Promise<void> {
-    const { client } = this.#options
-    const reply = await client.send(
-      CreateTopics,
-      {
-        topics: [
-          {
-            name: RETAINED_TOPIC,
-            numPartitions: 1,
-            replicationFactor: -1,
-            assignments: [],
-            configs: [{ name: 'cleanup.policy', value: 'compact' }],
-          },
-        ],
-        timeoutMs: client.requestTimeoutMs,
-        validateOnly: false,
-      },
-      { to: 'controller' },
-    )
+    const { client, clock } = this.#options
+    const reply = await client.send(CreateTopics, {
+      topics: [
+        {
+          name: RETAINED_TOPIC,
+          numPartitions: 1,
+          replicationFactor: -1,
+          assignments: [],
+          configs: [{ name: 'cleanup.policy', value: 'compact' }],
+        },
+      ],
+      timeoutMs: client.requestTimeoutMs,
+      validateOnly: false,
+    })
     const errorCode = reply.topics[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
     if (errorCode === errors.NONE) return
     if (errorCode !== errors.TOPIC_ALREADY_EXISTS) {
       throw new KafkaError(errorCode, `create ${RETAINED_TOPIC}`)
     }
+    // In a cluster the topic may be a moment old, or its leader may still be starting.
+    const deadline = clock.monotonic() + client.requestTimeoutMs
+    for (;;) {
+      try {
+        return await this.#read()
+      } catch (error) {
+        const isFinal = error instanceof KafkaError && !error.isRetriable
+        if (isFinal || clock.monotonic() > deadline) throw error
+        await client.sleep(READ_AGAIN_MS)
+      }
+    }
+  }
+
+  async #read(): Promise<void> {
+    const { client } = this.#options
     for await (const records of consume(client, RETAINED_TOPIC, { codecs: new Codecs() })) {
       for (const { key, value, headers } of records) {
         if (key === null) continue

@@ -30,7 +30,7 @@ const SET = [
 const [READ, WRITE, CREATE] = [3, 4, 5]
 
 /** alice may write to and read `a*`, bob may do everything. The topics `a1` and `b1` exist. */
-async function start(more: string[] = []) {
+async function start(more: string[] = [], messageMs = 0) {
   const set = [...SET, ...more]
   const bench = await BrokerBench.start({ set })
   const { clock, network } = bench
@@ -45,10 +45,22 @@ async function start(more: string[] = []) {
   allow(READ)
   allow(WRITE)
   for (const topic of ['a1', 'b1']) createTopic(admin, topic)
+  const guard = await mqttGuard(listenerOfDevices(config)!, around)
+  // On the port's clock each message takes `messageMs` to serve.
+  let spentMs = 0
+  const partitionsToCreate = (topic) => {
+    spentMs += messageMs
+    return guard.partitionsToCreate!(topic)
+  }
   const opening = openMqttPort({
     network,
-    clock,
-    guard: await mqttGuard(listenerOfDevices(config)!, around),
+    clock: {
+      now: () => clock.now(),
+      monotonic: () => clock.monotonic() + spentMs,
+      at: (deadline, run) => clock.at(deadline - spentMs, run),
+      endOfTurn: (run) => clock.endOfTurn(run),
+    },
+    guard: { ...guard, partitionsToCreate },
     random: seededRandom(3),
     address: { host: 'localhost', port: 1883 },
     bootstrap: [{ host: 'localhost', port: 9092 }],
@@ -188,6 +200,14 @@ describe('byte rates', () => {
     expect(await timeUntil(() => alice.messages.length === 6)).toBeGreaterThan(15_000)
     expect(alice.messages.map((message) => message.at(-1))).toEqual(names)
   })
+})
+
+test('request_percentage slows the devices of a user, and no others', async () => {
+  const { limit, device, timeToPublish } = await start([], 200)
+  limit('request_percentage', 1)
+  // Ten seconds save up 100 ms. Each message but the first waits a second, the longest pause.
+  expect(await timeToPublish(await device('alice'), 4)).toBeGreaterThan(2500)
+  expect(await timeToPublish(await device('bob'), 4)).toBeLessThan(1000)
 })
 
 describe('subscribers', () => {
