@@ -92,6 +92,7 @@ const SEAMS: Record<string, RegExp> = {
   'src/console/start-search.ts': /node:worker_threads/,
   'src/console/search-thread.ts': /node:worker_threads/,
   'src/net/tcp-network.ts': /node:(net|dns)/,
+  'src/net/library-socket.ts': /node:(tls|net)/,
   'src/net/tcp-socket.ts': /node:net/,
   'src/net/scratch-socket.ts': /node:net/,
   'src/testing/remote.ts': /process\.env/,

@@ -2,22 +2,16 @@
 // consumer group and share the partitions. kafkajs handles membership, producing and commits.
 // Changelogs and global tables are read by Samsa's own client.
 import type { Consumer, EachBatchPayload, Producer } from 'kafkajs'
-import { type Alarm, type Clock, systemClock } from '../../base/clock.ts'
+import { type Alarm, type Clock, staysAwake, systemClock } from '../../base/clock.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { type Client, connectClient } from '../client/index.ts'
+import { Client } from '../client/index.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
 import { partitionAssigner } from './runtime/assignor.ts'
-import {
-  connect,
-  createProducer,
-  isSettledMember,
-  receivedFrom,
-  RETRY,
-} from './runtime/connection.ts'
+import { connect, createProducer, isSettledMember, receivedFrom } from './runtime/connection.ts'
 import { isFenced, isFromKafkaJs, isOfRebalance, persist, rejoin } from './runtime/failures.ts'
 import { loadKafkaJs } from './runtime/kafkajs.ts'
 import { wayTo } from './runtime/login.ts'
@@ -26,6 +20,7 @@ import { Planner } from './runtime/planner.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
 import { Placement } from './runtime/placement.ts'
 import { follow } from './runtime/restore.ts'
+import { Sockets } from './runtime/sockets.ts'
 import { Turns } from './runtime/turns.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
@@ -54,6 +49,9 @@ export interface KafkaStreamsOptions {
   readonly sessionTimeoutMs?: number
   /** Time within which new partitions of a topic are found. Default: 300,000. */
   readonly metadataMaxAgeMs?: number
+  /** Time that close() waits for the cluster. Then the batch under way is given up, as in a crash.
+   * Default: 30,000. */
+  readonly closeTimeoutMs?: number
   /** Called when the application stopped after an error. Default: the error is thrown and ends the
    * process. */
   readonly failed?: (error: unknown) => void
@@ -76,6 +74,7 @@ const HEARTBEAT_MS = 500
 const RETRY_MS = 500
 /** How long a start tries what a cluster refuses. */
 const START_MS = 30_000
+const CLOSE_MS = 30_000
 const FETCH_WAIT_MS = 500
 const METADATA_MAX_AGE_MS = 300_000
 /** While so many records wait for those of another topic, no more of theirs are fetched. */
@@ -96,6 +95,8 @@ export class KafkaStreams {
   readonly #clock: Clock
   /** The way to the cluster, once it is known how to log in. */
   #network: Network = tcpNetwork()
+  readonly #sockets: Sockets
+  readonly #clients: Client[] = []
   readonly #turns = new Turns()
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
@@ -105,7 +106,9 @@ export class KafkaStreams {
   #alarm: Alarm | null = null
   /** What close() has to do, the last one first. */
   readonly #closers: (() => Promise<unknown>)[] = []
-  #assigned: (() => void) | null = null
+  #closing: Promise<void> | null = null
+  /** Resolves start(). */
+  #started: (() => void) | null = null
   /** Of the consumer, when it joined last. */
   #memberId = ''
 
@@ -114,39 +117,73 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()
+    const servers = options.bootstrapServers.split(',').map((each) => each.trim())
+    this.#sockets = new Sockets(servers, this.#clock)
   }
 
   get state(): KafkaStreamsState {
     return this.#state
   }
 
-  /** Joins the group. Resolves when this instance has restored its tasks. Rejects with StreamsError
-   * if the topology does not fit the cluster, for instance because a topic is missing. */
+  /** Joins the group. Resolves when this instance has restored its tasks, or was closed before.
+   * Rejects with StreamsError if the topology does not fit the cluster, for instance because a
+   * topic is missing. */
   async start(): Promise<void> {
     if (this.#state !== 'CREATED') {
       throw new StreamsError('CLOSED', 'an application starts once: make a new KafkaStreams')
     }
     this.#state = 'REBALANCING'
     try {
-      const isAssigned = new Promise<void>((resolve) => (this.#assigned = resolve))
-      await this.#open()
-      await isAssigned
+      await new Promise<void>((resolve, reject) => {
+        this.#started = resolve
+        this.#open().catch(reject)
+      })
     } catch (error) {
+      const wasClosed = this.#stopped.signal.aborted
       await this.close()
-      throw error
+      if (!wasClosed) throw error
     }
   }
 
-  /** Finishes and commits the current batch, then leaves the group. */
-  async close(): Promise<void> {
-    if (this.#state === 'NOT_RUNNING') return
+  /** Finishes and commits the current batch, then leaves the group. Takes `closeTimeoutMs` at
+   * most. */
+  close(): Promise<void> {
+    return (this.#closing ??= staysAwake(() => this.#close()))
+  }
+
+  async #close(): Promise<void> {
     const hasFailed = this.#state === 'ERROR'
     this.#state = 'PENDING_SHUTDOWN'
     this.#stopped.abort()
     this.#alarm?.cancel()
     this.#running = null
-    for (const close of this.#closers.reverse()) await close()
-    this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
+    try {
+      await this.#leaveInTime()
+    } finally {
+      this.#sockets.cut()
+      await Promise.all(this.#clients.map((client) => client.close()))
+      this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
+      this.#started?.()
+    }
+  }
+
+  #leaveInTime(): Promise<void> {
+    const timeoutMs = this.#options.closeTimeoutMs ?? CLOSE_MS
+    const leave = async () => {
+      for (const close of this.#closers.toReversed()) await close()
+    }
+    return new Promise((resolve, reject) => {
+      const alarm = this.#clock.at(this.#clock.monotonic() + timeoutMs, () => {
+        resolve()
+        this.#warn(
+          `closing took ${timeoutMs} ms (closeTimeoutMs): uncommitted work is given up`,
+          null,
+        )
+      })
+      leave()
+        .finally(() => alarm.cancel())
+        .then(resolve, reject)
+    })
   }
 
   /** Read access to the keys of a store that this instance processes. */
@@ -173,25 +210,26 @@ export class KafkaStreams {
   }
 
   async #open(): Promise<void> {
-    const { applicationId: group, bootstrapServers } = this.#options
-    const brokers = bootstrapServers.split(',').map((each) => each.trim())
+    const { applicationId: group } = this.#options
     const kafkaJs = await loadKafkaJs()
     const clock = this.#clock
     const { network, kafkaJs: login } = await wayTo(tcpNetwork(), this.#options.security, clock)
     this.#network = network
-    const kafka = connect({ kafkaJs, brokers, clientId: group, login })
+    this.#stopped.signal.throwIfAborted()
+    const kafka = connect({ kafkaJs, sockets: this.#sockets, clientId: group, login })
     const producer = createProducer(kafka)
     this.#closers.push(() => producer.disconnect())
     // Waits for a cluster that starts with the application, and keeps the process alive meanwhile.
     await producer.connect()
-    const client = await this.#connectClient(brokers)
+    const client = await this.#connectClient()
     const names = new Names(this.#topology, group)
     const topology = this.#topology
     const planner = await this.#soon(() => Planner.open({ client, topology, names }))
     // A connection answers in order: fetches that wait for records would hold up the rest.
     if (this.#topology.globalTables.length > 0) {
-      await this.#followGlobalTables(await this.#connectClient(brokers))
+      await this.#followGlobalTables(await this.#connectClient())
     }
+    this.#stopped.signal.throwIfAborted()
     const placement = new Placement(client, this.#metadataMaxAgeMs())
     const worker = new Worker({
       topology,
@@ -227,7 +265,7 @@ export class KafkaStreams {
       maxWaitTimeInMs: FETCH_WAIT_MS,
       allowAutoTopicCreation: false,
       retry: {
-        ...RETRY,
+        ...this.#sockets.retry(),
         restartOnFailure: () => Promise.resolve(!this.#stopped.signal.aborted),
       },
     })
@@ -243,20 +281,22 @@ export class KafkaStreams {
   #soon<T>(work: () => Promise<T>): Promise<T> {
     const deadline = this.#clock.monotonic() + START_MS
     return persist(work, async (error) => {
-      if (this.#clock.monotonic() > deadline) throw error
+      if (this.#stopped.signal.aborted || this.#clock.monotonic() > deadline) throw error
       this.#warn('starting is tried again', error)
       await this.#pause()
     })
   }
 
-  async #connectClient(brokers: readonly string[]): Promise<Client> {
-    const client = await connectClient({
+  async #connectClient(): Promise<Client> {
+    this.#stopped.signal.throwIfAborted()
+    const client = new Client({
       network: this.#network,
       clock: this.#clock,
-      bootstrap: brokers.map(addressOf),
+      bootstrap: this.#sockets.bootstrap().map(addressOf),
       clientId: this.#options.applicationId,
     })
-    this.#closers.push(() => client.close())
+    this.#clients.push(client)
+    await client.bootstrap()
     return client
   }
 
@@ -276,6 +316,7 @@ export class KafkaStreams {
 
   async #join({ consumer, planner, worker }: Running): Promise<void> {
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+      if (this.#stopped.signal.aborted) return
       this.#memberId = payload.memberId
       const mine = payload.memberAssignment as Record<string, number[]>
       const assign = async () => {
@@ -292,7 +333,7 @@ export class KafkaStreams {
       this.#state = 'REBALANCING'
       void this.#ownTurn(assign).then(() => {
         if (this.#state === 'REBALANCING') this.#state = 'RUNNING'
-        this.#assigned?.()
+        this.#started?.()
       })
     })
     consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => {
@@ -336,7 +377,9 @@ export class KafkaStreams {
   /** Work of the tasks, one piece at a time. Undefined when the application stopped over it. */
   async #turn<T>(work: () => Promise<T>): Promise<T | undefined> {
     try {
-      const result = await this.#turns.run(() => this.#persist('reading', work))
+      const result = await this.#turns.run(async () =>
+        this.#sockets.isCut ? undefined : this.#persist('reading', work),
+      )
       this.#settle()
       return result
     } catch (error) {
@@ -452,6 +495,10 @@ function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
   const { security = {} }: { readonly security?: unknown } = options
   if (typeof security !== 'object' || security === null) {
     throw invalid(`security has the properties of a Java client, and is not ${kindOf(security)}`)
+  }
+  const { closeTimeoutMs = 0 }: { readonly closeTimeoutMs?: unknown } = options
+  if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs >= 0)) {
+    throw invalid(`closeTimeoutMs is a number of milliseconds, not ${kindOf(closeTimeoutMs)}`)
   }
   requirePolicies(options)
   const guarantee = options.processingGuarantee ?? 'at_least_once'

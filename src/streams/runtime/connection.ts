@@ -6,27 +6,25 @@ import { KafkaError } from '../../client/index.ts'
 import type { Headers } from '../record.ts'
 import type { KafkaJs } from './kafkajs.ts'
 import type { PartitionRecords } from './placement.ts'
+import type { Sockets } from './sockets.ts'
 import type { Received, TopicPartitionOffset } from './worker.ts'
 
 export interface ConnectionOptions {
   readonly kafkaJs: KafkaJs
-  readonly brokers: readonly string[]
+  readonly sockets: Sockets
   readonly clientId: string
   /** How it logs in. */
   readonly login?: Pick<KafkaConfig, 'ssl' | 'sasl'>
 }
 
-/** How kafkajs tries again. A consumer takes these anew, or falls back to pauses of half a minute.
- * */
-export const RETRY = { initialRetryTime: 100, maxRetryTime: 1000, retries: 30 }
-
-export function connect({ kafkaJs, brokers, clientId, login }: ConnectionOptions): Kafka {
+export function connect({ kafkaJs, sockets, clientId, login }: ConnectionOptions): Kafka {
   return new kafkaJs.Kafka({
     ...login,
     clientId,
-    brokers: [...brokers],
+    brokers: () => [sockets.nextServer()],
+    socketFactory: (wanted) => sockets.connect(wanted),
     logLevel: kafkaJs.logLevel.NOTHING,
-    retry: RETRY,
+    retry: sockets.retry(),
   })
 }
 
