@@ -56,7 +56,7 @@ export async function secureSetup(
     protocols,
     `${prefix}ssl.keystore.location=${directory}/broker.pem`,
     `${prefix}sasl.enabled.mechanisms=PLAIN`,
-    `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}="${password}";`,
+    `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}=${quoted(password, '"')};`,
   ]
   const config = load({ defaultListeners, set, port: options.port })
   return {
@@ -131,26 +131,39 @@ function advertisedHosts({ listeners }: BrokerConfig): string[] {
 }
 
 function loginModule(password: string): string {
-  return `${LOGIN_MODULE} required username="${USER}" password="${password}"`
+  return `${LOGIN_MODULE} required username="${USER}" password=${quoted(password, '"')}`
 }
 
-/** Makes the files that are missing or outdated; returns the password. */
+/** A string as JAAS and JavaScript read it. */
+function quoted(text: string, quote: '"' | "'"): string {
+  const escaped = text.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)
+  return quote + escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r') + quote
+}
+
+/** Java reads a file of properties as ISO 8859-1, with escapes. */
+function propertyValue(text: string): string {
+  return text
+    .replaceAll('\\', '\\\\')
+    .replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+/** Makes the files that are missing, empty or outdated; returns the password. */
 async function keepSecrets(
   { fs, machine, random, clock }: CommandContext & { readonly machine: Machine },
   directory: string,
   hosts: readonly string[],
 ): Promise<string> {
   const at = (name: string): string => `${directory}/${name}`
-  const kept = (name: string): string | undefined => readFile(fs, at(name))?.toString('utf8')
+  const kept = (name: string): string => readFile(fs, at(name))?.toString('utf8').trim() ?? ''
   try {
     makeDirectory(fs, directory)
-    let password = kept('password')?.trim()
-    if (password === undefined) {
+    let password = kept('password')
+    if (password === '') {
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
       machine.keepSecret(at('password'), `${password}\n`)
     }
     // A laptop gets new addresses: its certificate names them all.
-    if (kept('names') !== hosts.join('\n') || kept('broker.pem') === undefined) {
+    if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
       const { ownCertificates } = await import('../security/own-authority.ts')
       const { authority, broker } = ownCertificates(hosts, clock.now())
       machine.keepSecret(at('broker.pem'), broker)
@@ -160,9 +173,9 @@ async function keepSecrets(
     const properties = [
       'security.protocol=SASL_SSL',
       'sasl.mechanism=PLAIN',
-      `sasl.jaas.config=${loginModule(password)};`,
+      `sasl.jaas.config=${propertyValue(loginModule(password))};`,
       'ssl.truststore.type=PEM',
-      `ssl.truststore.location=${at('ca.pem').replaceAll('\\', '\\\\')}`,
+      `ssl.truststore.location=${propertyValue(at('ca.pem'))}`,
     ]
     machine.keepSecret(at('client.properties'), `${properties.join('\n')}\n`)
     return password
@@ -189,9 +202,9 @@ function instructions(facts: {
     '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
     `              sasl.username=${USER} sasl.password=${password}`,
     `              ssl.ca.location=${authority}`,
-    `  kafkajs     ssl: { ca: [readFileSync('${authority}')] },`,
+    `  kafkajs     ssl: { ca: [readFileSync(${quoted(authority, "'")})] },`,
     `              sasl: { mechanism: 'plain', username: '${USER}',`,
-    `                password: '${password}' }`,
+    `                password: ${quoted(password, "'")} }`,
     '',
   ].join('\n')
 }

@@ -77,6 +77,39 @@ test('a password that an earlier start kept stays', async () => {
   expect(printed).toContain('sasl.password=earlier')
 })
 
+test('a password and a directory of any characters reach broker and clients', async () => {
+  const password = `a"b\\n'ü`
+  const context = machineContext()
+  context.fs.mkdir('/jürgen-secure')
+  context.addFile('/jürgen-secure/password', password)
+  const { file, printed } = await started(['--data-dir', '/jürgen'], context)
+  const properties = file('/jürgen-secure/client.properties')
+  // Java reads the file as ISO 8859-1.
+  expect(properties).toContain('location=/j\\u00fcrgen-secure/ca.pem')
+  expect(properties).toContain(String.raw`password="a\\"b\\\\n'` + '\\u00fc";')
+  expect(printed).toContain(String.raw`password: 'a"b\\n\'` + "ü'")
+})
+
+test.each([
+  ['ca.pem', undefined],
+  ['ca.pem', ''],
+  ['broker.pem', ''],
+  ['password', '\n'],
+])('%s is made anew when it is %j', async (name, text) => {
+  const context = machineContext()
+  await started([], context)
+  const at = `/home/samsa-data-secure/${name}`
+  const again = machineContext()
+  again.fs.mkdir('/home')
+  again.fs.mkdir('/home/samsa-data-secure')
+  for (const each of ['ca.pem', 'broker.pem', 'names', 'password']) {
+    const other = `/home/samsa-data-secure/${each}`
+    const kept = other === at ? text : readFile(context.fs, other)!.toString()
+    if (kept !== undefined) again.addFile(other, kept)
+  }
+  expect((await started([], again)).file(at)).toMatch(/\S{20}/)
+})
+
 test('the certificate names the advertised host', async () => {
   const advertised = 'advertised.listeners=PLAINTEXT://localhost:9092,SECURE://kafka.example:443'
   const { file, listeners } = await started(['--port', '19092', '--set', advertised])
