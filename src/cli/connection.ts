@@ -71,12 +71,12 @@ export function parseAddress(text: string): Address {
 function asSentence(error: unknown, bootstrap: readonly Address[]): unknown {
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
-    return new StartFailure(
-      `No broker answers at ${tried}: start one with samsa start${portOption(bootstrap)}, or name another with ` +
-        '--bootstrap-server.',
-      EXIT_FAILURE,
-      error,
-    )
+    const advice =
+      error.cause === undefined
+        ? `start one with samsa start${portOption(bootstrap)}, or name another with --bootstrap-server`
+        : 'the connection was accepted and ended. If a broker runs there, its log says why; ' +
+          'TLS and certificate in --command-config have to fit its listener'
+    return new StartFailure(`No broker answers at ${tried}: ${advice}.`, EXIT_FAILURE, error)
   }
   if (error instanceof ClientError && REFUSALS.includes(error.code)) {
     return new StartFailure(`${error.message}.`, EXIT_FAILURE, error)

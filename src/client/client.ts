@@ -43,7 +43,8 @@ const RETRY_MS = 50
 /** DescribeCluster's endpoint type. */
 const CONTROLLERS = 2
 
-/** Connects to the first bootstrap address that answers. Rejects with ClientError NO_BROKER. */
+/** Connects to the first bootstrap address that answers. Rejects with ClientError NO_BROKER, which
+ * has a cause where something listens and ended the connection. */
 export async function connectClient(options: ClientOptions): Promise<Client> {
   const client = new Client(options)
   await client.bootstrap()
@@ -80,6 +81,7 @@ export class Client {
   async bootstrap(): Promise<Link> {
     if (this.#isClosed) throw new ClientError('CLOSED', 'the client is closed')
     const failures: string[] = []
+    let turnedAway: unknown
     const { bootstrap, prefersBootstrap = false } = this.#options
     const brokers = this.#brokers.values()
     const known = prefersBootstrap ? [...bootstrap, ...brokers] : [...brokers, ...bootstrap]
@@ -94,10 +96,11 @@ export class Client {
           const what = `${textOf(address)} and this client did not come to terms: ${error.cause.message}`
           throw new ClientError('LOGIN_REFUSED', what, error)
         }
+        if (isTurnedAway(error)) turnedAway ??= error
         failures.push(error instanceof Error ? error.message : String(error))
       }
     }
-    throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`)
+    throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`, turnedAway)
   }
 
   /** One request and its reply. Error codes inside the reply are the caller's affair. Rejects with
@@ -266,6 +269,13 @@ export class Client {
 
 function textOf({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+/** Something listens there. A listener without TLS resets the connection during the handshake. */
+function isTurnedAway(error: unknown): boolean {
+  if (!(error instanceof PeerError)) return false
+  const { code } = (error.cause ?? {}) as { readonly code?: string }
+  return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
 }
 
 function problemOf(topic: TopicMetadata): number {

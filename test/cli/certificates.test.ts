@@ -12,6 +12,7 @@ import '../../src/assembly/listener-security.ts'
 import '../../src/cli/own-broker.ts'
 import '../../src/cli/start-mqtt.ts'
 import { withCommandConfig } from '../../src/cli/command-config.ts'
+import { withClient } from '../../src/cli/connection.ts'
 import { OtherPorts } from '../../src/cli/other-ports.ts'
 import { readyNetwork } from '../../src/cli/ready-network.ts'
 import { connectClient } from '../../src/client/index.ts'
@@ -78,7 +79,7 @@ async function start(file, { set = [], memory = true } = {}) {
     await client.close()
     expect(responses[0].errorMessage).toBeNull()
   }
-  return { config, out, mqtt: ports.mqtt, alter, stop }
+  return { config, plain, out, mqtt: ports.mqtt, alter, stop }
 }
 
 /** 'served', or why not. */
@@ -138,6 +139,26 @@ test('an altered ssl.client.auth counts for the next connection', async () => {
   expect(await visit(network, out)).toBe('served')
   await alter({ 'ssl.client.auth': 'required' })
   expect(await visit(network, out)).not.toBe('served')
+})
+
+test('a command whose security does not fit the listener is not told to start a broker', async () => {
+  const file = folder()
+  file('own.pem', old.store)
+  file('trust.pem', OLD.certificate)
+  const { out, plain } = await start(file)
+  const tls = await networkOf(file, undefined, OLD.certificate)
+  for (const [network, { port }] of [
+    [tcpNetwork(), out],
+    [tls, out],
+    [tls, plain],
+  ] as const) {
+    const using = withClient(
+      { ...context, network: async () => network },
+      `127.0.0.1:${port}`,
+      async () => 0,
+    )
+    await expect(using).rejects.toThrow(/--command-config|did not come to terms/)
+  }
 })
 
 test('a command takes the stores that its files have when it connects', async () => {
