@@ -255,6 +255,18 @@ test.each([
   expect(bench.failures).toEqual([])
 })
 
+test('a certificate that has expired is named once, at the start and when it expires', async () => {
+  const lapses = ({ lines }) => lines.filter((line) => line.includes('PLAINTEXT shows'))
+  const early = await start({ own: ours({ untilMs: Date.UTC(2021, 0) }).store })
+  expect(lapses(early)).toEqual([expect.stringMatching(/CN=node.* to Jan  1 00:00:00 2021/)])
+  const bench = await start()
+  bench.put(1, { '/own.pem': ours({ untilMs: bench.clock.now() + 6000 }).store })
+  await bench.pass(3000)
+  expect(lapses(bench)).toEqual([])
+  await bench.pass(10_000)
+  expect(lapses(bench)).toHaveLength(1)
+})
+
 test('a key store that OpenSSL would refuse ends the start with a sentence', async () => {
   const { failures } = await start({ own: keyOf(OWN) + RENEWED.chain })
   expect(failures).toMatchObject([

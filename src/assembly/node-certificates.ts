@@ -1,12 +1,13 @@
 // The certificates that a node shows and trusts, for each listener that it has or connects to. They
 // follow AlterConfigs and the files. Stores that are refused leave those in use in place, with one
 // line in the log. It opens no connection: listeners and ways to other nodes ask it.
+import type { X509Certificate } from 'node:crypto'
 import { controllerListener, interBrokerListener, isAlone } from '../config/inter-broker.ts'
 import { type ConfigLayers, type Overrides } from '../config/layers.ts'
 import { listenerPrefix, listenerValues } from '../config/listener-values.ts'
 import type { Certificates } from '../handlers/node.ts'
 import type { ServerTls } from '../net/tls-server.ts'
-import { meetingFault, nameFault } from '../security/certificate-change.ts'
+import { lapseOf, meetingFault, nameFault, ownCertificate } from '../security/certificate-change.ts'
 import { outdatedPart } from '../security/certificate-strength.ts'
 import { type ReadFile, storeReader } from '../security/configured-stores.ts'
 import {
@@ -30,6 +31,8 @@ const TEXT_AND_FILE = [
 
 interface Held {
   inUse: ListenerTls
+  /** Of `inUse`, parsed once for the checks of its dates. */
+  own: X509Certificate | undefined
   /** Of the keys and files from which `found` was read. */
   stamp: string
   /** Not `inUse` while it is refused. */
@@ -114,10 +117,11 @@ export class NodeCertificates implements Certificates {
     if (refusal !== undefined) {
       this.#on.log.warn(`${name} starts without a store of AlterConfigs: ${refusal}`)
     }
-    const held = { inUse, stamp, found, refusal, watchers: [] }
+    const held = { inUse, own: ownCertificate(inUse), stamp, found, refusal, watchers: [] }
     if (this.#held.size === 0) this.#checkFilesLater()
     this.#held.set(name, held)
     this.#warnIfOutdated(name, inUse)
+    this.#warnIfLapsed(name, held)
     return held
   }
 
@@ -126,6 +130,7 @@ export class NodeCertificates implements Certificates {
     deadlines.set(clock.monotonic() + FILE_CHECK_MS, () => {
       this.#checkFilesLater()
       this.#refresh()
+      for (const [name, held] of this.#held) this.#warnIfLapsed(name, held)
     })
   }
 
@@ -152,6 +157,7 @@ export class NodeCertificates implements Certificates {
     const isSame = JSON.stringify(next) === JSON.stringify(held.inUse)
     held.inUse = next
     if (isSame) return
+    held.own = ownCertificate(next)
     for (const renew of held.watchers) renew(serverTls(next))
     this.#on.log.info(`${name} has new TLS settings for new connections`)
     this.#warnIfOutdated(name, next)
@@ -197,6 +203,13 @@ export class NodeCertificates implements Certificates {
 
   #stamp(name: string): string {
     return listenerStamp(listenerValues(this.#layers, name), this.#read)
+  }
+
+  /** It is served all the same, as by Apache Kafka. Clients that refuse it do not say why. */
+  #warnIfLapsed(name: string, { own }: Held): void {
+    const lapse = own && lapseOf(own, this.#on.clock.now())
+    if (lapse === undefined) return
+    this.#on.notices.once(`${name} shows a certificate that clients refuse: ${lapse}`)
   }
 
   #warnIfOutdated(name: string, { chain = [], trusted = [] }: ListenerTls): void {

@@ -17,7 +17,7 @@ export function nameFault(
   after: ListenerTls,
   allowed: { readonly dnChanges: boolean; readonly sanChanges: boolean },
 ): string | undefined {
-  const [old, next] = [before, after].map(({ chain }) => parsed(chain?.slice(0, 1) ?? [])[0])
+  const [old, next] = [before, after].map(ownCertificate)
   if (old === undefined) return undefined
   if (next === undefined) return 'its key store cannot be removed'
   const [oldName, nextName] = [subjectOf(old), subjectOf(next)]
@@ -65,9 +65,8 @@ function trustFault(
   let next: X509Certificate | undefined = own
   for (let length = 0; next !== undefined && length < MOST_CHAIN_LENGTH; length++) {
     const certificate: X509Certificate = next
-    if (!isValid(certificate, now)) {
-      return `${nameOf(certificate)} is valid from ${certificate.validFrom} to ${certificate.validTo}`
-    }
+    const lapse = lapseOf(certificate, now)
+    if (lapse !== undefined) return lapse
     if (anchors.some(({ raw }) => raw.equals(certificate.raw))) return undefined
     next = issuers.find(
       (issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey),
@@ -75,6 +74,17 @@ function trustFault(
     if (next !== undefined && !next.ca && !anchors.includes(next)) break
   }
   return `the trust store lacks the authority of ${nameOf(own)}`
+}
+
+/** A sentence about a certificate that has expired or is not valid yet. */
+export function lapseOf(certificate: X509Certificate, now: number): string | undefined {
+  if (isValid(certificate, now)) return undefined
+  return `${nameOf(certificate)} is valid from ${certificate.validFrom} to ${certificate.validTo}`
+}
+
+/** The certificate that a listener shows. */
+export function ownCertificate({ chain }: ListenerTls): X509Certificate | undefined {
+  return parsed(chain?.slice(0, 1) ?? [])[0]
 }
 
 function isValid({ validFrom, validTo }: X509Certificate, now: number): boolean {
