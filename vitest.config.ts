@@ -55,9 +55,6 @@ const shared = {
     execArgv: [
       `--import=${pathToFileURL('test/support/load-source.mjs').href}`,
       '--enable-source-maps',
-      // Most objects of a test die young: with this much room they are never copied.
-      '--min-semi-space-size=64',
-      '--max-semi-space-size=64',
     ],
   }),
 }

@@ -159,7 +159,7 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'limits',
-    command: 'npm run interop -- limits --minutes=${MINUTES:-10}',
+    command: 'npm run interop -- limits',
     covers: 'src/net: idle, slow and hostile connections, and 5,000 unfinished ones to every port',
     touchedBy: ['src/net/', 'src/quotas/'],
   },
@@ -183,7 +183,7 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'security',
-    command: 'npm run interop -- security',
+    command: 'npm run interop -- security && npm run interop -- cluster --secure --seed=$SEED',
     covers: 'TLS and logins: eight clients, refusals beside Apache Kafka, certificates that change',
     touchedBy: [
       'src/security/',

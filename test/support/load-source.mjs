@@ -1,5 +1,5 @@
-// For `node --import`: lets Node load TypeScript files as ES modules of its own. Vitest's runner turns each
-// use of an import into a call of a getter, which V8 does not inline; tsx names every closure at run time.
+// For `node --import`: lets Node load TypeScript files as ES modules of its own. Through Vite, which parses and
+// rewrites each module, the first test of a broker costs five seconds more of CPU; tsx names every closure at run time.
 import { readFile } from 'node:fs/promises'
 import { register } from 'node:module'
 import { fileURLToPath } from 'node:url'
