@@ -1,18 +1,18 @@
 // For `node --import`: lets Node load TypeScript files as ES modules of its own. Through Vite, which parses and
 // rewrites each module, the first test of a broker costs five seconds more of CPU; tsx names every closure at run time.
-import { readFile } from 'node:fs/promises'
-import { register } from 'node:module'
+import { readFileSync } from 'node:fs'
+import module from 'node:module'
 import { fileURLToPath } from 'node:url'
+import { transformSync } from 'esbuild'
 
-// Node runs the hooks in a thread of their own, from a second copy of this file.
-const areHooks = import.meta.url.endsWith('?hooks')
-if (!areHooks) register(`${import.meta.url}?hooks`)
+// Before Node 26, which deprecates that, hooks run in a thread of their own, from a second copy of this file.
+if (Number.parseInt(process.versions.node) >= 26) module.registerHooks({ load })
+else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url}?hooks`)
 
-export async function load(url, context, next) {
+export function load(url, context, next) {
   if (!url.endsWith('.ts')) return next(url, context)
-  const { transform } = await import('esbuild')
   const sourcefile = fileURLToPath(url)
-  const { code } = await transform(await readFile(sourcefile, 'utf8'), {
+  const { code } = transformSync(readFileSync(sourcefile, 'utf8'), {
     loader: 'ts',
     format: 'esm',
     target: 'node20.19',

@@ -127,6 +127,8 @@ test('devices and transactions write to one broker, and each is seen', async () 
   device.write(generate({ cmd: 'connect', clientId: 'v7', clean: true, keepalive: 0 }))
   const message = { cmd: 'publish', qos: 1, dup: false, retain: false, messageId: 1 } as const
   device.write(generate({ ...message, topic: 'vehicles/v7/obd', payload: '90' }))
+  // CONNACK and PUBACK, of four bytes each: before them the command may say that it waits.
+  while (device.bytesRead < 8) await once(device, 'data')
   expect(await run(`consume obd --wait --from-beginning --follow --max 1 -k = -b ${at}`)).toBe(
     'v7=90\n',
   )
