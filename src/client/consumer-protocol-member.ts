@@ -51,6 +51,11 @@ export class ConsumerProtocolMember {
     this.#options = options
   }
 
+  /** The node that gets its heartbeats; -1 while it knows none. */
+  get coordinator(): number {
+    return this.#coordinator
+  }
+
   /** For commits of this member. */
   committer(): Committer {
     const { memberId } = this.#options

@@ -50,6 +50,11 @@ export class GroupMember {
     this.#topics = topics
   }
 
+  /** The node that gets its heartbeats; -1 while it knows none. */
+  get coordinator(): number {
+    return this.#coordinator
+  }
+
   /** For commits of this member. */
   committer(): Committer {
     return { memberId: this.#memberId, generationId: this.#generationId }

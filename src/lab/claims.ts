@@ -1,5 +1,15 @@
 // Who has which parts of a group's work. Members have what they were given until they give it up,
 // or until the group has not heard of them for so long that it may give it to others.
+import { partitionFor } from '../coordinator/partition-for.ts'
+import type { Cluster } from './cluster.ts'
+
+/** The node that leads the group in the newest metadata. A former coordinator that has not heard of
+ * its successor goes on answering heartbeats, as in Apache Kafka: they renew no session. */
+export function coordinatorIn({ metadata }: Cluster, group: string): number | undefined {
+  const partitions = metadata?.topicsByName.get('__consumer_offsets')?.partitions
+  const leader = partitions?.[partitionFor(group, partitions.length)]!.leader ?? -1
+  return leader < 0 ? undefined : leader
+}
 
 export class Claims {
   readonly #ownsUntil: (name: string) => number

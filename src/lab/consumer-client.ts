@@ -30,6 +30,8 @@ export interface ConsumerOptions {
   readonly sessionTimeoutMs: number
   /** The id of a member in the consumer protocol; default: the classic one. */
   readonly memberId?: string
+  /** The node whose answers to heartbeats count for `ownsUntil`; default: any. */
+  readonly coordinator?: () => number | undefined
   /** What the application needs for one record. */
   readonly workMs: number
   readonly work?: Work
@@ -135,7 +137,7 @@ export class LabConsumer {
 
   /** Ends the reading when the group shares out anew. */
   async #beat(reading: AbortController): Promise<void> {
-    const { client, sessionTimeoutMs } = this.#options
+    const { client, sessionTimeoutMs, coordinator } = this.#options
     try {
       while (!reading.signal.aborted) {
         await client.sleep(sessionTimeoutMs / 3)
@@ -145,7 +147,8 @@ export class LabConsumer {
           await (this.#handover = this.#giveUp())
           break
         }
-        this.#heardAt = sentAt
+        const asked = this.#member.coordinator
+        if (coordinator === undefined || coordinator() === asked) this.#heardAt = sentAt
       }
     } catch {
       // No answer: joining finds the coordinator, wherever it is.

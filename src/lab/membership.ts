@@ -18,8 +18,8 @@ export interface MembershipOptions<Reply extends Answer> {
   readonly groupId: string
   readonly intervalMs: number
   readonly send: (memberEpoch: number, to: number) => Promise<Reply>
-  /** Told of each heartbeat that was accepted, and when it was sent. */
-  readonly accepted: (reply: Reply, sentAt: number) => void
+  /** Told of each heartbeat that was accepted, when it was sent, and to which node. */
+  readonly accepted: (reply: Reply, sentAt: number, to: number) => void
   /** The coordinator may not know what the member has said before. */
   readonly lost?: () => void
   /** Others have what the member had. */
@@ -74,6 +74,6 @@ export class Membership<Reply extends Answer> {
     }
     if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, groupId)
     this.#epoch = reply.memberEpoch
-    accepted(reply, sentAt)
+    accepted(reply, sentAt, to)
   }
 }

@@ -6,7 +6,7 @@ import { below, type Random, randomOf } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import type { TopicImage } from '../controller/image.ts'
-import { Claims } from './claims.ts'
+import { Claims, coordinatorIn } from './claims.ts'
 import { ClassicMember } from './classic-member.ts'
 import { SimulatedClient } from './client.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
@@ -110,9 +110,7 @@ class MixedGroup implements Cast {
   }
 
   needed(): number | undefined {
-    const offsets = this.#stage.cluster.metadata?.topicsByName.get('__consumer_offsets')
-    const leader = offsets?.partitions[0]!.leader ?? -1
-    return leader < 0 ? undefined : leader
+    return coordinatorIn(this.#stage.cluster, GROUP)
   }
 
   calm(): void {

@@ -2,7 +2,7 @@
 // what they have read. No two of them own a partition at once, and in the end every committed
 // record must have been read by one of them.
 import { randomUuid } from '../../base/uuid.ts'
-import { Claims } from './claims.ts'
+import { Claims, coordinatorIn } from './claims.ts'
 import type { ClientProcess } from './client-process.ts'
 import { LabConsumer, type Work } from './consumer-client.ts'
 import { Crowd, type GroupSurroundings } from './crowd.ts'
@@ -68,6 +68,7 @@ export class SimulatedReaders {
       commits: 'after each batch',
       onlyCommitted: true,
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      coordinator: () => coordinatorIn(cluster, group),
       workMs: 0,
       work,
       changed: ({ reads }) => {

@@ -1,7 +1,7 @@
 // A streams group of the simulation: threads that come, leave and crash. The brokers make its
 // internal topics, once, and share out its tasks: no task runs twice, and in the end each runs.
 import { randomUuid } from '../../base/uuid.ts'
-import { Claims } from './claims.ts'
+import { Claims, coordinatorIn } from './claims.ts'
 import type { ClientProcess } from './client-process.ts'
 import { Crowd, type GroupSurroundings } from './crowd.ts'
 import { StreamsMember, type Topology } from './streams-member.ts'
@@ -69,6 +69,7 @@ export class SimulatedStreamsGroup {
       memberId: randomUuid(random),
       topology: topologyOver(topic),
       sessionTimeoutMs,
+      coordinator: () => coordinatorIn(cluster, group),
       changed: (active) => {
         this.#running.set(name, active)
         const complaint = this.#claims.change(name, active, cluster.clock.monotonic())

@@ -22,6 +22,8 @@ export interface StreamsMemberOptions {
   readonly memberId: string
   readonly topology: Topology
   readonly sessionTimeoutMs: number
+  /** The node whose answers to heartbeats count for `ownsUntil`. */
+  coordinator(): number | undefined
   /** Told the names of the tasks that it runs from now on. */
   changed(active: readonly string[]): void
 }
@@ -30,7 +32,7 @@ export class StreamsMember {
   readonly #options: StreamsMemberOptions
   readonly #membership: Membership<Heard>
   #tasks: OwnTasks = NOTHING
-  /** When it sent the last heartbeat that was accepted. */
+  /** When it sent the last heartbeat that the coordinator accepted. */
   #heardAt = 0
 
   constructor(options: StreamsMemberOptions) {
@@ -41,8 +43,8 @@ export class StreamsMember {
       groupId,
       intervalMs: HEARTBEAT_MS,
       send: (memberEpoch, to) => this.#send(memberEpoch, to),
-      accepted: ({ activeTasks, standbyTasks, warmupTasks }, sentAt) => {
-        this.#heardAt = sentAt
+      accepted: ({ activeTasks, standbyTasks, warmupTasks }, sentAt, to) => {
+        if (to === options.coordinator()) this.#heardAt = sentAt
         if (activeTasks !== null) this.#have({ activeTasks, standbyTasks, warmupTasks })
       },
       forgotten: () => this.#have(NOTHING),
