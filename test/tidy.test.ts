@@ -60,6 +60,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'LOW',
     'src/broker.ts',
     'src/client',
+    'src/coordinator/partition-for.ts',
     'src/controller',
     'src/partition',
     'src/streams',
