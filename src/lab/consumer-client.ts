@@ -30,7 +30,7 @@ export interface ConsumerOptions {
   readonly sessionTimeoutMs: number
   /** The id of a member in the consumer protocol; default: the classic one. */
   readonly memberId?: string
-  /** The node whose answers to heartbeats count for `ownsUntil`; default: any. */
+  /** The node whose answers count for `ownsUntil`; default: any. */
   readonly coordinator?: () => number | undefined
   /** What the application needs for one record. */
   readonly workMs: number
@@ -117,8 +117,14 @@ export class LabConsumer {
     const { client, topic } = this.#options
     const joinedAt = client.clock.monotonic()
     const assignment = await this.#member.join()
-    this.#heardAt = joinedAt
+    this.#heard(joinedAt)
     return assignment.get(topic) ?? []
+  }
+
+  #heard(sentAt: number): void {
+    const { coordinator } = this.#options
+    const counts = coordinator === undefined || coordinator() === this.#member.coordinator
+    if (counts) this.#heardAt = sentAt
   }
 
   /** Others get what it gives up when it joins again, so nothing of that may be in work then. */
@@ -137,7 +143,7 @@ export class LabConsumer {
 
   /** Ends the reading when the group shares out anew. */
   async #beat(reading: AbortController): Promise<void> {
-    const { client, sessionTimeoutMs, coordinator } = this.#options
+    const { client, sessionTimeoutMs } = this.#options
     try {
       while (!reading.signal.aborted) {
         await client.sleep(sessionTimeoutMs / 3)
@@ -147,8 +153,7 @@ export class LabConsumer {
           await (this.#handover = this.#giveUp())
           break
         }
-        const asked = this.#member.coordinator
-        if (coordinator === undefined || coordinator() === asked) this.#heardAt = sentAt
+        this.#heard(sentAt)
       }
     } catch {
       // No answer: joining finds the coordinator, wherever it is.

@@ -34,6 +34,8 @@ export class VoterAdministrator {
   #isLast = false
   #count = 0
   /** When the vote that a request takes may be gone at the latest; 0 where none is on its way. */
+  /** The disks that were to get a vote, and until when such a request may still be carried out. */
+  readonly #asked = new Map<Voter['voterDirectoryId'], { voter: Voter; until: number }>()
   #isTakenUntil = 0
 
   constructor(client: SimulatedClient, options: VoterAdministratorOptions) {
@@ -92,8 +94,19 @@ export class VoterAdministrator {
       listeners: [...endpoints],
       ...(version >= 1 && { ackWhenCommitted }),
     })
+    const until = this.#options.now() + MOST_LATE_MS
+    this.#asked.set(voter.voterDirectoryId, { voter: { ...voter, endpoints } as Voter, until })
     this.#options.note(`node ${id} shall vote`)
     this.#client.call(this.#client.anyNode(), { api: AddRaftVoter, draft }, () => undefined)
+  }
+
+  /** Disks that are gone, and may get their vote before the next request arrives. */
+  #lostOnTheirWay(): Voter[] {
+    const { voting, watch, now } = this.#options
+    for (const [id, { until }] of this.#asked) if (until < now()) this.#asked.delete(id)
+    const votes = new Set(watch.voters.map(({ voterDirectoryId }) => voterDirectoryId))
+    const asked = Array.from(this.#asked.values(), ({ voter }) => voter)
+    return asked.filter((voter) => !voting.hasDisk(voter) && !votes.has(voter.voterDirectoryId))
   }
 
   #remove(voter: Voter, random: Random): void {
@@ -101,7 +114,7 @@ export class VoterAdministrator {
     const { voterId, voterDirectoryId } = voter
     const isLost = !voting.hasDisk(voter)
     // Those that stay must be able to decide without it.
-    const staying = watch.voters.filter((one) => one !== voter)
+    const staying = [...watch.voters.filter((one) => one !== voter), ...this.#lostOnTheirWay()]
     const able = staying.filter((one) => voting.isThere(one))
     if (able.length <= staying.length / 2 || (!isLost && !this.isIdle)) return
     if (!isLost) this.#isTakenUntil = now() + MOST_LATE_MS
