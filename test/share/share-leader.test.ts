@@ -162,3 +162,11 @@ test('a refused write of a former leader does not end its successor', () => {
   expect(second.failure).toBe(null)
   expect(shares.find('g', KEY.topicId, 0)).toBe(second)
 })
+
+test('a start that moves past aborted records is written, though nobody acknowledges', () => {
+  const { elect } = setUp()
+  const batches = [{ baseOffset: 0, lastOffset: 9, isAborted: true }]
+  const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords: 100 } as const
+  expect(elect().acquire({ ...wish, fetchOffset: 0, batches })).toEqual([])
+  expect(elect().records?.startOffset).toBe(10)
+})
