@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto'
+import { accessSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,10 +12,14 @@ const APART = ['test/protocol/records/without-native.test.ts', 'test/index.test.
 /** Pass through the native module, and are run once more without it. */
 const ACCELERATED = [
   'test/base/accelerator.test.ts',
-  'test/broker-large-batches.test.ts',
-  'test/net/{send-file,tcp-network}.test.ts',
-  'test/partition/{append,partition}.test.ts',
+  'test/broker/one-node/large-batches.test.ts',
+  'test/broker/partition/append.test.ts',
+  'test/broker/partition/partition.test.ts',
+  'test/net/send-file.test.ts',
+  'test/net/tcp-network.test.ts',
 ]
+// Vitest passes over a name that leads to no file, and that run would be lost without a word.
+for (const file of [...APART, ...ACCELERATED]) accessSync(file)
 const NOT_HERE = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
 /** Take ten seconds or more. Begun last, one of them would run while the other cores are idle. */
 const LONG = /test\/(simulation|streams)\/|log-crash/

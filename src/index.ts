@@ -1,8 +1,8 @@
 // Public entry of samsa: a broker inside another program. It takes the options of `samsa start` as
 // values, logs only to the given logger and never ends its host process.
 // Types come from where they are declared: those of the package hold nothing else of the broker.
-import type { RunningBroker } from './assembly/running.ts'
-import { startBroker as start } from './local-broker.ts'
+import type { RunningBroker } from './broker/assembly/running.ts'
+import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
 import { StartFailure } from './config/start-failure.ts'
 import { refuseUnsupported } from './config/supported.ts'
@@ -10,8 +10,8 @@ import { givenOptions, inWordsOfOptions } from './start-options.ts'
 import { type Logger, silentLogger } from './telemetry/log.ts'
 import { isTestRunner } from './test-runner.ts'
 
-export type { BoundListener, LogTriggers, RunningBroker } from './assembly/running.ts'
-export type { RetentionRound } from './partition/rounds.ts'
+export type { BoundListener, LogTriggers, RunningBroker } from './broker/assembly/running.ts'
+export type { RetentionRound } from './broker/partition/rounds.ts'
 export { StartFailure } from './config/start-failure.ts'
 export { createLogger, type Logger, type LogOptions, silentLogger } from './telemetry/log.ts'
 

@@ -1,6 +1,6 @@
 // The oracle needs Apache Kafka and runs seldom: whether it can read docs/differences.md is seen here.
 import { expect, test } from 'vitest'
-import { handlers } from '../src/handlers/index.ts'
+import { handlers } from '../src/broker/handlers/index.ts'
 import { differencesIn, readDifferences } from './oracle/differences.ts'
 
 const HEAD = '| api | versions | scenario | path | kind | why |\n|---|---|---|---|---|---|\n'

@@ -12,57 +12,63 @@ const LAYERS: Record<string, readonly string[]> = {
   storage: ['base', 'protocol'],
   'src/net': ['base', 'protocol', 'storage'],
   'src/link': ['base', 'protocol', 'src/net'],
-  'src/raft': ['base', 'protocol', 'storage', 'src/link'],
-  'src/machine': ['base', 'protocol', 'storage'],
+  'src/broker/raft': ['base', 'protocol', 'storage', 'src/link'],
+  'src/broker/machine': ['base', 'protocol', 'storage'],
   'src/config': ['base', 'protocol', 'storage'],
   'src/telemetry': ['base', 'protocol', 'storage', 'src/net'],
   'src/security': ['base', 'protocol', 'storage', 'src/net', 'src/config'],
-  'src/controller': ['LOW'],
-  'src/coordinator': ['LOW', 'src/controller'],
-  'src/quotas': ['LOW', 'src/controller'],
-  'src/partition': ['LOW', 'src/controller', 'src/quotas'],
-  'src/share': ['LOW', 'src/controller', 'src/partition'],
-  'src/handlers': [
+  'src/broker/controller': ['LOW'],
+  'src/broker/coordinator': ['LOW', 'src/broker/controller'],
+  'src/broker/quotas': ['LOW', 'src/broker/controller'],
+  'src/broker/partition': ['LOW', 'src/broker/controller', 'src/broker/quotas'],
+  'src/broker/share': ['LOW', 'src/broker/controller', 'src/broker/partition'],
+  'src/broker/handlers': [
     'LOW',
-    'src/controller',
-    'src/coordinator',
-    'src/partition',
-    'src/quotas',
-    'src/share',
+    'src/broker/controller',
+    'src/broker/coordinator',
+    'src/broker/partition',
+    'src/broker/quotas',
+    'src/broker/share',
   ],
-  'src/assembly': [
+  'src/broker/assembly': [
     'LOW',
     'src/security',
-    'src/controller',
-    'src/coordinator',
-    'src/partition',
-    'src/quotas',
-    'src/share',
-    'src/handlers',
+    'src/broker/controller',
+    'src/broker/coordinator',
+    'src/broker/partition',
+    'src/broker/quotas',
+    'src/broker/share',
+    'src/broker/handlers',
   ],
-  'src/broker.ts': [
+  'src/broker/broker.ts': [
     'LOW',
-    'src/assembly',
-    'src/controller',
-    'src/coordinator',
-    'src/partition',
-    'src/share',
-    'src/handlers',
+    'src/broker/assembly',
+    'src/broker/controller',
+    'src/broker/coordinator',
+    'src/broker/partition',
+    'src/broker/share',
+    'src/broker/handlers',
   ],
-  'src/local-broker.ts': ['base', 'storage', 'src/net', 'src/assembly', 'src/broker.ts'],
+  'src/broker/local-broker.ts': [
+    'base',
+    'storage',
+    'src/net',
+    'src/broker/assembly',
+    'src/broker/broker.ts',
+  ],
   'src/client': ['base', 'protocol', 'src/net'],
   'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
-  'src/bridge': ['base', 'protocol', 'src/net', 'src/client'],
+  'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/console': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/telemetry'],
   'src/page': [],
   'src/console/page': ['src/page', 'src/console'],
   'src/lab': [
     'LOW',
-    'src/broker.ts',
+    'src/broker/broker.ts',
     'src/client',
-    'src/coordinator/partition-for.ts',
-    'src/controller',
-    'src/partition',
+    'src/broker/coordinator/partition-for.ts',
+    'src/broker/controller',
+    'src/broker/partition',
     'src/streams',
   ],
   'src/lab/page': ['src/page', 'src/lab'],
@@ -77,9 +83,47 @@ const LOW = [
   'storage',
   'src/net',
   'src/link',
-  'src/raft',
-  'src/machine',
+  'src/broker/raft',
+  'src/broker/machine',
   'src/config',
+]
+
+/**
+ * The files of src/broker that others may import. A list and no index file, which would pull the
+ * whole broker into the package's types.
+ */
+const OPEN_TO_OTHERS = [
+  'assembly/budgets.ts',
+  'assembly/inspect-directory.ts',
+  'assembly/listener-security.ts',
+  'assembly/node-report.ts',
+  'assembly/running.ts',
+  'assembly/stored-layers.ts',
+  'broker.ts',
+  'controller/access.ts',
+  'controller/active-controller.ts',
+  'controller/authorizer.ts',
+  'controller/controller.ts',
+  'controller/envelope.ts',
+  'controller/features.ts',
+  'controller/format.ts',
+  'controller/image.ts',
+  'controller/placement.ts',
+  'controller/releases.ts',
+  'coordinator/partition-for.ts',
+  'handlers/ask-controller.ts',
+  'handlers/interceptor.ts',
+  'local-broker.ts',
+  'partition/partition.ts',
+  'partition/rounds.ts',
+  'raft/control-records.ts',
+  'raft/driver.ts',
+  'raft/quorum-state.ts',
+  'raft/quorum.ts',
+  'raft/snapshot.ts',
+  'raft/voter-history.ts',
+  'share/share-sessions.ts',
+  'share/start-offset.ts',
 ]
 
 /** The only files that may touch the process's files, network, time and chance. */
@@ -131,6 +175,14 @@ describe('layers', () => {
     expect(wrong).toEqual([])
   })
 
+  test('others import the listed files of the broker, each of them, and no more', () => {
+    const used = sources
+      .filter((file) => !file.path.startsWith('src/broker/'))
+      .flatMap((file) => file.imports.filter((target) => target.startsWith('src/broker/')))
+      .map((target) => target.slice('src/broker/'.length))
+    expect([...new Set(used)].toSorted()).toEqual(OPEN_TO_OTHERS)
+  })
+
   test('no file imports itself over others; below src/ types count too', () => {
     const importsOf = (file: SourceFile): readonly string[] =>
       file.path.startsWith('src/') ? file.valueImports : file.imports
@@ -176,7 +228,7 @@ describe('layers', () => {
 describe('the four seams', () => {
   test('a broker reaches the machine only through the seams that it is given', () => {
     const values = sources.map((file) => ({ ...file, imports: file.valueImports }))
-    const reached = reachable(values, ['src/broker.ts'])
+    const reached = reachable(values, ['src/broker/broker.ts'])
     // Both hold the process's own clock and chance beside the interface; nothing here calls them.
     const declared = new Set(['base/clock.ts', 'base/random.ts', 'base/accelerator.ts'])
     const found = Object.keys(SEAMS).filter((name) => reached.has(name) && !declared.has(name))
@@ -306,10 +358,10 @@ describe('names', () => {
 
 describe('the protocol table', () => {
   test('every handler has the schema of the same name, and is registered once', () => {
-    const handlers = numbered('src/handlers')
+    const handlers = numbered('src/broker/handlers')
     const schemas = numbered('protocol/api')
     expect(handlers.filter((name) => !schemas.includes(name))).toEqual([])
-    const index = readFileSync(path.join(root, 'src/handlers/index.ts'), 'utf8')
+    const index = readFileSync(path.join(root, 'src/broker/handlers/index.ts'), 'utf8')
     const missing = handlers.filter((name) => index.split(`'./${name}.ts'`).length !== 2)
     expect(missing).toEqual([])
   })

@@ -21,7 +21,7 @@ const COMMANDS: readonly Command[] = [
     run: async (context, words) => {
       const [{ start }, { startBroker }] = await Promise.all([
         import('./start.ts'),
-        import('../local-broker.ts'),
+        import('../broker/local-broker.ts'),
       ])
       return start(context, words, startBroker)
     },

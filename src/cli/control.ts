@@ -1,7 +1,7 @@
 // The broker of `samsa start --control-port`: one that a test controls over HTTP.
 import { EXIT_FAILURE, StartFailure } from '../config/start-failure.ts'
-import type { RunningBroker } from '../assembly/running.ts'
-import type { BrokerParts } from '../broker.ts'
+import type { RunningBroker } from '../broker/assembly/running.ts'
+import type { BrokerParts } from '../broker/broker.ts'
 import type { Address } from '../net/network.ts'
 import { Clusters } from '../testing/clusters.ts'
 import { type ControlPort, type ControlTarget, openControlPort } from '../testing/control-port.ts'

@@ -1,7 +1,12 @@
 // What kafka-features.sh and kafka-storage.sh print about releases and feature levels, without a
 // cluster: it is the same in both.
-import { METADATA_VERSION } from '../controller/features.ts'
-import { FEATURE_LEVELS, levelAtStart, namesUpTo, nameOfLevel } from '../controller/releases.ts'
+import { METADATA_VERSION } from '../broker/controller/features.ts'
+import {
+  FEATURE_LEVELS,
+  levelAtStart,
+  namesUpTo,
+  nameOfLevel,
+} from '../broker/controller/releases.ts'
 
 /** The levels of all features in a cluster that begins with a release. */
 export function versionMapping(release: string, metadataVersion: number): string {

@@ -2,7 +2,7 @@
 // this machine reaches the broker.
 import type { BrokerConfig } from '../config/load.ts'
 import type { Listener } from '../config/listeners.ts'
-import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../controller/releases.ts'
+import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../broker/controller/releases.ts'
 
 /** Sentences and examples call this program `samsa`; here it gets the name by which it was started
  * (`npx samsa`, `bin/samsa`), where a command follows. */

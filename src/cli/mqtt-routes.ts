@@ -7,7 +7,7 @@ import {
   parseRouteFile,
   refusesMessages,
   type Route,
-} from '../bridge/mqtt/routes.ts'
+} from '../mqtt/routes.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
 import { DEFAULT_DEAD_LETTER_TOPIC } from './mqtt-options.ts'

@@ -1,6 +1,6 @@
 // `samsa mqtt`: carries the messages of an MQTT broker into Kafka until it is stopped.
-import { type BridgeOptions, type RunningBridge, startBridge } from '../bridge/mqtt/bridge.ts'
-import { MissingPackage } from '../bridge/mqtt/packets.ts'
+import { type BridgeOptions, type RunningBridge, startBridge } from '../mqtt/bridge.ts'
+import { MissingPackage } from '../mqtt/packets.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address } from '../net/network.ts'
 import { tlsNetwork } from '../net/tls-network.ts'

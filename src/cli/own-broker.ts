@@ -1,8 +1,8 @@
 // A broker of this process that the process uses itself, as the MQTT port does: through memory,
 // where no listener asks for a login.
 import { systemClock } from '../../base/clock.ts'
-import type { BrokerParts } from '../broker.ts'
-import { startBroker } from '../local-broker.ts'
+import type { BrokerParts } from '../broker/broker.ts'
+import { startBroker } from '../broker/local-broker.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { InsideNetwork } from '../testing/inside-network.ts'

@@ -1,8 +1,8 @@
 // The MQTT port of `samsa start`: joins the running broker with the bridge, which is its client.
-import { descriptorShares } from '../assembly/budgets.ts'
-import { openMqttPort, type RunningMqttPort } from '../bridge/mqtt/port.ts'
-import { loadPacketFormat, MissingPackage } from '../bridge/mqtt/packets.ts'
-import type { BrokerParts } from '../broker.ts'
+import { descriptorShares } from '../broker/assembly/budgets.ts'
+import { openMqttPort, type RunningMqttPort } from '../mqtt/port.ts'
+import { loadPacketFormat, MissingPackage } from '../mqtt/packets.ts'
+import type { BrokerParts } from '../broker/broker.ts'
 import { interBrokerListener } from '../config/inter-broker.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { StartFailure } from '../config/start-failure.ts'

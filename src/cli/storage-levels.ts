@@ -6,7 +6,7 @@ import {
   KRAFT_VERSION,
   METADATA_VERSION,
   SUPPORTED_FEATURES,
-} from '../controller/features.ts'
+} from '../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
   featuresAtStart,
@@ -14,7 +14,7 @@ import {
   nameOfLevel,
   NEWEST_RELEASED_LEVEL,
   reasonAgainst,
-} from '../controller/releases.ts'
+} from '../broker/controller/releases.ts'
 import { levelOf, unknownRelease } from './feature-levels.ts'
 
 interface Wanted {

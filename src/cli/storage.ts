@@ -8,18 +8,18 @@ import { directoryFailure } from '../config/data-directory.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { parseProperties } from '../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
-import { METADATA_VERSION, supportsScram } from '../controller/features.ts'
-import { firstLevels, formatDirectory, type FormatOptions } from '../controller/format.ts'
+import { METADATA_VERSION, supportsScram } from '../broker/controller/features.ts'
+import { firstLevels, formatDirectory, type FormatOptions } from '../broker/controller/format.ts'
 import {
   FEATURE_LEVELS,
   levelOfRelease,
   nameOfLevel,
   NEWEST_KNOWN_LEVEL,
   NEWEST_RELEASED_LEVEL,
-} from '../controller/releases.ts'
+} from '../broker/controller/releases.ts'
 import { SaslError } from '../security/sasl-listener.ts'
 import { type ScramUser, scramUser } from '../security/scram-user.ts'
-import type { VoterEndpoint } from '../raft/control-records.ts'
+import type { VoterEndpoint } from '../broker/raft/control-records.ts'
 import type { Listener } from '../config/listeners.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from './arguments.ts'
 import { type CommandContext, readText } from './context.ts'

@@ -1,5 +1,5 @@
 // The TLS settings with which a listener of this machine's broker starts, for what runs beside it.
-import { layersOnDisk } from '../assembly/stored-layers.ts'
+import { layersOnDisk } from '../broker/assembly/stored-layers.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import type { ServerTls } from '../net/tls-server.ts'
 import { storeReader } from '../security/configured-stores.ts'

@@ -3,7 +3,7 @@
 import { below, type Random, randomOf, shuffled } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
-import type { PartitionImage } from '../controller/image.ts'
+import type { PartitionImage } from '../broker/controller/image.ts'
 import type { SimulatedClient } from './client.ts'
 
 /** A request that the controller has not taken by then is given up: what it does is over soon. */

@@ -9,12 +9,12 @@
 // - the leader of the metadata keeps the snapshot before the newest, and the log behind it, for the
 //   followers that are reading them;
 // - a partition whose log was damaged is not served again by the process that damaged it.
-import type { BrokerParts } from '../broker.ts'
-import type { PartitionImage } from '../controller/image.ts'
-import type { Partition } from '../partition/partition.ts'
-import type { Quorum } from '../raft/quorum.ts'
-import { readQuorumState } from '../raft/quorum-state.ts'
-import type { SnapshotId } from '../raft/snapshot.ts'
+import type { BrokerParts } from '../broker/broker.ts'
+import type { PartitionImage } from '../broker/controller/image.ts'
+import type { Partition } from '../broker/partition/partition.ts'
+import type { Quorum } from '../broker/raft/quorum.ts'
+import { readQuorumState } from '../broker/raft/quorum-state.ts'
+import type { SnapshotId } from '../broker/raft/snapshot.ts'
 import type { Cluster } from './cluster.ts'
 import { type CommittedLog, CompactedHistory, type Copy, History } from './history.ts'
 

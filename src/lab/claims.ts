@@ -1,6 +1,6 @@
 // Who has which parts of a group's work. Members have what they were given until they give it up,
 // or until the group has not heard of them for so long that it may give it to others.
-import { partitionFor } from '../coordinator/partition-for.ts'
+import { partitionFor } from '../broker/coordinator/partition-for.ts'
 import type { Cluster } from './cluster.ts'
 
 /** The node that leads the group in the newest metadata. A former coordinator that has not heard of

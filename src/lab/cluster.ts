@@ -7,10 +7,15 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import { META_PROPERTIES } from '../../storage/directory/identity.ts'
 import { FaultyFileSystem } from '../../storage/fs/faulty-fs.ts'
 import { MemoryFileSystem, type Survival } from '../../storage/fs/memory-fs.ts'
-import { type BrokerParts, type RunningBroker, type Seams, startBrokerOn } from '../broker.ts'
+import {
+  type BrokerParts,
+  type RunningBroker,
+  type Seams,
+  startBrokerOn,
+} from '../broker/broker.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
-import { METADATA_DIRECTORY } from '../controller/format.ts'
-import type { MetadataImage, PartitionImage } from '../controller/image.ts'
+import { METADATA_DIRECTORY } from '../broker/controller/format.ts'
+import type { MetadataImage, PartitionImage } from '../broker/controller/image.ts'
 import { createLogger } from '../telemetry/log.ts'
 import { NodeClock } from './node-clock.ts'
 import { NodeNetwork, Wires } from './wires.ts'

@@ -14,7 +14,7 @@
 // may take the rest of them.
 import { below, type Random, randomOf } from '../../base/random.ts'
 import type { Survival } from '../../storage/fs/memory-fs.ts'
-import { RESOURCE_TOPIC } from '../controller/image.ts'
+import { RESOURCE_TOPIC } from '../broker/controller/image.ts'
 import type { Cluster } from './cluster.ts'
 import { findPair, loseDirectory, type Pair } from './lost-directory.ts'
 import { durationOf, type Fault, Outages } from './outages.ts'

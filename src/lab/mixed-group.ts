@@ -5,7 +5,7 @@
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
 import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
-import type { TopicImage } from '../controller/image.ts'
+import type { TopicImage } from '../broker/controller/image.ts'
 import { Claims, coordinatorIn } from './claims.ts'
 import { ClassicMember } from './classic-member.ts'
 import { SimulatedClient } from './client.ts'

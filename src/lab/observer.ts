@@ -1,8 +1,8 @@
 // Looks at the nodes of a cluster and writes down what it sees (tables.ts): who leads, what each
 // log holds, how far it is replicated, what groups have committed. It looks with the eyes of the
 // brokers' own process, changes nothing, and reads only what is new.
-import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../controller/image.ts'
-import type { Partition } from '../partition/partition.ts'
+import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../broker/controller/image.ts'
+import type { Partition } from '../broker/partition/partition.ts'
 import type { Cluster, SimulatedNode } from './cluster.ts'
 import { bytesOf } from './history.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'

@@ -13,8 +13,8 @@ import {
   SHARE_VERSION,
   STREAMS_VERSION,
   SUPPORTED_FEATURES,
-} from '../controller/features.ts'
-import { RESOURCE_GROUP } from '../controller/image.ts'
+} from '../broker/controller/features.ts'
+import { RESOURCE_GROUP } from '../broker/controller/image.ts'
 import type { SimulatedClient } from './client.ts'
 import type { Cluster } from './cluster.ts'
 

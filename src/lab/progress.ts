@@ -1,8 +1,8 @@
 // What has to go on by itself and does not. A cluster whose processes and links are well elects
 // leaders, brings replicas in sync, raises high watermarks and lets healthy brokers serve, each
 // within a bound of virtual time. It looks and changes nothing.
-import type { PartitionImage } from '../controller/image.ts'
-import { RESOURCE_TOPIC } from '../controller/image.ts'
+import type { PartitionImage } from '../broker/controller/image.ts'
+import { RESOURCE_TOPIC } from '../broker/controller/image.ts'
 import type { Cluster } from './cluster.ts'
 
 /** After its election a controller has committed what its log held. */

@@ -1,6 +1,6 @@
 // What a run asks of all replicas when its faults are over: whether they are in step, and what
 // their logs hold.
-import type { PartitionImage } from '../controller/image.ts'
+import type { PartitionImage } from '../broker/controller/image.ts'
 import { batchesIn } from './batches.ts'
 import type { Cluster } from './cluster.ts'
 import { bytesOf } from './history.ts'

@@ -4,7 +4,7 @@
 // write down is forgotten with it, as in Apache Kafka. In the end every record was accepted,
 // rejected or delivered as often as it may be, and its coordinator has that in writing: a record of
 // a refused acknowledgement is written as done, or comes again.
-import type { Partition } from '../partition/partition.ts'
+import type { Partition } from '../broker/partition/partition.ts'
 import type { Cluster, SimulatedNode } from './cluster.ts'
 import type { StoredRecord } from './log-check.ts'
 import { leaderOf } from './replicas.ts'

@@ -3,7 +3,7 @@
 // looked at; each actor draws from random numbers of its own.
 import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
-import { TRANSACTION_VERSION } from '../controller/features.ts'
+import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
 import { SimulatedAdministrator } from './administrator.ts'
 import { Checker } from './checker.ts'
 import { SimulatedClient } from './client.ts'

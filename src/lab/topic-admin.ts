@@ -6,7 +6,7 @@ import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import type { Client } from '../client/client.ts'
 import { KafkaError } from '../client/errors.ts'
-import { GROUP_VERSION } from '../controller/features.ts'
+import { GROUP_VERSION } from '../broker/controller/features.ts'
 import type { TopicSetup } from './events.ts'
 
 const TIMEOUT_MS = 4000

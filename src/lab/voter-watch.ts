@@ -8,10 +8,10 @@
 // - with a majority of the voters there is a leader that commits.
 // It remembers of each disk what it last held, also when the node is down.
 import type { Uuid } from '../../base/uuid.ts'
-import type { Voter } from '../raft/control-records.ts'
-import type { RaftDriver } from '../raft/driver.ts'
-import type { Quorum } from '../raft/quorum.ts'
-import type { VotersAt } from '../raft/voter-history.ts'
+import type { Voter } from '../broker/raft/control-records.ts'
+import type { RaftDriver } from '../broker/raft/driver.ts'
+import type { Quorum } from '../broker/raft/quorum.ts'
+import type { VotersAt } from '../broker/raft/voter-history.ts'
 import type { Cluster } from './cluster.ts'
 import type { VotingNodes } from './voting-nodes.ts'
 

@@ -5,8 +5,8 @@ import { below, type Random, randomOf, shuffled } from '../../base/random.ts'
 import { randomUuid, type Uuid } from '../../base/uuid.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import type { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
-import { formatDirectory } from '../controller/format.ts'
-import type { Voter } from '../raft/control-records.ts'
+import { formatDirectory } from '../broker/controller/format.ts'
+import type { Voter } from '../broker/raft/control-records.ts'
 import {
   CLUSTER_ID,
   clientPort,

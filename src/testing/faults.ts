@@ -2,7 +2,7 @@
 // the connections and the broker, so that clients in any language meet them.
 import { usageFailure } from '../config/start-failure.ts'
 import { type ErrorName, errors } from '../../protocol/errors.ts'
-import type { ArrivedRequest, Intervention } from '../handlers/interceptor.ts'
+import type { ArrivedRequest, Intervention } from '../broker/handlers/interceptor.ts'
 import { checkApi, checkFields, checkText, checkWhole, refuseName } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
 import { concerns, namesTopics, refusePart, topicNamingApis } from './places.ts'

@@ -12,7 +12,7 @@ import {
 } from '../../protocol/state/blobs.ts'
 import { decodeForward } from '../../protocol/state/prefixed.ts'
 import { MalformedFrame, Reader } from '../../protocol/wire/reader.ts'
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { DescribedMember } from '../client/describe-groups.ts'
 import type { Connection } from '../net/connection.ts'
 import { readerKey, type Readers } from './readers.ts'

@@ -11,7 +11,7 @@ import {
   type BrokerParts,
   type RunningBroker,
   startBrokerOn,
-} from '../broker.ts'
+} from '../broker/broker.ts'
 import { fetchText } from '../net/fetch-text.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
@@ -56,8 +56,8 @@ export class Instruments {
         network: network.outer,
         configFiles: nodeFileSystem(),
         fetchText,
-        security: () => import('../assembly/listener-security.ts'),
-        reports: () => import('../assembly/node-report.ts'),
+        security: () => import('../broker/assembly/listener-security.ts'),
+        reports: () => import('../broker/assembly/node-report.ts'),
       },
       { ...options, interceptor: traffic, log: this.#remembering(options.log) },
       (parts) => {

@@ -5,8 +5,8 @@ import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
-import { partitionKey } from '../share/share-sessions.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
+import { partitionKey } from '../broker/share/share-sessions.ts'
 
 type FetchReply = ResponseOf<typeof ShareFetch>
 type AcknowledgeReply = ResponseOf<typeof ShareAcknowledge>

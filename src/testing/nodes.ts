@@ -2,7 +2,7 @@
 // and the watch over requests. They reach each other through memory.
 import { usageFailure } from '../config/start-failure.ts'
 import type { BrokerConfig } from '../config/load.ts'
-import type { RunningBroker } from '../assembly/running.ts'
+import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import type { Logger } from '../telemetry/log.ts'
 import { type Access, CLIENTS } from './access.ts'

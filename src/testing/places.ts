@@ -1,6 +1,6 @@
 // Where requests name topics and partitions, and where their replies answer for them: what a fault
 // rule needs to fail one topic of a request and leave the others to the broker.
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import { complete } from './refusal.ts'
 
 /** Names of the fields in a request and its reply. */

@@ -7,7 +7,7 @@
 // A client is known by its id and not by its connection: it may look up offsets on one connection
 // and fetch on another, and connect anew in between.
 import { errors } from '../../protocol/errors.ts'
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
 import { refusePart } from './places.ts'
 

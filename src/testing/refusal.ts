@@ -2,7 +2,7 @@
 // defaults of the protocol everywhere else.
 import { apis } from '../../protocol/api/index.ts'
 import { isPresent, type Kind } from '../../protocol/schema/kind.ts'
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

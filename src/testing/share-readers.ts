@@ -4,11 +4,11 @@ import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
 import type { ShareFetch } from '../../protocol/api/78-share-fetch.ts'
-import type { BrokerParts } from '../broker.ts'
-import type { ArrivedRequest } from '../handlers/interceptor.ts'
+import type { BrokerParts } from '../broker/broker.ts'
+import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
-import { partitionKey } from '../share/share-sessions.ts'
-import { startOffsetFor } from '../share/start-offset.ts'
+import { partitionKey } from '../broker/share/share-sessions.ts'
+import { startOffsetFor } from '../broker/share/start-offset.ts'
 
 /** A session of its own on each connection, so with each broker. */
 type Sessions = Map<Connection, Set<string>>

@@ -1,5 +1,5 @@
 // In-memory brokers with the settings that suit a test: one, or several of one cluster.
-import type { RunningBroker } from '../assembly/running.ts'
+import type { RunningBroker } from '../broker/assembly/running.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { refuseUnsupported } from '../config/supported.ts'

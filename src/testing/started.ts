@@ -1,6 +1,6 @@
 // What the fixture holds of a broker that runs. In a file of its own and named in no public
 // declaration: its types would bring half of the broker into those of the package.
-import type { RunningBroker } from '../assembly/running.ts'
+import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { Access } from './access.ts'
 import type { Instruments } from './instruments.ts'
 import type { Nodes } from './nodes.ts'

@@ -1,7 +1,7 @@
 // Everything that a broker under test does with the requests of clients: it remembers them, lets
 // some fail, tells readers of a reset, and knows the consumers of groups. The fixture's own
 // requests pass unseen.
-import type { ArrivedRequest, Interceptor, Intervention } from '../handlers/interceptor.ts'
+import type { ArrivedRequest, Interceptor, Intervention } from '../broker/handlers/interceptor.ts'
 import type { Socket } from '../net/network.ts'
 import { Faults } from './faults.ts'
 import { GroupMembers } from './group-members.ts'

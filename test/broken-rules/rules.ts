@@ -14,19 +14,19 @@ export interface Rule {
   readonly seeds?: string
 }
 
-const QUORUM = 'src/raft/quorum.ts'
-const RECONFIGURATION = 'src/raft/reconfiguration.ts'
-const ELIGIBLE = 'src/controller/eligible-leaders.ts'
-const PARTITION = 'src/controller/partition-change.ts'
-const CLASSIC_MEMBERS = 'src/coordinator/group/consumer/classic-members.ts'
-const SHARE_LEADER = 'src/share/share-leader.ts'
-const UPGRADE = 'src/coordinator/group/consumer/upgrade.ts'
+const QUORUM = 'src/broker/raft/quorum.ts'
+const RECONFIGURATION = 'src/broker/raft/reconfiguration.ts'
+const ELIGIBLE = 'src/broker/controller/eligible-leaders.ts'
+const PARTITION = 'src/broker/controller/partition-change.ts'
+const CLASSIC_MEMBERS = 'src/broker/coordinator/group/consumer/classic-members.ts'
+const SHARE_LEADER = 'src/broker/share/share-leader.ts'
+const UPGRADE = 'src/broker/coordinator/group/consumer/upgrade.ts'
 
-const reconfiguration = ['test/raft/reconfiguration.test.ts']
-const schedules = ['test/raft/quorum.test.ts']
-const eligible = ['test/controller/eligible-leaders.test.ts']
-const events = ['test/controller/eligible-random.test.ts']
-const migration = ['test/coordinator/group/consumer/migration.test.ts']
+const reconfiguration = ['test/broker/raft/reconfiguration.test.ts']
+const schedules = ['test/broker/raft/quorum.test.ts']
+const eligible = ['test/broker/controller/eligible-leaders.test.ts']
+const events = ['test/broker/controller/eligible-random.test.ts']
+const migration = ['test/broker/coordinator/group/consumer/migration.test.ts']
 /** As `npm run sim -- --groups --seeds 1-200` plays them. */
 const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
 
@@ -55,38 +55,38 @@ const voters: readonly Rule[] = [
   },
   {
     name: 'voters count as soon as the log names them',
-    file: 'src/raft/voter-history.ts',
+    file: 'src/broker/raft/voter-history.ts',
     text: 'return history.at(-1)!',
     broken: 'return history.at(-2) ?? history.at(-1)!',
-    found: ['test/raft/voter-history.test.ts'],
+    found: ['test/broker/raft/voter-history.test.ts'],
   },
   {
     name: 'voters whose record is cut off count no longer',
-    file: 'src/raft/voter-history.ts',
+    file: 'src/broker/raft/voter-history.ts',
     text: 'const kept = history.filter(({ offset }) => offset < endOffset)',
     broken: 'const kept = history',
-    found: ['test/raft/voter-history.test.ts'],
+    found: ['test/broker/raft/voter-history.test.ts'],
   },
   {
     name: 'a leader without a vote does not count itself',
-    file: 'src/raft/progress.ts',
+    file: 'src/broker/raft/progress.ts',
     text: 'ends.sort((a, b) => b - a)',
     broken: 'ends.sort((a, b) => b - a).unshift(...(isOwn ? [] : [syncedOffset]))',
     found: reconfiguration,
   },
   {
     name: 'a fetch with another disk is none of the voter',
-    file: 'src/raft/progress.ts',
+    file: 'src/broker/raft/progress.ts',
     text: 'const isOther = directories !== undefined && progress.directoryId !== directories.get(voter)',
     broken: 'const isOther = directories === undefined && progress === undefined',
     found: reconfiguration,
   },
   {
     name: 'a node whose disk was replaced does not answer for the voter that it was',
-    file: 'src/raft/server.ts',
+    file: 'src/broker/raft/server.ts',
     text: 'return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId',
     broken: 'return voterId === own.nodeId || directoryId === undefined',
-    found: ['test/raft/server.test.ts'],
+    found: ['test/broker/raft/server.test.ts'],
   },
   {
     name: 'a candidate with another disk has not got the vote of the one before',
@@ -125,7 +125,7 @@ const voters: readonly Rule[] = [
   },
   {
     name: 'a controller that may get a vote syncs before it says that it has records',
-    file: 'src/raft/quorum-rules.ts',
+    file: 'src/broker/raft/quorum-rules.ts',
     text: 'return rules.mayVote === true || isVoter(rules)',
     broken: 'return isVoter(rules)',
     found: reconfiguration,
@@ -192,7 +192,7 @@ const eligibleLeaders: readonly Rule[] = [
   },
   {
     name: 'a replica that begins anew is not eligible',
-    file: 'src/controller/assign-replicas-to-dirs.ts',
+    file: 'src/broker/controller/assign-replicas-to-dirs.ts',
     text: 'const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved',
     broken: 'const change = isGone ? { ...moved } : moved',
     found: eligible,
@@ -203,14 +203,14 @@ const eligibleLeaders: readonly Rule[] = [
 const mixedGroups: readonly Rule[] = [
   {
     name: 'the classic group that a leaving member has caused stays',
-    file: 'src/coordinator/group/consumer/heartbeat.ts',
+    file: 'src/broker/coordinator/group/consumer/heartbeat.ts',
     text: 'if (!isLeaving && !isRefusal(reply)) retireClassicGroup',
     broken: 'if (!isRefusal(reply)) retireClassicGroup',
     ...byShortRuns,
   },
   {
     name: 'the next coordinator completes the rebalance of a downgrade',
-    file: 'src/coordinator/group/shard.ts',
+    file: 'src/broker/coordinator/group/shard.ts',
     text: 'if (isTooLarge || isJustDowngraded(turn.state, group.groupId))',
     broken: 'if (isTooLarge)',
     ...byShortRuns,
@@ -245,7 +245,7 @@ const mixedGroups: readonly Rule[] = [
   },
   {
     name: 'a static member that returns to an incomplete generation causes the next',
-    file: 'src/coordinator/group/classic/join.ts',
+    file: 'src/broker/coordinator/group/classic/join.ts',
     text: 'if (hasUnassignedPartitions(turn.around.image.cluster, group))',
     broken: 'if (group.members.size === 0)',
     found: migration,
@@ -256,7 +256,7 @@ const mixedGroups: readonly Rule[] = [
 const absentCoordinators: readonly Rule[] = [
   {
     name: 'writes of two epochs do not make each other ask again',
-    file: 'src/handlers/verifications.ts',
+    file: 'src/broker/handlers/verifications.ts',
     text: 'const guard = this.#guardOf(partition, producerId)',
     broken: `if (this.#guardOf(partition, producerId).newest?.epoch !== epoch) this.end(partition, producerId)
       const guard = this.#guardOf(partition, producerId)`,
@@ -274,7 +274,7 @@ const absentCoordinators: readonly Rule[] = [
     file: SHARE_LEADER,
     text: 'else if (change.isFinal) this.#restateLater()',
     broken: "else if (this.#start === 'on its way') this.#restateLater()",
-    found: ['test/share/share-leader.test.ts'],
+    found: ['test/broker/share/share-leader.test.ts'],
   },
   {
     name: 'the start of a share group is written before its first record leaves',
@@ -285,7 +285,7 @@ const absentCoordinators: readonly Rule[] = [
   },
   {
     name: 'the next leader gives out share records of which the state says nothing',
-    file: 'src/share/share-partition.ts',
+    file: 'src/broker/share/share-partition.ts',
     text: 'this.#records.append(firstOffset - 1, free)',
     broken: "this.#records.append(firstOffset - 1, { ...free, state: 'archived' })",
     ...byShortRuns,

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 // Loaded with this file, not while a test waits.
-import '../../src/assembly/listener-security.ts'
+import '../../src/broker/assembly/listener-security.ts'
 import '../../src/cli/own-broker.ts'
 import '../../src/cli/start-mqtt.ts'
 import { withCommandConfig } from '../../src/cli/command-config.ts'

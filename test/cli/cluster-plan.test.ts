@@ -14,7 +14,7 @@ import {
 } from '../../src/cli/cluster/plan.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { refuseUnsupported } from '../../src/config/supported.ts'
-import { formatDirectory } from '../../src/controller/format.ts'
+import { formatDirectory } from '../../src/broker/controller/format.ts'
 import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 

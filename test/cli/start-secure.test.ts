@@ -1,7 +1,7 @@
 // `samsa start --secure` together with the other options of a start.
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { bindFailure } from '../../src/assembly/start-failures.ts'
+import { bindFailure } from '../../src/broker/assembly/start-failures.ts'
 import { start } from '../../src/cli/start.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { fakeContext } from './fake-context.ts'

@@ -3,7 +3,7 @@
 // again, or __share_group_state holds it as acknowledged.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { decodeShareRecord } from '../../src/coordinator/share/record-codec.ts'
+import { decodeShareRecord } from '../../src/broker/coordinator/share/record-codec.ts'
 import { recordsIn } from '../../src/lab/batches.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'

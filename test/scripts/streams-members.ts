@@ -13,7 +13,11 @@ import {
   produce,
 } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { internal, subtopology, topologyOf } from '../coordinator/group/streams/topologies.ts'
+import {
+  internal,
+  subtopology,
+  topologyOf,
+} from '../broker/coordinator/group/streams/topologies.ts'
 
 const TOPICS = { lines: 2, pay: 1 }
 const HEARTBEAT_MS = 1000

@@ -1,7 +1,7 @@
 // Two random schedules of the quorum's rules for each seed: one of 3 or 5 voters, now and then with
 // an observer; and one of two to seven nodes that get and lose votes.
 import { seededRandom } from '../../base/random.ts'
-import { QuorumCluster } from '../raft/quorum-cluster.ts'
+import { QuorumCluster } from '../broker/raft/quorum-cluster.ts'
 
 /** Some faults need several elections in a certain order: every tenth schedule is long. */
 const EVENTS = 300

@@ -7,7 +7,7 @@ import {
   type Operation,
   RESOURCE_TYPES,
   type ResourceType,
-} from '../../src/controller/authorizer.ts'
+} from '../../src/broker/controller/authorizer.ts'
 import { plainToken } from '../../src/security/plain.ts'
 import { BrokerBench } from './broker-bench.ts'
 import { RawLink } from './raw-link.ts'

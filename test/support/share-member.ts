@@ -5,7 +5,7 @@ import { ShareAcknowledge } from '../../protocol/api/79-share-acknowledge.ts'
 import { InitializeShareGroupState } from '../../protocol/api/83-initialize-share-group-state.ts'
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
-import { ACKNOWLEDGE } from '../../src/share/share-partition.ts'
+import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
 import { valuesIn } from './batches.ts'
 
 /** The cluster knows share groups from now on. */

@@ -4,7 +4,7 @@ import { ReadShareGroupState } from '../../protocol/api/84-read-share-group-stat
 import { WriteShareGroupState } from '../../protocol/api/85-write-share-group-state.ts'
 import { DeleteShareGroupState } from '../../protocol/api/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../protocol/api/87-read-share-group-state-summary.ts'
-import type { StateBatch } from '../../src/coordinator/share/state-batches.ts'
+import type { StateBatch } from '../../src/broker/coordinator/share/state-batches.ts'
 import type { RawLink } from './raw-link.ts'
 
 export interface Written {

@@ -8,7 +8,7 @@ import type { Client } from '../../src/client/client.ts'
 import { KafkaError } from '../../src/client/errors.ts'
 import { coordinatorOf } from '../../src/client/group-offsets.ts'
 import { isForgotten, JOINING, LEAVING } from '../../src/client/member-epochs.ts'
-import { ACKNOWLEDGE } from '../../src/share/share-partition.ts'
+import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
 import { recordsIn } from './batches.ts'
 
 const WAIT_MS = 10

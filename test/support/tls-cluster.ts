@@ -3,7 +3,7 @@
 // the test come in without a certificate.
 import { X509Certificate } from 'node:crypto'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
-import * as listenerSecurity from '../../src/assembly/listener-security.ts'
+import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
 import type { ClusterOptions } from '../../src/lab/cluster.ts'
 import type { Network } from '../../src/net/network.ts'
 import type { ServerTls } from '../../src/net/tls-server.ts'

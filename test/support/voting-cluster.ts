@@ -2,7 +2,7 @@
 // with their votes, the others without, and ask for one here.
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import { formatDirectory } from '../../src/controller/format.ts'
+import { formatDirectory } from '../../src/broker/controller/format.ts'
 import { Cluster, controllerPort } from '../../src/lab/cluster.ts'
 
 const CLUSTER_ID = 'Xb3u5nTGQMK2y4bZfW9gKA'

@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { ACKNOWLEDGE } from '../../src/share/share-partition.ts'
+import { ACKNOWLEDGE } from '../../src/broker/share/share-partition.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { ShareWorker } from '../support/share-worker.ts'
 

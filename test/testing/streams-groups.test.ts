@@ -7,7 +7,7 @@ import { connectClient, consume } from '../../src/client/index.ts'
 import { commitOffsets, coordinatorOf } from '../../src/client/group-offsets.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
-import { subtopology, topologyOf } from '../coordinator/group/streams/topologies.ts'
+import { subtopology, topologyOf } from '../broker/coordinator/group/streams/topologies.ts'
 import { codecs } from '../support/batches.ts'
 
 const NO_TASKS = { activeTasks: [], standbyTasks: [], warmupTasks: [] }

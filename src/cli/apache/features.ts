@@ -3,7 +3,7 @@
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { METADATA_VERSION } from '../../controller/features.ts'
+import { METADATA_VERSION } from '../../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
   levelAtStart,
@@ -11,7 +11,7 @@ import {
   nameOfLevel,
   NEWEST_KNOWN_LEVEL,
   NEWEST_RELEASED_LEVEL,
-} from '../../controller/releases.ts'
+} from '../../broker/controller/releases.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { featureDependencies, levelOf, unknownRelease, versionMapping } from '../feature-levels.ts'

@@ -6,7 +6,7 @@ import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-part
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
-import { placeReplicas } from '../../controller/placement.ts'
+import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'

@@ -4,7 +4,11 @@ import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
-import { internal, subtopology, topologyOf } from '../../coordinator/group/streams/topologies.ts'
+import {
+  internal,
+  subtopology,
+  topologyOf,
+} from '../../broker/coordinator/group/streams/topologies.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import { createTopic } from '../../support/requests.ts'
 import { run } from './run-tool.ts'

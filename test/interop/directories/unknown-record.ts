@@ -1,7 +1,7 @@
 // A metadata snapshot with a record that no release of Apache Kafka writes yet.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { dataBatch } from '../../../src/raft/snapshot.ts'
+import { dataBatch } from '../../../src/broker/raft/snapshot.ts'
 
 /** Puts a record of type 99 in front of the footer of the newest snapshot; returns its name. */
 export function unknownRecord(dataDir: string): string {

@@ -1,5 +1,5 @@
 // docs/compatibility.md, from what came out.
-import { controllerHandlers, handlers } from '../../../src/handlers/index.ts'
+import { controllerHandlers, handlers } from '../../../src/broker/handlers/index.ts'
 import { NEWER_LEVELS, NEWEST_OF, OLDER_LEVELS } from '../directories/levels.ts'
 import { VERSIONS } from '../directories/matrix.ts'
 import type { ClientProgram } from './client-program.ts'

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
-import { snapshotBytes, snapshotFile } from '../../../src/raft/snapshot.ts'
+import { snapshotBytes, snapshotFile } from '../../../src/broker/raft/snapshot.ts'
 import { LogKit } from '../log/log-kit.ts'
 
 const DIRECTORY = '/logs/__cluster_metadata-0'

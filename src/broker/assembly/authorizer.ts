@@ -1,0 +1,21 @@
+// The authorizer that the configuration asks for: Kafka's own, whose class `supported.ts` has checked.
+import { superUsers } from '../../config/supported.ts'
+import { Authorizer } from '../controller/authorizer.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import { RefusalLog } from '../controller/refusal-log.ts'
+import type { Surroundings } from './surroundings.ts'
+
+/** null: everyone may do everything. */
+export function authorizerOf(
+  { config, clock, log }: Pick<Surroundings, 'config' | 'clock' | 'log'>,
+  image: () => MetadataImage,
+): Authorizer | null {
+  if (config.get('authorizer.class.name') === '') return null
+  const refusals = new RefusalLog(clock, (line) => log.info(line))
+  return new Authorizer({
+    superUsers: new Set(superUsers(config)),
+    allowsUnlisted: config.get('allow.everyone.if.no.acl.found'),
+    image,
+    refused: (right) => refusals.refused(right),
+  })
+}

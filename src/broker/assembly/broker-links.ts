@@ -1,0 +1,86 @@
+// Connections from this broker to the others, made when there is something to ask. Each purpose has
+// its own: on one connection answers come in order, and some wait for replicas.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import type { Read, Shape } from '../../../protocol/schema/field.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type { BrokerCalls } from '../handlers/node.ts'
+import { interBrokerListener } from '../../config/inter-broker.ts'
+import { Link, type LinkCall } from '../../link/link.ts'
+import { BufferPool } from '../../net/buffer-pool.ts'
+import type { Address, Network } from '../../net/network.ts'
+import type { Replied } from '../../net/peer.ts'
+
+export interface BrokerLinkParts {
+  readonly nodeId: number
+  readonly config: BrokerConfig
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly network: Network
+  image(): MetadataImage
+}
+
+interface Opened {
+  readonly link: Link
+  readonly address: Address
+}
+
+const MAX_REPLY_BYTES = 16 * 1024 * 1024
+const MAX_IN_FLIGHT = 10_000
+
+export class BrokerLinks implements BrokerCalls {
+  readonly #parts: BrokerLinkParts
+  readonly #pool = new BufferPool()
+  /** By broker and purpose. */
+  readonly #links = new Map<string, Opened>()
+  #isStopped = false
+
+  constructor(parts: BrokerLinkParts) {
+    this.#parts = parts
+  }
+
+  call<Q extends Shape, R extends Shape>(
+    to: { readonly brokerId: number; readonly purpose: string },
+    call: LinkCall<Q, R>,
+    done: (result: Replied<Read<R>>) => void,
+  ): void {
+    if (this.#isStopped) return done(new Error('this broker has stopped'))
+    const link = this.#linkTo(to.brokerId, to.purpose)
+    if (link === undefined) done(new Error(`broker ${to.brokerId} has no address`))
+    else link.call(call, done)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    for (const { link } of this.#links.values()) link.close()
+    this.#links.clear()
+  }
+
+  #linkTo(brokerId: number, purpose: string): Link | undefined {
+    const { config, clock, deadlines, network } = this.#parts
+    const listener = interBrokerListener(config)
+    const endpoints = this.#parts.image().brokers.get(brokerId)?.endpoints
+    const endpoint = endpoints?.get(listener) ?? endpoints?.values().next().value
+    if (endpoint === undefined) return undefined
+    const address = { host: endpoint.host, port: endpoint.port }
+    const key = `${brokerId} ${purpose}`
+    const known = this.#links.get(key)
+    const isSame = known?.address.host === address.host && known.address.port === address.port
+    if (known !== undefined && isSame) return known.link
+    known?.link.close()
+    const link = new Link({
+      network,
+      clock,
+      deadlines,
+      pool: this.#pool,
+      address,
+      clientId: `broker-${this.#parts.nodeId}-${purpose}`,
+      requestTimeoutMs: config.get('request.timeout.ms'),
+      maxFrameBytes: MAX_REPLY_BYTES,
+      maxInFlight: MAX_IN_FLIGHT,
+    })
+    this.#links.set(key, { link, address })
+    return link
+  }
+}

@@ -1,0 +1,161 @@
+// What a node takes hold of before its parts exist: its data directory, its ports, and its
+// identity, for which a new node may have to ask the others.
+import { inspectDirectory, type Inspection } from './inspect-directory.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { claimDataDirectory } from '../../config/data-directory.ts'
+import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
+import { needsSecurity } from '../../config/inter-broker.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { connectionLimits } from '../../config/connections.ts'
+import { openIdentity, type OpenedIdentity } from '../controller/format.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../controller/load.ts'
+import type { Connection, OnRequest } from '../../net/connection.ts'
+import type { Network } from '../../net/network.ts'
+import { ConnectionCount } from '../../net/connection-count.ts'
+import { HostNames } from '../../net/host-names.ts'
+import type { ScramUser } from '../../security/scram-user.ts'
+import { BoundListeners } from './bound-listeners.ts'
+import { configuredVoters, type Controllers, controllersOf, isController } from './cluster.ts'
+import { sharedClusterId } from './cluster-id.ts'
+import { connectionContext } from './connection-context.ts'
+import type { Parts } from './parts.ts'
+import { connectionRates } from './quotas.ts'
+import type { Door, NodeCertificates } from './listener-security.ts'
+import { configuredFeatures } from './first-features.ts'
+import { storedLayers } from './stored-layers.ts'
+import type { Surroundings } from './surroundings.ts'
+
+/** Who answers what the listeners receive. It is there before the first of them is opened. */
+export interface Server {
+  readonly onRequest: OnRequest
+  readonly closed: (connection: Connection) => void
+  readonly image: () => MetadataImage
+  /** The broker's configuration as it is now. */
+  readonly layers: () => ConfigLayers
+}
+
+export interface ClaimedNode {
+  readonly identity: OpenedIdentity
+  readonly controllers: Controllers
+  readonly listeners: BoundListeners
+  /** undefined where no connection is secured. */
+  readonly certificates: NodeCertificates | undefined
+  /** The ways to other nodes, encrypted and logged in as their listeners ask. */
+  readonly toControllers: Network
+  readonly toBrokers: Network
+  /** What the directory holds. Only once: nobody keeps the records of a whole log. */
+  readonly takeLoaded: () => LoadedDirectory | undefined
+  /** Called once, before a listener is opened. */
+  serveWith(server: Server): void
+}
+
+/** Throws StartFailure. Whatever it has taken is a part, and given back when the parts stop. */
+export async function claimNode(on: Surroundings, parts: Parts): Promise<ClaimedNode> {
+  const { config, fs, directory, deadlines } = on
+  await parts.start([{ name: 'timers', stop: () => deadlines.stop() }])
+  const expected = expectedQuorum(config)
+  const inspection = inspectDirectory(fs, directory, configuredNodeId(config), expected)
+  const lock = await claimDataDirectory(fs, directory)
+  await parts.start([{ name: 'the lock of the data directory', stop: () => lock.release() }])
+
+  let server: Server | undefined
+  const secured = await securityOf(on, inspection, () => server?.image())
+  const { doors, certificates, toControllers, toBrokers, users } = secured
+  const names = new HostNames({ ...on, warn: (line) => on.log.warn(line) })
+  const listeners = new BoundListeners(names)
+  const layers = (): ConfigLayers => server?.layers() ?? staticLayers(config)
+  const bind = (): Promise<void> =>
+    listeners.bind(config.listeners, {
+      doors,
+      network: on.network,
+      count: new ConnectionCount(() => connectionLimits(layers()), on.budgets.connections, names),
+      rates: connectionRates(on, () => server?.image(), layers, names),
+      context: connectionContext(config, {
+        ...on,
+        onRequest: (slot, frame, start, end) => server!.onRequest(slot, frame, start, end),
+      }),
+      handshakeMs: config.get('samsa.login.timeout.ms'),
+      closed: (connection) => server?.closed(connection),
+    })
+  // Some of them may be bound when the next one cannot be.
+  await parts.start([{ name: 'listeners', stop: () => listeners.close() }])
+  await names.prepare(connectionLimits(layers()).exceptions)
+  await bind()
+  for (const { name } of config.listeners) {
+    certificates?.watch(name, (tls) => listeners.renew(name, tls))
+  }
+
+  const nodeId = inspection.nodeId ?? config.nodeId
+  const controllers = controllersOf(config, nodeId, inspection.voters)
+  const asking = { ...on, toControllers }
+  const clusterId = await on.fromOthers(clusterIdToTake(asking, inspection, controllers))
+  const identity = openIdentity({
+    ...on,
+    clusterId,
+    nodeId: configuredNodeId(config),
+    features: configuredFeatures(config, users.length > 0),
+    users,
+    warn: (sentence) => on.log.warn(sentence),
+  })
+  let loaded: LoadedDirectory | undefined =
+    inspection.unchanged() ?? loadDirectory(fs, directory, identity, expected)
+  const serveWith = (given: Server): void => {
+    server = given
+  }
+  const takeLoaded = (): LoadedDirectory | undefined => {
+    const taken = loaded
+    loaded = undefined
+    return taken
+  }
+  const ways = { certificates, toControllers, toBrokers }
+  return { identity, controllers, listeners, ...ways, takeLoaded, serveWith }
+}
+
+interface Security extends Pick<ClaimedNode, 'certificates' | 'toBrokers' | 'toControllers'> {
+  readonly doors: ReadonlyMap<string, Door>
+  /** Those that a first start makes. */
+  readonly users: readonly ScramUser[]
+}
+
+async function securityOf(
+  on: Surroundings,
+  inspection: Inspection,
+  image: () => MetadataImage | undefined,
+): Promise<Security> {
+  if (!needsSecurity(on.config)) {
+    const ways = { toControllers: on.network, toBrokers: on.network }
+    return { doors: new Map(), certificates: undefined, ...ways, users: [] }
+  }
+  const security = await on.security?.()
+  if (security === undefined) {
+    throw usageFailure('This broker has plain listeners only: leave out TLS and SASL.')
+  }
+  const certificates = new security.NodeCertificates(on, storedLayers(on.config, inspection))
+  const doors = security.openDoors(on, certificates, image)
+  const ways = security.waysToOthers(on, certificates)
+  return { doors, certificates, ...ways, users: security.firstUsers(on) }
+}
+
+/** For a directory that has none yet; undefined: a new one. */
+async function clusterIdToTake(
+  on: Surroundings & Pick<ClaimedNode, 'toControllers'>,
+  { nodeId: known }: Inspection,
+  controllers: Controllers,
+): Promise<string | undefined> {
+  const { config } = on
+  const configured = config.get('samsa.cluster.id') ?? undefined
+  if (known !== undefined || configured !== undefined) return configured
+  const { nodeId } = config
+  return sharedClusterId({ ...on, controllers, nodeId, note: (line) => on.log.info(line) })
+}
+
+function expectedQuorum(config: BrokerConfig): ExpectedQuorum {
+  const voters = configuredVoters(config)
+  return { voters: voters && [...voters.keys()], isObserver: !isController(config) }
+}
+
+/** undefined: whichever the directory says. */
+function configuredNodeId(config: BrokerConfig): number | undefined {
+  return config.sourceOf('node.id') === 'default' ? undefined : config.nodeId
+}

@@ -1,0 +1,136 @@
+// The cluster that an unformatted directory is going to belong to, where other nodes have a say:
+// the id that one of their controllers names; or, for the nodes of a new cluster, one that each of
+// them makes from controller.quorum.voters. `kafka-storage.sh format` says it beforehand.
+import { createHash } from 'node:crypto'
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import { Link } from '../../link/link.ts'
+import { BufferPool } from '../../net/buffer-pool.ts'
+import type { Address, Network } from '../../net/network.ts'
+import { PeerError } from '../../net/peer.ts'
+import { type Controllers, named, PATIENCE_MS, waitingFor } from './cluster.ts'
+
+/** DescribeCluster: the listener of a controller is asked. */
+const CONTROLLERS = 2
+const MAX_REPLY_BYTES = 1024 * 1024
+/** A new node listens while it asks, but does not answer yet. */
+const SILENCE_MS = 1000
+const RETRY_MS = 200
+
+export interface ClusterIdParts {
+  readonly config: BrokerConfig
+  readonly controllers: Controllers
+  readonly nodeId: number
+  /** Without TLS and login. */
+  readonly network: Network
+  readonly toControllers: Network
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  note(line: string): void
+}
+
+/** undefined for a node that is alone. Asks until a controller names an id, or until all of them
+ * listen and none knows one: then the cluster is new. Rejects with StartFailure. */
+export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | undefined> {
+  const { config, controllers, nodeId, clock, deadlines } = parts
+  const others = [...controllers.voters].filter(([id]) => id !== nodeId)
+  const addresses = [...others.map(([, address]) => address), ...controllers.bootstrap]
+  if (addresses.length === 0) return undefined
+  const waiting = deadlines.set(clock.monotonic() + PATIENCE_MS, () =>
+    parts.note(waitingFor(controllers)),
+  )
+  const until = clock.monotonic() + config.get('initial.broker.registration.timeout.ms')
+  try {
+    for (;;) {
+      const found = await ask(parts, addresses)
+      if (found.clusterId !== undefined) return found.clusterId
+      if (found.areAllNew && others.length > 0) return idOf(controllers.voters)
+      if (clock.monotonic() >= until) break
+      await new Promise<void>((resolve) => deadlines.set(clock.monotonic() + RETRY_MS, resolve))
+    }
+  } finally {
+    deadlines.cancel(waiting)
+  }
+  throw new StartFailure(
+    `${config.logDirectories[0]} is new, and no controller says to which cluster it belongs: ` +
+      `start ${named(controllers)}, or correct the addresses.`,
+  )
+}
+
+/** The first id that one of them names. */
+function ask(
+  parts: ClusterIdParts,
+  addresses: readonly Address[],
+): Promise<{ readonly clusterId?: Uuid; readonly areAllNew: boolean }> {
+  const { toControllers: network, clock, deadlines, nodeId } = parts
+  const pool = new BufferPool()
+  const draft = () => ({
+    includeClusterAuthorizedOperations: false,
+    endpointType: CONTROLLERS,
+    includeFencedBrokers: false,
+  })
+  return new Promise((resolve) => {
+    let open = addresses.length
+    let silent = 0
+    for (const address of addresses) {
+      const link = new Link({
+        network,
+        clock,
+        deadlines,
+        pool,
+        address,
+        clientId: `node-${nodeId}`,
+        requestTimeoutMs: SILENCE_MS,
+        maxFrameBytes: MAX_REPLY_BYTES,
+        maxInFlight: 1,
+      })
+      link.call({ api: DescribeCluster, draft, isKept: true }, (result) => {
+        link.close()
+        const clusterId = 'reply' in result ? result.reply.clusterId : ''
+        if (clusterId !== '') return resolve({ clusterId, areAllNew: false })
+        const count = (isSilent: boolean): void => {
+          if (isSilent) silent++
+          if (--open === 0) resolve({ areAllNew: silent === addresses.length })
+        }
+        if (!(result instanceof PeerError)) return count(false)
+        const isOverdue = result.code === 'CONNECT_FAILED' && result.cause === undefined
+        if (isOverdue && network !== parts.network) return findListener(parts, address, count)
+        count(result.code === 'REQUEST_TIMED_OUT')
+      })
+    }
+  })
+}
+
+/** A new node answers no handshake and no login either. Only a bare connection tells it from an
+ * address that leads nowhere. */
+function findListener(
+  { network, clock, deadlines }: ClusterIdParts,
+  address: Address,
+  done: (isThere: boolean) => void,
+): void {
+  let isOver = false
+  const end = (isThere: boolean): void => {
+    if (!isOver) done(isThere)
+    isOver = true
+  }
+  const patience = deadlines.set(clock.monotonic() + SILENCE_MS, () => end(false))
+  const deaf = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
+  network.connect(address, deaf, (result) => {
+    deadlines.cancel(patience)
+    if (!(result instanceof Error)) result.destroy()
+    end(!(result instanceof Error))
+  })
+}
+
+/** The same for every node that names the same voters, in whatever order. */
+function idOf(voters: ReadonlyMap<number, Address>): Uuid {
+  const texts = [...voters].map(([id, { host, port }]) => `${id}@${host}:${port}`)
+  const digest = createHash('sha256').update(texts.toSorted().join()).digest()
+  // No first letter is a dash then, which a command line takes for a flag.
+  digest[0]! &= 0x7f
+  return digest.toString('base64url', 0, 16)
+}

@@ -1,0 +1,160 @@
+// Brings the records that share groups gave up to their dead letter topics: makes a missing topic,
+// and writes to the partition's leader, here or on another broker. A failure is noted in the log,
+// and the group goes on without these records, as in Apache Kafka.
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { effectiveValue } from '../../config/layers.ts'
+import { topicConfig } from '../../config/topic.ts'
+import { RESOURCE_TOPIC, type TopicImage } from '../controller/image.ts'
+import { appendReplicated } from '../handlers/append-replicated.ts'
+import type { Node } from '../handlers/node.ts'
+import {
+  type DeadLetterTopic,
+  letterBatch,
+  type LetterSource,
+  type Original,
+  originalsAt,
+  topicFault,
+} from '../share/dead-letters.ts'
+import type { SharePartitionKey } from '../share/persister.ts'
+import type { DeadLetterQueue } from '../share/share-leader.ts'
+import type { DeadLetters } from '../share/share-partition.ts'
+
+const MOST_ATTEMPTS = 5
+const FIRST_WAIT_MS = 1000
+
+/** Errors that another attempt may not meet. */
+const PASSING: ReadonlySet<number> = new Set([
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.UNKNOWN_TOPIC_OR_PARTITION,
+  errors.LEADER_NOT_AVAILABLE,
+  errors.NETWORK_EXCEPTION,
+  errors.REQUEST_TIMED_OUT,
+  errors.NOT_ENOUGH_REPLICAS,
+])
+
+interface Delivery extends LetterSource {
+  readonly topicId: string
+  /** The first offset that is not written yet. */
+  next: number
+  attempts: number
+  readonly done: () => void
+}
+
+export class DeadLetterWriter implements DeadLetterQueue {
+  readonly #node: Node
+
+  constructor(node: Node) {
+    this.#node = node
+  }
+
+  bring(from: SharePartitionKey, letters: DeadLetters, done: () => void): void {
+    const { groupId, topicId, partition } = from
+    const topic = this.#node.metadata.image().topicsById.get(topicId)?.name ?? topicId
+    const source = { ...letters, groupId, topic, partition, topicId }
+    this.#write({ ...source, next: letters.firstOffset, attempts: 0, done })
+  }
+
+  #write(delivery: Delivery): void {
+    const { node, topic } = { node: this.#node, topic: this.#topicOf(delivery.groupId) }
+    const fault = topicFault(delivery.groupId, topic)
+    if (fault !== undefined) return this.#giveUp(delivery, fault)
+    const image = node.metadata.image().topicsByName.get(topic.name)
+    if (image === undefined) return this.#create(topic.name, delivery)
+    const layers = node.configLayers()
+    const config = topicConfig(layers, node.metadata.image().config(RESOURCE_TOPIC, topic.name))
+    const { bytes, next } = letterBatch(delivery, delivery.next, this.#originals(delivery), {
+      maxBytes: config['max.message.bytes'],
+      now: node.clock.now(),
+    })
+    this.#produce(image, delivery.partition % image.partitions.length, bytes, (errorCode) => {
+      if (errorCode !== errors.NONE) return this.#again(delivery, errorCode)
+      delivery.next = next
+      delivery.attempts = 0
+      if (next > delivery.lastOffset) delivery.done()
+      else this.#write(delivery)
+    })
+  }
+
+  #topicOf(groupId: string): DeadLetterTopic {
+    const { metadata } = this.#node
+    const layers = this.#node.configLayers()
+    const name = this.#node.groupConfig(groupId)['errors.deadletterqueue.topic.name']
+    const own = metadata.image().config(RESOURCE_TOPIC, name)
+    return {
+      name,
+      prefix: effectiveValue(layers, 'errors.deadletterqueue.topic.name.prefix'),
+      exists: metadata.image().topicsByName.has(name),
+      isEnabled: topicConfig(layers, own)['errors.deadletterqueue.group.enable'],
+      isCreated: effectiveValue(layers, 'errors.deadletterqueue.auto.create.topics.enable'),
+    }
+  }
+
+  /** Of the batch with the next offset: the others have their turn when they are written. */
+  #originals({ groupId, topic, partition, next }: Delivery): ReadonlyMap<number, Original> {
+    if (!this.#node.groupConfig(groupId)['errors.deadletterqueue.copy.record.enable']) return NONE
+    const source = this.#node.partitions.get(topic, partition)
+    return source === undefined ? NONE : originalsAt(source, next)
+  }
+
+  #create(name: string, delivery: Delivery): void {
+    const configs = [
+      { name: 'errors.deadletterqueue.group.enable', value: 'true' },
+      { name: 'message.timestamp.type', value: 'CreateTime' },
+    ]
+    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs }
+    const timeoutMs = this.#node.config.get('request.timeout.ms')
+    const request = { topics: [topic], timeoutMs, validateOnly: false }
+    this.#node.metadata.call('createTopics', request, (reply) => {
+      const errorCode = 'refused' in reply ? reply.refused : reply.topics[0]!.errorCode
+      const isThere = errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS
+      this.#again(delivery, isThere ? errors.LEADER_NOT_AVAILABLE : errorCode)
+    })
+  }
+
+  #produce(
+    topic: TopicImage,
+    index: number,
+    records: Buffer,
+    written: (errorCode: number) => void,
+  ): void {
+    const { id, partitions, brokers, config } = this.#node
+    const leader = topic.partitions[index]!.leader
+    if (leader < 0) return written(errors.LEADER_NOT_AVAILABLE)
+    if (leader === id) {
+      const partition = partitions.get(topic.name, index, topic.id)
+      if (partition === undefined) return written(errors.NOT_LEADER_OR_FOLLOWER)
+      return appendReplicated(this.#node, partition, { bytes: records, origin: 'client' }, written)
+    }
+    const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }]
+    const timeoutMs = config.get('request.timeout.ms')
+    const draft = () => ({ transactionalId: null, acks: -1, timeoutMs, topicData })
+    const to = { brokerId: leader, purpose: 'dead-letters' }
+    brokers.call(to, { api: Produce, draft }, (result) => {
+      if (!('reply' in result)) return written(errors.NETWORK_EXCEPTION)
+      const reply = result.reply.responses[0]?.partitionResponses[0]
+      written(reply?.errorCode ?? errors.UNKNOWN_SERVER_ERROR)
+    })
+  }
+
+  #again(delivery: Delivery, errorCode: number): void {
+    const { clock, deadlines } = this.#node
+    if (!PASSING.has(errorCode) || ++delivery.attempts >= MOST_ATTEMPTS) {
+      return this.#giveUp(delivery, errorName(errorCode))
+    }
+    // A topic that was made a moment ago is known in a moment.
+    const isNew = errorCode === errors.LEADER_NOT_AVAILABLE && delivery.attempts === 1
+    const waitMs = isNew ? 0 : FIRST_WAIT_MS * 2 ** (delivery.attempts - 1)
+    deadlines.set(clock.monotonic() + waitMs, () => this.#write(delivery))
+  }
+
+  #giveUp({ groupId, topic, partition, done }: Delivery, why: string): void {
+    this.#node.notices.once(
+      `records of ${topic}-${partition} that share group '${groupId}' gave up ` +
+        `are in no dead letter topic: ${why}`,
+    )
+    done()
+  }
+}
+
+const NONE: ReadonlyMap<number, Original> = new Map()

@@ -1,0 +1,43 @@
+// The feature levels of a directory that the start itself formats: those of a release, as
+// `samsa storage format --release-version` takes them.
+import type { BrokerConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { isFeatureSupported, SUPPORTED_FEATURES, supportsScram } from '../controller/features.ts'
+import {
+  featuresAtStart,
+  levelOfRelease,
+  namesUpTo,
+  NEWEST_RELEASED_LEVEL,
+} from '../controller/releases.ts'
+
+const KEY = 'samsa.release.version'
+
+/** undefined: the default of this version. `hasUsers`: SCRAM users are made with it. Throws
+ * StartFailure. */
+export function configuredFeatures(
+  config: BrokerConfig,
+  hasUsers: boolean,
+): ReadonlyMap<string, number> | undefined {
+  const release = config.get(KEY)
+  if (release === null) return undefined
+  const metadataVersion = levelOfRelease(release)
+  if (metadataVersion === undefined || metadataVersion > NEWEST_RELEASED_LEVEL) {
+    const known = namesUpTo(NEWEST_RELEASED_LEVEL)
+    throw usageFailure(
+      `${KEY} is '${release}': allowed is a release such as 3.9 or 4.4, or ${known}.`,
+    )
+  }
+  if (hasUsers && !supportsScram(metadataVersion)) {
+    throw usageFailure(`${KEY} is '${release}': samsa.scram.users needs 3.5-IV2 or a later one.`)
+  }
+  const features = featuresAtStart(metadataVersion)
+  for (const [feature, level] of features) {
+    if (isFeatureSupported(feature, level)) continue
+    const { max } = SUPPORTED_FEATURES.get(feature) ?? { max: 0 }
+    const served = `this version of Samsa serves it up to ${max}`
+    throw usageFailure(
+      `${KEY} is '${release}', which has ${feature} ${level}, and ${served}: choose an earlier release.`,
+    )
+  }
+  return features
+}

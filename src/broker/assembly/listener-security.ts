@@ -1,0 +1,242 @@
+// Who may come in through the listeners of a broker: TLS and SASL as the configuration of each
+// listener says; and how the node itself gets into those of others.
+import { staticLayers } from '../../config/layers.ts'
+import { textOf } from '../../config/file-text.ts'
+import type { Listener as ListenerConfig } from '../../config/listeners.ts'
+import {
+  controllerListener,
+  interBrokerListener,
+  isAlone,
+  isFirstNode,
+} from '../../config/inter-broker.ts'
+import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { scramKey } from '../controller/access.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type { Connection } from '../../net/connection.ts'
+import type { Network } from '../../net/network.ts'
+import type { TlsListening } from '../../net/tls-server.ts'
+import {
+  distinguishedName,
+  type MapName,
+  principalMapping,
+} from '../../security/certificate-principal.ts'
+import type { ReadFile } from '../../security/configured-stores.ts'
+import { serverTls } from '../../security/listener-tls.ts'
+import { withRefusalLog } from '../../security/refusal-log.ts'
+import { loginModule, MECHANISMS, SaslError, saslListener } from '../../security/sasl-listener.ts'
+import { type SaslListener, SaslSession } from '../../security/sasl-session.ts'
+import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
+import { loginOf } from '../../security/client-security.ts'
+import { securedNetwork } from '../../security/secured-network.ts'
+import { type ScramUser, scramUsers } from '../../security/scram-user.ts'
+import { StoreError } from '../../security/stores.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { isBroker } from './cluster.ts'
+import type { NodeCertificates } from './node-certificates.ts'
+import type { Surroundings } from './surroundings.ts'
+import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
+
+export { NodeCertificates } from './node-certificates.ts'
+
+/** How a listener lets clients in. */
+export interface Door {
+  readonly tls: TlsListening | undefined
+  /** Called for each new connection, before anything of it is read. */
+  admit(connection: Connection): void
+}
+
+/** The doors of all listeners, by name; a plain one has none. `image` is asked when somebody logs
+ * in. Throws StartFailure. */
+export function openDoors(
+  on: Surroundings,
+  certificates: NodeCertificates,
+  image: () => MetadataImage | undefined,
+): ReadonlyMap<string, Door> {
+  const doors = new Map<string, Door>()
+  for (const listener of on.config.listeners) {
+    if (listener.protocol === 'PLAINTEXT') continue
+    try {
+      doors.set(listener.name, doorOf(on, listener, certificates, image))
+    } catch (error) {
+      const isExpected = error instanceof StoreError || error instanceof SaslError
+      if (!isExpected) throw error
+      const what = `The listener ${listener.name} uses ${listener.protocol}`
+      throw usageFailure(`${what}: ${error.message}${error.message.endsWith('.') ? '' : '.'}`)
+    }
+  }
+  return doors
+}
+
+function doorOf(
+  on: Surroundings,
+  { name, protocol }: ListenerConfig,
+  certificates: NodeCertificates,
+  image: () => MetadataImage | undefined,
+): Door {
+  const value = listenerValues(staticLayers(on.config), name)
+  const line = (host: string, why: string): void =>
+    on.peers.turnedAway(
+      { host, clientId: null, software: null, reason: why },
+      `connection from ${host} on ${name} refused: ${why}`,
+    )
+  const hasTls = protocol === 'SSL' || protocol === 'SASL_SSL'
+  const tls = hasTls ? { tls: serverTls(certificates.of(name)()), refused: line } : undefined
+  if (protocol === 'SASL_SSL') warnOfUnusedClientAuth(on, name)
+  if (protocol === 'SSL') {
+    const map = principalMapping(value('ssl.principal.mapping.rules'))
+    return { tls, admit: (connection) => nameByCertificate(connection, map) }
+  }
+  const secretKey = on.config.get('delegation.token.secret.key')
+  const ofTokens = secretKey ? tokenCredentials(secretKey, on.random) : undefined
+  const sasl = saslListener(name, value, {
+    clock: on.clock,
+    random: on.random,
+    jaasFile: jaasFileOf(on),
+    find: (mechanism) => credentials(mechanism, image, ofTokens),
+    load: (url) => loadText(on, url),
+    warn: (warning) => on.log.warn(warning),
+  })
+  return { tls, admit: (connection) => askForLogin(on, connection, sasl, line) }
+}
+
+function warnOfUnusedClientAuth({ config, log }: Surroundings, listener: string): void {
+  const wish = config.explicit.get('ssl.client.auth')?.trim() ?? 'none'
+  const own = `${listenerPrefix(listener)}ssl.client.auth`
+  if (wish === 'none' || config.explicit.has(own)) return
+  log.warn(
+    `ssl.client.auth=${wish} counts for SSL listeners only: ${listener} uses SASL_SSL and asks ` +
+      `for no certificate without ${own}=${wish}`,
+  )
+}
+
+function nameByCertificate(connection: Connection, map: MapName): void {
+  const { peerCertificate } = connection.socket
+  if (peerCertificate === undefined) return
+  try {
+    connection.principal = { type: 'User', name: map(distinguishedName(peerCertificate)) }
+  } catch (error) {
+    connection.refuse((error as Error).message)
+  }
+}
+
+/** Until it has logged in, a client may send little, and has little time. */
+function askForLogin(
+  { clock, deadlines, config }: Surroundings,
+  connection: Connection,
+  listener: SaslListener,
+  line: (host: string, why: string) => void,
+): void {
+  const { host } = connection.socket.remote
+  const patienceMs = config.get('samsa.login.timeout.ms')
+  const patience = deadlines.set(clock.monotonic() + patienceMs, () =>
+    connection.refuse(`it did not log in within ${patienceMs} ms (samsa.login.timeout.ms)`),
+  )
+  connection.whenClosed(() => deadlines.cancel(patience))
+  connection.limitFrames(listener.maxReceiveBytes)
+  connection.session = new SaslSession({
+    listener,
+    clock,
+    opened(principal) {
+      deadlines.cancel(patience)
+      connection.principal = principal
+      connection.limitFrames(config.get('socket.request.max.bytes'))
+    },
+    refused: (reason) => line(host, `its login failed: ${reason}`),
+  })
+}
+
+function credentials(
+  mechanism: ScramMechanism,
+  image: () => MetadataImage | undefined,
+  ofTokens: TokenCredentials | undefined,
+): FindCredential {
+  return (name, ofToken) => {
+    if (!ofToken) return image()?.scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
+    const token = image()?.delegationTokens.get(name)
+    return token && ofTokens?.(token, mechanism)
+  }
+}
+
+function fileReader({ fs, configFiles = fs }: Surroundings): ReadFile {
+  return (path) => readFile(configFiles, path)
+}
+
+function jaasFileOf(on: Surroundings): string | undefined {
+  const path = on.config.get('samsa.jaas.file')
+  if (path === null) return undefined
+  const bytes = fileReader(on)(path)
+  if (bytes === undefined) throw new SaslError(`The JAAS file ${path} is not there.`)
+  const text = textOf(bytes)
+  if (text === undefined) throw new SaslError(`The JAAS file ${path} is no text.`)
+  return text
+}
+
+async function loadText(on: Surroundings, url: string): Promise<string> {
+  if (!url.startsWith('file:')) {
+    if (on.fetchText === undefined) throw new Error('this broker reaches no web address')
+    return on.fetchText(url)
+  }
+  const path = decodeURIComponent(new URL(url).pathname)
+  const bytes = fileReader(on)(path)
+  if (bytes === undefined) throw new Error(`${path} is not there`)
+  return bytes.toString('utf8')
+}
+
+/** How this node connects to controllers and to other brokers: as the listeners that it uses ask,
+ * with the login module of that listener. A node that is alone connects to nobody. Throws
+ * StartFailure. */
+export function waysToOthers(
+  on: Surroundings,
+  certificates: NodeCertificates,
+): { readonly toControllers: Network; readonly toBrokers: Network } {
+  const { config } = on
+  const ofBrokers = isBroker(config) ? interBrokerListener(config) : undefined
+  const ofControllers = controllerListener(config)
+  return {
+    toControllers: wayTo(on, certificates, ofControllers, 'sasl.mechanism.controller.protocol'),
+    toBrokers: wayTo(on, certificates, ofBrokers, 'sasl.mechanism.inter.broker.protocol'),
+  }
+}
+
+function wayTo(
+  on: Surroundings,
+  certificates: NodeCertificates,
+  listener: string | undefined,
+  mechanismKey: 'sasl.mechanism.controller.protocol' | 'sasl.mechanism.inter.broker.protocol',
+): Network {
+  const { config, network } = on
+  const protocol = config.protocols.get(listener ?? '') ?? 'PLAINTEXT'
+  if (listener === undefined || protocol === 'PLAINTEXT' || isAlone(config)) return network
+  const value = listenerValues(staticLayers(config), listener)
+  try {
+    const tls = protocol.endsWith('SSL') ? certificates.of(listener) : undefined
+    const mechanism = config.get(mechanismKey)
+    if (protocol.startsWith('SASL') && !MECHANISMS.includes(mechanism)) {
+      throw new SaslError(`${mechanismKey} is ${mechanism}: allowed are ${MECHANISMS.join(', ')}.`)
+    }
+    const login = protocol.startsWith('SASL')
+      ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(on)).options)
+      : undefined
+    return withRefusalLog(securedNetwork(network, { tls, login }, on), on.clock, (address, why) =>
+      on.log.warn(`no connection to the node at ${address} (${listener}, ${protocol}): ${why}`),
+    )
+  } catch (error) {
+    if (!(error instanceof StoreError || error instanceof SaslError)) throw error
+    const why = `Other nodes listen with ${protocol} on ${listener}: ${error.message}`
+    if (!isFirstNode(config)) throw usageFailure(why)
+    on.log.warn(`No other node can join this one. ${why}`)
+    return network
+  }
+}
+
+/** Those that a first start makes. Throws StartFailure. */
+export function firstUsers({ config, random }: Surroundings): ScramUser[] {
+  const text = config.get('samsa.scram.users')
+  if (text === null || text.trim() === '') return []
+  try {
+    return scramUsers(text, random)
+  } catch (error) {
+    throw error instanceof SaslError ? usageFailure(`samsa.scram.users: ${error.message}`) : error
+  }
+}

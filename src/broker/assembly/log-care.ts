@@ -1,0 +1,59 @@
+// What looks after the logs of topics while a broker runs: retention lets go of segments, the
+// cleaner compacts them, upkeep writes checkpoints and forgets producers.
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import { cleanerSettings } from '../partition/cleaner-settings.ts'
+import { LogCleaner } from '../partition/log-cleaner.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import { Retention } from '../partition/retention.ts'
+import { Upkeep } from '../partition/upkeep.ts'
+import type { Surroundings } from './surroundings.ts'
+import { upkeepIntervals } from './upkeep-intervals.ts'
+
+export interface LogCareOptions extends Surroundings {
+  readonly partitions: Partitions
+  /** The configuration as it is now. */
+  layers(): ConfigLayers
+}
+
+export interface LogCare {
+  readonly retention: Retention
+  readonly cleaner: LogCleaner
+  readonly upkeep: Upkeep
+  start(): void
+  stop(): void
+}
+
+export function careForLogs(options: LogCareOptions): LogCare {
+  const { config, turn } = options
+  const touched = (partition: Partition): void => turn.dirty(partition)
+  const retention = new Retention({
+    ...options,
+    touched,
+    checkMs: config.get('log.retention.check.interval.ms'),
+    initialDelayMs: config.get('log.initial.task.delay.ms'),
+  })
+  const cleaner = new LogCleaner({
+    ...options,
+    touched,
+    settings: () => cleanerSettings(options.layers()),
+    retain: (partitions) => retention.patrol('compacted', partitions),
+  })
+  const upkeep = new Upkeep({
+    ...options,
+    producerIdExpirationMs: () => effectiveValue(options.layers(), 'producer.id.expiration.ms'),
+    ...upkeepIntervals(config),
+  })
+  const all = [upkeep, retention, cleaner]
+  return {
+    retention,
+    cleaner,
+    upkeep,
+    start() {
+      for (const part of all) part.start()
+    },
+    stop() {
+      for (const part of all) part.stop()
+    },
+  }
+}

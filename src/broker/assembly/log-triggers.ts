@@ -1,0 +1,117 @@
+// Log work on demand: rolls, retention, compaction and reopening, for programs that embed a broker
+// and tests that do not wait for its timers. Concerns topics only, never the metadata log.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { isInternalTopic } from '../handlers/internal-topics.ts'
+import type { LogCleaner } from '../partition/log-cleaner.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import type { Retention } from '../partition/retention.ts'
+import type { LogTriggers } from './running.ts'
+
+export interface TriggeredParts {
+  readonly partitions: Partitions
+  readonly care: { readonly retention: Retention; readonly cleaner: LogCleaner }
+  isRunning(): boolean
+  /** Called after a write or a failed write: wakes requests that wait for the partition. */
+  touched(partition: Partition): void
+  /** The topics have no records any more: where groups were in them counts no more. */
+  cleared(topics: readonly { readonly name: string; readonly id: Uuid }[]): void
+}
+
+export function logTriggers(parts: TriggeredParts): LogTriggers {
+  return {
+    roll: (topic, partition) =>
+      attempt(() => {
+        const found = chosen(parts, topic, partition)
+        // Of all topics some may be led elsewhere.
+        const own = topic === undefined ? found.filter(({ state }) => state !== 'follower') : found
+        return { segments: rollAll(parts, own) }
+      }),
+    retain: (topic, partition) =>
+      attempt(() => {
+        const partitions = chosen(parts, topic, partition)
+        return new Promise((resolve) => parts.care.retention.run(partitions, resolve))
+      }),
+    compact: (topic, partition) =>
+      attempt(() => {
+        const partitions = chosen(parts, topic, partition)
+        if (!partitions.every(({ settings }) => settings.compacted)) {
+          throw new Error(`${topic} is not compacted: its cleanup.policy is without compact.`)
+        }
+        return new Promise((resolve, reject) => {
+          parts.care.cleaner.compact(partitions, (round) => {
+            if (round instanceof Error) reject(round)
+            else resolve(round)
+          })
+        })
+      }),
+    reopen: (topic, partition) =>
+      attempt(() => ({ partitions: reopenAll(parts, chosen(parts, topic, partition)) })),
+    clear: (topic) =>
+      attempt(() => ({ partitions: clearAll(parts, chosen(parts, topic).filter(isOfUsers)) })),
+  }
+}
+
+function isOfUsers({ topic }: Partition): boolean {
+  return !isInternalTopic(topic)
+}
+
+function clearAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+  const topics = new Map<string, { readonly name: string; readonly id: Uuid }>()
+  let cleared = 0
+  for (const partition of partitions) {
+    const { topic: name, topicId: id } = partition
+    topics.set(name, { name, id })
+    if (partition.log.logEndOffset === 0) continue
+    const failure = partition.clear()
+    parts.touched(partition)
+    if (failure !== undefined) throw failure
+    cleared++
+  }
+  parts.cleared([...topics.values()])
+  // What the checkpoints say of the old records would be wrong after a crash.
+  if (cleared > 0) parts.partitions.checkpoints.writeLater()
+  return cleared
+}
+
+function reopenAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+  const fenced = partitions.filter(({ state }) => state === 'failed')
+  for (const partition of fenced) {
+    parts.partitions.reopen(partition)
+    parts.touched(partition)
+  }
+  return fenced.length
+}
+
+/** The partitions named by the caller. Throws if there are none. */
+function chosen(parts: TriggeredParts, topic?: string, index?: number): Partition[] {
+  if (!parts.isRunning()) throw new Error('The broker is not running.')
+  const partitions = parts.partitions
+  const found = topic === undefined ? [...partitions.all()] : partitions.ofTopic(topic)
+  if (topic !== undefined && found.length === 0) throw new Error(`There is no topic ${topic} here.`)
+  if (index === undefined) return found
+  const one = found.filter((partition) => partition.index === index)
+  if (one.length === 0) throw new Error(`There is no partition ${index} of ${topic} here.`)
+  return one
+}
+
+function rollAll(parts: TriggeredParts, partitions: readonly Partition[]): number {
+  let rolled = 0
+  for (const partition of partitions) {
+    const { log, name } = partition
+    const unusable = partition.check(-1)
+    if (unusable !== errors.NONE) throw new Error(`${name} cannot roll: ${errorName(unusable)}.`)
+    const before = log.segmentCount
+    const failure = log.roll()
+    parts.touched(partition)
+    if (failure !== undefined) throw failure
+    rolled += log.segmentCount - before
+  }
+  return rolled
+}
+
+/** Turns synchronous exceptions into rejections. */
+function attempt<Value>(work: () => Value | Promise<Value>): Promise<Value> {
+  return new Promise((resolve) => resolve(work()))
+}

@@ -1,0 +1,82 @@
+// Markers for partitions that other brokers lead: one request at a time to each broker, as with
+// Apache Kafka. A broker answers when its markers are replicated, so what comes meanwhile goes
+// together in the next request.
+import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-sender.ts'
+import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
+import type { BrokerCalls } from '../handlers/node.ts'
+
+export interface MarkerRequest {
+  readonly brokerId: number
+  readonly marker: SentMarker
+  readonly partitions: readonly TopicPartitions[]
+}
+
+interface Asked extends MarkerRequest {
+  readonly done: (outcome: MarkerOutcome) => void
+}
+
+/** Of one request. */
+const MOST_MARKERS = 1000
+
+export class MarkerRequests {
+  readonly #brokers: BrokerCalls
+  /** What the next request to a broker holds; absent while none is on its way. */
+  readonly #queues = new Map<number, Asked[]>()
+
+  constructor(brokers: BrokerCalls) {
+    this.#brokers = brokers
+  }
+
+  /** `done` is called once, possibly before this returns. */
+  write(request: MarkerRequest, done: (outcome: MarkerOutcome) => void): void {
+    const { brokerId } = request
+    const asked = { ...request, done }
+    const queue = this.#queues.get(brokerId)
+    if (queue !== undefined) {
+      queue.push(asked)
+      return
+    }
+    const first = [asked]
+    this.#queues.set(brokerId, first)
+    this.#sendNext(brokerId, first)
+  }
+
+  #sendNext(brokerId: number, queue: Asked[]): void {
+    const asked = queue.splice(0, MOST_MARKERS)
+    if (asked.length === 0) {
+      this.#queues.delete(brokerId)
+      return
+    }
+    const call = { api: WriteTxnMarkers, draft: () => ({ markers: asked.map(draftOf) }) }
+    this.#brokers.call({ brokerId, purpose: 'markers' }, call, (result) => {
+      this.#sendNext(brokerId, queue)
+      const answers = new Map<number, Answer>()
+      if ('reply' in result)
+        for (const one of result.reply.markers) answers.set(one.producerId, one)
+      const missing = 'reply' in result ? errors.UNKNOWN_SERVER_ERROR : errors.NETWORK_EXCEPTION
+      // A producer has one transaction at a time, so it is named once.
+      for (const { marker, done } of asked) done(outcomeOf(answers.get(marker.producerId), missing))
+    })
+  }
+}
+
+function draftOf({ marker, partitions }: MarkerRequest) {
+  const { isCommit: transactionResult, ...fields } = marker
+  const topics = partitions.map(({ topic: name, partitions: partitionIndexes }) => {
+    return { name, partitionIndexes }
+  })
+  return { ...fields, transactionResult, topics }
+}
+
+type Answer = ResponseOf<typeof WriteTxnMarkers>['markers'][number]
+
+function outcomeOf(answer: Answer | undefined, missing: number): MarkerOutcome {
+  const codes = new Map<string, number>()
+  for (const { name, partitions } of answer?.topics ?? []) {
+    for (const one of partitions) codes.set(`${name}-${one.partitionIndex}`, one.errorCode)
+  }
+  return (topic, index) => codes.get(`${topic}-${index}`) ?? missing
+}

@@ -1,0 +1,282 @@
+// The figures of this node under the names that Kafka's own have in Prometheus: those that
+// `kafka_broker.yml` of Confluent's jmx-monitoring-stacks makes of the MBeans. Dashboards for Kafka
+// therefore show a Samsa. What exists in Apache Kafka only, such as queues between its threads, is
+// 0.
+import type { MetadataImage, PartitionImage } from '../controller/image.ts'
+import type { Node } from '../handlers/node.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { Replication } from '../partition/replication.ts'
+import { lacksReplicas } from '../partition/settings.ts'
+import { counter, gauge } from '../../telemetry/families.ts'
+import type { ApiTotal, Telemetry, TopicTraffic } from '../../telemetry/telemetry.ts'
+import type { MetricFamily, Sample } from '../../telemetry/report.ts'
+
+export interface Measured {
+  readonly node: Node
+  readonly telemetry: Telemetry
+  readonly replicas: Replication | undefined
+}
+
+export async function nodeMetrics(of: Measured): Promise<MetricFamily[]> {
+  const { node, telemetry, replicas } = of
+  const image = node.metadata.image()
+  return [
+    gauge('kafka_server_kafkaserver_brokerstate', '3: the broker is running', [[{}, RUNNING]]),
+    ...ofCluster(node, image),
+    ...ofReplicas(node, image, telemetry),
+    ...ofTopics(telemetry),
+    ...ofRequests(telemetry),
+    ...ofConnections(telemetry, node.clock.monotonic()),
+    ...(await ofGroups(node)),
+    gauge(
+      'kafka_server_replicafetchermanager_minfetchrate',
+      'Fetches in a second, of followers here',
+      [[{ clientid: 'Replica' }, leastFetches(telemetry, replicas, node.clock.monotonic())]],
+    ),
+    gauge(
+      'kafka_server_fetchsessioncache_numincrementalfetchsessions',
+      'Consumers and followers that fetch only what has changed',
+      [[{}, node.fetchSessions.size]],
+    ),
+    counter(
+      'kafka_server_fetchsessioncache_incrementalfetchsessionevictionspersec',
+      'Fetch sessions that made room for others',
+      [[{}, node.fetchSessions.evicted]],
+    ),
+    ...ONLY_IN_APACHE.map((name) => {
+      return gauge(name, 'Samsa has no such queue or conversion: always 0', [[{}, 0]])
+    }),
+  ]
+}
+
+const RUNNING = 3
+
+const ONLY_IN_APACHE = [
+  'kafka_network_requestchannel_requestqueuesize',
+  'kafka_network_requestchannel_responsequeuesize',
+  'kafka_network_acceptor_acceptorblockedpercent',
+  'kafka_server_brokertopicmetrics_producemessageconversionspersec',
+  'kafka_server_brokertopicmetrics_fetchmessageconversionspersec',
+]
+
+function ofCluster(node: Node, image: MetadataImage): MetricFamily[] {
+  const { leaderId } = node.metadata.describeQuorum(METADATA_LOG).topics[0]!.partitions[0]!
+  const brokers = [...image.brokers.values()]
+  let partitions = 0
+  let offline = 0
+  let elsewhere = 0
+  for (const topic of image.topicsByName.values()) {
+    partitions += topic.partitions.length
+    for (const { leader, replicas } of topic.partitions) {
+      if (leader === -1) offline++
+      if (leader !== replicas[0]) elsewhere++
+    }
+  }
+  const one = (name: string, help: string, value: number): MetricFamily =>
+    gauge(`kafka_controller_kafkacontroller_${name}`, help, [[{}, value]])
+  return [
+    one('activecontrollercount', '1 at the active controller', leaderId === node.id ? 1 : 0),
+    one('activebrokercount', 'Brokers in service', brokers.filter(({ fenced }) => !fenced).length),
+    one('fencedbrokercount', 'Brokers out of service', brokers.filter((one) => one.fenced).length),
+    one('globaltopiccount', 'Topics of the cluster', image.topicsByName.size),
+    one('globalpartitioncount', 'Partitions of the cluster', partitions),
+    one('offlinepartitionscount', 'Partitions without a leader', offline),
+    one('preferredreplicaimbalancecount', 'Partitions not led by their first replica', elsewhere),
+  ]
+}
+
+const METADATA_LOG = {
+  topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
+}
+
+function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): MetricFamily[] {
+  const held = [...node.partitions.all()].filter(({ state }) => state !== 'deleted')
+  const led = held.filter(({ leads }) => leads)
+  const stateOf = ({ topic, index }: Partition): PartitionImage | undefined =>
+    image.topicsByName.get(topic)?.partitions[index]
+  const missing = led.filter((each) => {
+    const state = stateOf(each)
+    return state !== undefined && state.isr.length < state.replicas.length
+  })
+  const tooFew = new Set(
+    led.filter((each) => {
+      const state = stateOf(each)
+      return state !== undefined && lacksReplicas(state, each.settings)
+    }),
+  )
+  const manager = (name: string, help: string, value: number): MetricFamily =>
+    gauge(`kafka_server_replicamanager_${name}`, help, [[{}, value]])
+  const log = (name: string, help: string, value: (of: Partition) => number): MetricFamily =>
+    gauge(
+      `kafka_log_log_${name}`,
+      help,
+      held.map((each) => [placeOf(each), value(each)]),
+    )
+  const { isrShrinks, isrExpands, uncleanElections } = telemetry.changes
+  const lag = Math.max(0, ...held.map((each) => each.lag))
+  return [
+    manager('partitioncount', 'Partitions with a replica here', held.length),
+    manager('leadercount', 'Partitions that this node leads', led.length),
+    manager('underreplicatedpartitions', 'Led here, with a replica not in sync', missing.length),
+    manager('underminisrpartitioncount', 'Led here, below min.insync.replicas', tooFew.size),
+    counter('kafka_server_replicamanager_isrshrinkspersec', 'Replicas that fell out of sync', [
+      [{}, isrShrinks],
+    ]),
+    counter('kafka_server_replicamanager_isrexpandspersec', 'Replicas that came in sync again', [
+      [{}, isrExpands],
+    ]),
+    counter(
+      'kafka_controller_controllerstats_uncleanleaderelectionspersec',
+      'Leaders that were elected although they lacked records',
+      [[{}, uncleanElections]],
+    ),
+    gauge('kafka_server_replicafetchermanager_maxlag', 'Records that a follower here lacks', [
+      [{ clientid: 'Replica' }, lag],
+    ]),
+    gauge(
+      'kafka_cluster_partition_underminisr',
+      '1: fewer replicas in sync than min.insync.replicas',
+      held.map((each) => [placeOf(each), tooFew.has(each) ? 1 : 0]),
+    ),
+    log('size', 'Bytes of the log', ({ log }) => log.sizeInBytes()),
+    log('logstartoffset', 'The oldest offset', ({ log: { logStartOffset } }) => logStartOffset),
+    log('logendoffset', 'The next offset', ({ log: { logEndOffset } }) => logEndOffset),
+  ]
+}
+
+function placeOf({ topic, index }: Partition): {
+  readonly topic: string
+  readonly partition: number
+} {
+  return { topic, partition: index }
+}
+
+const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: string])[] = [
+  ['messagesin', 'recordsIn', 'Records written by clients'],
+  ['bytesin', 'bytesIn', 'Bytes written by clients'],
+  ['bytesout', 'bytesOut', 'Bytes read by clients'],
+  ['totalproducerequests', 'produced', 'Batches that clients sent, also refused ones'],
+  ['totalfetchrequests', 'fetched', 'Reads of clients and followers, also refused ones'],
+  ['failedproducerequests', 'failedProduced', 'Writes that failed for an unusual reason'],
+  ['failedfetchrequests', 'failedFetched', 'Reads that failed for an unusual reason'],
+]
+
+function ofTopics({ traffic }: Telemetry): MetricFamily[] {
+  return TRAFFIC.map(([name, key, help]) => {
+    const samples = Array.from(traffic, ([topic, each]): Sample => [{ topic }, each[key]])
+    return counter(`kafka_server_brokertopicmetrics_${name}persec`, help, samples)
+  })
+}
+
+const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999]
+
+/** Kafka counts a Fetch twice: by this name, and by who asked. */
+function namesOf({ api: { name }, isOfNodes }: ApiTotal): string[] {
+  if (name !== 'Fetch') return [name]
+  return [isOfNodes ? 'FetchFollower' : 'FetchConsumer']
+}
+
+function ofRequests(telemetry: Telemetry): MetricFamily[] {
+  const totals = [...telemetry.totals.values()]
+  const counts = new Map(totals.map((total) => [total, total.count]))
+  for (const { asked, clientId } of telemetry.connections) {
+    for (const { api, count } of asked) {
+      const total = telemetry.totalOf(api, clientId)
+      counts.set(total, (counts.get(total) ?? 0) + count)
+    }
+  }
+  const rows = totals.flatMap((total) => namesOf(total).map((request) => ({ request, total })))
+  const fetches = totals.filter(({ api }) => api.name === 'Fetch')
+  const times = (name: string, of: (total: ApiTotal) => readonly number[]): MetricFamily =>
+    gauge(
+      `kafka_network_requestmetrics_${name}timems`,
+      'Milliseconds, of the newest requests',
+      rows.flatMap(({ request, total }) => {
+        const found = of(total)
+        return QUANTILES.map((quantile, i): Sample => [{ request, quantile }, found[i]!])
+      }),
+    )
+  const none = QUANTILES.map(() => 0)
+  return [
+    counter('kafka_network_requestmetrics_requestspersec', 'Requests', [
+      ...rows.map(({ request, total }): Sample => [{ request }, counts.get(total)!]),
+      [{ request: 'Fetch' }, fetches.reduce((sum, each) => sum + counts.get(each)!, 0)],
+    ]),
+    counter(
+      'kafka_network_requestmetrics_errorspersec',
+      'Error codes in answers',
+      rows.flatMap(({ request, total }) => {
+        return Array.from(total.errors, ([error, count]): Sample => [{ request, error }, count])
+      }),
+    ),
+    times('total', ({ times: of }) => of.at(QUANTILES)),
+    times('local', ({ workTimes }) => workTimes.at(QUANTILES)),
+    times('remote', ({ waitTimes }) => waitTimes.at(QUANTILES)),
+    ...['requestqueue', 'responsequeue', 'responsesend'].map((name) => times(name, () => none)),
+  ]
+}
+
+/** From the leader that is asked least. */
+function leastFetches(
+  { rates }: Telemetry,
+  replicas: Replication | undefined,
+  now: number,
+): number {
+  const found = Array.from(replicas?.fetches() ?? [], ([leader, count]) => {
+    return rates.since(`fetches from ${leader}`, count, now)
+  })
+  return found.length === 0 ? 0 : Math.min(...found)
+}
+
+function ofConnections({ connections, opened, rates }: Telemetry, now: number): MetricFamily[] {
+  const open = new Map<string, number>(Array.from(opened.keys(), (listener) => [listener, 0]))
+  const bySoftware = new Map<string, number>()
+  for (const { listenerName, softwareName, softwareVersion } of connections) {
+    open.set(listenerName, open.get(listenerName)! + 1)
+    const software = `${listenerName} ${softwareName} ${softwareVersion}`
+    bySoftware.set(software, (bySoftware.get(software) ?? 0) + 1)
+  }
+  const perListener = (name: string, help: string, value: (listener: string) => number) =>
+    gauge(
+      `kafka_server_socketservermetrics_connection_${name}`,
+      help,
+      Array.from(open.keys(), (listener): Sample => [{ listener }, value(listener)]),
+    )
+  return [
+    perListener('count', 'Open connections', (listener) => open.get(listener)!),
+    perListener('creation_rate', 'Connections opened in a second', (listener) =>
+      rates.since(`opened ${listener}`, opened.get(listener)!, now),
+    ),
+    perListener('close_rate', 'Connections closed in a second', (listener) =>
+      rates.since(`closed ${listener}`, opened.get(listener)! - open.get(listener)!, now),
+    ),
+    gauge(
+      'kafka_server_socketservermetrics_connections',
+      'Open connections by library',
+      Array.from(bySoftware, ([software, count]): Sample => {
+        const [listener, name, version] = software.split(' ')
+        const labels = { client_software_name: name!, client_software_version: version! }
+        return [{ listener: listener!, ...labels }, count]
+      }),
+    ),
+  ]
+}
+
+const GROUP_STATES = ['Stable', 'PreparingRebalance', 'CompletingRebalance', 'Empty', 'Dead']
+
+async function ofGroups({ groups }: Node): Promise<MetricFamily[]> {
+  const caller = { apiVersion: 5, clientId: '', clientHost: '', connection: -1 }
+  const request = { statesFilter: [], typesFilter: ['classic'] }
+  const found = await new Promise<readonly { readonly groupState: string }[]>((resolve) => {
+    groups.list({ caller, request }, ({ reply }) => resolve(reply ?? []))
+  })
+  const one = (suffix: string, help: string, value: number): MetricFamily =>
+    gauge(`kafka_coordinator_group_groupmetadatamanager_numgroups${suffix}`, help, [[{}, value]])
+  return [
+    one('', 'Classic groups that this node coordinates', found.length),
+    ...GROUP_STATES.map((state) => {
+      const count = found.filter(({ groupState }) => groupState === state).length
+      return one(state.toLowerCase(), `Classic groups in the state ${state}`, count)
+    }),
+  ]
+}

@@ -1,0 +1,102 @@
+// Answers what the console asks about this node beside Kafka's protocol. Loaded at the first
+// question.
+import type { Node } from '../handlers/node.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import type { Segment } from '../../../storage/segment/segment.ts'
+import type { Connection } from '../../net/connection.ts'
+import type { Replication } from '../partition/replication.ts'
+import { softwareOf, type Telemetry } from '../../telemetry/telemetry.ts'
+import { isOwn } from '../../telemetry/own-clients.ts'
+import type {
+  ClientsReport,
+  ConnectionReport,
+  PartitionSegments,
+  QuestionAbout,
+  Reports,
+  SegmentsReport,
+} from '../../telemetry/report.ts'
+import { nodeMetrics } from './node-metrics.ts'
+
+export interface Reported {
+  readonly node: Node
+  readonly fs: FileSystem
+  readonly telemetry: Telemetry
+  /** undefined for a node that is alone. */
+  readonly replicas: Replication | undefined
+}
+
+export async function reportOf<About extends keyof Reports>(
+  of: Reported,
+  question: QuestionAbout<About>,
+): Promise<Reports[About]> {
+  return REPORTS[question.about](of, question)
+}
+
+type Answers = {
+  readonly [About in keyof Reports]: (
+    of: Reported,
+    question: QuestionAbout<About>,
+  ) => Reports[About] | Promise<Reports[About]>
+}
+
+const REPORTS: Answers = {
+  refused: ({ telemetry }) => {
+    return { count: telemetry.refusals.list().filter(({ isUsual }) => !isUsual).length }
+  },
+  clients: clientsOf,
+  metrics: async (of) => ({ nodeId: of.node.id, families: await nodeMetrics(of) }),
+  segments: segmentsOf,
+}
+
+function clientsOf({ node, telemetry }: Reported): ClientsReport {
+  const clients = [...telemetry.connections].filter(({ clientId }) => !isOwn(clientId))
+  return {
+    nodeId: node.id,
+    startedAt: telemetry.startedAt,
+    at: node.clock.monotonic(),
+    connections: clients.map(connectionReport),
+    refusals: telemetry.refusals.list(),
+    pushed: telemetry.clientMetrics.list().map(({ metrics, ...pushed }) => {
+      return { ...pushed, metrics: Buffer.from(metrics).toString('base64') }
+    }),
+  }
+}
+
+function connectionReport(connection: Connection): ConnectionReport {
+  const { socket, clientId, listenerName: listener, session, principal } = connection
+  return {
+    id: socket.id,
+    clientId,
+    ...softwareOf(connection),
+    host: socket.remote.host,
+    port: socket.remote.port,
+    listener,
+    user: session === null ? null : principal.name,
+    asked: connection.asked.map(({ api, count, refused, timed, timedMs }) => {
+      return { api: api.name, count, refused, ms: timed === 0 ? null : timedMs / timed }
+    }),
+  }
+}
+
+function segmentsOf({ node, fs }: Reported, { topic }: QuestionAbout<'segments'>): SegmentsReport {
+  const partitions: Record<number, PartitionSegments> = {}
+  for (const partition of node.partitions.ofTopic(topic)) {
+    if (partition.state === 'deleted') continue
+    const list = partition.log.segments()
+    const segments = Array.from({ length: list.length }, (_, at) => list.at(at)!)
+    partitions[partition.index] = {
+      isLeader: partition.leads,
+      segments: segments.map((segment) => ({
+        baseOffset: segment.baseOffset,
+        bytes: segment.size,
+        changedAt: changedAt(fs, segment),
+      })),
+    }
+  }
+  return { nodeId: node.id, partitions }
+}
+
+function changedAt(fs: FileSystem, segment: Segment): number {
+  if (segment.arrivedMs !== -1) return segment.arrivedMs
+  return fs.stat(segment.path)?.mtimeMs ?? 0
+}

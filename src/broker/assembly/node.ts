@@ -1,0 +1,124 @@
+// The broker as its handlers see it.
+import type { ConfigLayers } from '../../config/layers.ts'
+import { SUPPORTED_FEATURES } from '../controller/features.ts'
+import type { Metadata } from '../controller/metadata.ts'
+import type { GroupCoordinator } from '../coordinator/registry.ts'
+import type { ShareCoordinator } from '../coordinator/share-states.ts'
+import type { TransactionCoordinator } from '../coordinator/transactions.ts'
+import { imageCache } from '../handlers/image-cache.ts'
+import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/index.ts'
+import type { Node, Parked } from '../handlers/node.ts'
+import { ProducerIds } from '../handlers/producer-ids.ts'
+import { Verifications } from '../handlers/verifications.ts'
+import { FetchSessions } from '../partition/fetch-session.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import type { Replication } from '../partition/replication.ts'
+import { authorizerOf } from './authorizer.ts'
+import type { ClaimedNode } from './claimed-node.ts'
+import type { LogCare } from './log-care.ts'
+import { askedMetadata } from './open-metadata.ts'
+import { allocateProducerIds } from './producer-id-blocks.ts'
+import type { ShareStateCalls } from './share-state-calls.ts'
+import { clientQuotas, replicationThrottle } from './quotas.ts'
+import { groupConfigs, shareGroups } from './share-groups.ts'
+import type { Surroundings } from './surroundings.ts'
+
+export interface NodeParts {
+  readonly partitions: Partitions
+  readonly metadata: Metadata
+  readonly groups: GroupCoordinator
+  /** Asked when there is a request: the transaction coordinator is made for this node. */
+  readonly transactions: () => TransactionCoordinator
+  readonly shareStates: ShareCoordinator
+  /** Asked when there is a request, as the transaction coordinator. */
+  readonly shareCalls: () => ShareStateCalls
+  readonly replicas: Replication | undefined
+  readonly care: LogCare
+  readonly links: Node['brokers']
+}
+
+const FETCH_SESSION_EVICTION_MS = 120_000
+/** About 250 MB of sessions. */
+const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
+
+export function nodeOf(
+  on: Surroundings & { readonly layers: () => ConfigLayers },
+  { identity, listeners, certificates, toBrokers }: ClaimedNode,
+  parts: NodeParts,
+): Node {
+  const { config, clock, random, turn, fs, directory } = on
+  const { partitions, groups, shareStates, links, care, replicas } = parts
+  const { nodeId: id, clusterId } = identity
+  const metadata = askedMetadata(parts.metadata, turn)
+  const takesMetrics = on.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
+  const ofClients = takesMetrics ? handlersWithMetrics : handlers
+  const around = { ...on, nodeId: id, metadata }
+  const node: Node = {
+    id,
+    clusterId,
+    config,
+    authorizer: authorizerOf(on, () => parts.metadata.image()),
+    clock,
+    random,
+    deadlines: on.deadlines,
+    turn,
+    unexpected: on.unexpected,
+    notices: on.notices,
+    telemetry: on.telemetry,
+    partitions,
+    retention: care.retention,
+    groups,
+    get transactions() {
+      return parts.transactions()
+    },
+    shareStates,
+    get sharePersister() {
+      return parts.shareCalls()
+    },
+    ...shareGroups(on, () => node),
+    verifications: new Verifications(),
+    brokers: links,
+    toBrokers,
+    producerIds: new ProducerIds((done) =>
+      allocateProducerIds({ id, metadata }, parts.metadata.brokerEpoch(), done),
+    ),
+    fetchSessions: new FetchSessions(
+      {
+        slots: config.get('max.incremental.fetch.session.cache.slots'),
+        evictionMs: FETCH_SESSION_EVICTION_MS,
+        partitions: MAX_FETCH_SESSION_PARTITIONS,
+      },
+      () => clock.monotonic(),
+      () => random.uint32(),
+    ),
+    quotas: clientQuotas(around, (name) => listeners.isController(name)),
+    leaderThrottle: replicationThrottle('leader', around),
+    metadata,
+    replicaFetched: (partition) => replicas?.fetched(partition),
+    quorum: parts.metadata.server,
+    handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
+    ...ofListeners(listeners),
+    ownEndpoint: (listener) =>
+      listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
+    supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
+    configLayers: on.layers,
+    certificates,
+    groupConfig: groupConfigs(on.layers, () => parts.metadata.image()),
+    diskSpace: () => ({ directory, ...fs.space(directory) }),
+    parked: new Set<Parked>(),
+    limits: { fetchMaxBytes: config.get('fetch.max.bytes') },
+    imageCache: imageCache(),
+  }
+  return node
+}
+
+function ofListeners(
+  listeners: ClaimedNode['listeners'],
+): Pick<Node, 'answersByConnection' | 'gateOptions' | 'hostNames' | 'isControllerListener'> {
+  return {
+    gateOptions: (name) => listeners.gateOptions(name),
+    hostNames: listeners.names,
+    isControllerListener: (name) => listeners.isController(name),
+    answersByConnection: (name) => listeners.answersByConnection(name),
+  }
+}

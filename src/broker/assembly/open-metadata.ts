@@ -1,0 +1,111 @@
+// The metadata log and the controller of this node, with the keys that they obey.
+import { topicConfig } from '../../config/topic.ts'
+import { type ConfigLayers, effectiveValue, staticLayers } from '../../config/layers.ts'
+import type { TokenRules } from '../controller/delegation-tokens.ts'
+import { RESOURCE_BROKER, type MetadataImage } from '../controller/image.ts'
+import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { Metadata } from '../controller/metadata.ts'
+import type { Node } from '../handlers/node.ts'
+import { topicLimits } from '../partition/limits.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import type { Turn } from '../partition/turn.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { ClaimedNode } from './claimed-node.ts'
+import { clusterOptions, isBroker, ownHost } from './cluster.ts'
+import { configValidators } from './config-validators.ts'
+import { brokerLimits, type Surroundings } from './surroundings.ts'
+
+/** Requests that wait for the controller. */
+const MAX_OPEN_REQUESTS = 10_000
+
+/** Opens the log, and leads at once where this node is the only voter. Throws StartFailure or
+ * LogFailure. `failed`: nothing is decided here any more. */
+export function openMetadata(
+  on: Surroundings,
+  { identity, controllers, listeners, toControllers, takeLoaded }: ClaimedNode,
+  partitions: Partitions,
+  failed: (error: unknown) => void,
+): Metadata {
+  const { config } = on
+  // The controller validates configurations while it loads, before there is an image.
+  let metadata: Metadata | undefined = undefined
+  const layers = (): ConfigLayers => layersOf(config, identity.nodeId, metadata?.image())
+  const limits = topicLimits(topicConfig(staticLayers(config), new Map()), brokerLimits(config))
+  metadata = Metadata.open({
+    ...on,
+    tail: on.budgets.tail,
+    identity,
+    loaded: takeLoaded(),
+    validators: configValidators(layers),
+    limits: {
+      ...limits.log,
+      segmentBytes: config.get('metadata.log.segment.bytes'),
+      preallocate: false,
+    },
+    snapshotBytes: config.get('metadata.log.max.record.bytes.between.snapshots'),
+    snapshotIntervalMs: config.get('metadata.log.max.snapshot.interval.ms'),
+    maxOpenRequests: MAX_OPEN_REQUESTS,
+    tokens: tokenRules(config),
+    cluster: clusterOptions({
+      ...on,
+      network: toControllers,
+      identity,
+      controllers,
+      note: (line) => on.notices.once(line),
+    }),
+    isCordoned: () => effectiveValue(layers(), 'cordoned.log.dirs').length > 0,
+    mayForget: () => !isBroker(config) || partitions.mayForgetDeleted(),
+    controllerEndpoints: listeners.endpoints(
+      true,
+      ownHost(controllers, identity.nodeId, on.network),
+    ),
+    voterEndpoints: listeners.endpoints(true, on.network.hostName ?? 'localhost'),
+    failed,
+    starved: (log, failure) => partitions.reopening.add(log, failure),
+    report: (report) => on.log.warn(`${report.what}: ${report.file}`),
+  })
+  return metadata
+}
+
+function tokenRules(config: BrokerConfig): TokenRules {
+  return {
+    secretKey: config.get('delegation.token.secret.key') || undefined,
+    maxLifetimeMs: config.get('delegation.token.max.lifetime.ms'),
+    renewMs: config.get('delegation.token.expiry.time.ms'),
+    sweepMs: config.get('delegation.token.expiry.check.interval.ms'),
+  }
+}
+
+/** The configuration of a broker with its dynamic changes; without an image there are none. */
+export function layersOf(
+  config: BrokerConfig,
+  nodeId: number,
+  image: MetadataImage | undefined,
+): ConfigLayers {
+  if (image === undefined) return staticLayers(config)
+  return {
+    broker: config,
+    brokerOverrides: image.config(RESOURCE_BROKER, String(nodeId)),
+    clusterOverrides: image.config(RESOURCE_BROKER, ''),
+  }
+}
+
+/** What handlers ask of the metadata. */
+export function askedMetadata(metadata: Metadata, turn: Turn): Node['metadata'] {
+  return {
+    image: () => metadata.image(),
+    isActive: () => metadata.controller.isHere(),
+    askQuorum: (request, by, answer) => metadata.controller.describeQuorum(request, by, answer),
+    changeVoters: (kind, request, by, answer) =>
+      metadata.controller.changeVoters(kind, request, by, answer),
+    describeQuorum: (request) => metadata.describeQuorum(request),
+    call: (kind, request, answer, by = ALL_RIGHTS) => {
+      metadata.controller.submit(kind, request, by, answer)
+      turn.schedule()
+    },
+    callHere: (kind, request, answer, by = ALL_RIGHTS) => {
+      metadata.submitHere(kind, request, by, answer)
+      turn.schedule()
+    },
+  }
+}

@@ -1,0 +1,40 @@
+// The partitions of a broker, with the keys that they obey.
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import { topicConfig } from '../../config/topic.ts'
+import type { OpenedIdentity } from '../controller/format.ts'
+import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
+import { topicLimits } from '../partition/limits.ts'
+import { Partitions, type PartitionsOptions } from '../partition/partitions.ts'
+import { isrLimits } from './replication.ts'
+import { brokerLimits, type Surroundings } from './surroundings.ts'
+
+interface Around extends Surroundings {
+  readonly nodeId: number
+  image(): MetadataImage
+  layers(): ConfigLayers
+}
+
+export function partitionsOf(
+  around: Around,
+  { cleanShutdownEpoch }: OpenedIdentity,
+  told: Pick<PartitionsOptions, 'isStarting' | 'wasDeleted' | 'fenced' | 'reopened'> & {
+    isRegistered(): boolean
+  },
+): Partitions {
+  const { config, clock, turn, budgets } = around
+  const limits = brokerLimits(config)
+  return new Partitions({
+    ...around,
+    ...told,
+    tail: budgets.tail,
+    shared: budgets.logs,
+    producerIdExpirationMs: () => effectiveValue(around.layers(), 'producer.id.expiration.ms'),
+    cleanShutdown: cleanShutdownEpoch !== undefined,
+    repair: config.get('samsa.log.repair'),
+    settingsOf: (image, topic) =>
+      topicLimits(topicConfig(around.layers(), image.config(RESOURCE_TOPIC, topic)), limits),
+    isrLimits: () =>
+      told.isRegistered() ? [isrLimits(around.image(), config), clock.monotonic()] : undefined,
+    settleSoon: (partition) => turn.dirty(partition),
+  })
+}

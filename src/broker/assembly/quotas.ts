@@ -1,0 +1,74 @@
+// The quotas of this node, with the keys that they obey.
+import type { Clock } from '../../../base/clock.ts'
+import { creationRates } from '../../config/connections.ts'
+import type { ConfigLayers } from '../../config/layers.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type { HostNames } from '../../net/host-names.ts'
+import { ClientQuotas } from '../quotas/client-quotas.ts'
+import { ConnectionRates } from '../quotas/connection-rates.ts'
+import { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import type { RateWindow } from '../quotas/windowed-rate.ts'
+
+interface QuotaSurroundings {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly config: BrokerConfig
+  readonly metadata: { image(): MetadataImage }
+  readonly layers: () => ConfigLayers
+}
+
+export function clientQuotas(
+  { clock, config, metadata }: Pick<QuotaSurroundings, 'clock' | 'config' | 'metadata'>,
+  isControllerListener: (name: string) => boolean,
+): ClientQuotas {
+  return new ClientQuotas({
+    clock,
+    windows: { clients: windowOf(config, 'clients'), controller: windowOf(config, 'controller') },
+    quotas: () => metadata.image().quotas,
+    isControllerListener,
+  })
+}
+
+/** `image` and `layers` are asked while nothing is loaded, too. */
+export function connectionRates(
+  { clock, config }: Pick<QuotaSurroundings, 'clock' | 'config'>,
+  image: () => MetadataImage | undefined,
+  layers: () => ConfigLayers,
+  names: HostNames,
+): ConnectionRates {
+  return new ConnectionRates({
+    clock,
+    names,
+    window: windowOf(config, 'clients'),
+    limits: (listener) => creationRates(layers(), listener),
+    quotas: () => image()?.quotas ?? NO_QUOTAS,
+  })
+}
+
+const NO_QUOTAS: MetadataImage['quotas'] = new Map()
+
+export function replicationThrottle(
+  side: 'leader' | 'follower',
+  { nodeId, clock, config, metadata, layers }: QuotaSurroundings,
+): ReplicationThrottle {
+  const window = windowOf(config, 'replication')
+  return new ReplicationThrottle(side, {
+    nodeId,
+    clock,
+    window,
+    image: () => metadata.image(),
+    layers,
+  })
+}
+
+const WINDOWS = {
+  clients: ['quota.window.num', 'quota.window.size.seconds'],
+  controller: ['controller.quota.window.num', 'controller.quota.window.size.seconds'],
+  replication: ['replication.quota.window.num', 'replication.quota.window.size.seconds'],
+} as const
+
+function windowOf(config: BrokerConfig, kind: keyof typeof WINDOWS): RateWindow {
+  const [samples, seconds] = WINDOWS[kind]
+  return { samples: config.get(samples), sampleMs: config.get(seconds) * 1000 }
+}

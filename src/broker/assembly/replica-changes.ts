@@ -1,0 +1,30 @@
+// Counts what happened to the replicas of the partitions that this node leads, and forgets the
+// counts of topics that are deleted.
+import type { PartitionImage } from '../controller/image.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { Part } from './parts.ts'
+
+/** leaderRecoveryState after an unclean election. */
+const RECOVERING = 1
+
+export function replicaChanges({ changes, traffic }: Telemetry, nodeId: number): Part {
+  const count = (before: PartitionImage, after: PartitionImage): void => {
+    if (after.leader !== nodeId) return
+    if (after.isr.length < before.isr.length) changes.isrShrinks++
+    if (after.isr.length > before.isr.length) changes.isrExpands++
+    const isUnclean = after.leaderRecoveryState === RECOVERING
+    if (isUnclean && after.leaderEpoch > before.leaderEpoch) changes.uncleanElections++
+  }
+  return {
+    name: 'the count of changes to replicas',
+    published(_image, { topics }) {
+      for (const { name, before, after } of topics) {
+        if (after === undefined) traffic.delete(name)
+        for (const partition of after?.partitions ?? []) {
+          const earlier = before?.partitions[partition.index]
+          if (earlier !== undefined && earlier !== partition) count(earlier, partition)
+        }
+      }
+    },
+  }
+}

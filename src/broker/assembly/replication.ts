@@ -1,0 +1,91 @@
+// Replication of this broker's partitions, with the configuration's limits and connections to the
+// brokers that lead them. undefined for a node that is alone: it has nobody to follow.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import type { ConfigLayers } from '../../config/layers.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import type { Metadata } from '../controller/metadata.ts'
+import { interBrokerListener } from '../../config/inter-broker.ts'
+import { Link } from '../../link/link.ts'
+import { BufferPool } from '../../net/buffer-pool.ts'
+import type { Network } from '../../net/network.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import { type IsrLimits, liveEpochIn } from '../partition/replicas.ts'
+import { Replication } from '../partition/replication.ts'
+import type { Turn } from '../partition/turn.ts'
+import { replicationThrottle } from './quotas.ts'
+
+export interface ReplicationParts {
+  readonly nodeId: number
+  readonly metadata: Metadata
+  readonly partitions: Partitions
+  readonly config: BrokerConfig
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly network: Network
+  readonly turn: Turn
+  readonly layers: () => ConfigLayers
+  note(line: string): void
+}
+
+/** A reply holds at least one batch, whatever its size. */
+const MAX_REPLY_BYTES = 256 * 1024 * 1024
+
+/** Who may join the replicas in sync of a partition. */
+export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits {
+  return { lagMaxMs: config.get('replica.lag.time.max.ms'), liveEpoch: liveEpochIn(image.brokers) }
+}
+
+export function replication(parts: ReplicationParts): Replication | undefined {
+  const { metadata, partitions, config, clock, deadlines, network, turn } = parts
+  if (!metadata.controller.hasOthers()) return undefined
+  const pool = new BufferPool()
+  const listener = interBrokerListener(config)
+  return new Replication({
+    clock,
+    deadlines,
+    partitions,
+    nodeId: parts.nodeId,
+    directoryId: metadata.directoryId,
+    brokerEpoch: () => metadata.brokerEpoch(),
+    maxWaitMs: config.get('replica.fetch.wait.max.ms'),
+    minBytes: config.get('replica.fetch.min.bytes'),
+    maxBytes: config.get('replica.fetch.response.max.bytes'),
+    partitionMaxBytes: config.get('replica.fetch.max.bytes'),
+    backoffMs: config.get('replica.fetch.backoff.ms'),
+    throttle: replicationThrottle('follower', parts),
+    lagMaxMs: config.get('replica.lag.time.max.ms'),
+    took: (partition) => turn.dirty(partition),
+    truncate: (partition, offset, removed) =>
+      partitions.truncations.add(partition, offset, removed),
+    note: (line) => parts.note(line),
+    image: () => metadata.image(),
+    connect(brokerId) {
+      const endpoints = metadata.image().brokers.get(brokerId)?.endpoints
+      const address = endpoints?.get(listener) ?? endpoints?.values().next().value
+      if (address === undefined) return undefined
+      const { host, port } = address
+      return new Link({
+        network,
+        clock,
+        deadlines,
+        pool,
+        address: { host, port },
+        clientId: `broker-${parts.nodeId}-fetcher`,
+        requestTimeoutMs: config.get('replica.socket.timeout.ms'),
+        maxFrameBytes: MAX_REPLY_BYTES,
+        maxInFlight: 100,
+      })
+    },
+    alterPartition(request, answer) {
+      metadata.controller.submit('alterPartition', request, ALL_RIGHTS, answer)
+      turn.schedule()
+    },
+    assignReplicas(request, answer) {
+      metadata.controller.submit('assignReplicasToDirs', request, ALL_RIGHTS, answer)
+      turn.schedule()
+    },
+  })
+}

@@ -1,0 +1,62 @@
+// The share coordinator of a broker, with the keys that it obeys.
+import { effectiveValue } from '../../config/layers.ts'
+import { topicConfig } from '../../config/topic.ts'
+import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
+import { ShareCoordinator } from '../coordinator/share-states.ts'
+import type { ShareImage } from '../coordinator/share/shard-state.ts'
+import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import type { Retention } from '../partition/retention.ts'
+import type { GroupParts } from './groups.ts'
+
+export interface ShareParts extends GroupParts {
+  readonly partitions: Partitions
+  readonly retention: Retention
+}
+
+/** Requests that wait in one shard. */
+const MAX_REQUESTS_PER_SHARD = 10_000
+
+export function shareCoordinator(parts: ShareParts): ShareCoordinator {
+  const { config, partitions, retention } = parts
+  // Read at every decision, so it is made anew only when the metadata changed.
+  let known: { readonly of: MetadataImage; readonly image: ShareImage } | undefined
+  return new ShareCoordinator({
+    ...parts,
+    decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
+    image: () => {
+      const of = parts.image()
+      if (known?.of !== of) known = { of, image: imageOf(parts, of) }
+      return known.image
+    },
+    partitionCount: () =>
+      parts.image().topicsByName.get(SHARE_GROUP_STATE_TOPIC)?.partitions.length ??
+      config.get('share.coordinator.state.topic.num.partitions'),
+    prune(index, { beforeOffset }) {
+      const partition = partitions.get(SHARE_GROUP_STATE_TOPIC, index)
+      if (partition?.state !== 'leader') return
+      partition.deleteRecordsBefore(beforeOffset)
+      retention.startsMoved([partition], () => undefined)
+    },
+    maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
+    commitTimeoutMs: config.get('share.coordinator.write.timeout.ms'),
+  })
+}
+
+function imageOf(parts: ShareParts, image: MetadataImage): ShareImage {
+  const layers = parts.layers()
+  const own = image.config(RESOURCE_TOPIC, SHARE_GROUP_STATE_TOPIC)
+  return {
+    topicsById: image.topicsById,
+    updatesPerSnapshot: effectiveValue(
+      layers,
+      'share.coordinator.snapshot.update.records.per.snapshot',
+    ),
+    coldSnapshotIntervalMs: effectiveValue(
+      layers,
+      'share.coordinator.cold.partition.snapshot.interval.ms',
+    ),
+    pruneIntervalMs: effectiveValue(layers, 'share.coordinator.state.topic.prune.interval.ms'),
+    maxBatchBytes: topicConfig(layers, own)['max.message.bytes'],
+  }
+}

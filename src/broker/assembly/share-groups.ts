@@ -1,0 +1,86 @@
+// What a broker needs to give the records of its partitions to share groups, with the keys that it
+// obeys.
+import { type GroupConfig, groupConfig } from '../../config/group.ts'
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import { type MetadataImage, RESOURCE_GROUP } from '../controller/image.ts'
+import type { Node } from '../handlers/node.ts'
+import { SharePartitions } from '../share/share-partitions.ts'
+import type { ShareRules } from '../share/share-partition.ts'
+import { ShareSessions } from '../share/share-sessions.ts'
+import { DeadLetterWriter } from './dead-letter-queue.ts'
+
+/** Partitions in the sessions of all members. */
+const MAX_SESSION_PARTITIONS = 1_000_000
+/** The dead letter queue came with this level of share.version. */
+const DEAD_LETTERS_SINCE = 2
+
+/** `nodeNow` is asked when there is a request: the node is made with these parts. */
+export function shareGroups(
+  { clock, deadlines }: Pick<Node, 'clock' | 'deadlines'>,
+  nodeNow: () => Node,
+): Pick<Node, 'shares' | 'shareSessions'> {
+  let letters: DeadLetterWriter | undefined
+  const shares = new SharePartitions({
+    clock,
+    deadlines,
+    persister: {
+      read: (request, done) => nodeNow().sharePersister.read(request, done),
+      write: (request, done) => nodeNow().sharePersister.write(request, done),
+    },
+    deadLetters: {
+      bring(...record) {
+        letters ??= new DeadLetterWriter(nodeNow())
+        letters.bring(...record)
+      },
+    },
+    rulesOf: (groupId) => rulesOf(nodeNow(), groupId),
+    resetOf: (groupId) => nodeNow().groupConfig(groupId)['share.auto.offset.reset'],
+    searches: { add: (steps) => nodeNow().partitions.examinations.add(steps) },
+  })
+  const limits = () => ({
+    sessions: effectiveValue(nodeNow().configLayers(), 'group.share.max.share.sessions'),
+    partitions: MAX_SESSION_PARTITIONS,
+  })
+  const shareSessions = new ShareSessions(limits, {
+    memberLeft: (groupId, memberId) => shares.release(groupId, memberId),
+    groupLeft: (groupId) => shares.close(groupId),
+  })
+  return { shares, shareSessions }
+}
+
+function rulesOf(node: Node, groupId: string): ShareRules {
+  const config = node.groupConfig(groupId)
+  const level = node.metadata.image().features.get('share.version') ?? 0
+  return {
+    deliveryCountLimit: config['share.delivery.count.limit'],
+    maxRecordLocks: config['share.partition.max.record.locks'],
+    lockDurationMs: config['share.record.lock.duration.ms'],
+    isRenewEnabled: config['share.renew.acknowledge.enable'],
+    hasDeadLetters:
+      level >= DEAD_LETTERS_SINCE && config['errors.deadletterqueue.topic.name'] !== '',
+  }
+}
+
+/** The settings of groups. They are read for each fetch and acknowledgement, so they are computed
+ * once for each published image. */
+export function groupConfigs(
+  layers: () => ConfigLayers,
+  imageNow: () => MetadataImage,
+): (groupId: string) => GroupConfig {
+  let of: MetadataImage | undefined
+  let known = new Map<string, GroupConfig>()
+  return (groupId) => {
+    const image = imageNow()
+    if (of !== image || known.size >= MOST_KNOWN) {
+      of = image
+      known = new Map()
+    }
+    const found = known.get(groupId)
+    if (found !== undefined) return found
+    const config = groupConfig(layers(), image.config(RESOURCE_GROUP, groupId))
+    known.set(groupId, config)
+    return config
+  }
+}
+
+const MOST_KNOWN = 10_000

@@ -1,0 +1,221 @@
+// What this broker asks of share coordinators, its own or another broker's: finds the one that has
+// the state of a partition, and tries again while that moves. Knows nothing of what a state means.
+import type { Deadline } from '../../../base/deadlines.ts'
+import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
+import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
+import { WriteShareGroupState } from '../../../protocol/api/85-write-share-group-state.ts'
+import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-group-state.ts'
+import { ReadShareGroupStateSummary } from '../../../protocol/api/87-read-share-group-state-summary.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { refusal, type ShareCallKind, type ShareExchange } from '../coordinator/share/messages.ts'
+import { coordinatorKey, type SharePartition } from '../coordinator/share/share-partition.ts'
+import { createInternalTopic } from '../handlers/auto-create.ts'
+import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
+import type { Node, ShareStateQuestions } from '../handlers/node.ts'
+import type {
+  PersisterError,
+  ReadShareState,
+  SharePersister,
+  ShareState,
+  WriteShareState,
+} from '../share/persister.ts'
+
+type Reply<Kind extends ShareCallKind> = ShareExchange[Kind]['reply']
+
+interface Call {
+  readonly kind: ShareCallKind
+  readonly of: SharePartition
+  readonly request: ShareExchange[ShareCallKind]['request']
+  readonly answered: readonly ((reply: Reply<ShareCallKind>) => void)[]
+}
+
+const FIRST_WAIT_MS = 50
+const LONGEST_WAIT_MS = 5_000
+/** As long as Apache Kafka tries. */
+const GIVES_UP_AFTER_MS = 30_000
+/** For one share partition. Its leader waits for answers, so that there are never many. */
+const MAX_WAITING = 10_000
+
+const MOVING: ReadonlySet<number> = new Set([
+  errors.COORDINATOR_NOT_AVAILABLE,
+  errors.COORDINATOR_LOAD_IN_PROGRESS,
+  errors.NOT_COORDINATOR,
+  errors.UNKNOWN_TOPIC_OR_PARTITION,
+  errors.NETWORK_EXCEPTION,
+])
+
+export class ShareStateCalls implements SharePersister, ShareStateQuestions {
+  readonly #node: Node
+  /** Calls that wait for the one before them, by share partition; absent while there is none. */
+  readonly #queues = new Map<string, Call[]>()
+  readonly #waits = new Map<Deadline, () => void>()
+  #isStopped = false
+
+  constructor(node: Node) {
+    this.#node = node
+  }
+
+  call<Kind extends ShareCallKind>(
+    kind: Kind,
+    of: SharePartition,
+    request: ShareExchange[Kind]['request'],
+    answered: (reply: Reply<Kind>) => void,
+  ): void {
+    const call: Call = { kind, of, request, answered: [answered] }
+    const key = coordinatorKey(of)
+    const queue = this.#queues.get(key)
+    if (this.#isStopped || (queue !== undefined && queue.length >= MAX_WAITING)) {
+      return answer(call, refusal(kind, of.partition, UNAVAILABLE))
+    }
+    if (queue !== undefined) {
+      queue.push(call)
+      return
+    }
+    const first = [call]
+    this.#queues.set(key, first)
+    this.#sendNext(key, first)
+  }
+
+  read(request: ReadShareState, done: (result: ShareState | PersisterError) => void): void {
+    const { partition, leaderEpoch } = request
+    this.call('read', request, { partition, leaderEpoch }, (reply) => {
+      const { errorCode, stateEpoch, startOffset, stateBatches } = reply
+      if (errorCode !== errors.NONE) done(errorOf(reply))
+      else done({ stateEpoch, startOffset, batches: stateBatches })
+    })
+  }
+
+  write(request: WriteShareState, done: (refused: PersisterError | null) => void): void {
+    const { partition, stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = request
+    const facts = { partition, stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }
+    this.call('write', request, { ...facts, stateBatches: [...request.batches] }, (reply) =>
+      done(reply.errorCode === errors.NONE ? null : errorOf(reply)),
+    )
+  }
+
+  /** Answers everybody who waits. */
+  stop(): void {
+    this.#isStopped = true
+    const waits = [...this.#waits]
+    this.#waits.clear()
+    for (const [deadline, resume] of waits) {
+      this.#node.deadlines.cancel(deadline)
+      resume()
+    }
+  }
+
+  #sendNext(key: string, queue: Call[]): void {
+    const first = queue.shift()
+    if (first === undefined) {
+      this.#queues.delete(key)
+      return
+    }
+    const call = withWritesBehind(first, queue)
+    const until = this.#node.clock.monotonic() + GIVES_UP_AFTER_MS
+    this.#attempt(call, { until, waitMs: FIRST_WAIT_MS }, (reply) => {
+      this.#sendNext(key, queue)
+      answer(call, reply)
+    })
+  }
+
+  #attempt(
+    call: Call,
+    { until, waitMs }: { readonly until: number; readonly waitMs: number },
+    done: (reply: Reply<ShareCallKind>) => void,
+  ): void {
+    this.#ask(call, (reply) => {
+      const { clock, deadlines } = this.#node
+      const isFinal = !MOVING.has(reply.errorCode) || this.#isStopped || !this.#exists(call.of)
+      if (isFinal || clock.monotonic() + waitMs > until) return done(reply)
+      const again = { until, waitMs: Math.min(2 * waitMs, LONGEST_WAIT_MS) }
+      const resume = (): void => {
+        this.#waits.delete(deadline)
+        this.#attempt(call, again, done)
+      }
+      const deadline = deadlines.set(clock.monotonic() + waitMs, resume)
+      this.#waits.set(deadline, resume)
+    })
+  }
+
+  /** A coordinator may not have heard of a new partition yet; of one that this broker does not know
+   * either it never will. */
+  #exists({ topicId, partition }: SharePartition): boolean {
+    const topic = this.#node.metadata.image().topicsById.get(topicId)
+    return topic?.partitions[partition] !== undefined
+  }
+
+  #ask(asked: Call, done: (reply: Reply<ShareCallKind>) => void): void {
+    const { kind, of, request } = asked
+    const node = this.#node
+    const unavailable = (): void => done(refusal(kind, of.partition, UNAVAILABLE))
+    if (this.#isStopped) return unavailable()
+    const topic = node.metadata.image().topicsByName.get(SHARE_GROUP_STATE_TOPIC)
+    if (topic === undefined) {
+      return createInternalTopic(node, SHARE_GROUP_STATE_TOPIC, () => {
+        const { topicsByName } = node.metadata.image()
+        if (topicsByName.has(SHARE_GROUP_STATE_TOPIC)) this.#ask(asked, done)
+        else unavailable()
+      })
+    }
+    const leader = topic.partitions[node.shareStates.partitionOf(of)]?.leader ?? -1
+    if (leader === node.id) return node.shareStates.ask(kind, of, request, done)
+    if (leader < 0) return unavailable()
+    const { groupId, topicId } = of
+    const topics = [{ topicId, partitions: [request] }]
+    const api = APIS[kind] as (typeof APIS)['write']
+    const draft = (): never => ({ groupId, topics }) as never
+    node.brokers.call({ brokerId: leader, purpose: 'share-state' }, { api, draft }, (result) => {
+      if (!('reply' in result)) return done(refusal(kind, of.partition, UNREACHABLE))
+      const { results }: ResponseOf<typeof api> = result.reply
+      const reply = results[0]?.partitions[0]
+      done(
+        reply ??
+          refusal(kind, of.partition, { ...UNAVAILABLE, errorCode: errors.UNKNOWN_SERVER_ERROR }),
+      )
+    })
+  }
+}
+
+const APIS = {
+  initialize: InitializeShareGroupState,
+  read: ReadShareGroupState,
+  write: WriteShareGroupState,
+  delete: DeleteShareGroupState,
+  summary: ReadShareGroupStateSummary,
+} as const
+
+const UNAVAILABLE = {
+  errorCode: errors.COORDINATOR_NOT_AVAILABLE,
+  errorMessage: 'The coordinator is not available.',
+}
+const UNREACHABLE = {
+  errorCode: errors.NETWORK_EXCEPTION,
+  errorMessage: 'The share coordinator cannot be reached.',
+}
+
+/** Writes that came meanwhile go with the first one: the coordinator would lay them over each other
+ * anyway. */
+function withWritesBehind(first: Call, queue: Call[]): Call {
+  if (first.kind !== 'write') return first
+  const answered = [...first.answered]
+  let request = first.request as ShareExchange['write']['request']
+  const stateBatches = [...request.stateBatches]
+  while (queue[0]?.kind === 'write') {
+    const next = queue[0].request as typeof request
+    const { stateEpoch, leaderEpoch } = next
+    if (stateEpoch !== request.stateEpoch || leaderEpoch !== request.leaderEpoch) break
+    answered.push(...queue.shift()!.answered)
+    stateBatches.push(...next.stateBatches)
+    request = next
+  }
+  return { ...first, request: { ...request, stateBatches }, answered }
+}
+
+function answer({ answered }: Call, reply: Reply<ShareCallKind>): void {
+  for (const one of answered) one(reply)
+}
+
+function errorOf({ errorCode, errorMessage }: PersisterError): PersisterError {
+  return { errorCode, errorMessage: errorMessage ?? errorName(errorCode) }
+}

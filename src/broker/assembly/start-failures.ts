@@ -1,0 +1,64 @@
+// Why a listener could not be bound, the controller did not take the broker in, or there was no
+// room to start in, as one sentence for the person at the terminal.
+import { errorName } from '../../../protocol/errors.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { shortageOf } from '../../../storage/fs/shortage.ts'
+import type { Listener } from '../../config/listeners.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+
+/** `--port` moves one of the listeners only, so it is no advice for the others. */
+export function bindFailure(
+  { name, host, port }: Listener,
+  isMovedByPort: boolean,
+  cause: unknown,
+): StartFailure {
+  const where = `${host === '' ? '*' : host}:${port}`
+  const code = codeOf(cause)
+  if (code === 'EADDRINUSE') {
+    return new StartFailure(
+      `Port ${port} is taken, so listener ${name} cannot listen on ${where}: stop what listens ` +
+        `there, or ${isMovedByPort ? 'start with --port 0, which takes a free one' : 'change its port in `listeners`'}.`,
+      1,
+      cause,
+    )
+  }
+  const why =
+    code === 'EACCES'
+      ? 'that port needs more rights'
+      : code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND'
+        ? 'that is no address of this machine'
+        : cause instanceof Error
+          ? cause.message
+          : String(cause)
+  return new StartFailure(`Listener ${name} cannot listen on ${where}: ${why}.`, 1, cause)
+}
+
+/** `cause` is why the controller itself failed, if it did. */
+export function registrationFailure(errorCode: number, cause: unknown): StartFailure {
+  const why = cause instanceof Error ? `it failed, ${cause.message}` : errorName(errorCode)
+  return new StartFailure(`The controller refused this broker: ${why}.`, 1, cause)
+}
+
+/** A start writes little, but some: what is told where there is no room for that. Anything else is
+ * passed through. */
+export function roomFailure(fs: FileSystem, directory: string, error: unknown): unknown {
+  const shortage = shortageOf(error)
+  const isTold = error instanceof StartFailure && !(error.cause instanceof LogFailure)
+  if (shortage === undefined || isTold) return error
+  if (shortage === 'descriptors') {
+    const sentence = 'This process may open no more files: raise its limit (ulimit -n).'
+    return new StartFailure(sentence, 1, error)
+  }
+  const { usableBytes } = fs.space(directory)
+  return new StartFailure(
+    `The disk of the data directory ${directory} is full (${usableBytes} bytes are left), and a ` +
+      'start has to write: free some space; nothing that was acknowledged is lost.',
+    1,
+    error,
+  )
+}
+
+function codeOf(error: unknown): string {
+  return (error as { code?: string } | null)?.code ?? ''
+}

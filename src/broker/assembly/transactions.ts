@@ -1,0 +1,88 @@
+// The transaction coordinator of a broker, with the keys that it obeys, and the way of its markers:
+// to this broker's own partitions, or to the brokers that lead the others.
+import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { topicConfig } from '../../config/topic.ts'
+import { TRANSACTION_VERSION } from '../controller/features.ts'
+import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
+import { TransactionCoordinator } from '../coordinator/transactions.ts'
+import { MarkerSender } from '../coordinator/txn/marker-sender.ts'
+import type { TxnImage } from '../coordinator/txn/shard-state.ts'
+import { TRANSACTION_STATE_TOPIC } from '../handlers/internal-topics.ts'
+import type { Node } from '../handlers/node.ts'
+import { writeMarkers } from '../handlers/write-markers.ts'
+import { MarkerRequests } from './marker-requests.ts'
+
+export interface TransactionParts {
+  readonly node: Node
+  readonly codecs: Codecs
+  /** A shard has stopped and resigned. */
+  failed(partition: number, error: unknown): void
+}
+
+/** Requests that wait in one shard. */
+const MAX_REQUESTS_PER_SHARD = 10_000
+
+export function transactionCoordinator(parts: TransactionParts): TransactionCoordinator {
+  const { node, codecs } = parts
+  const { clock, deadlines, random, config } = node
+  // Read at every decision, so it is made anew only when the metadata changed.
+  let known: { readonly of: MetadataImage; readonly image: TxnImage } | undefined
+  return new TransactionCoordinator({
+    clock,
+    deadlines,
+    random,
+    codecs,
+    decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
+    image: () => {
+      const of = node.metadata.image()
+      if (known?.of !== of) known = { of, image: imageOf(node, of) }
+      return known.image
+    },
+    partitionCount: () =>
+      node.metadata.image().topicsByName.get(TRANSACTION_STATE_TOPIC)?.partitions.length ??
+      config.get('transaction.state.log.num.partitions'),
+    markers: markerSender(node),
+    newProducerId: (give) =>
+      node.producerIds.next((id) =>
+        give(typeof id === 'number' ? id : { errorCode: id.errorCode }),
+      ),
+    maxWaitMs: config.get('add.partitions.to.txn.retry.backoff.max.ms'),
+    maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
+    commitTimeoutMs: config.get('request.timeout.ms'),
+    unexpected: (error) => node.unexpected(error),
+    failed: (partition, error) => parts.failed(partition, error),
+  })
+}
+
+function imageOf(node: Node, image: MetadataImage): TxnImage {
+  const { config } = node
+  const own = image.config(RESOURCE_TOPIC, TRANSACTION_STATE_TOPIC)
+  return {
+    transactionVersion: image.features.get(TRANSACTION_VERSION) ?? 0,
+    timeoutCheckIntervalMs: config.get(
+      'transaction.abort.timed.out.transaction.cleanup.interval.ms',
+    ),
+    expirationMs: config.get('transactional.id.expiration.ms'),
+    expirationCheckIntervalMs: config.get(
+      'transaction.remove.expired.transaction.cleanup.interval.ms',
+    ),
+    maxBatchBytes: topicConfig(node.configLayers(), own)['max.message.bytes'],
+  }
+}
+
+function markerSender(node: Node): MarkerSender {
+  const { clock, deadlines, notices } = node
+  const toOthers = new MarkerRequests(node.brokers)
+  return new MarkerSender({
+    clock,
+    deadlines,
+    leaderOf: (topic, index) =>
+      node.metadata.image().topicsByName.get(topic)?.partitions[index]?.leader,
+    write(request, done) {
+      const { brokerId, marker, partitions } = request
+      if (brokerId === node.id) writeMarkers(node, marker, partitions, done)
+      else toOthers.write(request, done)
+    },
+    note: (line) => notices.once(line),
+  })
+}

@@ -1,0 +1,16 @@
+// The keys that say how often partitions are looked after.
+import type { BrokerConfig } from '../../config/load.ts'
+import type { UpkeepOptions } from '../partition/upkeep.ts'
+
+export function upkeepIntervals(
+  config: BrokerConfig,
+): Pick<UpkeepOptions, 'expirationCheckMs' | 'checkpointMs'> {
+  return {
+    expirationCheckMs: config.get('producer.id.expiration.check.interval.ms'),
+    checkpointMs: [
+      config.get('log.flush.offset.checkpoint.interval.ms'),
+      config.get('log.flush.start.offset.checkpoint.interval.ms'),
+      config.get('replica.high.watermark.checkpoint.interval.ms'),
+    ],
+  }
+}

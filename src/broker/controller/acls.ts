@@ -1,0 +1,217 @@
+// ACLs as requests create, delete and list them. What they allow is decided in `authorizer.ts`.
+import type { Random } from '../../../base/random.ts'
+import { randomUuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { aclNetwork } from './acl-network.ts'
+import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
+import { CLUSTER_NAME, OPERATIONS, RESOURCE_TYPES } from './authorizer.ts'
+import { metadataVersionOf, supportsNetworksInAcls } from './features.ts'
+import type { MetadataImage } from './image.ts'
+import type {
+  CreateAclsRequest,
+  CreateAclsResponse,
+  DeleteAclsRequest,
+  DeleteAclsResponse,
+  DescribeAclsResponse,
+} from './messages.ts'
+import { type MetadataRecord, newRecord, type ValueOf } from './records.ts'
+import type { MetadataState } from './state.ts'
+
+export type Acl = ValueOf<'AccessControlEntryRecord'>
+export type AclFilter = DeleteAclsRequest['filters'][number]
+type Creation = CreateAclsRequest['creations'][number]
+
+/** Of one request; more would not fit into one batch of the log. */
+const MOST_RECORDS = 10_000
+
+/** Codes that all enumerations of ACLs share. */
+const UNKNOWN = 0
+const ANY = 1
+
+const MATCH = 2
+const LITERAL = 3
+const PREFIXED = 4
+const DENY = 2
+const ALLOW = 3
+const WILDCARD = '*'
+
+const LAST = {
+  resourceType: Math.max(...Object.values(RESOURCE_TYPES)),
+  patternType: PREFIXED,
+  operation: Math.max(...Object.values(OPERATIONS)),
+  permissionType: ALLOW,
+}
+
+export function createAcls(
+  state: MetadataState,
+  { creations }: CreateAclsRequest,
+  random: Random,
+): { readonly records: readonly MetadataRecord[]; readonly reply: CreateAclsResponse } {
+  const allowsNetworks = supportsNetworksInAcls(metadataVersionOf(state))
+  const faults = creations.map((acl) => faultOf(acl) ?? hostFault(acl.host, allowsNetworks))
+  const wanted = new Map<string, Creation>()
+  for (const [i, creation] of creations.entries()) {
+    if (faults[i] === undefined) wanted.set(keyOf(creation, creation.resourcePatternType), creation)
+  }
+  // What is there already is no error, and stays as it is.
+  for (const acl of state.acls.values()) wanted.delete(keyOf(acl, acl.patternType))
+  const isTooLarge = wanted.size > MOST_RECORDS
+  const results = faults.map((fault) => {
+    const { code, message } = fault ?? (isTooLarge ? TOO_LARGE : apiError(errors.NONE, ''))
+    return { errorCode: code, errorMessage: message }
+  })
+  const records = Array.from(wanted.values(), (creation) => {
+    const { resourcePatternType: patternType, ...acl } = creation
+    return newRecord('AccessControlEntryRecord', 0, { id: randomUuid(random), patternType, ...acl })
+  })
+  return { records: isTooLarge ? [] : records, reply: { throttleTimeMs: 0, results } }
+}
+
+const TOO_LARGE = apiError(
+  errors.POLICY_VIOLATION,
+  'Unable to perform excessively large batch operation.',
+)
+
+function keyOf(acl: Omit<Acl, 'id' | 'patternType'>, patternType: number): string {
+  const { resourceType, operation, permissionType, resourceName, principal, host } = acl
+  const codes = [resourceType, patternType, operation, permissionType]
+  return JSON.stringify([...codes, resourceName, principal, host])
+}
+
+function faultOf(acl: Creation): ApiError | undefined {
+  const { resourceType, resourcePatternType, operation, permissionType, resourceName } = acl
+  if (resourceType === RESOURCE_TYPES.CLUSTER && resourceName !== CLUSTER_NAME) {
+    return invalid(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`)
+  }
+  if (resourceName === '') return invalid('Invalid empty resource name')
+  if (!isDefinite('resourceType', resourceType)) {
+    return invalid(`Invalid resourceType ${resourceType === ANY ? 'ANY' : 'UNKNOWN'}`)
+  }
+  if (resourcePatternType !== LITERAL && resourcePatternType !== PREFIXED) {
+    const names = new Map([
+      [ANY, 'ANY'],
+      [MATCH, 'MATCH'],
+    ])
+    return invalid(`Invalid patternType ${names.get(resourcePatternType) ?? 'UNKNOWN'}`)
+  }
+  if (!isDefinite('operation', operation)) {
+    return invalid(`Invalid operation ${operation === ANY ? 'ANY' : 'UNKNOWN'}`)
+  }
+  if (permissionType !== DENY && permissionType !== ALLOW) {
+    return invalid(`Invalid permissionType ${permissionType === ANY ? 'ANY' : 'UNKNOWN'}`)
+  }
+  if (acl.principal.includes(':')) return undefined
+  return invalid(
+    `Could not parse principal from \`${acl.principal}\` (no colon is present separating the ` +
+      'principal type from the principal name)',
+  )
+}
+
+function hostFault(host: string, allowsNetworks: boolean): ApiError | undefined {
+  if (host === '') return invalid('Host pattern cannot be null or empty')
+  if (host === WILDCARD || !host.includes('/')) return undefined
+  if (!allowsNetworks) {
+    return apiError(
+      errors.UNSUPPORTED_VERSION,
+      'CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.',
+    )
+  }
+  const network = aclNetwork(host)
+  return typeof network === 'string'
+    ? invalid(`Invalid CIDR notation '${host}': ${network}`)
+    : undefined
+}
+
+function isDefinite(field: keyof typeof LAST, code: number): boolean {
+  return code > ANY && code <= LAST[field]
+}
+
+function invalid(text: string): ApiError {
+  return apiError(errors.INVALID_REQUEST, text)
+}
+
+export function deleteAcls(
+  state: MetadataState,
+  { filters }: DeleteAclsRequest,
+): { readonly records: readonly MetadataRecord[]; readonly reply: DeleteAclsResponse } {
+  const removed = new Set<string>()
+  const filterResults = filters.map((filter): DeleteAclsResponse['filterResults'][number] => {
+    const { code, message } = unknownPart(filter) ?? NO_ERROR
+    const matching = code === errors.NONE ? matchingAcls(state, filter) : []
+    const told = matching.map(({ id, ...acl }) => {
+      removed.add(id)
+      return { errorCode: errors.NONE, errorMessage: null, ...acl }
+    })
+    return { errorCode: code, errorMessage: message, matchingAcls: told }
+  })
+  if (removed.size > MOST_RECORDS) {
+    const errorMessage = `Cannot remove more than ${MOST_RECORDS} acls in a single delete operation.`
+    const refused = { errorCode: errors.INVALID_REQUEST, errorMessage, matchingAcls: [] }
+    return { records: [], reply: { throttleTimeMs: 0, filterResults: filters.map(() => refused) } }
+  }
+  const records = Array.from(removed, (id) =>
+    newRecord('RemoveAccessControlEntryRecord', 0, { id }),
+  )
+  return { records, reply: { throttleTimeMs: 0, filterResults } }
+}
+
+function unknownPart(filter: AclFilter): ApiError | undefined {
+  const isKnown = (field: keyof typeof LAST, code: number): boolean =>
+    code > UNKNOWN && code <= LAST[field]
+  const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
+  if (!isKnown('resourceType', resourceTypeFilter) || !isKnown('patternType', patternTypeFilter)) {
+    return invalid('Unknown patternFilter.')
+  }
+  if (!isKnown('operation', operation) || !isKnown('permissionType', permissionType)) {
+    return invalid('Unknown entryFilter.')
+  }
+  return undefined
+}
+
+export function matchingAcls({ acls }: Pick<MetadataImage, 'acls'>, filter: AclFilter): Acl[] {
+  return [...acls.values()].filter((acl) => matches(filter, acl))
+}
+
+function matches(filter: AclFilter, acl: Acl): boolean {
+  const isAsked = (asked: number, found: number): boolean => asked === ANY || asked === found
+  const isNamed = (asked: string | null, found: string): boolean =>
+    asked === null || asked === found
+  return (
+    isAsked(filter.resourceTypeFilter, acl.resourceType) &&
+    isAsked(filter.operation, acl.operation) &&
+    isAsked(filter.permissionType, acl.permissionType) &&
+    isNamed(filter.principalFilter, acl.principal) &&
+    isNamed(filter.hostFilter, acl.host) &&
+    matchesPattern(filter, acl)
+  )
+}
+
+/** MATCH finds all patterns that fit a name, the other types find the patterns of that name. */
+function matchesPattern(filter: AclFilter, { patternType, resourceName }: Acl): boolean {
+  const { patternTypeFilter: asked, resourceNameFilter: name } = filter
+  if (asked !== ANY && asked !== MATCH && asked !== patternType) return false
+  if (name === null || name === resourceName) return true
+  if (asked !== MATCH) return false
+  return patternType === PREFIXED ? name.startsWith(resourceName) : resourceName === WILDCARD
+}
+
+/** The ACLs of each pattern together, both in the order of their names. */
+export function describedAcls(acls: readonly Acl[]): DescribeAclsResponse['resources'] {
+  const patterns = new Map<string, Acl[]>()
+  for (const acl of acls) {
+    const key = JSON.stringify([acl.resourceType, acl.resourceName, acl.patternType])
+    const known = patterns.get(key)
+    if (known === undefined) patterns.set(key, [acl])
+    else known.push(acl)
+  }
+  const ordered = [...patterns].toSorted(([one], [other]) => (one < other ? -1 : 1))
+  return ordered.map(([, found]) => {
+    const { resourceType, resourceName, patternType } = found[0]!
+    const entries = found.map(({ principal, host, operation, permissionType }) => {
+      return { principal, host, operation, permissionType }
+    })
+    const textOf = (entry: object): string => Object.values(entry).join(' ')
+    const sorted = entries.toSorted((one, other) => (textOf(one) < textOf(other) ? -1 : 1))
+    return { resourceType, resourceName, patternType, acls: sorted }
+  })
+}

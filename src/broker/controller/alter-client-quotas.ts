@@ -1,0 +1,105 @@
+// AlterClientQuotas (KIP-546): what may be a quota, of whom, and the records that keep it. Each
+// entity is judged by itself; one that comes twice is refused, and its first change stays.
+import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { quotaKey } from './access.ts'
+import { type ApiError, apiError, NO_ERROR } from './api-error.ts'
+import type { AlterClientQuotasRequest, AlterClientQuotasResponse } from './messages.ts'
+import { newRecord, type MetadataRecord } from './records.ts'
+import type { MetadataState } from './state.ts'
+
+type Alteration = AlterClientQuotasRequest['entries'][number]
+type Result = AlterClientQuotasResponse['entries'][number]
+
+/** Largest whole number that a quota may be; undefined for one that may be a fraction. */
+type Limits = Readonly<Record<string, number | undefined>>
+
+const OF_CLIENTS: Limits = {
+  producer_byte_rate: Number.MAX_SAFE_INTEGER,
+  consumer_byte_rate: Number.MAX_SAFE_INTEGER,
+  request_percentage: undefined,
+  controller_mutation_rate: undefined,
+}
+const OF_ADDRESSES: Limits = { connection_creation_rate: 0x7fff_ffff }
+const ENTITY_TYPES = ['user', 'client-id', 'ip']
+
+export function alterClientQuotas(
+  state: MetadataState,
+  request: AlterClientQuotasRequest,
+): { readonly records: readonly MetadataRecord[]; readonly reply: AlterClientQuotasResponse } {
+  const records: MetadataRecord[] = []
+  const results = new Map<string, Result>()
+  for (const each of request.entries) {
+    // Of a type that is named twice the last one counts.
+    const parts = new Map(each.entity.map((part) => [part.entityType, part]))
+    const entity = inHashMapOrder([...parts.values()], hashOfType, 2)
+    const key = quotaKey(entity)
+    const outcome = results.has(key)
+      ? refuse('The entity is named twice.')
+      : alter(state, { ...each, entity })
+    if (Array.isArray(outcome)) records.push(...outcome)
+    const { code, message } = Array.isArray(outcome) ? NO_ERROR : outcome
+    results.set(key, { errorCode: code, errorMessage: message, entity })
+  }
+  return {
+    records: request.validateOnly ? [] : records,
+    reply: { throttleTimeMs: 0, entries: [...results.values()] },
+  }
+}
+
+/** The parts are in the order of a Java map, in records and replies. */
+function hashOfType({ entityType }: Alteration['entity'][number]): number {
+  return stringHash(entityType)
+}
+
+function alter(state: MetadataState, { entity, ops }: Alteration): MetadataRecord[] | ApiError {
+  if (new Set(ops.map(({ key }) => key)).size < ops.length) return refuse('A key is named twice.')
+  const limits = limitsOf(entity)
+  if ('code' in limits) return limits as ApiError
+  const known = state.quotas.get(quotaKey(entity))?.values
+  const records: MetadataRecord[] = []
+  for (const { key, value, remove } of ops) {
+    if (remove) {
+      if (known?.has(key)) records.push(record(entity, { key, value: 0, remove }))
+      continue
+    }
+    const fault = valueFault(limits, key, value)
+    if (fault !== undefined) return refuse(fault)
+    if (known?.get(key) !== value) records.push(record(entity, { key, value, remove }))
+  }
+  return records
+}
+
+function limitsOf(entity: Alteration['entity']): Limits | ApiError {
+  if (entity.length === 0) return refuse('A quota is of a user, a client id or an address.')
+  for (const { entityType, entityName } of entity) {
+    if (!ENTITY_TYPES.includes(entityType)) return refuse(`${entityType} is no kind of entity.`)
+    if (entityName === '') return refuse(`An empty ${entityType} has no quota.`)
+  }
+  const address = entity.find(({ entityType }) => entityType === 'ip')
+  if (address === undefined) return OF_CLIENTS
+  if (entity.length > 1) return refuse('ip does not go with user or client-id.')
+  const { entityName } = address
+  if (entityName === null || /^([\w.:%-]+|\[[\w.:%]+\])$/.test(entityName)) return OF_ADDRESSES
+  return refuse(`${entityName} is no address.`)
+}
+
+function valueFault(limits: Limits, key: string, value: number): string | undefined {
+  if (!Object.hasOwn(limits, key)) return `${key} is no quota of such an entity.`
+  if (!(value > 0)) return `${key} must be greater than 0.`
+  const most = limits[key]
+  if (most === undefined) return undefined
+  if (value > most) return `${key} is at most ${most}.`
+  return value % 1 > 1e-6 ? `${key} is a whole number.` : undefined
+}
+
+function record(
+  entity: Alteration['entity'],
+  op: { readonly key: string; readonly value: number; readonly remove: boolean },
+): MetadataRecord {
+  return newRecord('ClientQuotaRecord', 0, { entity, ...op })
+}
+
+function refuse(text: string): ApiError {
+  return apiError(errors.INVALID_REQUEST, text)
+}

@@ -1,0 +1,216 @@
+// AlterConfigs and IncrementalAlterConfigs (KIP-339): first what Kafka's broker checks before it
+// passes a request on, then what its controller decides. Answers in the order of the request. That
+// a broker takes changes of its own configuration only is checked where the request arrives.
+import { errors } from '../../../protocol/errors.ts'
+import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
+import { CLUSTER_NAME, type Rights } from './authorizer.ts'
+import {
+  changeConfigs,
+  type ConfigChanges,
+  type ConfigResource,
+  configsOf,
+  DELETE,
+  SET,
+  SUBTRACT,
+} from './configs.ts'
+import { clearedBy, minimumError } from './eligible-leaders.ts'
+import { cordonsDirectories, metadataVersionOf } from './features.ts'
+import {
+  RESOURCE_BROKER,
+  RESOURCE_CLIENT_METRICS,
+  RESOURCE_GROUP,
+  RESOURCE_TOPIC,
+} from './image.ts'
+import type {
+  AlterConfigsRequest,
+  AlterConfigsResponse,
+  IncrementalAlterConfigsRequest,
+} from './messages.ts'
+import type { MetadataRecord } from './records.ts'
+import type { MetadataState } from './state.ts'
+import type { ConfigValidators } from './validators.ts'
+
+export interface ConfigsDecision {
+  readonly records: readonly MetadataRecord[]
+  readonly reply: AlterConfigsResponse
+}
+
+export interface AlterConfigsContext {
+  readonly validators: ConfigValidators
+  readonly rights: Pick<Rights, 'may'>
+}
+
+/** Single values are set, deleted, appended to or subtracted from. */
+export function incrementalAlterConfigs(
+  state: MetadataState,
+  request: IncrementalAlterConfigsRequest,
+  context: AlterConfigsContext,
+): ConfigsDecision {
+  const plain = request.resources.map((resource) => ({
+    ...resource,
+    configs: resource.configs.map(({ name, value, configOperation: operation }) => ({
+      name,
+      value,
+      operation,
+    })),
+  }))
+  return alterResources(state, { ...request, resources: plain }, context)
+}
+
+/** The old form: what the request does not name is deleted. */
+export function alterConfigs(
+  state: MetadataState,
+  request: AlterConfigsRequest,
+  context: AlterConfigsContext,
+): ConfigsDecision {
+  const plain = request.resources.map((resource) => ({
+    ...resource,
+    configs: resource.configs.map(({ name, value }) => ({ name, value, operation: SET })),
+    replaces: true,
+  }))
+  return alterResources(state, { ...request, resources: plain }, context)
+}
+
+interface AlteredResource {
+  readonly resourceType: number
+  readonly resourceName: string
+  readonly configs: readonly {
+    readonly name: string
+    readonly value: string | null
+    readonly operation: number
+  }[]
+  /** Values that are not named go. */
+  readonly replaces?: boolean
+}
+
+interface AlterRequest {
+  readonly resources: readonly AlteredResource[]
+  readonly validateOnly: boolean
+}
+
+function alterResources(
+  state: MetadataState,
+  request: AlterRequest,
+  context: AlterConfigsContext,
+): ConfigsDecision {
+  const counts = new Map<string, number>()
+  for (const each of request.resources) {
+    counts.set(keyOf(each), (counts.get(keyOf(each)) ?? 0) + 1)
+  }
+  const records: MetadataRecord[] = []
+  const responses = request.resources.map((each) => {
+    const { resourceType, resourceName } = each
+    let error =
+      counts.get(keyOf(each))! > 1
+        ? apiError(errors.INVALID_REQUEST, 'Each resource must appear at most once.')
+        : firstError(state, each)
+    // What a broker checks of its own configuration comes before the rights, which the controller
+    // checks.
+    const denial = error === undefined ? rightsError(context.rights, each) : undefined
+    if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
+    if (error === undefined) {
+      const resource = { type: resourceType, name: resourceName }
+      const changes = changesOf(state, each)
+      const how = { validators: context.validators, newResource: false }
+      const outcome = changeConfigs(state, resource, changes, how)
+      error = outcome.error
+      if (error === NO_ERROR) error = denial ?? controllersError(state, resource, changes)
+      if (error === NO_ERROR) records.push(...outcome.records)
+    }
+    return { errorCode: error.code, errorMessage: error.message, resourceType, resourceName }
+  })
+  return {
+    records: request.validateOnly ? [] : [...records, ...clearedBy(state, records)],
+    reply: { throttleTimeMs: 0, responses },
+  }
+}
+
+function keyOf({ resourceType, resourceName }: AlteredResource): string {
+  return `${resourceType}/${resourceName}`
+}
+
+function firstError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
+  const { resourceType, resourceName, configs } = resource
+  function refuse(text: string): ApiError {
+    return apiError(errors.INVALID_REQUEST, text)
+  }
+  if (new Set(configs.map(({ name }) => name)).size < configs.length) {
+    return refuse('Error due to duplicate config keys')
+  }
+  const nulls = configs.filter(({ value, operation }) => value === null && operation !== DELETE)
+  if (nulls.length > 0) {
+    return refuse(`Null value not supported for : ${nulls.map(({ name }) => name).join(', ')}`)
+  }
+  switch (resourceType) {
+    case RESOURCE_BROKER: {
+      if (resourceName !== '') {
+        const id = /^-?\d+$/.test(resourceName) ? Number(resourceName) : undefined
+        if (id === undefined)
+          return refuse(`Node id must be an integer, but it is: ${resourceName}`)
+        if (!state.brokers.has(id) && !state.controllers.has(id)) {
+          return apiError(errors.BROKER_ID_NOT_REGISTERED, `No node with id ${id} found.`)
+        }
+      }
+      const strange = strangeOperation(resource)
+      return strange === undefined ? undefined : refuse(`Unknown operations type ${strange}`)
+    }
+    case RESOURCE_TOPIC:
+    case RESOURCE_GROUP:
+    case RESOURCE_CLIENT_METRICS:
+      return undefined
+    default:
+      return refuse(`Unknown resource type ${resourceType}`)
+  }
+}
+
+function strangeOperation({ configs }: AlteredResource): number | undefined {
+  return configs.find(({ operation }) => operation < SET || operation > SUBTRACT)?.operation
+}
+
+/** Kafka's controller fails on an operation that it does not know. */
+function operationError(resource: AlteredResource): ApiError | undefined {
+  const isKnown = strangeOperation(resource) === undefined
+  return isKnown ? undefined : apiError(errors.UNKNOWN_SERVER_ERROR, null)
+}
+
+function rightsError(
+  rights: Pick<Rights, 'may'>,
+  { resourceType, resourceName }: AlteredResource,
+): ApiError | undefined {
+  if (resourceType === RESOURCE_TOPIC) {
+    if (rights.may('ALTER_CONFIGS', 'TOPIC', resourceName)) return undefined
+    return apiError(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
+  }
+  if (resourceType === RESOURCE_GROUP) {
+    if (rights.may('ALTER_CONFIGS', 'GROUP', resourceName)) return undefined
+    return apiError(errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.')
+  }
+  if (rights.may('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return undefined
+  return apiError(errors.CLUSTER_AUTHORIZATION_FAILED, null)
+}
+
+/** What only the controller checks, and so after the rights. */
+function controllersError(
+  state: MetadataState,
+  resource: ConfigResource,
+  changes: ConfigChanges,
+): ApiError {
+  const isCordon = resource.type === RESOURCE_BROKER && changes.has('cordoned.log.dirs')
+  if (isCordon && !cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
+  return minimumError(state, resource, changes) ?? NO_ERROR
+}
+
+const NO_CORDON = apiError(
+  errors.INVALID_CONFIG,
+  'The cordoned.log.dirs configuration value cannot be set because it requires metadata.version >= 4.3-IV0',
+)
+
+function changesOf(state: MetadataState, each: AlteredResource): ConfigChanges {
+  const changes = new Map<string, { operation: number; value: string | null }>()
+  for (const { name, operation, value } of each.configs) changes.set(name, { operation, value })
+  if (each.replaces !== true) return changes
+  for (const name of configsOf(state, each.resourceType, each.resourceName).keys()) {
+    if (!changes.has(name)) changes.set(name, { operation: DELETE, value: null })
+  }
+  return changes
+}

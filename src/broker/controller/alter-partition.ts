@@ -1,0 +1,108 @@
+// AlterPartition: the leader of a partition says who is in sync with it. Checks in Apache Kafka's
+// order; the answer holds the state that the partition has then.
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { brokerEpochError } from './brokers.ts'
+import type { PartitionImage } from './image.ts'
+import type { AlterPartitionRequest, AlterPartitionResponse } from './messages.ts'
+import { electionOf, isActive, partitionChange } from './partition-change.ts'
+import type { MetadataRecord } from './records.ts'
+import type { MetadataState } from './state.ts'
+import { changed } from './topics.ts'
+import type { ConfigValidators } from './validators.ts'
+
+type Asked = AlterPartitionRequest['topics'][number]['partitions'][number]
+type Answer = AlterPartitionResponse['topics'][number]['partitions'][number]
+
+export function alterPartition(
+  state: MetadataState,
+  request: AlterPartitionRequest,
+  validators: ConfigValidators,
+): { readonly records: readonly MetadataRecord[]; readonly reply: AlterPartitionResponse } {
+  const { brokerId, brokerEpoch } = request
+  const errorCode = brokerEpochError(state, brokerId, brokerEpoch)
+  if (errorCode !== 0) return { records: [], reply: { throttleTimeMs: 0, errorCode, topics: [] } }
+  const records: MetadataRecord[] = []
+  const topics = request.topics.map(({ topicId, partitions }) => ({
+    topicId: topicId ?? ZERO_UUID,
+    partitions: partitions.map((asked): Answer => {
+      const topic = state.topicsById.get(topicId)
+      if (topic === undefined) return refused(asked, errors.UNKNOWN_TOPIC_ID)
+      const partition = topic.partitions[asked.partitionIndex]
+      if (partition === undefined) return refused(asked, errors.UNKNOWN_TOPIC_OR_PARTITION)
+      const refusal = refusalOf(state, brokerId, partition, asked)
+      if (refusal !== errors.NONE) return refused(asked, refusal)
+      const record = partitionChange(state, partition, {
+        isr: membersOf(asked).map((member) => member.brokerId),
+        election: electionOf(state, topic.name, validators),
+        leaderRecoveryState: asked.leaderRecoveryState,
+      })
+      if (record === undefined) return answered(partition)
+      records.push(record)
+      const after = changed(partition, record.value)
+      // The end of a reassignment may take the leadership away: the asking broker has to wait for
+      // the metadata, which holds the change nevertheless.
+      return after.leader === brokerId ? answered(after) : refused(asked, errors.NEW_LEADER_ELECTED)
+    }),
+  }))
+  return { records, reply: { throttleTimeMs: 0, errorCode: errors.NONE, topics } }
+}
+
+function refusalOf(
+  state: MetadataState,
+  brokerId: number,
+  partition: PartitionImage,
+  asked: Asked,
+): number {
+  const { leader, leaderEpoch, partitionEpoch, replicas } = partition
+  if (asked.leaderEpoch > leaderEpoch || asked.partitionEpoch > partitionEpoch) {
+    return errors.NOT_CONTROLLER
+  }
+  if (asked.leaderEpoch < leaderEpoch) return errors.FENCED_LEADER_EPOCH
+  if (leader !== brokerId) return errors.INVALID_REQUEST
+  if (asked.partitionEpoch < partitionEpoch) return errors.INVALID_UPDATE_VERSION
+  const members = membersOf(asked)
+  const ids = members.map((member) => member.brokerId)
+  const isValid = ids.includes(brokerId) && ids.every((id) => replicas.includes(id))
+  if (!isValid || new Set(ids).size < ids.length) return errors.INVALID_REQUEST
+  const isRecovering = asked.leaderRecoveryState !== 0
+  if (isRecovering && (ids.length > 1 || partition.leaderRecoveryState === 0)) {
+    return errors.INVALID_REQUEST
+  }
+  const isEligible = members.every(({ brokerId: id, brokerEpoch }) => {
+    const isSame = brokerEpoch === -1 || state.brokers.get(id)?.epoch === brokerEpoch
+    return isActive(state, id) && isSame
+  })
+  return isEligible ? errors.NONE : errors.INELIGIBLE_REPLICA
+}
+
+function answered(partition: PartitionImage): Answer {
+  const { index, leader, leaderEpoch, isr, leaderRecoveryState, partitionEpoch } = partition
+  return {
+    partitionIndex: index,
+    errorCode: errors.NONE,
+    leaderId: leader,
+    leaderEpoch,
+    isr,
+    leaderRecoveryState,
+    partitionEpoch,
+  }
+}
+
+/** Before version 3 without broker epochs. */
+function membersOf(asked: Asked): { readonly brokerId: number; readonly brokerEpoch: number }[] {
+  if (asked.newIsrWithEpochs.length > 0) return [...asked.newIsrWithEpochs]
+  return asked.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }))
+}
+
+function refused({ partitionIndex }: Asked, errorCode: number): Answer {
+  return {
+    partitionIndex,
+    errorCode,
+    leaderId: 0,
+    leaderEpoch: 0,
+    isr: [],
+    leaderRecoveryState: 0,
+    partitionEpoch: 0,
+  }
+}

@@ -1,0 +1,82 @@
+// AssignReplicasToDirs (KIP-858): a broker says in which of its log directories its replicas are.
+// One in a directory that is offline leaves the ISR. Checks in Apache Kafka's order.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { brokerEpochError } from './brokers.ts'
+import { assignsDirectories, metadataVersionOf } from './features.ts'
+import type { PartitionImage } from './image.ts'
+import type { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from './messages.ts'
+import { electionOf, isActive, partitionChange } from './partition-change.ts'
+import type { MetadataRecord } from './records.ts'
+import { directoryIn, hasDirectory } from './replica-directories.ts'
+import type { MetadataState } from './state.ts'
+import type { ConfigValidators } from './validators.ts'
+
+export function assignReplicasToDirs(
+  state: MetadataState,
+  { brokerId, brokerEpoch, directories: asked }: AssignReplicasToDirsRequest,
+  validators: ConfigValidators,
+): { readonly records: readonly MetadataRecord[]; readonly reply: AssignReplicasToDirsResponse } {
+  const errorCode = assignsDirectories(metadataVersionOf(state))
+    ? brokerEpochError(state, brokerId, brokerEpoch)
+    : errors.UNSUPPORTED_VERSION
+  if (errorCode !== errors.NONE) {
+    return { records: [], reply: { throttleTimeMs: 0, errorCode, directories: [] } }
+  }
+  const records: MetadataRecord[] = []
+  const directories = asked.map(({ id, topics }) => ({
+    id,
+    topics: topics.map(({ topicId, partitions }) => ({
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => {
+        const topic = state.topicsById.get(topicId)
+        const partition = topic?.partitions[partitionIndex]
+        if (topic === undefined) return { partitionIndex, errorCode: errors.UNKNOWN_TOPIC_ID }
+        if (partition === undefined) {
+          return { partitionIndex, errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION }
+        }
+        if (!partition.replicas.includes(brokerId)) {
+          return { partitionIndex, errorCode: errors.NOT_LEADER_OR_FOLLOWER }
+        }
+        const election = electionOf(state, topic.name, validators)
+        const record = assigned(state, partition, { brokerId, directory: id, election })
+        if (record !== undefined) records.push(record)
+        return { partitionIndex, errorCode: errors.NONE }
+      }),
+    })),
+  }))
+  return { records, reply: { throttleTimeMs: 0, errorCode: errors.NONE, directories } }
+}
+
+function assigned(
+  state: MetadataState,
+  partition: PartitionImage,
+  to: {
+    readonly brokerId: number
+    readonly directory: Uuid
+    readonly election: ReturnType<typeof electionOf>
+  },
+): MetadataRecord | undefined {
+  const { brokerId, directory, election } = to
+  const { leader } = partition
+  // Acknowledged records may be nowhere but in the directory that is gone, and come back with it.
+  // Apache Kafka notes where the new, empty replica is, and may let it lead.
+  const isGone = !hasDirectory(state, brokerId, directoryIn(partition, brokerId))
+  if (isGone && leader !== brokerId && isLastHope(partition, brokerId)) return undefined
+  // A replica that begins anew is no eligible leader.
+  const moved = { election, directories: new Map([[brokerId, directory]]) }
+  const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved
+  if (hasDirectory(state, brokerId, directory)) return partitionChange(state, partition, change)
+  return partitionChange(state, partition, {
+    ...change,
+    isr: partition.isr.filter((id) => id !== brokerId),
+    isAcceptableLeader: (id) => id !== brokerId && isActive(state, id),
+  })
+}
+
+/** Nobody else could lead cleanly. */
+function isLastHope(partition: PartitionImage, id: number): boolean {
+  const { isr, eligibleLeaderReplicas: eligible, lastKnownElr } = partition
+  const candidates = [isr, eligible, lastKnownElr].find((ids) => ids.length > 0) ?? []
+  return candidates.length === 1 && candidates[0] === id
+}

@@ -1,0 +1,343 @@
+// Decides who may do what, as Apache Kafka's StandardAuthorizer does over the ACLs of the metadata
+// log. The names of this file are Kafka's: operations and resource types as in `kafka-acls.sh`.
+//
+// The rules: a super user may do everything. Else the ACLs count whose resource fits (the name
+// itself, `*`, or a prefix of it), with that principal or `User:*`, from that host or `*`. One DENY
+// refuses, whatever is allowed elsewhere; without one, one ALLOW suffices. READ, WRITE, DELETE and
+// ALTER allow DESCRIBE, too, ALTER_CONFIGS allows DESCRIBE_CONFIGS; a DENY implies nothing. Where
+// no ACL at all fits the resource, allow.everyone.if.no.acl.found decides.
+//
+// Handlers do not come here: they ask `src/broker/handlers/rights.ts`, which costs nothing where no
+// authorizer is configured.
+import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'
+import type { Connection } from '../../net/connection.ts'
+import { javaAddress } from '../../net/java-address.ts'
+import { HOST_PROGRAM, type Principal } from '../../net/session.ts'
+import type { MetadataImage } from './image.ts'
+import type { ValueOf } from './records.ts'
+import type { RefusedRight } from './refusal-log.ts'
+
+/** AclOperation's codes; bit n of a set of operations is the one with code n (KIP-430). */
+export const OPERATIONS = {
+  READ: 3,
+  WRITE: 4,
+  CREATE: 5,
+  DELETE: 6,
+  ALTER: 7,
+  DESCRIBE: 8,
+  CLUSTER_ACTION: 9,
+  DESCRIBE_CONFIGS: 10,
+  ALTER_CONFIGS: 11,
+  IDEMPOTENT_WRITE: 12,
+  CREATE_TOKENS: 13,
+  DESCRIBE_TOKENS: 14,
+  TWO_PHASE_COMMIT: 15,
+} as const
+export type Operation = keyof typeof OPERATIONS
+
+export const RESOURCE_TYPES = {
+  TOPIC: 2,
+  GROUP: 3,
+  CLUSTER: 4,
+  TRANSACTIONAL_ID: 5,
+  DELEGATION_TOKEN: 6,
+  USER: 7,
+} as const
+export type ResourceType = keyof typeof RESOURCE_TYPES
+
+/** As Apache Kafka's log calls them. */
+const IN_LOG: { readonly [Type in ResourceType]: string } = {
+  TOPIC: 'Topic',
+  GROUP: 'Group',
+  CLUSTER: 'Cluster',
+  TRANSACTIONAL_ID: 'TransactionalId',
+  DELEGATION_TOKEN: 'DelegationToken',
+  USER: 'User',
+}
+
+/** The one resource of type CLUSTER. */
+export const CLUSTER_NAME = 'kafka-cluster'
+
+const OPERATION_ALL = 2
+const LITERAL = 3
+const ALLOW = 3
+const WILDCARD = '*'
+const EVERYONE = 'User:*'
+const EVERYTHING = setOf(Object.keys(OPERATIONS) as Operation[])
+
+/** Topics whose rights one connection remembers. */
+const MOST_KEPT = 64
+
+export interface AuthorizerOptions {
+  /** As `type:name`. */
+  readonly superUsers: ReadonlySet<string>
+  /** allow.everyone.if.no.acl.found */
+  readonly allowsUnlisted: boolean
+  image(): Pick<MetadataImage, 'offset' | 'acls'>
+  /** Told of each right that somebody wanted to use and has not. */
+  readonly refused?: (right: RefusedRight) => void
+}
+
+/** What one principal may do that asks from one host. Each call goes by the newest image. */
+export interface Rights {
+  readonly principal: Principal
+  /** As Java prints addresses. */
+  readonly host: string
+  /** Asked before something is done or refused: a refusal is logged. */
+  may(operation: Operation, type: ResourceType, name: string): boolean
+  /** Asked to choose what is shown, or where another right would do: nothing is logged. */
+  has(operation: Operation, type: ResourceType, name: string): boolean
+  /** On at least one resource of that type, whether or not there is one. */
+  mayAny(operation: Operation, type: ResourceType): boolean
+  /** All operations that are allowed there, as bits. */
+  operationsOn(type: ResourceType, name: string): number
+}
+
+export class Authorizer {
+  readonly #options: AuthorizerOptions
+  #rules = NOTHING_KNOWN
+  #source: MetadataImage['acls'] | undefined
+  readonly #ofConnections = new WeakMap<Connection, Rights>()
+
+  constructor(options: AuthorizerOptions) {
+    this.#options = options
+  }
+
+  /** Of the client at its other end. */
+  rightsOn(connection: Connection): Rights {
+    const known = this.#ofConnections.get(connection)
+    // A login changes who it is.
+    if (known?.principal === connection.principal) return known
+    const made = this.rightsOf(connection.principal, javaAddress(connection.socket.remote.host))
+    this.#ofConnections.set(connection, made)
+    return made
+  }
+
+  rightsOf(principal: Principal, host: string): Rights {
+    const name = nameOf(principal)
+    const isOwn = principal.type === HOST_PROGRAM.type
+    const isSuperUser = isOwn || this.#options.superUsers.has(name)
+    /** By topic: producers and consumers ask for the same ones again and again. */
+    const known = new Map<string, number>()
+    let rules = NOTHING_KNOWN
+    const operationsOn = (type: ResourceType, resource: string): number => {
+      if (isSuperUser) return EVERYTHING
+      const current = this.#current()
+      if (type !== 'TOPIC') return current.operationsOn({ name, host }, type, resource)
+      if (current !== rules) known.clear()
+      rules = current
+      const before = known.get(resource)
+      if (before !== undefined) return before
+      const operations = current.operationsOn({ name, host }, type, resource)
+      if (known.size >= MOST_KEPT) known.clear()
+      known.set(resource, operations)
+      return operations
+    }
+    const has: Rights['has'] = (operation, type, resource) =>
+      (operationsOn(type, resource) & (1 << OPERATIONS[operation])) !== 0
+    const { refused } = this.#options
+    return {
+      principal,
+      host,
+      has,
+      may(operation, type, resource) {
+        if (has(operation, type, resource)) return true
+        refused?.({ principal: name, host, operation, resourceType: IN_LOG[type], resource })
+        return false
+      },
+      mayAny: (operation, type) =>
+        // Kafka asks for a name that nobody has, which tells super users from others.
+        has(operation, type, 'hardcode') || this.#current().mayAny({ name, host }, operation, type),
+      operationsOn,
+    }
+  }
+
+  /** Compiled once for each image that brings other ACLs. */
+  #current(): Rules {
+    const { acls, offset } = this.#options.image()
+    // Before the first image nobody knows what is forbidden.
+    if (offset < 0) return NOTHING_KNOWN
+    if (acls !== this.#source) {
+      this.#rules = new Rules(acls.values(), this.#options.allowsUnlisted)
+      this.#source = acls
+    }
+    return this.#rules
+  }
+}
+
+type Acl = Pick<
+  ValueOf<'AccessControlEntryRecord'>,
+  | 'resourceType'
+  | 'resourceName'
+  | 'patternType'
+  | 'principal'
+  | 'host'
+  | 'operation'
+  | 'permissionType'
+>
+
+interface Asker {
+  readonly name: string
+  readonly host: string
+}
+
+/** What the ACLs of one principal on one pattern say to one host. */
+interface Rule {
+  readonly host: string
+  /** Where `host` names one. */
+  readonly network: AclNetwork | undefined
+  allowed: number
+  denied: number
+}
+
+/** The ACLs of one principal on resources of one type. */
+class Patterns {
+  readonly literal = new Map<string, Rule[]>()
+  readonly prefixed = new Map<string, Rule[]>()
+  /** Of the prefixes: so many look-ups find all that fit a name. */
+  readonly lengths = new Set<number>()
+
+  add(acl: Acl): void {
+    const isLiteral = acl.patternType === LITERAL
+    const patterns = isLiteral ? this.literal : this.prefixed
+    if (!isLiteral) this.lengths.add(acl.resourceName.length)
+    const rules = patterns.get(acl.resourceName) ?? []
+    patterns.set(acl.resourceName, rules)
+    let rule = rules.find(({ host }) => host === acl.host)
+    if (rule === undefined) {
+      rule = { host: acl.host, network: networkOf(acl.host), allowed: 0, denied: 0 }
+      rules.push(rule)
+    }
+    if (acl.permissionType === ALLOW) rule.allowed |= impliedBy(acl.operation)
+    else rule.denied |= acl.operation === OPERATION_ALL ? EVERYTHING : 1 << acl.operation
+  }
+
+  /** The rules of all patterns that fit the name. */
+  visit(name: string, visit: (rules: readonly Rule[]) => void): void {
+    const named = this.literal.get(name)
+    if (named !== undefined) visit(named)
+    const ofAll = name === WILDCARD ? undefined : this.literal.get(WILDCARD)
+    if (ofAll !== undefined) visit(ofAll)
+    for (const length of this.lengths) {
+      if (length > name.length) continue
+      const ofPrefix = this.prefixed.get(name.slice(0, length))
+      if (ofPrefix !== undefined) visit(ofPrefix)
+    }
+  }
+}
+
+/** All ACLs of one image, by resource type and principal. */
+class Rules {
+  readonly #byType = new Map<number, Map<string, Patterns>>()
+  /** Only kept where allow.everyone.if.no.acl.found asks for it: the ACLs of all principals. */
+  readonly #listed: Map<number, Patterns> | undefined
+
+  constructor(acls: Iterable<Acl>, allowsUnlisted: boolean) {
+    this.#listed = allowsUnlisted ? new Map() : undefined
+    for (const acl of acls) {
+      const ofType = entry(this.#byType, acl.resourceType, () => new Map<string, Patterns>())
+      entry(ofType, acl.principal, () => new Patterns()).add(acl)
+      if (this.#listed !== undefined) {
+        entry(this.#listed, acl.resourceType, () => new Patterns()).add(acl)
+      }
+    }
+  }
+
+  operationsOn(by: Asker, type: ResourceType, resource: string): number {
+    let allowed = 0
+    let denied = 0
+    for (const patterns of this.#patternsFor(by, type)) {
+      patterns.visit(resource, (rules) => {
+        for (const rule of rules) {
+          if (!isFrom(by.host, rule)) continue
+          allowed |= rule.allowed
+          denied |= rule.denied
+        }
+      })
+    }
+    if (this.#listed !== undefined && !this.#isListed(type, resource)) return EVERYTHING
+    return allowed & ~denied
+  }
+
+  mayAny(by: Asker, operation: Operation, type: ResourceType): boolean {
+    const allowed = new Patterns()
+    const denied = new Patterns()
+    const bit = 1 << OPERATIONS[operation]
+    for (const patterns of this.#patternsFor(by, type)) {
+      collect(patterns, (rule) => isFrom(by.host, rule) && (rule.allowed & bit) !== 0, allowed)
+      collect(patterns, (rule) => isFrom(by.host, rule) && (rule.denied & bit) !== 0, denied)
+    }
+    if (denied.literal.has(WILDCARD)) return false
+    if (allowed.literal.has(WILDCARD)) return true
+    const isOpen = (name: string): boolean => {
+      for (const length of denied.lengths) {
+        if (denied.prefixed.has(name.slice(0, length))) return false
+      }
+      return true
+    }
+    for (const name of allowed.literal.keys()) {
+      if (!denied.literal.has(name) && isOpen(name)) return true
+    }
+    return [...allowed.prefixed.keys()].some(isOpen)
+  }
+
+  #patternsFor(by: Asker, type: ResourceType): Patterns[] {
+    const ofType = this.#byType.get(RESOURCE_TYPES[type])
+    if (ofType === undefined) return []
+    return [ofType.get(by.name), ofType.get(EVERYONE)].filter((found) => found !== undefined)
+  }
+
+  #isListed(type: ResourceType, resource: string): boolean {
+    let isFound = false
+    this.#listed?.get(RESOURCE_TYPES[type])?.visit(resource, () => {
+      isFound = true
+    })
+    return isFound
+  }
+}
+
+const NOTHING_KNOWN = new Rules([], false)
+
+function collect(from: Patterns, fits: (rule: Rule) => boolean, into: Patterns): void {
+  for (const [name, rules] of from.literal) if (rules.some(fits)) into.literal.set(name, [])
+  for (const [name, rules] of from.prefixed) {
+    if (!rules.some(fits)) continue
+    into.prefixed.set(name, [])
+    into.lengths.add(name.length)
+  }
+}
+
+function isFrom(host: string, { host: wanted, network }: Rule): boolean {
+  if (wanted === WILDCARD || wanted === host) return true
+  return network !== undefined && isInNetwork(host, network)
+}
+
+function networkOf(host: string): AclNetwork | undefined {
+  const network = host.includes('/') ? aclNetwork(host) : undefined
+  return typeof network === 'string' ? undefined : network
+}
+
+/** The operations that an ALLOW of that code covers. */
+function impliedBy(operation: number): number {
+  const { READ, WRITE, DELETE, ALTER, DESCRIBE, ALTER_CONFIGS, DESCRIBE_CONFIGS } = OPERATIONS
+  if (operation === OPERATION_ALL) return EVERYTHING
+  const own = 1 << operation
+  if ([READ, WRITE, DELETE, ALTER].some((code) => code === operation)) return own | (1 << DESCRIBE)
+  return operation === ALTER_CONFIGS ? own | (1 << DESCRIBE_CONFIGS) : own
+}
+
+export function setOf(operations: readonly Operation[]): number {
+  return operations.reduce((bits, operation) => bits | (1 << OPERATIONS[operation]), 0)
+}
+
+export function nameOf({ type, name }: Principal): string {
+  return `${type}:${name}`
+}
+
+function entry<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+  const known = map.get(key)
+  if (known !== undefined) return known
+  const made = make()
+  map.set(key, made)
+  return made
+}

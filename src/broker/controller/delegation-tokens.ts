@@ -1,0 +1,286 @@
+// Delegation tokens (KIP-48, KIP-373): made, renewed and ended by requests, and removed when their
+// time is over. The log holds who owns a token and when it ends. Its secret is derived from its id
+// with delegation.token.secret.key, so whoever reads the log learns none.
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import type { Random } from '../../../base/random.ts'
+import { randomUuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Principal } from '../../net/session.ts'
+import { metadataVersionOf, supportsDelegationTokens } from './features.ts'
+import type {
+  CreateDelegationTokenRequest,
+  CreateDelegationTokenResponse,
+  ExpireDelegationTokenRequest,
+  ExpireDelegationTokenResponse,
+  RenewDelegationTokenRequest,
+  RenewDelegationTokenResponse,
+} from './messages.ts'
+import { type MetadataRecord, newRecord, type ValueOf } from './records.ts'
+import type { MetadataState } from './state.ts'
+
+export type DelegationToken = ValueOf<'DelegationTokenRecord'>
+
+export interface TokenRules {
+  /** delegation.token.secret.key; undefined: there are no tokens. */
+  readonly secretKey: string | undefined
+  readonly maxLifetimeMs: number
+  /** delegation.token.expiry.time.ms */
+  readonly renewMs: number
+  /** delegation.token.expiry.check.interval.ms */
+  readonly sweepMs: number
+}
+
+export const NO_TOKENS: TokenRules = {
+  secretKey: undefined,
+  maxLifetimeMs: 0,
+  renewMs: 0,
+  sweepMs: Infinity,
+}
+
+/** Who asks: a client, also where another broker passed its request on. */
+type Requested<Request> = Request & { readonly requester: Principal }
+
+type TokenCall =
+  | {
+      readonly kind: 'createDelegationToken'
+      readonly request: Requested<CreateDelegationTokenRequest>
+    }
+  | {
+      readonly kind: 'renewDelegationToken'
+      readonly request: Requested<RenewDelegationTokenRequest>
+    }
+  | {
+      readonly kind: 'expireDelegationToken'
+      readonly request: Requested<ExpireDelegationTokenRequest>
+    }
+
+interface By {
+  readonly rules: TokenRules
+  /** Wall time. */
+  readonly now: number
+  readonly random: Random
+}
+
+interface Decided<Reply> {
+  readonly records: readonly MetadataRecord[]
+  readonly reply: Reply
+}
+
+/** What its holder proves to know; in base64 it is the password of a login with the token. */
+export function tokenHmac(tokenId: string, secretKey: string): Buffer {
+  return createHmac('sha512', secretKey).update(tokenId).digest()
+}
+
+export function principalText({ type, name }: Principal): string {
+  return `${type}:${name}`
+}
+
+/** Names may hold colons. */
+export function principalOf(text: string): Principal {
+  const colon = text.indexOf(':')
+  return { type: text.slice(0, colon), name: text.slice(colon + 1) }
+}
+
+/** The owner that a request names, or else who asks. */
+export function askedOwner(
+  { ownerPrincipalType, ownerPrincipalName }: CreateDelegationTokenRequest,
+  requester: Principal,
+): Principal {
+  if (ownerPrincipalName === null || ownerPrincipalName === '') return requester
+  return { type: ownerPrincipalType ?? '', name: ownerPrincipalName }
+}
+
+export function changeTokens(
+  state: MetadataState,
+  { kind, request }: TokenCall,
+  by: By,
+): Decided<
+  CreateDelegationTokenResponse | RenewDelegationTokenResponse | ExpireDelegationTokenResponse
+> {
+  switch (kind) {
+    case 'createDelegationToken':
+      return create(state, request, by)
+    case 'renewDelegationToken':
+      return renew(state, request, by)
+    case 'expireDelegationToken':
+      return expire(state, request, by)
+  }
+}
+
+const NO_BYTES = Buffer.alloc(0)
+
+function create(
+  state: MetadataState,
+  request: Requested<CreateDelegationTokenRequest>,
+  { rules, now, random }: By,
+): Decided<CreateDelegationTokenResponse> {
+  const { requester, renewers } = request
+  const owner = askedOwner(request, requester)
+  const named = {
+    throttleTimeMs: 0,
+    principalType: owner.type,
+    principalName: owner.name,
+    tokenRequesterPrincipalType: requester.type,
+    tokenRequesterPrincipalName: requester.name,
+  }
+  const refused = (errorCode: number): Decided<CreateDelegationTokenResponse> => {
+    const none = { issueTimestampMs: 0, expiryTimestampMs: 0, maxTimestampMs: 0, tokenId: '' }
+    return { records: [], reply: { ...named, ...none, errorCode, hmac: NO_BYTES } }
+  }
+  const { secretKey } = rules
+  if (secretKey === undefined) return refused(errors.DELEGATION_TOKEN_AUTH_DISABLED)
+  if (!supportsDelegationTokens(metadataVersionOf(state))) {
+    return refused(errors.UNSUPPORTED_VERSION)
+  }
+  if (renewers.some(({ principalType }) => principalType !== 'User')) {
+    return refused(errors.INVALID_PRINCIPAL_TYPE)
+  }
+  const maxTimestamp = later(now, shorter(rules.maxLifetimeMs, request.maxLifetimeMs))
+  const expirationTimestamp = Math.min(maxTimestamp, later(now, rules.renewMs))
+  const tokenId = randomUuid(random)
+  const token = {
+    owner: principalText(owner),
+    requester: principalText(requester),
+    renewers: renewers.map(({ principalType: type, principalName: name }) =>
+      principalText({ type, name }),
+    ),
+    issueTimestamp: now,
+    maxTimestamp,
+    expirationTimestamp,
+    tokenId,
+  }
+  const reply = {
+    ...named,
+    errorCode: errors.NONE,
+    issueTimestampMs: now,
+    expiryTimestampMs: expirationTimestamp,
+    maxTimestampMs: maxTimestamp,
+    tokenId,
+    hmac: tokenHmac(tokenId, secretKey),
+  }
+  return { records: [newRecord('DelegationTokenRecord', 0, token)], reply }
+}
+
+function renew(
+  state: MetadataState,
+  request: Requested<RenewDelegationTokenRequest>,
+  { rules, now }: By,
+): Decided<RenewDelegationTokenResponse> {
+  const token = findToken(state, request, rules)
+  if (typeof token === 'number') return refusedChange(token)
+  if (isOver(token, now)) return refusedChange(errors.DELEGATION_TOKEN_EXPIRED)
+  if (!mayChange(token, request.requester)) {
+    return refusedChange(errors.DELEGATION_TOKEN_OWNER_MISMATCH)
+  }
+  return endingAt(token, later(now, shorter(rules.renewMs, request.renewPeriodMs)))
+}
+
+function expire(
+  state: MetadataState,
+  request: Requested<ExpireDelegationTokenRequest>,
+  { rules, now }: By,
+): Decided<ExpireDelegationTokenResponse> {
+  const token = findToken(state, request, rules)
+  if (typeof token === 'number') return refusedChange(token)
+  if (!mayChange(token, request.requester)) {
+    return refusedChange(errors.DELEGATION_TOKEN_OWNER_MISMATCH)
+  }
+  if (request.expiryTimePeriodMs < 0) {
+    const reply = { throttleTimeMs: 0, errorCode: errors.NONE, expiryTimestampMs: now }
+    return { records: [removal(token)], reply }
+  }
+  if (isOver(token, now)) return refusedChange(errors.DELEGATION_TOKEN_EXPIRED)
+  return endingAt(token, later(now, request.expiryTimePeriodMs))
+}
+
+/** The timer of the sweep. */
+export const TOKEN_SWEEP = 'expired delegation tokens'
+/** In one batch of records; the rest follows at once. */
+const MOST_REMOVALS = 1000
+const NEXT_BATCH_MS = 10
+
+export function nextSweep({ secretKey, sweepMs }: TokenRules, monotonic: number): SweepTimer[] {
+  return secretKey === undefined ? [] : [sweepAt(monotonic + sweepMs)]
+}
+
+/** Removes what is over, and says when to come again. */
+export function sweepTokens(
+  { delegationTokens }: MetadataState,
+  rules: TokenRules,
+  { now, monotonic }: { readonly now: number; readonly monotonic: number },
+): { readonly records: readonly MetadataRecord[]; readonly effects: readonly SweepTimer[] } {
+  const records: MetadataRecord[] = []
+  for (const token of delegationTokens.values()) {
+    if (isOver(token, now)) records.push(removal(token))
+    if (records.length < MOST_REMOVALS) continue
+    return { records, effects: [sweepAt(monotonic + NEXT_BATCH_MS)] }
+  }
+  return { records, effects: nextSweep(rules, monotonic) }
+}
+
+interface SweepTimer {
+  readonly kind: 'timer'
+  readonly key: string
+  readonly at: number
+}
+
+function sweepAt(at: number): SweepTimer {
+  return { kind: 'timer', key: TOKEN_SWEEP, at }
+}
+
+/** An error code where there is none. Every token is compared, whichever fits: how long the answer
+ * takes tells nothing of their secrets. */
+function findToken(
+  state: MetadataState,
+  { hmac }: { readonly hmac: Uint8Array },
+  { secretKey }: TokenRules,
+): DelegationToken | number {
+  if (secretKey === undefined) return errors.DELEGATION_TOKEN_AUTH_DISABLED
+  if (!supportsDelegationTokens(metadataVersionOf(state))) return errors.UNSUPPORTED_VERSION
+  let found: DelegationToken | undefined
+  for (const token of state.delegationTokens.values()) {
+    const own = tokenHmac(token.tokenId, secretKey)
+    if (own.length === hmac.length && timingSafeEqual(own, hmac)) found = token
+  }
+  return found ?? errors.DELEGATION_TOKEN_NOT_FOUND
+}
+
+/** Who asked for a token in the name of another one may not change it. */
+function mayChange({ owner, renewers }: DelegationToken, requester: Principal): boolean {
+  const text = principalText(requester)
+  return owner === text || renewers.includes(text)
+}
+
+function isOver(token: DelegationToken, now: number): boolean {
+  return token.maxTimestamp < now || token.expirationTimestamp < now
+}
+
+function endingAt(
+  token: DelegationToken,
+  wished: number,
+): Decided<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
+  const expirationTimestamp = Math.min(token.maxTimestamp, wished)
+  return {
+    records: [newRecord('DelegationTokenRecord', 0, { ...token, expirationTimestamp })],
+    reply: { throttleTimeMs: 0, errorCode: errors.NONE, expiryTimestampMs: expirationTimestamp },
+  }
+}
+
+function refusedChange(
+  errorCode: number,
+): Decided<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
+  return { records: [], reply: { throttleTimeMs: 0, errorCode, expiryTimestampMs: 0 } }
+}
+
+function removal({ tokenId }: DelegationToken): MetadataRecord {
+  return newRecord('RemoveDelegationTokenRecord', 0, { tokenId })
+}
+
+/** `asked` counts only where it is positive. */
+function shorter(longestMs: number, asked: number): number {
+  return asked > 0 ? Math.min(longestMs, asked) : longestMs
+}
+
+function later(now: number, ms: number): number {
+  return Math.min(now + ms, Number.MAX_SAFE_INTEGER)
+}

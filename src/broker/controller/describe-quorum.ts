@@ -1,0 +1,149 @@
+// DescribeQuorum (KIP-642, 836, 853): who leads the metadata log and how far each voter is.
+import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import type { Voter, VoterEndpoint } from '../raft/control-records.ts'
+import type { RaftStatus } from '../raft/driver.ts'
+import type { Progress } from '../raft/progress.ts'
+
+export type DescribeQuorumRequest = RequestOf<typeof DescribeQuorum>
+export type DescribeQuorumResponse = ResponseOf<typeof DescribeQuorum>
+
+const TOPIC = '__cluster_metadata'
+/** A node without a vote that has not fetched for so long is gone, as with Apache Kafka. */
+const OBSERVER_SESSION_MS = 300_000
+
+export interface QuorumView {
+  readonly status: RaftStatus
+  readonly nodeId: number
+  /** From kraft.version 1 on. */
+  readonly voters: readonly Voter[] | undefined
+  /** Where the controller of a voter listens, where the log does not say it. */
+  readonly endpointsOf: (voterId: number) => readonly VoterEndpoint[]
+  /** Wall time in milliseconds. */
+  readonly now: number
+  /** Monotonic time in milliseconds. */
+  readonly monotonic: number
+}
+
+export function describeQuorum(
+  request: DescribeQuorumRequest,
+  view: QuorumView,
+): DescribeQuorumResponse {
+  const known = asksForMetadata(request)
+  const isLeader = view.status.leaderId === view.nodeId
+  const topics = request.topics.map(({ topicName, partitions }) => ({
+    topicName,
+    partitions: partitions.map(({ partitionIndex }) =>
+      known && isLeader
+        ? described(partitionIndex, view)
+        : refused(partitionIndex, known ? NOT_LEADER : UNKNOWN),
+    ),
+  }))
+  const nodes = known && isLeader ? nodesOf(view) : []
+  return { errorCode: 0, errorMessage: '', topics, nodes }
+}
+
+function asksForMetadata({ topics }: DescribeQuorumRequest): boolean {
+  const [topic] = topics
+  if (topics.length !== 1 || topic?.topicName !== TOPIC) return false
+  return topic.partitions.length === 1 && topic.partitions[0]!.partitionIndex === 0
+}
+
+type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number]
+
+type ReplicaState = Partition['currentVoters'][number]
+
+function described(partitionIndex: number, view: QuorumView): Partition {
+  const { status, monotonic } = view
+  const { peers, voterIds } = status
+  const observers = [...peers].filter(([id, { directoryId, fetchedAt }]) => {
+    const isOther = !voterIds.includes(id) || isOtherDisk(view, id, directoryId)
+    return isOther && monotonic - fetchedAt < OBSERVER_SESSION_MS
+  })
+  return {
+    partitionIndex,
+    errorCode: 0,
+    errorMessage: '',
+    leaderId: status.leaderId,
+    leaderEpoch: status.leaderEpoch,
+    highWatermark: status.highWatermark,
+    currentVoters: voterIds.map((id) => voterState(id, view)),
+    observers: observers.map(([id, progress]) => {
+      return replicaState({ id, directoryId: progress.directoryId, progress }, view)
+    }),
+  }
+}
+
+/** A voter whose disk was replaced fetches as an observer. */
+function isOtherDisk({ voters }: QuorumView, id: number, directoryId: Uuid | undefined): boolean {
+  const voter = voters?.find(({ voterId }) => voterId === id)
+  return voter !== undefined && voter.voterDirectoryId !== directoryId
+}
+
+function voterState(id: number, view: QuorumView): ReplicaState {
+  const progress = view.status.peers.get(id)
+  const isOther = progress !== undefined && isOtherDisk(view, id, progress.directoryId)
+  const directoryId = view.voters?.find(({ voterId }) => voterId === id)?.voterDirectoryId
+  return replicaState({ id, directoryId, progress: isOther ? undefined : progress }, view)
+}
+
+/** How far that node is with the log, as its fetches told the leader. */
+function replicaState(
+  replica: {
+    readonly id: number
+    readonly directoryId: Uuid | undefined
+    readonly progress: Progress | undefined
+  },
+  { status, nodeId, now, monotonic }: QuorumView,
+): ReplicaState {
+  const { id: replicaId, directoryId = ZERO_UUID, progress } = replica
+  const wallTime = (at: number): number =>
+    at === -Infinity ? -1 : now - Math.round(monotonic - at)
+  const isOwn = replicaId === nodeId
+  return {
+    replicaId,
+    replicaDirectoryId: directoryId,
+    logEndOffset: isOwn ? status.logEndOffset : (progress?.endOffset ?? -1),
+    lastFetchTimestamp: isOwn ? now : wallTime(progress?.fetchedAt ?? -Infinity),
+    lastCaughtUpTimestamp: isOwn ? now : wallTime(progress?.caughtUpAt ?? -Infinity),
+  }
+}
+
+type Refusal = Pick<Partition, 'errorCode' | 'errorMessage'>
+
+const UNKNOWN: Refusal = {
+  errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
+  errorMessage: 'This server does not host this topic-partition.',
+}
+const NOT_LEADER: Refusal = {
+  errorCode: errors.NOT_LEADER_OR_FOLLOWER,
+  errorMessage:
+    'For requests intended only for the leader, this error indicates that the broker is not the ' +
+    'current leader. For requests intended for any replica, this error indicates that the broker ' +
+    'is not a replica of the topic partition.',
+}
+
+function refused(partitionIndex: number, refusal: Refusal): Partition {
+  const nothing = {
+    leaderId: 0,
+    leaderEpoch: 0,
+    highWatermark: 0,
+    currentVoters: [],
+    observers: [],
+  }
+  return { partitionIndex, ...refusal, ...nothing }
+}
+
+/** The quorum is led by another node than the one that was asked. */
+export function isNotLeader({ topics }: DescribeQuorumResponse): boolean {
+  return topics[0]?.partitions[0]?.errorCode === errors.NOT_LEADER_OR_FOLLOWER
+}
+
+function nodesOf({ status, voters, endpointsOf }: QuorumView): DescribeQuorumResponse['nodes'] {
+  return status.voterIds.map((nodeId) => ({
+    nodeId,
+    listeners: voters?.find(({ voterId }) => voterId === nodeId)?.endpoints ?? endpointsOf(nodeId),
+  }))
+}

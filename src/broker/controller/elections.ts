@@ -1,0 +1,114 @@
+// Elections without a broker that comes or goes: ElectLeaders (KIP-460), the return of leaderships
+// to the preferred replicas, and unclean elections for partitions that had no leader for a while.
+import { errors } from '../../../protocol/errors.ts'
+import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
+import type { PartitionImage } from './image.ts'
+import type { ElectLeadersRequest, ElectLeadersResponse } from './messages.ts'
+import { electionOf, NO_LEADER, partitionChange } from './partition-change.ts'
+import type { MetadataRecord } from './records.ts'
+import type { MetadataState } from './state.ts'
+import type { ConfigValidators } from './validators.ts'
+
+export const PREFERRED = 0
+export const UNCLEAN = 1
+
+/** One batch of records; the rest follows in the next pass. */
+export const MOST_ELECTIONS = 1000
+
+export function electLeaders(
+  state: MetadataState,
+  { topicPartitions, electionType }: ElectLeadersRequest,
+): { readonly records: readonly MetadataRecord[]; readonly reply: ElectLeadersResponse } {
+  const records: MetadataRecord[] = []
+  const elected = (topic: string, partitionId: number) => {
+    const outcome = elect(state, { topic, partitionId, electionType })
+    if ('record' in outcome) records.push(outcome.record)
+    const { code, message } = 'error' in outcome ? outcome.error : NO_ERROR
+    return { partitionId, errorCode: code, errorMessage: message }
+  }
+  // Of all partitions only those are told that an election was needed for.
+  const replicaElectionResults =
+    topicPartitions === null
+      ? Array.from(state.topicsByName.values(), ({ name: topic, partitions }) => ({
+          topic,
+          partitionResult: partitions
+            .map(({ index }) => elected(topic, index))
+            .filter(({ errorCode }) => errorCode !== errors.ELECTION_NOT_NEEDED),
+        }))
+      : topicPartitions.map(({ topic, partitions }) => ({
+          topic,
+          partitionResult: partitions.map((index) => elected(topic, index)),
+        }))
+  const reply = { throttleTimeMs: 0, errorCode: errors.NONE, replicaElectionResults }
+  return { records, reply }
+}
+
+function elect(
+  state: MetadataState,
+  asked: { readonly topic: string; readonly partitionId: number; readonly electionType: number },
+): { readonly record: MetadataRecord } | { readonly error: ApiError } {
+  const { topic: name, partitionId } = asked
+  const topic = state.topicsByName.get(name)
+  const partition = topic?.partitions[partitionId]
+  if (partition === undefined) {
+    const what = topic === undefined ? `topic as ${name}` : `partition as ${name}-${partitionId}`
+    return { error: apiError(errors.UNKNOWN_TOPIC_OR_PARTITION, `No such ${what}`) }
+  }
+  const isUnclean = asked.electionType === UNCLEAN
+  const isLed = isUnclean ? partition.leader !== NO_LEADER : isLedByPreferred(partition)
+  if (isLed) return { error: NOT_NEEDED }
+  const election = isUnclean ? 'unclean' : 'preferred'
+  const record = partitionChange(state, partition, { election })
+  if (record !== undefined) return { record }
+  return { error: isUnclean ? NOBODY_ELIGIBLE : PREFERRED_AWAY }
+}
+
+const NOT_NEEDED = apiError(
+  errors.ELECTION_NOT_NEEDED,
+  'Leader election not needed for topic partition.',
+)
+const PREFERRED_AWAY = apiError(
+  errors.PREFERRED_LEADER_NOT_AVAILABLE,
+  'The preferred leader was not available.',
+)
+const NOBODY_ELIGIBLE = apiError(
+  errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+  'Eligible topic partition leaders are not available.',
+)
+
+function isLedByPreferred({ leader, replicas }: PartitionImage): boolean {
+  return leader === replicas[0]
+}
+
+/** Leaderships that go back to where each topic has them by its assignment. */
+export function balanceLeaders(state: MetadataState): MetadataRecord[] {
+  return electWhere(state, (partition) => (isLedByPreferred(partition) ? undefined : 'preferred'))
+}
+
+/** Leaders for partitions without one, where their topic allows unclean elections by now. */
+export function electUncleanLeaders(
+  state: MetadataState,
+  validators: ConfigValidators,
+): MetadataRecord[] {
+  return electWhere(state, ({ leader }, topic) => {
+    const election = leader === NO_LEADER ? electionOf(state, topic, validators) : undefined
+    return election === 'unclean' ? election : undefined
+  })
+}
+
+function electWhere(
+  state: MetadataState,
+  electionFor: (partition: PartitionImage, topic: string) => 'preferred' | 'unclean' | undefined,
+): MetadataRecord[] {
+  const records: MetadataRecord[] = []
+  for (const { name, partitions } of state.topicsById.values()) {
+    for (const partition of partitions) {
+      if (records.length === MOST_ELECTIONS) return records
+      const election = electionFor(partition, name)
+      if (election === undefined) continue
+      const record = partitionChange(state, partition, { election })
+      if (record !== undefined) records.push(record)
+    }
+  }
+  return records
+}

@@ -1,0 +1,102 @@
+// What a broker passes on to the active controller for a client: the request inside of an Envelope
+// (KIP-590), with the name of the client and its address, so that the controller checks its rights
+// and not the broker's. Both sides of it: enclosing and opening.
+import { Envelope } from '../../../protocol/api/58-envelope.ts'
+import { apiByKey } from '../../../protocol/api/index.ts'
+import { decode, encode, reader, writer } from '../../../protocol/schema/codec.ts'
+import type { Api, RequestDraft, RequestOf } from '../../../protocol/schema/message.ts'
+import { DefaultPrincipalData } from '../../../protocol/state/blobs.ts'
+import {
+  readRequestHeader,
+  readResponseHeader,
+  type RequestHead,
+  responseHeaderVersion,
+  writeRequestHeader,
+  writeResponseHeader,
+} from '../../../protocol/wire/header.ts'
+import { Reader } from '../../../protocol/wire/reader.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
+import { addressBytes, addressOf } from '../../net/java-address.ts'
+import type { Principal } from '../../net/session.ts'
+
+/** For whom a broker asks. */
+export interface Client {
+  readonly principal: Principal
+  /** As Java prints addresses. */
+  readonly host: string
+  readonly clientId: string | null
+}
+
+/** A request in the version of the client. */
+export interface Enclosed {
+  readonly api: Api
+  readonly version: number
+  readonly request: unknown
+}
+
+const PRINCIPAL_VERSION = 0
+/** Nobody else reads it: the Envelope has a number of its own. */
+const CORRELATION_ID = 0
+
+export function enclose(
+  { api, version, request }: Enclosed,
+  { principal, host, clientId }: Client,
+): RequestDraft<typeof Envelope> {
+  const target = new Writer(1024)
+  const head = { apiKey: api.key, apiVersion: version, correlationId: CORRELATION_ID, clientId }
+  writeRequestHeader(target, head)
+  // The decoded request is a draft of the same message.
+  writer(api.request, version)(target, request as never)
+  const { type, name, isTokenAuthenticated: tokenAuthenticated = false } = principal
+  const named = encode(DefaultPrincipalData, PRINCIPAL_VERSION, { type, name, tokenAuthenticated })
+  return {
+    requestData: target.toBuffer(),
+    requestPrincipal: Buffer.concat([Buffer.of(0, PRINCIPAL_VERSION), named]),
+    clientHostAddress: addressBytes(host),
+  }
+}
+
+/** Throws MalformedFrame. */
+export function openReply({ api, version }: Omit<Enclosed, 'request'>, bytes: Uint8Array): unknown {
+  const source = new Reader(bytes)
+  readResponseHeader(source, responseHeaderVersion(api.key, version))
+  const reply: unknown = reader(api.response, version)(source)
+  source.expectEnd(api.name)
+  return reply
+}
+
+export interface Opened {
+  readonly head: RequestHead
+  readonly client: Client
+  /** Reads the request; throws MalformedFrame. */
+  body(): unknown
+}
+
+/** Throws MalformedFrame, or gives undefined for an address that is none. */
+export function openRequest(envelope: RequestOf<typeof Envelope>): Opened | undefined {
+  const { requestData, requestPrincipal, clientHostAddress } = envelope
+  const host = addressOf(clientHostAddress)
+  if (host === undefined || requestPrincipal === null) return undefined
+  const head = readRequestHeader(requestData, 0, requestData.length)
+  const named = decode(DefaultPrincipalData, PRINCIPAL_VERSION, requestPrincipal, 2)
+  const { type, name, tokenAuthenticated: isTokenAuthenticated } = named
+  return {
+    head,
+    client: { principal: { type, name, isTokenAuthenticated }, host, clientId: head.clientId },
+    body() {
+      const { request } = apiByKey(head.apiKey)!
+      return reader(request, head.apiVersion)(new Reader(requestData, head.bodyStart))
+    },
+  }
+}
+
+export function encloseReply(
+  { api, version }: Omit<Enclosed, 'request'>,
+  correlationId: number,
+  reply: unknown,
+): Uint8Array {
+  const target = new Writer(1024)
+  writeResponseHeader(target, responseHeaderVersion(api.key, version), correlationId)
+  writer(api.response, version)(target, reply as never)
+  return target.toBuffer()
+}

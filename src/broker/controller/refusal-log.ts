@@ -1,0 +1,56 @@
+// The lines about rights that a client lacked, in the words of Apache Kafka's
+// kafka.authorizer.logger. Clients repeat what was refused, and choose what they ask for: a line is
+// written once in a minute, and so many lines at most.
+import type { Clock } from '../../../base/clock.ts'
+
+export interface RefusedRight {
+  /** As `type:name`. */
+  readonly principal: string
+  readonly host: string
+  readonly operation: string
+  /** `Topic`, `Group`, ... */
+  readonly resourceType: string
+  readonly resource: string
+}
+
+const WINDOW_MS = 60_000
+const LINES_PER_WINDOW = 100
+/** Topic names have at most 249 characters; other names may have 32,767. */
+const LONGEST_NAME = 249
+
+export class RefusalLog {
+  readonly #clock: Clock
+  readonly #write: (line: string) => void
+  readonly #written = new Set<string>()
+  #until = -Infinity
+
+  constructor(clock: Clock, write: (line: string) => void) {
+    this.#clock = clock
+    this.#write = write
+  }
+
+  refused(right: RefusedRight): void {
+    const now = this.#clock.monotonic()
+    if (now >= this.#until) {
+      this.#written.clear()
+      this.#until = now + WINDOW_MS
+    }
+    if (this.#written.size >= LINES_PER_WINDOW) return
+    const line = lineOf(right)
+    if (this.#written.has(line)) return
+    this.#written.add(line)
+    const isLast = this.#written.size === LINES_PER_WINDOW
+    this.#write(isLast ? `${line} (further ones are left out for up to a minute)` : line)
+  }
+}
+
+function lineOf({ principal, host, operation, resourceType, resource }: RefusedRight): string {
+  return (
+    `Principal = ${shortened(principal)} is Denied operation = ${operation} from host = ${host} ` +
+    `on resource = ${resourceType}:LITERAL:${shortened(resource)}`
+  )
+}
+
+function shortened(name: string): string {
+  return name.length <= LONGEST_NAME ? name : `${name.slice(0, LONGEST_NAME)}...`
+}

@@ -1,0 +1,273 @@
+// The active controller where that is another node: passes requests on to it over a connection,
+// finds it again after an election, and tries again while there is time. What a request means is
+// unknown here; a request that the old controller may have carried out is sent once more, as Apache
+// Kafka's brokers do.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
+import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
+import { RenewDelegationToken } from '../../../protocol/api/39-renew-delegation-token.ts'
+import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
+import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
+import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
+import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
+import { AlterPartition } from '../../../protocol/api/56-alter-partition.ts'
+import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import { Envelope } from '../../../protocol/api/58-envelope.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { BrokerRegistration } from '../../../protocol/api/62-broker-registration.ts'
+import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
+import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
+import { UnregisterController } from '../../../protocol/api/94-unregister-controller.ts'
+import { ControllerRegistration } from '../../../protocol/api/70-controller-registration.ts'
+import { AllocateProducerIds } from '../../../protocol/api/67-allocate-producer-ids.ts'
+import { AssignReplicasToDirs } from '../../../protocol/api/73-assign-replicas-to-dirs.ts'
+import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
+import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Api, RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+import type { Link, LinkCall } from '../../link/link.ts'
+import type { ControllerCalls } from './controller.ts'
+import {
+  type DescribeQuorumRequest,
+  type DescribeQuorumResponse,
+  isNotLeader,
+} from './describe-quorum.ts'
+import { type Client, enclose, type Enclosed, openReply } from './envelope.ts'
+
+/** About the quorum itself. */
+export interface QuorumCalls {
+  describeQuorum: [DescribeQuorumRequest, DescribeQuorumResponse]
+  addRaftVoter: [RequestOf<typeof AddRaftVoter>, ResponseOf<typeof AddRaftVoter>]
+  removeRaftVoter: [RequestOf<typeof RemoveRaftVoter>, ResponseOf<typeof RemoveRaftVoter>]
+}
+
+/** What only the leader of the quorum answers. */
+type LeaderCalls = ControllerCalls & QuorumCalls
+
+type CallKind = keyof LeaderCalls
+type RequestTo<Kind extends CallKind> = LeaderCalls[Kind][0]
+type ReplyTo<Kind extends CallKind> = LeaderCalls[Kind][1]
+
+const APIS: { readonly [Kind in CallKind]: Api } = {
+  describeQuorum: DescribeQuorum,
+  addRaftVoter: AddRaftVoter,
+  removeRaftVoter: RemoveRaftVoter,
+  registerController: ControllerRegistration,
+  createTopics: CreateTopics,
+  deleteTopics: DeleteTopics,
+  createPartitions: CreatePartitions,
+  createAcls: CreateAcls,
+  deleteAcls: DeleteAcls,
+  alterConfigs: AlterConfigs,
+  incrementalAlterConfigs: IncrementalAlterConfigs,
+  allocateProducerIds: AllocateProducerIds,
+  updateFeatures: UpdateFeatures,
+  registerBroker: BrokerRegistration,
+  brokerHeartbeat: BrokerHeartbeat,
+  alterPartition: AlterPartition,
+  assignReplicasToDirs: AssignReplicasToDirs,
+  unregisterBroker: UnregisterBroker,
+  unregisterController: UnregisterController,
+  alterClientQuotas: AlterClientQuotas,
+  alterUserScramCredentials: AlterUserScramCredentials,
+  createDelegationToken: CreateDelegationToken,
+  renewDelegationToken: RenewDelegationToken,
+  expireDelegationToken: ExpireDelegationToken,
+  electLeaders: ElectLeaders,
+  alterPartitionReassignments: AlterPartitionReassignments,
+  listPartitionReassignments: ListPartitionReassignments,
+}
+
+export interface RemoteControllerOptions {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  /** Node id of the active controller as far as this node knows, -1 while it does not. */
+  leaderId(): number
+  /** A new connection to the controller of that node. */
+  connect(controllerId: number, lost?: () => void): Link
+  /** The controller may not know that this process lives: there is a new one, or the connection for
+   * heartbeats is gone. */
+  heartbeatsLost(): void
+  readonly retryBackoffMs: number
+  /** For requests that do not say how long they may take. */
+  readonly timeoutMs: number
+  readonly maxOpenRequests: number
+}
+
+/** A client's request goes on in its own `version`, because later ones lack some of the fields;
+ * with `client` in an Envelope. The time that it has counts from `askedAt` (monotonic). */
+interface Origin {
+  readonly version?: number | undefined
+  readonly client?: Client | undefined
+  readonly askedAt?: number
+}
+
+type Answer<Reply> = (reply: Reply | { readonly refused: number }) => void
+
+export class RemoteController {
+  readonly #options: RemoteControllerOptions
+  /** By purpose and node: on one connection requests are answered in order. */
+  readonly #links = new Map<string, Link>()
+  /** The active controller when it last changed; -1 before the first. */
+  #leaderId = -1
+  #open = 0
+  #isClosed = false
+
+  constructor(options: RemoteControllerOptions) {
+    this.#options = options
+  }
+
+  /** `answer` is called once: with the reply, NOT_CONTROLLER when none was found in time, or
+   * UNKNOWN_SERVER_ERROR where a controller takes no requests of clients from this node. */
+  call<Kind extends CallKind>(
+    kind: Kind,
+    request: RequestTo<Kind>,
+    answer: Answer<ReplyTo<Kind>>,
+    { version, client, askedAt }: Origin = {},
+  ): void {
+    const { clock, maxOpenRequests } = this.#options
+    if (this.#open >= maxOpenRequests) return answer({ refused: errors.REQUEST_TIMED_OUT })
+    this.#open++
+    const asked = 'timeoutMs' in request ? request.timeoutMs : this.#options.timeoutMs
+    const done: Answer<ReplyTo<Kind>> = (reply) => {
+      this.#open--
+      answer(reply)
+    }
+    const until = (askedAt ?? clock.monotonic()) + asked
+    this.#attempt({ kind, request, version, client, until }, done)
+  }
+
+  /** One attempt, over the connection that nothing else holds up. */
+  heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>) {
+    const leaderId = this.#options.leaderId()
+    if (leaderId < 0) {
+      this.#options.clock.endOfTurn(() => answer({ refused: errors.NOT_CONTROLLER }))
+      return
+    }
+    const link = this.#linkTo(leaderId, 'heartbeats')
+    link.call({ api: BrokerHeartbeat, draft: () => request, isKept: true }, (result) => {
+      if ('reply' in result) answer(result.reply)
+      else answer({ refused: errors.NOT_CONTROLLER })
+    })
+  }
+
+  /** The former controller may stand still with its connections open: what waits for its answers
+   * goes to the new one. That notices the end of this process by its connection, so it gets one
+   * now. */
+  leaderChanged(): void {
+    const leaderId = this.#options.leaderId()
+    if (leaderId < 0 || leaderId === this.#leaderId || this.#isClosed) return
+    this.#leaderId = leaderId
+    for (const [key, link] of this.#links) {
+      if (key !== keyOf(leaderId, 'requests') && key !== keyOf(leaderId, 'heartbeats')) {
+        link.close(false)
+      }
+    }
+    this.#options.heartbeatsLost()
+  }
+
+  /** Nothing is tried again from now on. */
+  close(): void {
+    this.#isClosed = true
+    for (const link of this.#links.values()) link.close()
+  }
+
+  #linkTo(controllerId: number, purpose: Purpose): Link {
+    const key = keyOf(controllerId, purpose)
+    const lost = (): void => {
+      if (!this.#isClosed) this.#options.heartbeatsLost()
+    }
+    const link =
+      this.#links.get(key) ??
+      this.#options.connect(controllerId, purpose === 'heartbeats' ? lost : undefined)
+    this.#links.set(key, link)
+    return link
+  }
+
+  #attempt<Kind extends CallKind>(
+    ask: {
+      readonly kind: Kind
+      readonly request: RequestTo<Kind>
+      readonly version: number | undefined
+      readonly client: Client | undefined
+      readonly until: number
+    },
+    answer: Answer<ReplyTo<Kind>>,
+  ): void {
+    const { clock, deadlines, retryBackoffMs } = this.#options
+    const again = (): void => {
+      const at = clock.monotonic() + retryBackoffMs
+      if (this.#isClosed || at >= ask.until) answer({ refused: errors.NOT_CONTROLLER })
+      else deadlines.set(at, () => this.#attempt(ask, answer))
+    }
+    const leaderId = this.#options.leaderId()
+    if (leaderId < 0 || this.#isClosed) return again()
+    const link = this.#linkTo(leaderId, 'requests')
+    const timeoutMs = Math.max(1, ask.until - clock.monotonic())
+    const replied = (reply: ReplyTo<Kind> | undefined): void => {
+      if (reply === undefined || isFromOther(reply)) again()
+      else answer(reply)
+    }
+    const { client, request, version } = ask
+    const api = APIS[ask.kind]
+    if (client !== undefined) {
+      const enclosed = { api, version: version ?? api.versions.max, request }
+      const call: LinkCall<
+        (typeof Envelope)['request']['fields'],
+        (typeof Envelope)['response']['fields']
+      > = {
+        api: Envelope,
+        draft: () => enclose(enclosed, client),
+        timeoutMs,
+        isKept: true,
+      }
+      link.call(call, (result) => {
+        if (!('reply' in result)) return again()
+        const { errorCode, responseData } = result.reply
+        if (errorCode === errors.NOT_CONTROLLER) return again()
+        const reply = responseData === null ? undefined : opened(enclosed, responseData)
+        if (reply === undefined) answer({ refused: errors.UNKNOWN_SERVER_ERROR })
+        else replied(reply as ReplyTo<Kind>)
+      })
+      return
+    }
+    // The decoded request is a draft of the same message.
+    const draft = () => request as never
+    link.call({ api, draft, newest: version, timeoutMs, isKept: true }, (result) => {
+      replied('reply' in result ? (result.reply as ReplyTo<Kind>) : undefined)
+    })
+  }
+}
+
+function opened(enclosed: Omit<Enclosed, 'request'>, bytes: Uint8Array): unknown {
+  try {
+    return openReply(enclosed, bytes)
+  } catch (error) {
+    if (error instanceof MalformedFrame) return undefined
+    throw error
+  }
+}
+
+type Purpose = 'requests' | 'heartbeats'
+
+function keyOf(controllerId: number, purpose: Purpose): string {
+  return `${purpose} ${controllerId}`
+}
+
+/** The node that answered does not lead the quorum any more. */
+function isFromOther(reply: ReplyTo<CallKind>): boolean {
+  if ('nodes' in reply) return isNotLeader(reply)
+  if (!('errorCode' in reply)) return false
+  const { NOT_CONTROLLER, NOT_LEADER_OR_FOLLOWER } = errors
+  return reply.errorCode === NOT_CONTROLLER || reply.errorCode === NOT_LEADER_OR_FOLLOWER
+}

@@ -1,0 +1,151 @@
+// UpdateFeatures: raises and lowers finalized feature levels (KIP-584). All of a request are
+// changed, or none.
+import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
+import { errors } from '../../../protocol/errors.ts'
+import {
+  KRAFT_VERSION,
+  METADATA_VERSION,
+  metadataVersionOf,
+  SUPPORTED_FEATURES,
+  supportsControllerRegistration,
+} from './features.ts'
+import type { VersionRange } from './image.ts'
+import type { UpdateFeaturesRequest, UpdateFeaturesResponse } from './messages.ts'
+import { type MetadataRecord, newRecord } from './records.ts'
+import { FEATURE_LEVELS, reasonAgainst } from './releases.ts'
+import type { MetadataState } from './state.ts'
+
+/** Levels that brought records or fields; going below one of them would lose what they hold. */
+const LEVELS_WITH_NEW_METADATA = [8, 11, 13, 14, 15, 17, 23, 30, 32, 33]
+
+const UPGRADE = 1
+const SAFE_DOWNGRADE = 2
+const UNSAFE_DOWNGRADE = 3
+
+/** The controller that decides. */
+export interface DecidingController {
+  readonly nodeId: number
+  readonly kraftVersion: number
+  readonly voterIds: () => readonly number[]
+}
+
+type FeatureUpdate = UpdateFeaturesRequest['featureUpdates'][number]
+
+export function updateFeatures(
+  state: MetadataState,
+  request: UpdateFeaturesRequest,
+  by: DecidingController,
+): { readonly records: readonly MetadataRecord[]; readonly reply: UpdateFeaturesResponse } {
+  const { featureUpdates, validateOnly } = request
+  const updates = new Map(featureUpdates.map((update) => [update.feature, update]))
+  const metadataVersion = updates.get(METADATA_VERSION)?.maxVersionLevel ?? metadataVersionOf(state)
+  const records: MetadataRecord[] = []
+  for (const update of inHashMapOrder([...updates.values()], ({ feature }) =>
+    stringHash(feature),
+  )) {
+    const { feature, maxVersionLevel: featureLevel } = update
+    const reason = reasonToRefuse(state, update, { ...by, metadataVersion })
+    if (reason !== undefined) return { records: [], reply: refusal(reason) }
+    // The voters keep their own level, in the log's control records.
+    if (feature === KRAFT_VERSION) continue
+    records.push(newRecord('FeatureLevelRecord', 0, { name: feature, featureLevel }))
+  }
+  const results = featureUpdates.map(({ feature }) => ({
+    feature,
+    errorCode: errors.NONE,
+    errorMessage: 'NONE',
+  }))
+  const reply = { throttleTimeMs: 0, errorCode: errors.NONE, errorMessage: null, results }
+  return { records: validateOnly ? [] : records, reply }
+}
+
+function refusal(reason: string): UpdateFeaturesResponse {
+  const errorMessage = `The update failed for all features since the following feature had an error: ${reason}`
+  return { throttleTimeMs: 0, errorCode: errors.INVALID_UPDATE_VERSION, errorMessage, results: [] }
+}
+
+interface Around extends DecidingController {
+  /** That of the cluster after the request. */
+  readonly metadataVersion: number
+}
+
+function reasonToRefuse(
+  state: MetadataState,
+  { feature, maxVersionLevel: level, upgradeType }: FeatureUpdate,
+  around: Around,
+): string | undefined {
+  const refused = (why: string): string =>
+    `Invalid update version ${level} for feature ${feature}. ${why}`
+  if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
+    return refused('The controller does not support the given upgrade type.')
+  }
+  if (level < 0) return refused('A feature version cannot be less than 0.')
+  const unsupported = reasonNotSupported(state, { feature, level }, around)
+  if (unsupported !== undefined) return refused(unsupported)
+  const isKraftVersion = feature === KRAFT_VERSION
+  const current = isKraftVersion ? around.kraftVersion : (state.features.get(feature) ?? 0)
+  if (level < current && upgradeType === UPGRADE) {
+    return refused(
+      "Can't downgrade the version of this feature without setting the upgrade type to either " +
+        'safe or unsafe downgrade.',
+    )
+  }
+  if (level > current && upgradeType !== UPGRADE) {
+    return refused("Can't downgrade to a newer version.")
+  }
+  if (feature === METADATA_VERSION) return reasonNotLowered(current, level, upgradeType)
+  if (isKraftVersion) {
+    if (level === current) return undefined
+    return refused(
+      level < current
+        ? "Can't downgrade the version of this feature."
+        : 'It cannot be changed here.',
+    )
+  }
+  if (!FEATURE_LEVELS.has(feature)) return refused(`Feature ${feature} not found.`)
+  const reason = reasonAgainst(feature, level, around.metadataVersion)
+  return reason && refused(reason)
+}
+
+function reasonNotLowered(from: number, to: number, upgradeType: number): string | undefined {
+  if (!LEVELS_WITH_NEW_METADATA.some((level) => level > to && level <= from)) return undefined
+  const why =
+    upgradeType === SAFE_DOWNGRADE
+      ? 'Refusing to perform the requested downgrade because it might delete metadata information.'
+      : 'Unsafe metadata downgrade is not supported in this version.'
+  return `Unsupported metadata.version downgrade from ${from} to ${to}. ${why}`
+}
+
+const DISABLED: VersionRange = { min: 0, max: 0 }
+
+/** Every broker and every controller has to know the level. */
+function reasonNotSupported(
+  state: MetadataState,
+  { feature, level }: { readonly feature: string; readonly level: number },
+  { nodeId, voterIds }: DecidingController,
+): string | undefined {
+  const isRegistered = supportsControllerRegistration(state)
+  const others = isRegistered
+    ? [...state.controllers.values()].filter(({ controllerId }) => controllerId !== nodeId)
+    : []
+  const ranges: readonly (readonly [node: string, VersionRange | undefined])[] = [
+    [`Local controller ${nodeId}`, SUPPORTED_FEATURES.get(feature)],
+    ...[...state.brokers.values()].map(
+      ({ id, features }) => [`Broker ${id}`, features.get(feature)] as const,
+    ),
+    ...others.map(({ controllerId, features }) => {
+      const range = features.find(({ name }) => name === feature)
+      const { minSupportedVersion: min = 0, maxSupportedVersion: max = 0 } = range ?? {}
+      return [`Controller ${controllerId}`, { min, max }] as const
+    }),
+  ]
+  for (const [node, { min, max } = DISABLED] of ranges) {
+    if (level >= min && level <= max) continue
+    if (max === 0) return `${node} does not support this feature.`
+    return `${node} only supports versions ${min === max ? min : `${min}-${max}`}`
+  }
+  const known = new Set([nodeId, ...others.map(({ controllerId }) => controllerId)])
+  const silent = isRegistered ? voterIds().find((id) => !known.has(id)) : undefined
+  if (silent === undefined) return undefined
+  return `controller ${silent} has not registered, and may not support this feature`
+}

@@ -1,0 +1,143 @@
+// What administrators ask of groups: DescribeGroups (API 15, versions 0-6), ListGroups (16, 0-5),
+// DeleteGroups (42, 0-3), and the periodic removal of groups whose offsets have all expired.
+import { NO_AUTHORIZED_OPERATIONS } from './modern/description.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { agingOf, commitTime, deleteAllOffsets, expireOffsets } from '../offsets/delete.ts'
+import { type ClassicGroup, EMPTY_ASSIGNMENT, metadataOf } from './classic/classic-group.ts'
+import type {
+  Caller,
+  DeletableGroupResult,
+  DescribedGroup,
+  ListGroupsRequest,
+  ListedGroup,
+} from './messages.ts'
+import { otherProtocolOf, otherProtocols, protocolOfType } from './protocols.ts'
+import {
+  type Turn,
+  allGroups,
+  append,
+  cancel,
+  findGroup,
+  fits,
+  isFull,
+  timerKey,
+} from './shard-state.ts'
+
+/** "Not asked for", as DescribeGroups says it. */
+export function describeGroups(
+  turn: Turn,
+  caller: Caller,
+  groupIds: readonly string[],
+): DescribedGroup[] {
+  return groupIds.map((groupId) => {
+    const group = findGroup(turn, groupId)
+    if (group !== undefined) return describe(group)
+    const isKnownError = caller.apiVersion >= 6
+    return {
+      ...blank(groupId),
+      groupState: 'Dead',
+      errorCode: isKnownError ? errors.GROUP_ID_NOT_FOUND : errors.NONE,
+      errorMessage: isKnownError ? `Group ${groupId} not found.` : null,
+    }
+  })
+}
+
+export function listGroups(turn: Turn, request: ListGroupsRequest): ListedGroup[] {
+  const states = new Set(request.statesFilter.map((state) => state.toLowerCase().trim()))
+  const types = request.typesFilter.map((type) => type.toLowerCase())
+  const classic = allGroups(turn).map((group) => ({
+    groupId: group.groupId,
+    protocolType: group.protocolType ?? '',
+    groupState: group.state,
+    groupType: 'classic',
+  }))
+  return [...classic, ...otherProtocols.flatMap((protocol) => protocol.list(turn))].filter(
+    ({ groupState, groupType }) =>
+      (types.length === 0 || types.includes(groupType)) &&
+      (states.size === 0 || states.has(groupState.toLowerCase())),
+  )
+}
+
+export function deleteGroups(turn: Turn, groupIds: readonly string[]): DeletableGroupResult[] {
+  return groupIds.map((groupId) => {
+    const group = findGroup(turn, groupId)
+    const other = otherProtocolOf(turn.state, groupId)
+    const errorCode = other?.admitDelete(turn, groupId) ?? admitDelete(group)
+    if (errorCode !== errors.NONE) return { groupId, errorCode, errorMessage: null }
+    const { bytes, records } = turn
+    const before = records.length
+    deleteAllOffsets(turn, groupId)
+    if (!fits(turn, [])) {
+      // More tombstones than one batch can take: Kafka gives up on it as well.
+      records.length = before
+      turn.bytes = bytes
+      return { groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }
+    }
+    other?.delete(turn, groupId)
+    if (group !== undefined) deleteGroup(turn, group)
+    return { groupId, errorCode: errors.NONE, errorMessage: null }
+  })
+}
+
+function admitDelete(group: ClassicGroup | undefined): number {
+  if (group === undefined) return errors.GROUP_ID_NOT_FOUND
+  return group.state === 'Empty' ? errors.NONE : errors.NON_EMPTY_GROUP
+}
+
+/** Expires offsets and removes empty groups that keep none; false when more is left to do. */
+export function cleanUp(turn: Turn): boolean {
+  for (const group of allGroups(turn)) {
+    if (isFull(turn)) return false
+    if (expireOffsets(turn, agingOf(group)) && group.state === 'Empty') deleteGroup(turn, group)
+  }
+  for (const [groupId, { type }] of turn.state.hard.others) {
+    if (isFull(turn)) return false
+    const protocol = protocolOfType(type)
+    const isSubscribedTo = (topic: string): boolean => protocol.isSubscribedTo(turn, groupId, topic)
+    const aging = { groupId, isSubscribedTo, agesFrom: commitTime }
+    if (expireOffsets(turn, aging) && protocol.isEmpty(turn, groupId)) {
+      protocol.delete(turn, groupId)
+    }
+  }
+  return !isFull(turn)
+}
+
+function deleteGroup(turn: Turn, group: ClassicGroup): void {
+  const { groupId } = group
+  for (const memberId of group.pendingMembers.keys()) {
+    cancel(turn, timerKey('session', groupId, memberId))
+  }
+  turn.state.soft.groups.delete(groupId)
+  append(turn, { kind: 'group', group: groupId, value: null })
+}
+
+function describe(group: ClassicGroup): DescribedGroup {
+  const isStable = group.state === 'Stable'
+  return {
+    ...blank(group.groupId),
+    groupState: group.state,
+    protocolType: group.protocolType ?? '',
+    protocolData: isStable ? (group.protocolName ?? '') : '',
+    members: Array.from(group.members.values(), (member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      memberMetadata: isStable ? metadataOf(member, group.protocolName) : EMPTY_ASSIGNMENT,
+      memberAssignment: member.assignment,
+    })),
+  }
+}
+
+function blank(groupId: string): DescribedGroup {
+  return {
+    errorCode: errors.NONE,
+    errorMessage: null,
+    groupId,
+    groupState: '',
+    protocolType: '',
+    protocolData: '',
+    members: [],
+    authorizedOperations: NO_AUTHORIZED_OPERATIONS,
+  }
+}

@@ -1,0 +1,41 @@
+// Who gets into a consumer group, whichever protocol it speaks.
+import { errors } from '../../../../../protocol/errors.ts'
+import { topicPartitionsOf } from '../modern/assignment.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type ConsumerMember, staticMember, targetOf } from './consumer-group.ts'
+import {
+  type Draft,
+  write,
+  writeAssignment,
+  writeMetadata,
+  writeRemoval,
+} from './consumer-records.ts'
+
+/** The next life of a static member takes no new place. */
+export function checkSize(
+  { group, turn }: Draft,
+  memberId: string,
+  instanceId: string | null,
+): Refusal | undefined {
+  const { maxSize } = turn.around.image.limits.consumer
+  const hasPlace = group.members.has(memberId) || staticMember(group, instanceId) !== undefined
+  if (hasPlace || group.members.size < maxSize) return undefined
+  const message = `The group has ${maxSize} members, as many as it may.`
+  return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
+}
+
+/** The next life of a static member gets what the last one had. */
+export function replaceStaticMember(
+  draft: Draft,
+  old: ConsumerMember,
+  memberId: string,
+): ConsumerMember {
+  const target = targetOf(draft.group, old.memberId)
+  const member: ConsumerMember = { ...old, memberId, epoch: 0, previousEpoch: 0 }
+  writeRemoval(draft, old.memberId)
+  writeMetadata(draft, member)
+  const value = { topicPartitions: topicPartitionsOf(target) }
+  write(draft, 'ConsumerGroupTargetAssignmentMember', { memberId }, value)
+  writeAssignment(draft, member)
+  return member
+}

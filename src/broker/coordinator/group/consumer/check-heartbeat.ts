@@ -1,0 +1,46 @@
+// What a ConsumerGroupHeartbeat must say, whatever the group: checked before its shard is asked.
+import { errors } from '../../../../../protocol/errors.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import type { ConsumerHeartbeatRequest } from '../messages.ts'
+
+type Request = Omit<ConsumerHeartbeatRequest, 'mayDescribe'>
+
+export function checkHeartbeat(
+  request: Request,
+  version: number,
+  assignors: readonly string[],
+): Refusal | undefined {
+  const fault = faultOf(request, version)
+  if (fault !== undefined) return refuse(errors.INVALID_REQUEST, fault)
+  const { serverAssignor } = request
+  if (serverAssignor === null || assignors.includes(serverAssignor)) return undefined
+  const known = `Supported assignors: ${assignors.join(', ')}.`
+  const message = `ServerAssignor ${serverAssignor} is not supported. ${known}`
+  return refuse(errors.UNSUPPORTED_ASSIGNOR, message)
+}
+
+function faultOf(request: Request, version: number): string | undefined {
+  const { memberEpoch, memberId, groupId, instanceId, rackId } = request
+  // From version 1 on a member chooses its id; before, the first answer gives it one.
+  const needsMemberId = version >= 1 || memberEpoch > 0 || memberEpoch === -1
+  if (needsMemberId && memberId.trim() === '') return "MemberId can't be empty."
+  if (groupId.trim() === '') return "GroupId can't be empty."
+  if (instanceId?.trim() === '') return "InstanceId can't be empty."
+  if (rackId?.trim() === '') return "RackId can't be empty."
+  if (memberEpoch === 0) return joinFault(request)
+  if (memberEpoch === -2) return instanceId === null ? "InstanceId can't be null." : undefined
+  return memberEpoch < -2 ? 'MemberEpoch is invalid.' : undefined
+}
+
+function joinFault(request: Request): string | undefined {
+  if (request.rebalanceTimeoutMs === -1) {
+    return 'RebalanceTimeoutMs must be provided in first request.'
+  }
+  if (request.topicPartitions?.length !== 0) {
+    return 'TopicPartitions must be empty when (re-)joining.'
+  }
+  if (request.subscribedTopicNames === null && request.subscribedTopicRegex === null) {
+    return 'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.'
+  }
+  return undefined
+}

@@ -1,0 +1,75 @@
+// ConsumerGroupDescribe (API 69, versions 0-1): groups of the consumer protocol with their members
+// and what each has and is to have. KIP-848, KIP-1099 (member type, v1).
+import { errors } from '../../../../../protocol/errors.ts'
+import type { Assignment } from '../modern/assignment.ts'
+import { blankDescription, namedAssignment } from '../modern/description.ts'
+import type { DescribedConsumerGroup } from '../messages.ts'
+import type { Turn } from '../shard-state.ts'
+import {
+  type ConsumerGroup,
+  type ConsumerMember,
+  stateOf,
+  targetOf,
+  usesClassicProtocol,
+} from './consumer-group.ts'
+import { consumerGroupOf } from './consumer-records.ts'
+import { assignorOf } from './epoch.ts'
+
+export function describeConsumerGroups(
+  turn: Turn,
+  groupIds: readonly string[],
+): DescribedConsumerGroup[] {
+  return groupIds.map((groupId) => {
+    const group = consumerGroupOf(turn.state, groupId)
+    return group === undefined ? missing(turn, groupId) : describe(turn, group)
+  })
+}
+
+function missing(turn: Turn, groupId: string): DescribedConsumerGroup {
+  const { groups, others } = turn.state.hard
+  const isOther = groups.has(groupId) || turn.state.soft.groups.has(groupId) || others.has(groupId)
+  return {
+    ...blankDescription(groupId),
+    errorCode: errors.GROUP_ID_NOT_FOUND,
+    errorMessage: isOther
+      ? `Group ${groupId} is not a consumer group.`
+      : `Group ${groupId} not found.`,
+  }
+}
+
+function describe(turn: Turn, group: ConsumerGroup): DescribedConsumerGroup {
+  const { limits, cluster } = turn.around.image
+  return {
+    ...blankDescription(group.groupId),
+    groupState: stateOf(group),
+    groupEpoch: group.epoch,
+    assignmentEpoch: group.assignmentEpoch,
+    assignorName: assignorOf(group, limits.consumer.assignors),
+    members: Array.from(group.members.values(), (member) => ({
+      memberId: member.memberId,
+      instanceId: member.instanceId,
+      rackId: member.rackId,
+      memberEpoch: member.epoch,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      subscribedTopicNames: member.subscribedTopicNames,
+      subscribedTopicRegex: member.subscribedTopicRegex,
+      assignment: namedAssignment(cluster, heldBy(member)),
+      targetAssignment: namedAssignment(cluster, targetOf(group, member.memberId)),
+      memberType: usesClassicProtocol(member) ? CLASSIC_MEMBER : CONSUMER_MEMBER,
+    })),
+  }
+}
+
+const CLASSIC_MEMBER = 0
+const CONSUMER_MEMBER = 1
+
+/** A member answers for its partitions until it has given them up. */
+function heldBy({ assigned, revoking }: ConsumerMember): Assignment {
+  if (revoking.size === 0) return assigned
+  const held = new Map(assigned)
+  for (const [topicId, partitions] of revoking) {
+    held.set(topicId, new Map([...(held.get(topicId) ?? []), ...partitions]))
+  }
+  return held
+}

@@ -1,0 +1,206 @@
+// ConsumerGroupHeartbeat (API 68, versions 0-1): a member joins, says what it has and wants, and
+// learns what it is to have. Checks and their order are Apache Kafka's. KIP-848, KIP-1082.
+import { randomUuid } from '../../../../../base/uuid.ts'
+import { errors } from '../../../../../protocol/errors.ts'
+import {
+  type Assignment,
+  assignmentOf,
+  isSameAssignment,
+  isWithin,
+  topicPartitionsOf,
+} from '../modern/assignment.ts'
+import { admitted, sighted } from '../classic/ghosts.ts'
+import { attempt } from '../modern/attempt.ts'
+import { checkMemberEpoch } from '../modern/member-epoch.ts'
+import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
+import { draftOf } from '../modern/draft.ts'
+import { type Turn, findGroup } from '../shard-state.ts'
+import { checkSize, replaceStaticMember } from './admission.ts'
+import {
+  blankMember,
+  type ConsumerMember,
+  type MemberMetadata,
+  staticMember,
+  usesClassicProtocol,
+} from './consumer-group.ts'
+import { consumerGroupOf, type Draft, newDraft, writeMetadata } from './consumer-records.ts'
+import { preferredAssignor, renewEpoch, renewTarget } from './epoch.ts'
+import { leaveGroup, STATIC_LEAVE_EPOCH } from './leave.ts'
+import { changePattern, refreshPatterns } from './patterns.ts'
+import { reconcileMember } from './reconcile-member.ts'
+import { renewSession } from './sessions.ts'
+import { retireClassicGroup, upgradeGroup } from './upgrade.ts'
+
+export function consumerHeartbeat(
+  turn: Turn,
+  caller: Caller,
+  request: ConsumerHeartbeatRequest,
+): ConsumerHeartbeatResponse {
+  sighted(turn, caller, request, request.memberId)
+  const isLeaving = request.memberEpoch < 0
+  const reply = attempt(turn, () =>
+    isLeaving ? leaveGroup(turn, request) : heartbeat(turn, caller, request),
+  )
+  // A classic group that is there after a member has left was made by the downgrade, and stays.
+  if (!isLeaving && !isRefusal(reply)) retireClassicGroup(turn, request.groupId)
+  return { ...NO_NEWS, ...reply }
+}
+
+const NO_NEWS: ConsumerHeartbeatResponse = {
+  throttleTimeMs: 0,
+  errorCode: errors.NONE,
+  errorMessage: null,
+  memberId: null,
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+  assignment: null,
+}
+
+type Reply = Partial<ConsumerHeartbeatResponse>
+
+function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest): Reply | Refusal {
+  const { groupId } = request
+  const draft = openGroup(turn, request)
+  if (isRefusal(draft)) return draft
+  const memberId = request.memberId === '' ? randomUuid(turn.around.random) : request.memberId
+  const full = checkSize(draft, memberId, request.instanceId)
+  if (full !== undefined) return full
+  const reported = request.topicPartitions === null ? null : assignmentOf(request.topicPartitions)
+  const before = admit(draft, { ...request, memberId }, reported)
+  if (isRefusal(before)) return before
+
+  const assignor = preferredAssignor(draft)
+  const said = metadataOf(before, caller, request)
+  if (!isSameMetadata(before, said)) writeMetadata(draft, { ...before, ...said })
+  const pattern = changePattern(draft, before, said)
+  if (typeof pattern === 'object') return pattern
+  refreshPatterns(draft, request.mayDescribe)
+  const hasNewNames = !isSameList(before.subscribedTopicNames, said.subscribedTopicNames)
+  const hasNewAssignor = preferredAssignor(draft) !== assignor
+  renewEpoch(draft, hasNewNames || hasNewAssignor || pattern === 'resolved')
+  renewTarget(draft)
+  const hasNewSubscription = hasNewNames || pattern !== 'same'
+  const member = reconcileMember(draft, memberId, { hasNewSubscription, reported })
+  if (isRefusal(member)) return member
+  renewSession(turn, groupId, member)
+  if (request.memberEpoch === 0) admitted(turn, caller, groupId, member)
+
+  const isWhole =
+    request.rebalanceTimeoutMs !== -1 &&
+    (request.subscribedTopicNames ?? request.subscribedTopicRegex) !== null &&
+    reported !== null
+  const isTold =
+    request.memberEpoch === 0 || isWhole || !isSameAssignment(before.assigned, member.assigned)
+  return {
+    memberId,
+    memberEpoch: member.epoch,
+    heartbeatIntervalMs: turn.around.image.configOf(groupId)['consumer.heartbeat.interval.ms'],
+    assignment: isTold ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
+  }
+}
+
+/** Only a member that joins makes a group. */
+function openGroup(turn: Turn, request: ConsumerHeartbeatRequest): Draft | Refusal {
+  const { groupId } = request
+  const group = consumerGroupOf(turn.state, groupId)
+  if (group !== undefined) return draftOf(turn, group)
+  const classic = findGroup(turn, groupId)
+  if (classic !== undefined && request.memberEpoch === 0) return upgradeGroup(turn, classic)
+  if (classic !== undefined || turn.state.hard.others.has(groupId)) {
+    return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
+  }
+  if (request.memberEpoch === 0) return newDraft(turn, groupId)
+  return refuse(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
+}
+
+/** The member that asks, as the group knows it until now. */
+function admit(
+  draft: Draft,
+  request: Pick<ConsumerHeartbeatRequest, 'memberId' | 'memberEpoch' | 'instanceId'>,
+  reported: Assignment | null,
+): ConsumerMember | Refusal {
+  const { memberId, memberEpoch, instanceId } = request
+  const isJoining = memberEpoch === 0
+  const known =
+    instanceId === null
+      ? draft.group.members.get(memberId)
+      : admitStatic(draft, { memberId, instanceId, isJoining })
+  if (known === undefined) {
+    if (isJoining) return blankMember(memberId)
+    const message = `Member ${memberId} is not a member of group ${draft.groupId}.`
+    return refuse(errors.UNKNOWN_MEMBER_ID, message)
+  }
+  if (isRefusal(known)) return known
+  const mayHaveMissedReply = reported !== null && isWithin(reported, known.assigned)
+  return checkMemberEpoch(known, memberEpoch, mayHaveMissedReply) ?? known
+}
+
+function admitStatic(
+  draft: Draft,
+  asks: { readonly memberId: string; readonly instanceId: string; readonly isJoining: boolean },
+): ConsumerMember | Refusal | undefined {
+  const { memberId, instanceId, isJoining } = asks
+  const known = staticMember(draft.group, instanceId)
+  if (isJoining) {
+    if (known === undefined) return draft.group.members.get(memberId)
+    // A member of the classic protocol gives way to its next life, which speaks the new one.
+    if (known.epoch !== STATIC_LEAVE_EPOCH && !usesClassicProtocol(known)) {
+      const message = `Instance ${instanceId} is member ${known.memberId}, which has not left.`
+      return refuse(errors.UNRELEASED_INSTANCE_ID, message)
+    }
+    return replaceStaticMember(draft, known, memberId)
+  }
+  if (known === undefined) {
+    return refuse(errors.UNKNOWN_MEMBER_ID, `Instance ${instanceId} is unknown.`)
+  }
+  if (known.memberId === memberId) return known
+  return refuse(
+    errors.FENCED_INSTANCE_ID,
+    `Instance ${instanceId} is now member ${known.memberId}.`,
+  )
+}
+
+/** What a heartbeat leaves out is as before. */
+function metadataOf(
+  before: MemberMetadata,
+  caller: Caller,
+  request: ConsumerHeartbeatRequest,
+): MemberMetadata {
+  const { rebalanceTimeoutMs, subscribedTopicNames: names } = request
+  return {
+    instanceId: request.instanceId ?? before.instanceId,
+    rackId: request.rackId ?? before.rackId,
+    clientId: caller.clientId,
+    clientHost: caller.clientHost,
+    subscribedTopicNames: names === null ? before.subscribedTopicNames : sorted(names),
+    subscribedTopicRegex: request.subscribedTopicRegex ?? before.subscribedTopicRegex,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    serverAssignor: request.serverAssignor ?? before.serverAssignor,
+    classicMemberMetadata: null,
+  }
+}
+
+function sorted(names: readonly string[]): string[] {
+  return [...new Set(names)].sort()
+}
+
+function isSameMetadata(left: MemberMetadata, right: MemberMetadata): boolean {
+  return (
+    left.instanceId === right.instanceId &&
+    left.rackId === right.rackId &&
+    left.clientId === right.clientId &&
+    left.clientHost === right.clientHost &&
+    isSameList(left.subscribedTopicNames, right.subscribedTopicNames) &&
+    left.subscribedTopicRegex === right.subscribedTopicRegex &&
+    left.rebalanceTimeoutMs === right.rebalanceTimeoutMs &&
+    left.serverAssignor === right.serverAssignor &&
+    left.classicMemberMetadata === right.classicMemberMetadata
+  )
+}
+
+/** Of sorted names. */
+function isSameList(left: readonly string[], right: readonly string[]): boolean {
+  if (left === right) return true
+  return left.length === right.length && left.every((name, i) => name === right[i])
+}

@@ -1,0 +1,98 @@
+// Members that leave a consumer group, by themselves or because their time is up.
+import { errors } from '../../../../../protocol/errors.ts'
+import { attempt } from '../modern/attempt.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
+import { draftOf } from '../modern/draft.ts'
+import type { Turn } from '../shard-state.ts'
+import {
+  type ConsumerGroup,
+  type ConsumerMember,
+  patternOf,
+  staticMember,
+} from './consumer-group.ts'
+import {
+  consumerGroupOf,
+  type Draft,
+  write,
+  writeAssignment,
+  writeRemoval,
+} from './consumer-records.ts'
+import { downgradeGroup } from './downgrade.ts'
+import { renewEpoch } from './epoch.ts'
+import { stopTimers, watchRevocation } from './sessions.ts'
+
+/** A static member that will be back before its session ends: nobody gets its partitions. -1 leaves
+ * for good. */
+export const STATIC_LEAVE_EPOCH = -2
+
+export function leaveGroup(
+  turn: Turn,
+  request: ConsumerHeartbeatRequest,
+): Partial<ConsumerHeartbeatResponse> | Refusal {
+  const { groupId, memberId, instanceId, memberEpoch } = request
+  const group = consumerGroupOf(turn.state, groupId)
+  if (group === undefined) {
+    return refuse(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
+  }
+  const member = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
+  if (member === undefined) {
+    const who = instanceId === null ? `Member ${memberId}` : `Instance ${instanceId}`
+    return refuse(errors.UNKNOWN_MEMBER_ID, `${who} is not a member of group ${groupId}.`)
+  }
+  if (member.memberId !== memberId) {
+    const message = `Instance ${instanceId} is now member ${member.memberId}.`
+    return refuse(errors.FENCED_INSTANCE_ID, message)
+  }
+  const draft = draftOf(turn, group)
+  if (instanceId !== null && memberEpoch === STATIC_LEAVE_EPOCH) pause(draft, member)
+  else removeMembers(draft, [member])
+  return { memberId, memberEpoch }
+}
+
+/** The epochs of its partitions start over, so that commits of its next life count. */
+function pause(draft: Draft, member: ConsumerMember): void {
+  const assigned = new Map(
+    Array.from(member.assigned, ([topicId, partitions]) => [
+      topicId,
+      new Map(Array.from(partitions.keys(), (partition) => [partition, 0])),
+    ]),
+  )
+  const away = { ...member, epoch: STATIC_LEAVE_EPOCH, assigned, revoking: new Map() }
+  writeAssignment(draft, away)
+  watchRevocation(draft.turn, draft.groupId, away)
+}
+
+/** Its time is up, or its process is gone. */
+export function expelMember(turn: Turn, group: ConsumerGroup, memberId: string): void {
+  const member = group.members.get(memberId)
+  if (member === undefined) return
+  attempt(turn, () => {
+    const draft = draftOf(turn, group)
+    removeMembers(draft, [member])
+    return draft
+  })
+}
+
+export function removeMembers(draft: Draft, members: readonly ConsumerMember[]): void {
+  const leaving = new Set(members.map(({ memberId }) => memberId))
+  const staying = [...draft.group.members.values()].filter(({ memberId }) => !leaving.has(memberId))
+  if (downgradeGroup(draft, staying)) return
+  for (const { memberId } of members) {
+    writeRemoval(draft, memberId)
+    stopTimers(draft.turn, draft.groupId, memberId)
+  }
+  for (const member of members) forgetPattern(draft, patternOf(member))
+  renewEpoch(draft, true)
+  if (staying.length > 0) return
+  // Nobody has to wait for the assignment of an empty group: the next member gets one at once.
+  const value = { assignmentEpoch: draft.group.epoch, assignmentTimestamp: 0 }
+  write(draft, 'ConsumerGroupTargetAssignmentMetadata', {}, value)
+}
+
+/** Nobody subscribes to it any more. */
+export function forgetPattern(draft: Draft, pattern: string | undefined): void {
+  if (pattern === undefined || !draft.group.patterns.has(pattern)) return
+  for (const member of draft.group.members.values()) if (patternOf(member) === pattern) return
+  write(draft, 'ConsumerGroupRegularExpression', { regularExpression: pattern }, null)
+}

@@ -1,0 +1,135 @@
+// Subscriptions by pattern: which topics a pattern stands for is looked up from time to time, for
+// all patterns of a group at once, so that a new topic causes one new epoch. Many topics take
+// several decisions, one after the other.
+import { errors } from '../../../../../protocol/errors.ts'
+import { attempt } from '../modern/attempt.ts'
+import { draftOf } from '../modern/draft.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import { type Turn, arm, timerKey } from '../shard-state.ts'
+import { demandOf, type MemberMetadata, patternOf } from './consumer-group.ts'
+import { consumerGroupOf, type Draft, write } from './consumer-records.ts'
+import { renewEpoch } from './epoch.ts'
+import { forgetPattern } from './leave.ts'
+import { InvalidPattern, type TopicPattern, topicPattern } from './topic-pattern.ts'
+
+/** What a member did to its pattern. One that is not looked up yet changes nobody's partitions. */
+export type PatternChange = 'same' | 'unresolved' | 'resolved'
+
+/** After the record of the member is written. */
+export function changePattern(
+  draft: Draft,
+  before: MemberMetadata,
+  after: MemberMetadata,
+): PatternChange | Refusal {
+  const [old, pattern] = [patternOf(before), patternOf(after)]
+  if (old === pattern) return 'same'
+  forgetPattern(draft, old)
+  if (pattern === undefined || draft.group.patterns.has(pattern)) return 'resolved'
+  try {
+    topicPattern(pattern)
+    return 'unresolved'
+  } catch (error) {
+    if (!(error instanceof InvalidPattern)) throw error
+    return refuse(
+      errors.INVALID_REGULAR_EXPRESSION,
+      `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${error.message}.`,
+    )
+  }
+}
+
+/** Patterns of one group on their way through the topics. Lost with the shard: the next heartbeat
+ * starts over. */
+export interface PatternSearch {
+  readonly patterns: readonly TopicPattern[]
+  readonly matches: readonly Set<string>[]
+  readonly topics: readonly string[]
+  next: number
+  readonly version: number
+  readonly startedAt: number
+  /** Of the member whose heartbeat began it. */
+  readonly mayDescribe: (topic: string) => boolean
+}
+
+const MIN_INTERVAL_MS = 10_000
+/** Instructions times letters: some milliseconds at the worst. */
+const STEPS_OF_A_SLICE = 200_000
+
+export function refreshPatterns(draft: Draft, mayDescribe: (topic: string) => boolean): void {
+  const { turn, groupId, group } = draft
+  const { now, image } = turn.around
+  const searches = turn.state.soft.patternSearches
+  if (searches.has(groupId)) return
+  const [last] = group.patterns.values()
+  if (last !== undefined && now <= last.timestamp + MIN_INTERVAL_MS) return
+  const patterns = demandOf(group).patterns
+  if (patterns.size === 0 || !isDue(draft, patterns)) return
+  const compiled = Array.from(patterns, (text) => topicPattern(text))
+  searches.set(groupId, {
+    patterns: compiled,
+    matches: compiled.map(() => new Set<string>()),
+    topics: [...image.cluster.topicsByName.keys()],
+    next: 0,
+    version: image.cluster.offset,
+    startedAt: now,
+    mayDescribe,
+  })
+  arm(turn, timerKey('consumer-patterns', groupId), 0)
+}
+
+function isDue({ group, turn }: Draft, patterns: ReadonlySet<string>): boolean {
+  const { now, image } = turn.around
+  const [last] = group.patterns.values()
+  if (last === undefined || patterns.size !== group.patterns.size) return true
+  if (now > last.timestamp + image.limits.consumer.patternIntervalMs) return true
+  return hasNewTopics(turn, last.version)
+}
+
+/** Deleted topics leave the assignment by themselves. */
+function hasNewTopics({ around, state }: Turn, since: number): boolean {
+  const { topicsByName } = around.image.cluster
+  const { soft } = state
+  if (soft.topics.image !== topicsByName) {
+    const before = soft.topics.image
+    const isNew = (name: string): boolean => before?.has(name) !== true
+    const hasGrown = before === null || [...topicsByName.keys()].some(isNew)
+    soft.topics = {
+      image: topicsByName,
+      grownAt: hasGrown ? around.image.cluster.offset : soft.topics.grownAt,
+    }
+  }
+  return since < soft.topics.grownAt
+}
+
+/** One slice; the last one writes what was found. */
+export function searchTopics(turn: Turn, groupId: string): void {
+  const search = turn.state.soft.patternSearches.get(groupId)
+  if (search === undefined) return
+  const { patterns, matches, topics } = search
+  let steps = 0
+  for (; search.next < topics.length && steps < STEPS_OF_A_SLICE; search.next++) {
+    const topic = topics[search.next]!
+    for (const [i, pattern] of patterns.entries()) {
+      steps += pattern.size * topic.length
+      if (pattern.matches(topic) && search.mayDescribe(topic)) matches[i]!.add(topic)
+    }
+  }
+  if (search.next < topics.length) return void arm(turn, timerKey('consumer-patterns', groupId), 0)
+  turn.state.soft.patternSearches.delete(groupId)
+  const group = consumerGroupOf(turn.state, groupId)
+  if (group !== undefined) attempt(turn, () => writeMatches(draftOf(turn, group), search))
+}
+
+function writeMatches(draft: Draft, search: PatternSearch): Draft {
+  const subscribed = demandOf(draft.group).patterns
+  let hasChanged = false
+  for (const [i, { text }] of search.patterns.entries()) {
+    if (!subscribed.has(text)) continue
+    const topics = [...search.matches[i]!].sort()
+    const before = draft.group.patterns.get(text)?.topics ?? new Set()
+    if (before.size !== topics.length || topics.some((one) => !before.has(one))) hasChanged = true
+    const value = { topics, version: search.version, timestamp: search.startedAt }
+    write(draft, 'ConsumerGroupRegularExpression', { regularExpression: text }, value)
+  }
+  renewEpoch(draft, hasChanged)
+  return draft
+}

@@ -1,0 +1,44 @@
+// The assignor `range`: the partitions of each topic in order, cut into as many pieces as there
+// are subscribers. Members of topics with equally many partitions get the same numbers of each.
+import type { Uuid } from '../../../../../base/uuid.ts'
+import type { Assignment } from '../modern/assignment.ts'
+import type { AssignorInput, Candidate } from '../modern/assignor.ts'
+
+export function assignRanges({
+  members,
+  partitionCount,
+}: AssignorInput): ReadonlyMap<string, Assignment> {
+  const subscribers = new Map<Uuid, string[]>()
+  for (const { memberId, topicIds } of members.toSorted(byName)) {
+    for (const topicId of topicIds) {
+      const known = subscribers.get(topicId)
+      if (known === undefined) subscribers.set(topicId, [memberId])
+      else known.push(memberId)
+    }
+  }
+  const assignments = new Map<string, Map<Uuid, Set<number>>>()
+  for (const [topicId, memberIds] of subscribers) {
+    const count = partitionCount(topicId)
+    let from = 0
+    for (const [i, memberId] of memberIds.entries()) {
+      const to =
+        from + Math.floor(count / memberIds.length) + (i < count % memberIds.length ? 1 : 0)
+      if (to > from) {
+        const topics = assignments.get(memberId) ?? new Map<Uuid, Set<number>>()
+        const partitions = Array.from({ length: to - from }, (_, n) => from + n)
+        assignments.set(memberId, topics.set(topicId, new Set(partitions)))
+      }
+      from = to
+    }
+  }
+  return assignments
+}
+
+/** Static members first, by a name that outlives them, so that they get the same range again. */
+function byName(left: Candidate, right: Candidate): number {
+  if ((left.instanceId === null) !== (right.instanceId === null)) {
+    return left.instanceId === null ? 1 : -1
+  }
+  const [one, other] = [left.instanceId ?? left.memberId, right.instanceId ?? right.memberId]
+  return one < other ? -1 : Number(one > other)
+}

@@ -1,0 +1,160 @@
+// The assignor `uniform`: every member gets equally many partitions, as far as subscriptions
+// allow, and keeps as many as it can of those it has.
+import type { Uuid } from '../../../../../base/uuid.ts'
+import type { Assignment } from '../modern/assignment.ts'
+import type { AssignorInput, Candidate } from '../modern/assignor.ts'
+
+export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assignment> {
+  const loads = input.members.map(loadOf)
+  const topics = topicsOf(input, loads)
+  for (const topic of topics) keepAssigned(topic)
+  if (isHomogeneous(input.members)) trim(topics, loads)
+  for (const topic of topics) fill(topic)
+  const shared = topics.filter(({ subscribers }) => subscribers.length > 1)
+  for (let round = 0; round < MOST_ROUNDS; round++) {
+    // A move in one topic can make room for one in another.
+    if (shared.filter(level).length === 0) break
+  }
+  return new Map(loads.map(({ member, assignment }) => [member.memberId, assignment]))
+}
+
+/** Subscriptions that overlap without being equal approach their balance; this is close enough. */
+const MOST_ROUNDS = 16
+
+/** A member and what it gets. */
+interface Load {
+  readonly member: Candidate
+  readonly assignment: Map<Uuid, Set<number>>
+  size: number
+}
+
+interface Topic {
+  readonly id: Uuid
+  /** At the index of each partition. */
+  readonly owners: (Load | undefined)[]
+  readonly subscribers: Load[]
+}
+
+function loadOf(member: Candidate): Load {
+  return { member, assignment: new Map(), size: 0 }
+}
+
+/** Topics with the most partitions for each subscriber first: the others can even them out. */
+function topicsOf({ partitionCount }: AssignorInput, loads: readonly Load[]): Topic[] {
+  const topics = new Map<Uuid, Topic>()
+  for (const load of loads) {
+    for (const id of load.member.topicIds) {
+      const known = topics.get(id)
+      if (known !== undefined) known.subscribers.push(load)
+      else {
+        const owners = Array.from({ length: partitionCount(id) }, () => undefined)
+        topics.set(id, { id, owners, subscribers: [load] })
+      }
+    }
+  }
+  const share = ({ owners, subscribers }: Topic): number => owners.length / subscribers.length
+  return [...topics.values()].sort(
+    (left, right) =>
+      share(right) - share(left) ||
+      left.subscribers.length - right.subscribers.length ||
+      (left.id < right.id ? -1 : 1),
+  )
+}
+
+function isHomogeneous(members: readonly Candidate[]): boolean {
+  const [first, ...others] = members
+  return others.every(
+    ({ topicIds }) =>
+      topicIds.size === first!.topicIds.size &&
+      [...topicIds].every((id) => first!.topicIds.has(id)),
+  )
+}
+
+function keepAssigned({ id, owners, subscribers }: Topic): void {
+  for (const load of subscribers) {
+    for (const partition of load.member.assignment.get(id)?.keys() ?? []) {
+      // The leader of a classic group may have assigned any number before the upgrade.
+      const exists = partition >= 0 && partition < owners.length
+      if (exists && owners[partition] === undefined) give({ id, owners }, partition, load)
+    }
+  }
+}
+
+/** With equal subscriptions it is known beforehand who has too much: the members that have the most
+ * get the partitions that are left when all have equally many. */
+function trim(topics: readonly Topic[], loads: readonly Load[]): void {
+  const count = topics.reduce((sum, { owners }) => sum + owners.length, 0)
+  const quota = Math.floor(count / loads.length)
+  const byId = new Map(topics.map((topic) => [topic.id, topic]))
+  const sorted = loads.toSorted((left, right) => right.size - left.size)
+  for (const [i, load] of sorted.entries()) {
+    const most = i < count % loads.length ? quota + 1 : quota
+    for (const [id, partitions] of [...load.assignment].reverse()) {
+      for (const partition of [...partitions].reverse()) {
+        if (load.size <= most) break
+        take(byId.get(id)!, partition)
+      }
+    }
+  }
+}
+
+/** Free partitions go to the subscribers with the fewest, neighbours to one member. */
+function fill(topic: Topic): void {
+  const free = [...topic.owners.keys()].filter((partition) => topic.owners[partition] === undefined)
+  if (free.length === 0) return
+  const waiting = topic.subscribers.toSorted((left, right) => left.size - right.size)
+  const sizes = waiting.map(({ size }) => size)
+  const takers: number[] = []
+  let next = 0
+  while (takers.length < free.length) {
+    // Those before `next` have one more than it had: all are level again at the next larger one.
+    if (next === sizes.length || sizes[next]! >= sizes[0]!) next = 0
+    sizes[next]!++
+    takers.push(next++)
+  }
+  takers.sort((left, right) => left - right)
+  for (const [i, partition] of free.entries()) give(topic, partition, waiting[takers[i]!]!)
+}
+
+/** Moves partitions from subscribers with the most to those with the fewest; true when it did. */
+function level(topic: Topic): boolean {
+  const { owners, subscribers } = topic
+  const owned = new Map<Load, number[]>()
+  for (const [partition, owner] of owners.entries()) {
+    const known = owned.get(owner!)
+    if (known === undefined) owned.set(owner!, [partition])
+    else known.push(partition)
+  }
+  let hasMoved = false
+  for (;;) {
+    let most: Load | undefined
+    let fewest = subscribers[0]!
+    for (const load of subscribers) {
+      if (load.size < fewest.size) fewest = load
+      const hasSome = (owned.get(load)?.length ?? 0) > 0
+      if (hasSome && (most === undefined || load.size > most.size)) most = load
+    }
+    if (most === undefined || most.size - fewest.size < 2) return hasMoved
+    const partition = owned.get(most)!.pop()!
+    take(topic, partition)
+    give(topic, partition, fewest)
+    hasMoved = true
+  }
+}
+
+function give({ id, owners }: Pick<Topic, 'id' | 'owners'>, partition: number, to: Load): void {
+  owners[partition] = to
+  to.size++
+  const partitions = to.assignment.get(id)
+  if (partitions === undefined) to.assignment.set(id, new Set([partition]))
+  else partitions.add(partition)
+}
+
+function take({ id, owners }: Topic, partition: number): void {
+  const from = owners[partition]!
+  owners[partition] = undefined
+  from.size--
+  const partitions = from.assignment.get(id)!
+  partitions.delete(partition)
+  if (partitions.size === 0) from.assignment.delete(id)
+}

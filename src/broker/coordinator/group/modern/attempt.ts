@@ -1,0 +1,24 @@
+// A part of a decision that may come to nothing: when it is refused, or writes more than one batch
+// can take, its records and effects are withdrawn.
+import { errors } from '../../../../../protocol/errors.ts'
+import { type Turn, fits } from '../shard-state.ts'
+import { isRefusal, type Refusal, refuse } from './refusal.ts'
+
+export function attempt<Result extends object>(
+  turn: Turn,
+  act: () => Result | Refusal,
+): Result | Refusal {
+  const { records, effects, bytes } = turn
+  const before = { records: records.length, effects: effects.length }
+  let result = act()
+  if (!isRefusal(result) && !fits(turn, [])) {
+    const message = 'The group has too many members or partitions for one batch of its log.'
+    result = refuse(errors.UNKNOWN_SERVER_ERROR, message)
+  }
+  if (isRefusal(result)) {
+    records.length = before.records
+    effects.length = before.effects
+    turn.bytes = bytes
+  }
+  return result
+}

@@ -1,0 +1,75 @@
+// Who may commit and read offsets of a group of the newer protocols. A commit counts from the epoch
+// on in which the member got the partition, so that one made just before the next epoch is not lost
+// (KIP-1251).
+import { errors } from '../../../../../protocol/errors.ts'
+import type { OffsetCommitRequest, TxnOffsetCommitRequest } from '../messages.ts'
+import type { OtherProtocol } from '../other-protocol.ts'
+import type { Turn } from '../shard-state.ts'
+
+export interface Committer {
+  readonly epoch: number
+  /** It joined with the classic protocol, and is refused in its words. */
+  readonly isClassic: boolean
+  /** The epoch in which it got the partition; undefined: it does not have it. */
+  since(topic: string, partition: number): number | undefined
+}
+
+export interface Committers {
+  readonly isEmpty: boolean
+  find(memberId: string): Committer | undefined
+}
+
+type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
+
+/** `committersOf` is called with groups of the protocol only. */
+export function admissions(
+  committersOf: (turn: Turn, groupId: string) => Committers,
+): Pick<OtherProtocol, 'admitCommit' | 'admitTxnCommit' | 'admitFetch'> {
+  return {
+    admitCommit(turn, caller, request) {
+      const { groupId, memberId, generationIdOrMemberEpoch: epoch } = request
+      const members = committersOf(turn, groupId)
+      // Administrators, and consumers that choose their partitions themselves.
+      if (epoch < 0 && members.isEmpty) return errors.NONE
+      const member = members.find(memberId)
+      if (member === undefined) return errors.UNKNOWN_MEMBER_ID
+      if (!member.isClassic && caller.apiVersion < 9) return errors.UNSUPPORTED_VERSION
+      return checkEpoch(turn, member, request)
+    },
+    /** A producer need not say for which member it commits. */
+    admitTxnCommit(turn, request) {
+      const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request
+      const members = committersOf(turn, groupId)
+      if (epoch < 0 && members.isEmpty) return errors.NONE
+      if (epoch === -1 && memberId === '' && groupInstanceId === null) return errors.NONE
+      const member = members.find(memberId)
+      return member === undefined ? errors.UNKNOWN_MEMBER_ID : checkEpoch(turn, member, request)
+    },
+    admitFetch(turn, { groupId, memberId, memberEpoch }) {
+      if (memberId === null && memberEpoch < 0) return errors.NONE
+      const member = committersOf(turn, groupId).find(memberId ?? '')
+      if (member === undefined) return errors.UNKNOWN_MEMBER_ID
+      return memberEpoch === member.epoch ? errors.NONE : staleFor(member)
+    },
+  }
+}
+
+function checkEpoch(turn: Turn, member: Committer, request: Commit): number {
+  const epoch = request.generationIdOrMemberEpoch
+  if (epoch === member.epoch) return errors.NONE
+  if (epoch > member.epoch) return staleFor(member)
+  const { offsetMetadataMaxBytes } = turn.around.image.limits
+  for (const { name, partitions } of request.topics) {
+    for (const { partitionIndex, committedMetadata } of partitions) {
+      // That one is refused for itself.
+      if ((committedMetadata ?? '').length > offsetMetadataMaxBytes) continue
+      const since = member.since(name, partitionIndex)
+      if (since === undefined || epoch < since) return staleFor(member)
+    }
+  }
+  return errors.NONE
+}
+
+function staleFor({ isClassic }: Committer): number {
+  return isClassic ? errors.ILLEGAL_GENERATION : errors.STALE_MEMBER_EPOCH
+}

@@ -1,0 +1,20 @@
+// What a ShareGroupHeartbeat must say, whatever the group: checked before its shard is asked.
+import { errors } from '../../../../../protocol/errors.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import type { ShareHeartbeatRequest } from './messages.ts'
+
+export function checkShareHeartbeat(request: ShareHeartbeatRequest): Refusal | undefined {
+  const fault = faultOf(request)
+  return fault === undefined ? undefined : refuse(errors.INVALID_REQUEST, fault)
+}
+
+function faultOf(request: ShareHeartbeatRequest): string | undefined {
+  const { memberId, groupId, rackId, memberEpoch, subscribedTopicNames } = request
+  if (memberId.trim() === '') return "MemberId can't be empty."
+  if (groupId.trim() === '') return "GroupId can't be empty."
+  if (rackId?.trim() === '') return "RackId can't be empty."
+  if (memberEpoch === 0 && (subscribedTopicNames ?? []).length === 0) {
+    return 'SubscribedTopicNames must be set in first request.'
+  }
+  return memberEpoch < -1 ? 'MemberEpoch is invalid.' : undefined
+}

@@ -1,0 +1,72 @@
+// The epochs of a share group: a new one when members, subscriptions, topics or the partitions with
+// a state change, and then a new target assignment.
+import type { Uuid } from '../../../../../base/uuid.ts'
+import { isSameAssignment, NO_PARTITIONS, topicPartitionsOf } from '../modern/assignment.ts'
+import { mayAssign } from '../modern/modern-group.ts'
+import { topicsHash } from '../modern/topics-hash.ts'
+import type { ClusterView } from '../shard-state.ts'
+import { type Draft, type ShareMember, subscribedTopics, write } from './share-group.ts'
+import { assignSimply } from './simple-assignor.ts'
+import { partitionsOf } from './states.ts'
+
+/** `hasChanged`: members or subscriptions did. True when there is a new epoch. */
+export function renewEpoch(draft: Draft, hasChanged: boolean): boolean {
+  const { group, turn } = draft
+  const metadataHash = topicsHash(turn.around.image.cluster, subscribedTopics(group))
+  const isNew = hasChanged || metadataHash !== group.metadataHash || lacksPartitions(draft)
+  if (isNew) write(draft, 'ShareGroupMetadata', {}, { epoch: group.epoch + 1, metadataHash })
+  return isNew
+}
+
+/** Partitions got their state after the last assignment. */
+function lacksPartitions({ group, turn }: Draft): boolean {
+  if (group.members.size === 0 || group.assignmentEpoch < group.epoch) return false
+  const { topicsById } = turn.around.image.cluster
+  const names = subscribedTopics(group)
+  return group.states.initializedTopics.some(({ topicId, topicName, partitions }) => {
+    if (!names.has(topicName) || !topicsById.has(topicId)) return false
+    const assigned = new Set<number>()
+    for (const target of group.target.values()) {
+      for (const partition of target.get(topicId)?.keys() ?? []) assigned.add(partition)
+      if (assigned.size === partitions.length) return false
+    }
+    return true
+  })
+}
+
+export function renewTarget(draft: Draft): void {
+  const { group, turn, groupId } = draft
+  const { image, now } = turn.around
+  if (group.assignmentEpoch >= group.epoch) return
+  if (!mayAssign(group, image.configOf(groupId)['share.assignment.interval.ms'], now)) return
+  const members = Array.from(group.members.values(), (member) => ({
+    memberId: member.memberId,
+    instanceId: null,
+    topicIds: topicIdsOf(image.cluster, member),
+    assignment: group.target.get(member.memberId) ?? NO_PARTITIONS,
+  }))
+  const { initializedTopics } = group.states
+  const assigned = assignSimply(members, (topicId) => partitionsOf(initializedTopics, topicId))
+  for (const { memberId } of members) {
+    const before = group.target.get(memberId)
+    const after = assigned.get(memberId) ?? NO_PARTITIONS
+    if (before !== undefined && isSameAssignment(before, after)) continue
+    const value = { topicPartitions: topicPartitionsOf(after) }
+    write(draft, 'ShareGroupTargetAssignmentMember', { memberId }, value)
+  }
+  const value = { assignmentEpoch: group.epoch, assignmentTimestamp: now }
+  write(draft, 'ShareGroupTargetAssignmentMetadata', {}, value)
+}
+
+/** The ids of its topics that exist. */
+export function topicIdsOf(
+  { topicsByName }: ClusterView,
+  { subscribedTopicNames }: ShareMember,
+): ReadonlySet<Uuid> {
+  const ids = new Set<Uuid>()
+  for (const name of subscribedTopicNames) {
+    const topic = topicsByName.get(name)
+    if (topic !== undefined) ids.add(topic.id)
+  }
+  return ids
+}

@@ -1,0 +1,176 @@
+// Which partitions of a share group have a state at the share coordinator. A partition is assigned
+// only when it has one. Each step is written down before it is taken, so that a later coordinator
+// takes it again.
+import { draftOf } from '../modern/draft.ts'
+import type { Uuid } from '../../../../../base/uuid.ts'
+import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
+import type { DeletedTopic, TimerName, Turn } from '../shard-state.ts'
+import { isFull } from '../shard-state.ts'
+import type { PartitionsOfTopic, ShareGroupExchange, StatesToMake } from './messages.ts'
+import {
+  type Draft,
+  type ShareGroup,
+  shareGroupOf,
+  type StateTopics,
+  subscribedTopics,
+  write,
+} from './share-group.ts'
+
+type Topics = StateTopics['initializedTopics']
+type Question<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['request']
+
+/** Subscribed partitions without a state, but for those that somebody is making right now. */
+export function missingStates(draft: Draft): StatesToMake {
+  const { turn, groupId, group } = draft
+  const { topicsByName } = turn.around.image.cluster
+  const { initializedTopics, initializingTopics } = group.states
+  const missing: Topics[number][] = []
+  const toMake: StatesToMake[number][] = []
+  for (const topicName of subscribedTopics(group)) {
+    const topic = topicsByName.get(topicName)
+    if (topic === undefined) continue
+    const topicId = topic.id
+    const made = partitionsOf(initializedTopics, topicId)
+    const beingMade = isRunning(turn, attemptOf(groupId, topicId))
+      ? partitionsOf(initializingTopics, topicId)
+      : []
+    if (made.length + beingMade.length >= topic.partitions.length) continue
+    const known = new Set([...made, ...beingMade])
+    const partitions = topic.partitions.map(({ index }) => index).filter((one) => !known.has(one))
+    if (partitions.length === 0) continue
+    missing.push({ topicId, topicName, partitions })
+    // Whoever reads a topic already misses nothing of its new partitions.
+    const startOffset = made.length > 0 ? 0 : -1
+    const stateEpoch = group.epoch
+    const states = partitions.map((partition) => ({ partition, stateEpoch, startOffset }))
+    toMake.push({ topicId, partitions: states })
+  }
+  writeInitializing(draft, missing)
+  return toMake
+}
+
+/** These partitions get a state, or a new one. */
+export function writeInitializing(draft: Draft, topics: Topics): void {
+  if (topics.length === 0) return
+  const { states } = draft.group
+  const ids = new Set(topics.map(({ topicId }) => topicId))
+  writeStates(draft, {
+    ...states,
+    initializingTopics: united(states.initializingTopics, topics),
+    deletingTopics: states.deletingTopics.filter(({ topicId }) => !ids.has(topicId)),
+  })
+}
+
+/** Until the attempt is over, or its time, nobody else makes the states. */
+export function watchAttempts(turn: Turn, groupId: string, toMake: StatesToMake): void {
+  const { initializeRetryMs } = turn.around.image.limits.share
+  for (const { topicId } of toMake) {
+    startTimer(turn, attemptOf(groupId, topicId), initializeRetryMs)
+  }
+}
+
+function attemptOf(groupId: string, topicId: Uuid): TimerName {
+  return { kind: 'share-states', groupId, memberId: topicId }
+}
+
+export function statesMade(
+  turn: Turn,
+  { groupId, made, failed }: Question<'share-states-made'>,
+): void {
+  const group = shareGroupOf(turn.state, groupId)
+  for (const { topicId } of [...made, ...failed]) stopTimer(turn, attemptOf(groupId, topicId))
+  if (group === undefined) return
+  const { states } = group
+  const { topicsById } = turn.around.image.cluster
+  const named = made.flatMap(({ topicId, partitions }) => {
+    const topic = topicsById.get(topicId)
+    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions }]
+  })
+  writeStates(draftOf(turn, group), {
+    ...states,
+    initializingTopics: without(states.initializingTopics, [...made, ...failed]),
+    initializedTopics: united(states.initializedTopics, named),
+  })
+}
+
+/** All partitions of the group that may have a state. From now on they have none. */
+export function startDeletion(draft: Draft, topicIds?: ReadonlySet<Uuid>): PartitionsOfTopic[] {
+  const { turn, group } = draft
+  const { states } = group
+  const { topicsById } = turn.around.image.cluster
+  const isMeant = ({ topicId }: { readonly topicId: Uuid }): boolean =>
+    topicIds === undefined || topicIds.has(topicId)
+  // A deletion that failed is done again, for the whole topic.
+  const again = states.deletingTopics.filter(isMeant).flatMap(({ topicId, topicName }) => {
+    const count = topicsById.get(topicId)?.partitions.length ?? 0
+    return count === 0 ? [] : [{ topicId, topicName, partitions: [...Array(count).keys()] }]
+  })
+  const { initializedTopics, initializingTopics } = states
+  const going = united(united(initializedTopics, initializingTopics).filter(isMeant), again)
+  if (going.length === 0) return []
+  const others = states.deletingTopics.filter((topic) => !isMeant(topic))
+  writeStates(draft, {
+    initializingTopics: initializingTopics.filter((topic) => !isMeant(topic)),
+    initializedTopics: initializedTopics.filter((topic) => !isMeant(topic)),
+    deletingTopics: [...others, ...going.map(({ topicId, topicName }) => ({ topicId, topicName }))],
+  })
+  return going.map(({ topicId, partitions }) => ({ topicId, partitions }))
+}
+
+export function statesDeleted(
+  turn: Turn,
+  { groupId, topicIds }: Question<'share-states-deleted'>,
+): void {
+  const group = shareGroupOf(turn.state, groupId)
+  if (group === undefined) return
+  const deletingTopics = group.states.deletingTopics.filter(
+    ({ topicId }) => !topicIds.includes(topicId),
+  )
+  writeStates(draftOf(turn, group), { ...group.states, deletingTopics })
+}
+
+/** The share coordinator hears of deleted topics itself. */
+export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
+  const ids = new Set(deleted.map(({ id }) => id))
+  const isLeft = ({ topicId }: { readonly topicId: Uuid }): boolean => !ids.has(topicId)
+  for (const { groupId, type } of turn.state.hard.others.values() as Iterable<ShareGroup>) {
+    // What stays is never assigned: its topic does not exist.
+    if (isFull(turn)) return
+    const group = type === 'share' ? shareGroupOf(turn.state, groupId) : undefined
+    if (group === undefined) continue
+    writeStates(draftOf(turn, group), {
+      initializingTopics: group.states.initializingTopics.filter(isLeft),
+      initializedTopics: group.states.initializedTopics.filter(isLeft),
+      deletingTopics: group.states.deletingTopics.filter(isLeft),
+    })
+  }
+}
+
+function writeStates(draft: Draft, states: StateTopics): void {
+  if (JSON.stringify(states) === JSON.stringify(draft.group.states)) return
+  write(draft, 'ShareGroupStatePartitionMetadata', {}, states)
+}
+
+export function partitionsOf(topics: Topics, topicId: Uuid): readonly number[] {
+  return topics.find((topic) => topic.topicId === topicId)?.partitions ?? []
+}
+
+function united(left: Topics, right: Topics): Topics {
+  const all = new Map(left.map((topic) => [topic.topicId, topic]))
+  for (const topic of right) {
+    const before = all.get(topic.topicId)?.partitions ?? []
+    const partitions = [...new Set([...before, ...topic.partitions])].sort((a, b) => a - b)
+    all.set(topic.topicId, { ...topic, partitions })
+  }
+  return [...all.values()]
+}
+
+function without(topics: Topics, removed: readonly PartitionsOfTopic[]): Topics {
+  return topics.flatMap((topic) => {
+    const gone = removed
+      .filter(({ topicId }) => topicId === topic.topicId)
+      .flatMap(({ partitions }) => partitions)
+    const partitions = topic.partitions.filter((one) => !gone.includes(one))
+    return partitions.length === 0 ? [] : [{ ...topic, partitions }]
+  })
+}

@@ -1,0 +1,56 @@
+// What a StreamsGroupHeartbeat has to say, whatever the group is: checks and their order are Apache
+// Kafka's.
+import { errors } from '../../../../../protocol/errors.ts'
+import type { StreamsHeartbeatRequest } from '../messages.ts'
+import { type Refusal, refuse } from '../modern/refusal.ts'
+import { STATIC_LEAVE_EPOCH } from './streams-group.ts'
+import { invalidTopology } from './topology.ts'
+
+export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | undefined {
+  const { memberEpoch, topology } = request
+  const subtopologies = topology?.subtopologies ?? []
+  if (subtopologies.some(({ sourceTopicRegex }) => sourceTopicRegex.length > 0)) {
+    return invalid('Patterns for source topics are not supported in streams groups.')
+  }
+  for (const name of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
+    if (request[name]?.trim() === '') return invalid(`${name} must not be empty.`)
+  }
+  const fault = memberEpoch === 0 ? checkJoin(request) : undefined
+  if (fault !== undefined) return fault
+  if (memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null) {
+    return invalid(`memberEpoch ${STATIC_LEAVE_EPOCH} needs an instanceId.`)
+  }
+  if (memberEpoch < STATIC_LEAVE_EPOCH) {
+    return invalid(`memberEpoch is ${memberEpoch}; the lowest one is ${STATIC_LEAVE_EPOCH}.`)
+  }
+  const named = tasksIn(request).filter((tasks) => tasks !== null)
+  if (named.length % 3 !== 0) {
+    return invalid('activeTasks, standbyTasks and warmupTasks are sent together or not at all.')
+  }
+  if (memberEpoch !== 0 && topology !== null)
+    return invalid('Only a member that joins has a topology.')
+  return undefined
+}
+
+function checkJoin(request: StreamsHeartbeatRequest): Refusal | undefined {
+  if (request.rebalanceTimeoutMs === -1)
+    return invalid('A member that joins has a rebalanceTimeoutMs.')
+  if (tasksIn(request).some((tasks) => tasks?.length !== 0)) {
+    return invalid('A member that joins has no tasks, and says so.')
+  }
+  if (request.topology === null) return invalid('A member that joins has a topology.')
+  const sized = request.topology.subtopologies
+    .flatMap(({ stateChangelogTopics }) => stateChangelogTopics)
+    .find(({ partitions }) => partitions !== 0)
+  if (sized === undefined) return undefined
+  const { name, partitions } = sized
+  return invalidTopology(`Changelog topic ${name} cannot choose ${partitions} partitions.`)
+}
+
+function tasksIn({ activeTasks, standbyTasks, warmupTasks }: StreamsHeartbeatRequest) {
+  return [activeTasks, standbyTasks, warmupTasks]
+}
+
+export function invalid(sentence: string): Refusal {
+  return refuse(errors.INVALID_REQUEST, sentence)
+}

@@ -1,0 +1,276 @@
+// StreamsGroupHeartbeat (API 88, versions 0-1): a member joins with its topology, says what it has
+// and learns what it is to have. Steps and their order are Apache Kafka 4.4's. KIP-1071, KIP-1331.
+import { errors } from '../../../../../protocol/errors.ts'
+import type { Caller, StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
+import { attempt } from '../modern/attempt.ts'
+import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import type { Turn } from '../shard-state.ts'
+import { type Activity, activityOf, lookAtTopics, NO_OFFSETS } from './activity.ts'
+import { admit, type Admitted } from './admission.ts'
+import {
+  assignmentConfigs,
+  delayFirstAssignment,
+  type Plan,
+  RACK_AWARE_TAGS,
+  renewTarget,
+} from './assign.ts'
+import { invalid } from './check-heartbeat.ts'
+import { partitionsByEndpoint } from './endpoints.ts'
+import type { ConfiguredTopology } from './internal-topics.ts'
+import { leaveGroup } from './leave.ts'
+import { isSameEndpoint, metadataOf, movesTasks } from './member-metadata.ts'
+import { reconcile } from './reconcile.ts'
+import { renewSession, watchRevocation } from './sessions.ts'
+import { type GroupStatus, STATUS, status } from './status.ts'
+import type { StreamsGroup, StreamsMember } from './streams-group.ts'
+import { tasksOf, write, writeCurrent, writeEpoch, writeMetadata } from './streams-records.ts'
+import { isSame, placeOf, taskId, taskIdsOf, type TaskId, type Tasks } from './tasks.ts'
+import { isSameTopology, type Topology } from './topology.ts'
+
+export function streamsHeartbeat(
+  turn: Turn,
+  caller: Caller,
+  request: StreamsHeartbeatRequest,
+): StreamsHeartbeatReply {
+  const reply = attempt(turn, () =>
+    request.memberEpoch < 0 ? leaveGroup(turn, request) : stay(turn, caller, request),
+  )
+  return isRefusal(reply) ? { response: reply, missingTopics: [] } : reply
+}
+
+function stay(
+  turn: Turn,
+  caller: Caller,
+  request: StreamsHeartbeatRequest,
+): StreamsHeartbeatReply | Refusal {
+  const owned = ownedTasks(request)
+  const admitted = admit(turn, request, owned)
+  if (isRefusal(admitted)) return admitted
+  const { group, member: before } = admitted
+  const topology = topologyOf(turn, group, request)
+  if (isRefusal(topology)) return topology
+  const activity = activityOf(turn, group.groupId)
+  const seen = lookAtTopics(activity, topology, turn.around.image.cluster)
+  if (isRefusal(seen)) return seen
+  const fault = checkTasks(seen.configured, owned) ?? noteOffsets(activity, request)
+  if (fault !== undefined) return fault
+  const member = { ...before, metadata: metadataOf(before.metadata, caller, request) }
+  const plan = planOf(turn, admitted, { member, topology, ...seen })
+  delayFirstAssignment(turn, group)
+  const target = renewTarget(turn, plan)
+  const next = settle(turn, group, reconcile(group, member, target, owned), member)
+  renewSession(turn, group.groupId, next.memberId)
+  if (request.shutdownApplication) activity.shutdownBy ??= next.memberId
+  const isStale = next.metadata.topologyEpoch < topology.epoch
+  return {
+    response: {
+      memberId: next.memberId,
+      memberEpoch: next.epoch,
+      ...intervals(turn, group.groupId),
+      ...newTasks(before, next, request, owned),
+      ...endpoints(turn, plan, before, next, request),
+      status: [
+        ...(isStale ? [stale(next, topology)] : []),
+        ...[target.delay, seen.configured.fault, shutdown(activity)].filter((one) => one !== null),
+        ...missingTags(plan, next, caller),
+      ],
+    },
+    missingTopics: seen.configured.missingTopics,
+  }
+}
+
+function ownedTasks(request: StreamsHeartbeatRequest): Tasks | null {
+  const { activeTasks, standbyTasks, warmupTasks } = request
+  if (activeTasks === null || standbyTasks === null || warmupTasks === null) return null
+  return tasksOf({ activeTasks, standbyTasks, warmupTasks })
+}
+
+/** The first member brings the topology of its group. */
+function topologyOf(
+  turn: Turn,
+  { groupId, topology: known }: StreamsGroup,
+  { topology: given }: StreamsHeartbeatRequest,
+): Topology | Refusal {
+  if (known !== null) {
+    const isOther = given !== null && given.epoch >= known.epoch && !isSameTopology(given, known)
+    return isOther ? invalid(`Group ${groupId} has another topology, and cannot change it.`) : known
+  }
+  if (given === null) {
+    return refuse(errors.UNKNOWN_SERVER_ERROR, `The topology of group ${groupId} is lost.`)
+  }
+  write(turn, 'StreamsGroupTopology', { groupId }, given)
+  return given
+}
+
+function checkTasks(
+  { fault, subtopologies }: ConfiguredTopology,
+  owned: Tasks | null,
+): Refusal | undefined {
+  if (fault !== null || subtopologies === null || owned === null) return undefined
+  for (const tasks of [owned.active, owned.standby, owned.warmup]) {
+    for (const task of tasks.keys()) {
+      const { subtopologyId, partition } = placeOf(task)
+      const count = subtopologies.get(subtopologyId)?.tasks ?? 0
+      if (!(partition >= 0 && partition < count)) return invalid(`There is no task ${task}.`)
+    }
+  }
+  return undefined
+}
+
+/** Offsets of tasks come now and then, and stay as they were meanwhile. */
+function noteOffsets(activity: Activity, request: StreamsHeartbeatRequest): Refusal | undefined {
+  const { memberId, taskOffsets, taskEndOffsets } = request
+  if (taskOffsets === null && taskEndOffsets === null) return undefined
+  const known = activity.offsets.get(memberId) ?? NO_OFFSETS
+  const offsets = taskOffsets === null ? known.offsets : offsetsOf(taskOffsets)
+  const endOffsets = taskEndOffsets === null ? known.endOffsets : offsetsOf(taskEndOffsets)
+  if (isRefusal(offsets)) return offsets
+  if (isRefusal(endOffsets)) return endOffsets
+  activity.offsets.set(memberId, { offsets, endOffsets })
+  return undefined
+}
+
+function offsetsOf(
+  list: NonNullable<StreamsHeartbeatRequest['taskOffsets']>,
+): ReadonlyMap<TaskId, number> | Refusal {
+  const offsets = new Map<TaskId, number>()
+  for (const { subtopologyId, partition, offset } of list) {
+    const task = taskId(subtopologyId, partition)
+    if (offsets.has(task)) return invalid(`Task ${task} has two offsets.`)
+    offsets.set(task, offset)
+  }
+  return offsets
+}
+
+/** Writes what the heartbeat changes, and a new epoch where the assignor has to look again. */
+function planOf(
+  turn: Turn,
+  { group, member: before, formerId }: Admitted,
+  now: {
+    readonly member: StreamsMember
+    readonly topology: Topology
+    readonly configured: ConfiguredTopology
+    readonly hash: number
+  },
+): Plan {
+  const { member, configured, hash } = now
+  const { groupId } = group
+  const isChanged = member.metadata !== before.metadata
+  if (isChanged) writeMetadata(turn, groupId, member)
+  const validatedTopologyEpoch = configured.fault === null ? now.topology.epoch : -1
+  const configs = assignmentConfigs(turn, groupId)
+  const plan = { group, epoch: group.epoch, configs, configured, member, formerId }
+  const isDue =
+    (isChanged && !staysStatic(before, member)) ||
+    hash !== group.metadataHash ||
+    validatedTopologyEpoch !== group.validatedTopologyEpoch ||
+    !isSameConfig(configs, group.assignmentConfigs)
+  if (!isDue) return plan
+  const epoch = group.epoch + 1
+  const changes = { epoch, metadataHash: hash, validatedTopologyEpoch, assignmentConfigs: configs }
+  writeEpoch(turn, group, changes)
+  return { ...plan, epoch }
+}
+
+/** A static member that comes back as it was changes nothing for the others. */
+function staysStatic({ metadata: before }: StreamsMember, { metadata }: StreamsMember): boolean {
+  return metadata.instanceId !== null && !movesTasks(before, metadata)
+}
+
+function isSameConfig(
+  left: ReadonlyMap<string, string>,
+  right: ReadonlyMap<string, string>,
+): boolean {
+  return left.size === right.size && [...left].every(([name, value]) => right.get(name) === value)
+}
+
+function settle(
+  turn: Turn,
+  { groupId }: StreamsGroup,
+  next: StreamsMember,
+  member: StreamsMember,
+): StreamsMember {
+  const isSettled =
+    next.epoch === member.epoch &&
+    next.previousEpoch === member.previousEpoch &&
+    next.state === member.state &&
+    isSame(next.assigned, member.assigned) &&
+    isSame(next.revoking, member.revoking)
+  if (isSettled) return member
+  writeCurrent(turn, groupId, next)
+  watchRevocation(turn, groupId, next)
+  return next
+}
+
+type Response = StreamsHeartbeatReply['response']
+
+function intervals(turn: Turn, groupId: string): Partial<Response> {
+  const config = turn.around.image.configOf(groupId)
+  return {
+    heartbeatIntervalMs: config['streams.heartbeat.interval.ms'],
+    taskOffsetIntervalMs: config['streams.task.offset.interval.ms'],
+    acceptableRecoveryLag: config['streams.acceptable.recovery.lag'],
+  }
+}
+
+/** A member that has its tasks is not told again. One that names others missed an answer: Apache
+ * Kafka lets it go on with them until it is fenced, and then two members have one task for a
+ * while. */
+function newTasks(
+  before: StreamsMember,
+  ...[{ assigned }, { memberEpoch }, owned]: [StreamsMember, StreamsHeartbeatRequest, Tasks | null]
+): Partial<Response> {
+  const hasMissedNews = owned !== null && !isSame(owned, assigned)
+  if (memberEpoch !== 0 && isSame(before.assigned, assigned) && !hasMissedNews) return {}
+  return {
+    activeTasks: taskIdsOf(assigned.active),
+    standbyTasks: taskIdsOf(assigned.standby),
+    warmupTasks: taskIdsOf(assigned.warmup),
+  }
+}
+
+function endpoints(
+  turn: Turn,
+  { group, configured, formerId }: Plan,
+  ...[before, next, request]: [StreamsMember, StreamsMember, StreamsHeartbeatRequest]
+): Partial<Response> {
+  const activity = activityOf(turn, group.groupId)
+  const { userEndpoint } = next.metadata
+  const hasMoved = userEndpoint !== null && !isSame(before.assigned, next.assigned)
+  if (hasMoved || !isSameEndpoint(before.metadata.userEndpoint, userEndpoint)) {
+    activity.endpointEpoch++
+  }
+  const endpointInformationEpoch = activity.endpointEpoch
+  if (endpointInformationEpoch === request.endpointInformationEpoch)
+    return { endpointInformationEpoch }
+  const others = [...group.members.values()].filter(
+    ({ memberId }) => memberId !== next.memberId && memberId !== formerId,
+  )
+  const { cluster } = turn.around.image
+  const partitionsByUserEndpoint = partitionsByEndpoint([...others, next], configured, cluster)
+  return { endpointInformationEpoch, partitionsByUserEndpoint }
+}
+
+function stale({ metadata }: StreamsMember, { epoch }: Topology): GroupStatus {
+  const detail = `The member has topology epoch ${metadata.topologyEpoch}, its group has ${epoch}.`
+  return status(STATUS.STALE_TOPOLOGY, detail)
+}
+
+function shutdown({ shutdownBy }: Activity): GroupStatus | null {
+  if (shutdownBy === null) return null
+  return status(STATUS.SHUTDOWN_APPLICATION, `Member ${shutdownBy} ends the whole application.`)
+}
+
+/** Tags over which standby tasks are to be spread, and which the member has not. */
+function missingTags(
+  { configs }: Plan,
+  { metadata }: StreamsMember,
+  { apiVersion }: Caller,
+): GroupStatus[] {
+  const known = new Set(metadata.clientTags.map(({ key }) => key))
+  const wanted = configs.get(RACK_AWARE_TAGS)?.split(',') ?? []
+  const missing = wanted.filter((tag) => !known.has(tag))
+  if (apiVersion < 1 || missing.length === 0) return []
+  const detail = `The member has no client.tag for ${missing.join(', ')}.`
+  return [status(STATUS.MISSING_CLIENT_TAGS, detail)]
+}

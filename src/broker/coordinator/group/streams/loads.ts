@@ -1,0 +1,143 @@
+// How many tasks the sticky assignor has given to each process and member, and who may take more.
+import { assert } from '../../../../../base/assert.ts'
+import type { TaskId, Tasks } from './tasks.ts'
+
+export interface Place {
+  readonly memberId: string
+  readonly processId: string
+}
+
+interface Process {
+  readonly tasks: Set<TaskId>
+  readonly members: Map<string, Member>
+}
+
+interface Member {
+  readonly active: Set<TaskId>
+  readonly standby: Set<TaskId>
+}
+
+export class Loads {
+  readonly #processes = new Map<string, Process>()
+  /** Of active tasks, and of all tasks with their copies. */
+  readonly #active: Quota
+  readonly #all: Quota
+
+  constructor(members: readonly Place[], tasks: { readonly active: number; readonly all: number }) {
+    this.#active = new Quota(tasks.active, members.length)
+    this.#all = new Quota(tasks.all, members.length)
+    for (const { memberId, processId } of members) {
+      const process = this.#processes.get(processId) ?? { tasks: new Set(), members: new Map() }
+      process.members.set(memberId, { active: new Set(), standby: new Set() })
+      this.#processes.set(processId, process)
+    }
+  }
+
+  result(): ReadonlyMap<string, Tasks> {
+    const all = [...this.#processes.values()].flatMap(({ members }) => [...members])
+    return new Map(all.map(([memberId, tasks]) => [memberId, { ...tasks, warmup: new Set() }]))
+  }
+
+  mayTakeActive(place: Place): boolean {
+    return countOf(this.#member(place)) < this.#active.perMember
+  }
+
+  mayTake(place: Place): boolean {
+    return countOf(this.#member(place)) < this.#all.perMember
+  }
+
+  /** Whether the process has the task in any role. */
+  has({ processId }: Place, task: TaskId): boolean {
+    return this.#process(processId).tasks.has(task)
+  }
+
+  /** The first place, unless a later one has less to do as a process and as a member. Processes
+   * that have `task` do not count. */
+  leastLoaded(places: readonly Place[], task?: TaskId): Place | undefined {
+    let best: { place: Place; process: number; member: number } | undefined
+    for (const place of places) {
+      if (task !== undefined && this.has(place, task)) continue
+      const process = loadOf(this.#process(place.processId))
+      const member = countOf(this.#member(place))
+      if (best === undefined || (process < best.process && member < best.member)) {
+        best = { place, process, member }
+      }
+    }
+    return best?.place
+  }
+
+  give(role: 'active' | 'standby', task: TaskId, place: Place): void {
+    const member = this.#member(place)
+    member[role].add(task)
+    this.#process(place.processId).tasks.add(task)
+    const count = countOf(member)
+    if (role === 'active') this.#active.reached(count)
+    this.#all.reached(count)
+  }
+
+  /** Each process gets a task once; false when all have it. */
+  giveToLeastLoaded(role: 'active' | 'standby', task: TaskId): boolean {
+    let best: { processId: string; load: number } | undefined
+    for (const [processId, process] of this.#processes) {
+      if (process.tasks.has(task)) continue
+      const load = loadOf(process)
+      if (best === undefined || load < best.load) best = { processId, load }
+    }
+    if (best === undefined) return false
+    const { processId } = best
+    let least: { memberId: string; count: number } | undefined
+    for (const [memberId, member] of this.#process(processId).members) {
+      const count = countOf(member)
+      if (least === undefined || count < least.count) least = { memberId, count }
+    }
+    assert(least !== undefined, `process ${processId} has no members`)
+    this.give(role, task, { processId, memberId: least.memberId })
+    return true
+  }
+
+  #process(processId: string): Process {
+    const process = this.#processes.get(processId)
+    assert(process !== undefined, `process ${processId} is unknown`)
+    return process
+  }
+
+  #member({ processId, memberId }: Place): Member {
+    const member = this.#process(processId).members.get(memberId)
+    assert(member !== undefined, `member ${memberId} is unknown`)
+    return member
+  }
+}
+
+/** Tasks for each member, rounded up. A member that has so many is out, and the others share the
+ * rest: that rounds down where it can. */
+class Quota {
+  perMember: number
+  #tasks: number
+  #members: number
+
+  constructor(tasks: number, members: number) {
+    this.#tasks = tasks
+    this.#members = members
+    this.perMember = perMember(tasks, members)
+  }
+
+  reached(count: number): void {
+    if (count !== this.perMember) return
+    this.#tasks -= count
+    this.#members--
+    this.perMember = perMember(this.#tasks, this.#members)
+  }
+}
+
+function perMember(tasks: number, members: number): number {
+  return members === 0 ? 0 : Math.ceil(tasks / members)
+}
+
+function countOf({ active, standby }: Member): number {
+  return active.size + standby.size
+}
+
+/** Tasks for each thread. */
+function loadOf({ tasks, members }: Process): number {
+  return tasks.size / members.size
+}

@@ -1,0 +1,78 @@
+// The streams protocol (KIP-1071) as the shard asks for it.
+import { errors } from '../../../../../protocol/errors.ts'
+import { attempt } from '../modern/attempt.ts'
+import { judgeMemberTimer } from '../modern/member-timers.ts'
+import type { OtherProtocol } from '../other-protocol.ts'
+import type { ShardState, TimerName, Turn } from '../shard-state.ts'
+import { assignAfterDelay } from './assign.ts'
+import { admissions } from '../modern/commits.ts'
+import { committersOf } from './commits.ts'
+import { removeMember } from './leave.ts'
+import { renewSession, watchRevocation } from './sessions.ts'
+import { stateOf, type StreamsGroup, UNREVOKED_TASKS } from './streams-group.ts'
+import { applyStreamsRecord, streamsGroupOf, writeDeletion } from './streams-records.ts'
+import { readerOf } from './topology.ts'
+
+export const streamsProtocol: OtherProtocol = {
+  type: 'streams',
+  apply: applyStreamsRecord,
+  loaded(turn) {
+    for (const { groupId, members } of streamsGroups(turn.state)) {
+      for (const member of members.values()) {
+        renewSession(turn, groupId, member.memberId)
+        watchRevocation(turn, groupId, member)
+      }
+    }
+  },
+  timerFired,
+  list: ({ state }) =>
+    Array.from(streamsGroups(state), (group) => ({
+      groupId: group.groupId,
+      protocolType: 'streams',
+      groupState: stateOf(group),
+      groupType: 'streams',
+    })),
+  admitDelete: ({ state }, groupId) =>
+    isEmpty(state, groupId) ? errors.NONE : errors.NON_EMPTY_GROUP,
+  delete(turn, groupId) {
+    writeDeletion(turn, groupId)
+    turn.state.soft.streams.delete(groupId)
+  },
+  ...admissions(committersOf),
+  admitOffsetDelete: () => errors.NONE,
+  isSubscribedTo({ state }, groupId, topic) {
+    const { members, topology } = streamsGroupOf(state, groupId)!
+    return members.size > 0 && topology !== null && readerOf(topology, topic) !== undefined
+  },
+  isEmpty: ({ state }, groupId) => isEmpty(state, groupId),
+}
+
+function* streamsGroups({ hard }: ShardState): Generator<StreamsGroup> {
+  for (const group of hard.others.values()) {
+    if (group.type === 'streams') yield group as StreamsGroup
+  }
+}
+
+function isEmpty(state: ShardState, groupId: string): boolean {
+  return streamsGroupOf(state, groupId)!.members.size === 0
+}
+
+/** Whoever lets its time pass is out of the group. */
+function timerFired(turn: Turn, timer: TimerName): void {
+  const { kind, groupId, memberId } = timer
+  const verdict = judgeMemberTimer(turn, timer)
+  if (verdict === 'early') return
+  if (kind === 'streams-delay') return assignAfterDelay(turn, groupId)
+  const group = streamsGroupOf(turn.state, groupId)
+  const member = group?.members.get(memberId)
+  if (group === undefined || member === undefined) return
+  if (verdict === 'suspended') {
+    renewSession(turn, groupId, memberId)
+    return watchRevocation(turn, groupId, member)
+  }
+  if (kind === 'streams-rebalance' && member.state !== UNREVOKED_TASKS) return
+  attempt(turn, () => {
+    removeMember(turn, group, memberId)
+    return group
+  })
+}

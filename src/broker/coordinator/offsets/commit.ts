@@ -1,0 +1,153 @@
+// OffsetCommit (API 8, versions 2-10) and TxnOffsetCommit (28, 0-6): who may commit to a group, and
+// the records it becomes. That the partitions exist was checked before. KIP-211 (retention),
+// KIP-345, KIP-447 (members in transactions), KIP-848 (v9 errors).
+import { errors } from '../../../../protocol/errors.ts'
+import { type ClassicGroup, memberOf } from '../group/classic/classic-group.ts'
+import { sighted } from '../group/classic/ghosts.ts'
+import { renewSession } from '../group/classic/session.ts'
+import { validateMember } from '../group/classic/validate-member.ts'
+import type {
+  Caller,
+  OffsetCommitRequest,
+  OffsetCommitResponseTopic,
+  TxnOffsetCommitRequest,
+} from '../group/messages.ts'
+import { otherProtocolOf } from '../group/protocols.ts'
+import type { GroupRecord } from '../group/records.ts'
+import { type Turn, append, findGroup, fits } from '../group/shard-state.ts'
+
+export function commitOffsets(
+  turn: Turn,
+  caller: Caller,
+  request: OffsetCommitRequest,
+): OffsetCommitResponseTopic[] {
+  const refusal = admitCommit(turn, caller, request)
+  if (refusal !== errors.NONE) return answerAll(request, () => refusal)
+  const { retentionTimeMs } = request
+  const expireTimestamp = retentionTimeMs === -1 ? -1 : turn.around.now + retentionTimeMs
+  return write(turn, request, { producerId: -1, expireTimestamp })
+}
+
+/** The offsets count when the transaction is committed. No sign of life of the member. */
+export function commitTxnOffsets(
+  turn: Turn,
+  { apiVersion }: Caller,
+  request: TxnOffsetCommitRequest,
+): OffsetCommitResponseTopic[] {
+  const found = admitTxnCommit(turn, request)
+  // Version 6 knows epochs of members.
+  const isUnknown = found === errors.STALE_MEMBER_EPOCH && apiVersion < 6
+  const refusal = isUnknown ? errors.ILLEGAL_GENERATION : found
+  if (refusal !== errors.NONE) return answerAll(request, () => refusal)
+  const { producerId, producerEpoch } = request
+  return write(turn, request, { producerId, producerEpoch, expireTimestamp: -1 })
+}
+
+type Commit = OffsetCommitRequest | TxnOffsetCommitRequest
+type Topic = Commit['topics'][number]
+type Partition = Topic['partitions'][number]
+
+/** What all offsets of one commit share. */
+interface Common {
+  readonly producerId: number
+  readonly producerEpoch?: number
+  readonly expireTimestamp: number
+}
+
+function write(turn: Turn, request: Commit, common: Common): OffsetCommitResponseTopic[] {
+  const { offsetMetadataMaxBytes } = turn.around.image.limits
+  const isTooLong = ({ committedMetadata }: Partition): boolean =>
+    (committedMetadata ?? '').length > offsetMetadataMaxBytes
+  const records = request.topics.flatMap((topic) =>
+    topic.partitions
+      .filter((partition) => !isTooLong(partition))
+      .map((partition) => recordOf(turn, { group: request.groupId, topic, partition }, common)),
+  )
+  if (!fits(turn, records)) return answerAll(request, () => errors.UNKNOWN_SERVER_ERROR)
+  for (const record of records) append(turn, record)
+  return answerAll(request, (partition) =>
+    isTooLong(partition) ? errors.OFFSET_METADATA_TOO_LARGE : errors.NONE,
+  )
+}
+
+function answerAll(
+  request: Commit,
+  codeOf: (partition: Partition) => number,
+): OffsetCommitResponseTopic[] {
+  return request.topics.map(({ name, topicId, partitions }) => ({
+    name,
+    topicId,
+    partitions: partitions.map((partition) => ({
+      partitionIndex: partition.partitionIndex,
+      errorCode: codeOf(partition),
+    })),
+  }))
+}
+
+function recordOf(
+  turn: Turn,
+  { group, topic, partition }: { group: string; topic: Topic; partition: Partition },
+  { expireTimestamp, ...producer }: Common,
+): GroupRecord {
+  return {
+    kind: 'offset',
+    group,
+    topic: topic.name,
+    partition: partition.partitionIndex,
+    ...producer,
+    value: {
+      offset: partition.committedOffset,
+      leaderEpoch: partition.committedLeaderEpoch,
+      metadata: partition.committedMetadata ?? '',
+      commitTimestamp: turn.around.now,
+      expireTimestamp,
+      topicId: topic.topicId,
+    },
+  }
+}
+
+/**
+ * A commit by a member is a sign of life. One without a generation makes a simple group where there
+ * is none, by its record alone.
+ */
+function admitCommit(turn: Turn, caller: Caller, request: OffsetCommitRequest): number {
+  sighted(turn, caller, request, request.memberId)
+  const other = otherProtocolOf(turn.state, request.groupId)
+  if (other !== undefined) return other.admitCommit(turn, caller, request)
+  const group = findGroup(turn, request.groupId)
+  if (group === undefined) {
+    if (request.generationIdOrMemberEpoch < 0) return errors.NONE
+    return caller.apiVersion >= 9 ? errors.GROUP_ID_NOT_FOUND : errors.ILLEGAL_GENERATION
+  }
+  const errorCode = validateCommit(group, request)
+  if (errorCode !== errors.NONE) return errorCode
+  if (group.state === 'Stable' || group.state === 'PreparingRebalance') {
+    renewSession(turn, group, memberOf(group, request.memberId))
+  }
+  return errors.NONE
+}
+
+function validateCommit(group: ClassicGroup, request: OffsetCommitRequest): number {
+  const { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
+  if (generationId < 0 && group.state === 'Empty') return errors.NONE
+  if (generationId < 0 && memberId === '' && groupInstanceId === null)
+    return errors.UNKNOWN_MEMBER_ID
+  const errorCode = validateMember(group, memberId, groupInstanceId)
+  if (errorCode !== errors.NONE) return errorCode
+  if (generationId !== group.generationId) return errors.ILLEGAL_GENERATION
+  return group.state === 'CompletingRebalance' ? errors.REBALANCE_IN_PROGRESS : errors.NONE
+}
+
+/** A producer without a group's metadata may commit to any group (KIP-447). */
+function admitTxnCommit(turn: Turn, request: TxnOffsetCommitRequest): number {
+  const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
+  const other = otherProtocolOf(turn.state, groupId)
+  if (other !== undefined) return other.admitTxnCommit(turn, request)
+  const group = findGroup(turn, groupId)
+  if (group === undefined) return generationId < 0 ? errors.NONE : errors.ILLEGAL_GENERATION
+  if (generationId < 0 && memberId === '' && groupInstanceId === null) return errors.NONE
+  if (generationId < 0 && group.state === 'Empty') return errors.NONE
+  const errorCode = validateMember(group, memberId, groupInstanceId)
+  if (errorCode !== errors.NONE) return errorCode
+  return generationId === group.generationId ? errors.NONE : errors.ILLEGAL_GENERATION
+}

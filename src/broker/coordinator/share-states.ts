@@ -1,0 +1,116 @@
+// The share coordinator of this broker: the shards that it leads, one per partition of
+// __share_group_state, and which of them a share partition belongs to.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { partitionFor } from './partition-for.ts'
+import {
+  refusal,
+  type ShareCallKind,
+  type ShareExchange,
+  type ShareRequest,
+} from './share/messages.ts'
+import { shareCodec } from './share/record-codec.ts'
+import { coordinatorKey, type SharePartition } from './share/share-partition.ts'
+import type { Prune, ShareImage } from './share/shard-state.ts'
+import { shareMachine, type ShareTypes } from './share/shard.ts'
+import type { ShardLog } from './shard-log.ts'
+import { type ShardSurroundings, Shards } from './shards.ts'
+
+export interface ShareCoordinatorOptions extends ShardSurroundings {
+  /** Read at every decision, so that a changed setting counts at once. */
+  image(): ShareImage
+  /** Partitions of __share_group_state, or how many it would be created with. */
+  partitionCount(): number
+  /** Lets the log of that partition begin later. */
+  prune(partition: number, to: Prune): void
+}
+
+export class ShareCoordinator {
+  readonly #options: ShareCoordinatorOptions
+  readonly #shards: Shards<ShareTypes>
+
+  constructor(options: ShareCoordinatorOptions) {
+    this.#options = options
+    this.#shards = new Shards({
+      ...options,
+      machine: shareMachine,
+      codec: shareCodec,
+      image: () => options.image(),
+      send: (prune, { partition }) => options.prune(partition, prune),
+    })
+  }
+
+  elect(partition: number, log: ShardLog): void {
+    this.#shards.elect(partition, log)
+  }
+
+  goOn(partition: number): void {
+    this.#shards.goOn(partition)
+  }
+
+  resign(partition: number): void {
+    this.#shards.resign(partition)
+  }
+
+  stop(): void {
+    this.#shards.stop()
+  }
+
+  committed(): void {
+    this.#shards.committed()
+  }
+
+  /** The partition of __share_group_state that holds the state. */
+  partitionOf(of: SharePartition): number {
+    return partitionFor(coordinatorKey(of), this.#options.partitionCount())
+  }
+
+  /** `answered` is called once, possibly before this returns. */
+  ask<Kind extends ShareCallKind>(
+    kind: Kind,
+    of: SharePartition,
+    request: ShareExchange[Kind]['request'],
+    answered: (reply: ShareExchange[Kind]['reply']) => void,
+  ): void {
+    const input = (token: number): ShareRequest => ({ kind, token, of, request }) as ShareRequest
+    this.#shards.ask(this.partitionOf(of), input, ({ errorCode, reply }) => {
+      if (reply !== null) return answered(reply)
+      const errorMessage = `Unable to ${ACTIONS[kind]}: ${WHY[errorCode] ?? errorName(errorCode)}`
+      answered(refusal(kind, of.partition, { errorCode, errorMessage }))
+    })
+  }
+
+  /** Superseded records go now, not at their time. */
+  prune(): void {
+    this.#shards.fire('snapshots')
+    this.#shards.fire('prune')
+  }
+
+  topicsDeleted(topicIds: readonly Uuid[]): void {
+    this.#shards.tellAll({ kind: 'topics-deleted', topicIds }, ({ hard }) => {
+      return hard.partitions.size > 0
+    })
+  }
+
+  /** The records of these topics are gone: groups begin there anew. */
+  topicsCleared(topicIds: readonly Uuid[]): void {
+    this.#shards.tellAll({ kind: 'topics-cleared', topicIds }, ({ hard }) => {
+      return hard.partitions.size > 0
+    })
+  }
+}
+
+const ACTIONS: { readonly [Kind in ShareCallKind]: string } = {
+  initialize: 'initialize share group state',
+  read: 'read share group state',
+  write: 'write share group state',
+  delete: 'delete share group state',
+  summary: 'read share group state summary',
+}
+
+const WHY: { readonly [errorCode: number]: string } = {
+  [errors.COORDINATOR_LOAD_IN_PROGRESS]:
+    "The coordinator is loading and hence can't process requests.",
+  [errors.COORDINATOR_NOT_AVAILABLE]: 'The coordinator is not available.',
+  [errors.NOT_COORDINATOR]: 'This is not the correct coordinator.',
+}

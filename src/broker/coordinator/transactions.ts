@@ -1,0 +1,199 @@
+// The transaction coordinator of this broker: the shards that it leads, one per partition of
+// __transaction_state, and what they cannot do themselves: wait for a producer id, for the markers
+// of a transaction, and for its end.
+import type { Deadline } from '../../../base/deadlines.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { partitionFor } from './partition-for.ts'
+import type { ShardLog } from './shard-log.ts'
+import { type Outcome, type ShardSurroundings, Shards } from './shards.ts'
+import type { MarkerSender } from './txn/marker-sender.ts'
+import {
+  type EndedTransaction,
+  type EndRequest,
+  type InitRequest,
+  type ListedTransaction,
+  type ListRequest,
+  type OrProducerId,
+  type PartitionsRequest,
+  type ProducerReply,
+  refused,
+  type TxnExchange,
+  type TxnRequest,
+} from './txn/messages.ts'
+import { txnCodec } from './txn/record-codec.ts'
+import type { TxnImage } from './txn/shard-state.ts'
+import { type TxnInput, txnMachine, type TxnTypes } from './txn/shard.ts'
+import { isEnding, type Transaction } from './txn/transaction.ts'
+
+export interface TransactionCoordinatorOptions extends ShardSurroundings {
+  /** Read at every decision, so that a changed setting counts at once. */
+  image(): TxnImage
+  /** Partitions of __transaction_state, or how many it would be created with. */
+  partitionCount(): number
+  readonly markers: Pick<MarkerSender, 'send' | 'resigned'>
+  newProducerId(give: (id: number | { readonly errorCode: number }) => void): void
+  /** A request that comes while the last transaction is still ending waits so long for it. */
+  readonly maxWaitMs: number
+}
+
+export class TransactionCoordinator {
+  readonly #options: TransactionCoordinatorOptions
+  readonly #shards: Shards<TxnTypes>
+  /** By transactional id: who waits until its markers are written. */
+  readonly #waiting = new Map<string, Set<() => void>>()
+
+  constructor(options: TransactionCoordinatorOptions) {
+    this.#options = options
+    this.#shards = new Shards({
+      ...options,
+      machine: txnMachine,
+      codec: txnCodec,
+      image: () => options.image(),
+      send: (ended, coordinator) =>
+        options.markers.send(ended, coordinator, () => this.#marked(ended)),
+    })
+  }
+
+  elect(partition: number, log: ShardLog): void {
+    this.#options.markers.resigned(partition)
+    this.#shards.elect(partition, log)
+  }
+
+  goOn(partition: number): void {
+    this.#shards.goOn(partition)
+  }
+
+  resign(partition: number): void {
+    this.#options.markers.resigned(partition)
+    this.#shards.resign(partition)
+  }
+
+  stop(): void {
+    for (const partition of this.#shards.partitions()) this.resign(partition)
+  }
+
+  committed(): void {
+    this.#shards.committed()
+  }
+
+  /** Aborts transactions whose time is over, and forgets transactional ids that nobody uses. */
+  expire(): void {
+    this.#shards.fire('timeouts')
+    this.#shards.fire('expiry')
+  }
+
+  /** The partition of __transaction_state that holds the transactional id. */
+  partitionOf(transactionalId: string): number {
+    return partitionFor(transactionalId, this.#options.partitionCount())
+  }
+
+  /** Every `answered` is called once, possibly before the call returns. */
+  initProducerId(request: InitRequest, answered: (reply: ProducerReply) => void): void {
+    const ask = (done: (reply: ProducerReply) => void): void =>
+      this.#withProducerId('init', request, done)
+    this.#patiently(request.transactionalId, ask, answered)
+  }
+
+  end(request: EndRequest, answered: (reply: ProducerReply) => void): void {
+    const ask = (done: (reply: ProducerReply) => void): void =>
+      this.#withProducerId('end', request, done)
+    this.#patiently(request.transactionalId, ask, answered)
+  }
+
+  /** An error code for all partitions. */
+  addPartitions(request: PartitionsRequest, answered: (errorCode: number) => void): void {
+    const ask = (done: (reply: { readonly errorCode: number }) => void): void =>
+      this.#ask('add', request, ({ errorCode, reply }) => done({ errorCode: reply ?? errorCode }))
+    this.#patiently(request.transactionalId, ask, ({ errorCode }) => answered(errorCode))
+  }
+
+  /** An error code for each partition. */
+  verifyPartitions(
+    request: PartitionsRequest,
+    answered: (outcome: (topic: string, partition: number) => number) => void,
+  ): void {
+    this.#ask('verify', request, ({ errorCode, reply }) => answered(reply ?? (() => errorCode)))
+  }
+
+  describe(transactionalId: string, answered: (outcome: Outcome<Transaction | null>) => void) {
+    this.#ask('describe', { transactionalId }, answered)
+  }
+
+  /** Those of all shards; COORDINATOR_LOAD_IN_PROGRESS while any of them is loading. */
+  list(request: ListRequest, answered: (outcome: Outcome<ListedTransaction[]>) => void): void {
+    this.#shards.list((token) => ({ kind: 'list', token, request }), answered)
+  }
+
+  #ask<Kind extends keyof TxnExchange>(
+    kind: Kind,
+    request: TxnExchange[Kind]['request'] & { readonly transactionalId: string },
+    answered: (outcome: Outcome<TxnExchange[Kind]['reply']>) => void,
+  ): void {
+    const input = (token: number): TxnInput => ({ kind, token, request }) as TxnRequest
+    this.#shards.ask(this.partitionOf(request.transactionalId), input, answered)
+  }
+
+  #withProducerId(
+    ...[kind, request, answered, freshProducerId]:
+      | [kind: 'init', request: InitRequest, answered: (reply: ProducerReply) => void, id?: number]
+      | [kind: 'end', request: EndRequest, answered: (reply: ProducerReply) => void, id?: number]
+  ): void {
+    const settle = ({ errorCode, reply }: Outcome<OrProducerId<ProducerReply>>): void => {
+      if (reply === null) return answered(refused(errorCode))
+      if (reply !== 'needs a producer id') return answered(reply)
+      this.#options.newProducerId((id) => {
+        if (typeof id !== 'number') answered(refused(id.errorCode))
+        else if (kind === 'init') this.#withProducerId(kind, request, answered, id)
+        else this.#withProducerId(kind, request, answered, id)
+      })
+    }
+    if (kind === 'init') this.#ask(kind, { ...request, freshProducerId }, settle)
+    else this.#ask(kind, { ...request, freshProducerId }, settle)
+  }
+
+  /** Asks again when the transaction that is in the way has ended. Clients know the error, and
+   * would ask again after a pause. */
+  #patiently<Reply extends { readonly errorCode: number }>(
+    transactionalId: string,
+    ask: (done: (reply: Reply) => void) => void,
+    answered: (reply: Reply) => void,
+  ): void {
+    const { clock, deadlines, maxWaitMs } = this.#options
+    const end = clock.monotonic() + maxWaitMs
+    const attempt = (): void =>
+      ask((reply) => {
+        const isInTheWay = reply.errorCode === errors.CONCURRENT_TRANSACTIONS
+        if (!isInTheWay || clock.monotonic() >= end) return answered(reply)
+        // It may have ended while the answer waited to be committed.
+        if (!this.#isEnding(transactionalId)) return attempt()
+        const waiting = this.#waiting.get(transactionalId) ?? new Set()
+        this.#waiting.set(transactionalId, waiting)
+        const again = (): void => {
+          deadlines.cancel(timeout)
+          attempt()
+        }
+        const timeout: Deadline = deadlines.set(end, () => {
+          waiting.delete(again)
+          if (waiting.size === 0) this.#waiting.delete(transactionalId)
+          answered(reply)
+        })
+        waiting.add(again)
+      })
+    attempt()
+  }
+
+  #isEnding(transactionalId: string): boolean {
+    const state = this.#shards.stateOf(this.partitionOf(transactionalId))
+    const transaction = state?.hard.transactions.get(transactionalId)
+    return transaction !== undefined && isEnding(transaction)
+  }
+
+  #marked(ended: EndedTransaction): void {
+    const { transactionalId } = ended
+    this.#shards.tell(this.partitionOf(transactionalId), { kind: 'marked', ended })
+    const waiting = this.#waiting.get(transactionalId)
+    if (waiting === undefined) return
+    this.#waiting.delete(transactionalId)
+    for (const again of waiting) again()
+  }
+}

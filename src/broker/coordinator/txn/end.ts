@@ -1,0 +1,150 @@
+// The end of a transaction: EndTxn by its producer, an abort because of a new producer or the
+// timeout, and the last step once every partition has its marker. KIP-98; KIP-890, by which each
+// end gives the producer a new epoch (`clientVersion` 2), so that no late marker meets a later
+// transaction.
+import { errors } from '../../../../protocol/errors.ts'
+import {
+  type EndedTransaction,
+  type EndRequest,
+  type OrProducerId,
+  type ProducerReply,
+  refused,
+} from './messages.ts'
+import { change, producerBefore, sendMarkers, type TxnTurn } from './shard-state.ts'
+import {
+  isEnding,
+  isExhausted,
+  LAST_EPOCH,
+  NO_EPOCH,
+  NO_PRODUCER_ID,
+  type Transaction,
+} from './transaction.ts'
+
+type Request = EndRequest & { readonly freshProducerId: number | undefined }
+
+/** What a request is to the state that it meets. */
+type Verdict = 'ends' | 'is repeated' | number
+
+export function endTransaction(turn: TxnTurn, request: Request): OrProducerId<ProducerReply> {
+  const known = turn.state.hard.transactions.get(request.transactionalId)
+  if (known === undefined) return refused(errors.INVALID_PRODUCER_ID_MAPPING)
+  const verdict = request.clientVersion >= 2 ? judge2(turn, known, request) : judge(known, request)
+  if (typeof verdict === 'number') return refused(verdict)
+  const { producerId, producerEpoch } = known
+  if (verdict === 'is repeated') return { errorCode: errors.NONE, producerId, producerEpoch }
+  const end = request.clientVersion >= 2 ? prepare2 : prepare
+  return end(turn, known, request)
+}
+
+function judge(known: Transaction, { producerId, producerEpoch, isCommit }: Request): Verdict {
+  if (known.producerId !== producerId) return errors.INVALID_PRODUCER_ID_MAPPING
+  if (known.producerEpoch !== producerEpoch) return errors.PRODUCER_FENCED
+  if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
+  if (known.state === 'Ongoing') return 'ends'
+  const isDone = known.state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')
+  return isDone ? 'is repeated' : errors.INVALID_TXN_STATE
+}
+
+/** The epoch tells a repeated request from the next one. */
+function judge2(turn: TxnTurn, known: Transaction, request: Request): Verdict {
+  const { transactionalId, producerId, producerEpoch, isCommit } = request
+  if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
+  const gotNextId =
+    producerBefore(turn, transactionalId).producerId === producerId &&
+    producerEpoch === LAST_EPOCH - 1 &&
+    known.producerEpoch === 0
+  const gotNextEpoch = known.producerEpoch === producerEpoch + 1
+  if (known.producerId !== producerId && !gotNextId) return errors.INVALID_PRODUCER_ID_MAPPING
+  const isRepeated = gotNextEpoch || gotNextId
+  const isNext = known.producerEpoch === producerEpoch
+  switch (known.state) {
+    case 'Ongoing':
+    case 'Empty':
+      if (!isNext) return errors.PRODUCER_FENCED
+      // A transaction without partitions can be aborted: its epoch changes all the same.
+      return known.state === 'Ongoing' || !isCommit ? 'ends' : errors.INVALID_TXN_STATE
+    case 'CompleteCommit':
+    case 'CompleteAbort':
+      if (!isRepeated && !isNext) return errors.PRODUCER_FENCED
+      if (!isRepeated) return isCommit ? errors.INVALID_TXN_STATE : 'ends'
+      return isCommit === (known.state === 'CompleteCommit')
+        ? 'is repeated'
+        : errors.INVALID_TXN_STATE
+    default:
+      return errors.INVALID_TXN_STATE
+  }
+}
+
+function prepare(turn: TxnTurn, known: Transaction, request: Request): ProducerReply {
+  const { transactionalId, isCommit, producerId, producerEpoch } = request
+  const state = isCommit ? 'PrepareCommit' : 'PrepareAbort'
+  const to = { state, nextProducerId: NO_PRODUCER_ID, clientVersion: 0 } as const
+  sendMarkers(turn, transactionalId, change(turn, transactionalId, { from: known, to }))
+  return { errorCode: errors.NONE, producerId, producerEpoch }
+}
+
+function prepare2(
+  turn: TxnTurn,
+  known: Transaction,
+  request: Request,
+): OrProducerId<ProducerReply> {
+  const { transactionalId, isCommit, freshProducerId, clientVersion } = request
+  const { producerId, producerEpoch } = known
+  const endsId = isExhausted(producerEpoch)
+  if (endsId && freshProducerId === undefined) return 'needs a producer id'
+  const nextProducerId = endsId ? freshProducerId! : NO_PRODUCER_ID
+  const prepared = change(turn, transactionalId, {
+    from: known,
+    to: {
+      state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
+      producerEpoch: epochAfter(producerEpoch),
+      nextProducerId,
+      clientVersion,
+      ...(known.state !== 'Ongoing' && { startTimestamp: turn.around.now }),
+    },
+    epochBefore: producerEpoch,
+  })
+  sendMarkers(turn, transactionalId, prepared)
+  if (endsId) return { errorCode: errors.NONE, producerId: nextProducerId, producerEpoch: 0 }
+  return { errorCode: errors.NONE, producerId, producerEpoch: prepared.producerEpoch }
+}
+
+function epochAfter(producerEpoch: number): number {
+  return Math.min(producerEpoch + 1, LAST_EPOCH)
+}
+
+/** Ends an open transaction in place of its producer, which is fenced: nobody gets this epoch. */
+export function abortAndFence(turn: TxnTurn, transactionalId: string, known: Transaction): void {
+  const { transactionVersion } = turn.around.image
+  const raisesEpochs = transactionVersion >= 2
+  const prepared = change(turn, transactionalId, {
+    from: known,
+    to: {
+      state: 'PrepareAbort',
+      producerEpoch: epochAfter(known.producerEpoch),
+      nextProducerId: NO_PRODUCER_ID,
+      clientVersion: raisesEpochs ? transactionVersion : 0,
+    },
+    epochBefore: raisesEpochs ? known.producerEpoch : NO_EPOCH,
+  })
+  sendMarkers(turn, transactionalId, prepared)
+}
+
+/** Every partition has its marker. */
+export function complete(turn: TxnTurn, ended: EndedTransaction): void {
+  const { transactionalId, producerId, producerEpoch } = ended
+  const known = turn.state.hard.transactions.get(transactionalId)
+  if (known === undefined || !isEnding(known)) return
+  if (known.producerId !== producerId || known.producerEpoch !== producerEpoch) return
+  const { nextProducerId } = known
+  const changesId = nextProducerId !== NO_PRODUCER_ID
+  change(turn, transactionalId, {
+    from: known,
+    to: {
+      state: known.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',
+      partitions: [],
+      nextProducerId: NO_PRODUCER_ID,
+      ...(changesId && { producerId: nextProducerId, producerEpoch: 0 }),
+    },
+  })
+}

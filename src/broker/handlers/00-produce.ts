@@ -1,0 +1,486 @@
+// Produce: appends one record batch per partition. Synchronous until the order of the appends is
+// fixed (requests of very many partitions hold their connection meanwhile); the reply waits for the
+// write of this turn (acks=1) or for the high watermark (acks=all).
+// The order of checks and their codes are Apache Kafka's (KIP-98 batches, KIP-467 record errors).
+
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import {
+  ATTRIBUTES_AT,
+  BatchView,
+  MAGIC_AT,
+  MAGIC_V2,
+  RECORD_BATCH_OVERHEAD,
+  TRANSACTIONAL_BIT,
+} from '../../../protocol/records/batch.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { Deadline } from '../../../base/deadlines.ts'
+import { inSlices } from '../../../base/slices.ts'
+import {
+  type AppendResult,
+  checkForm,
+  type Examined,
+  isLarge,
+  needsExamination,
+  type RecordError,
+} from '../partition/append.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { AppendWaiter } from '../partition/waiters.ts'
+import { lacksReplicas } from '../partition/settings.ts'
+import { type Admission, admitWrites, COORDINATOR_IS_BUSY, type TxnWrite } from './admit-writes.ts'
+import { copyOf } from './frame-copy.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { nodeEndpoint } from './endpoints.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import { may } from './rights.ts'
+
+type Request = RequestOf<typeof Produce>
+type Reply = ResponseDraft<typeof Produce>
+type TopicData = Request['topicData'][number]
+type PartitionData = TopicData['partitionData'][number]
+
+interface TopicReply {
+  readonly name: string
+  readonly topicId: string
+  readonly partitionResponses: readonly PartitionReply[]
+}
+
+/** The client id with which Apache Kafka's own tools may append to internal topics. */
+const ADMIN_CLIENT_ID = '__admin_client'
+
+/** More are appended in slices. */
+const PARTITIONS_AT_ONCE = 100
+
+/** Versions 0-2 are advertised for old librdkafka and refused by dispatch (KAFKA-18659). */
+export const produce = handle(Produce, '3-13', serve, { orderIsFixed: true })
+
+function serve(context: RequestContext<Reply>, request: Request): Reply | Later<Reply> {
+  const pending = new PendingProduce(context, request.acks)
+  for (const topic of request.topicData) {
+    for (const { index, records } of topic.partitionData) {
+      if (records === null || !isLarge(records)) continue
+      const settings = partitionOf(context, topic, index)?.settings
+      if (settings !== undefined && needsExamination(records, settings)) {
+        return pending.runExamined(request)
+      }
+    }
+  }
+  return run(pending, request)
+}
+
+function run(pending: PendingProduce, request: Request): Reply | Later<Reply> {
+  const isTransactional = hasTransactional(request)
+  const isForbidden = isTransactional && !pending.mayWriteIn(request.transactionalId)
+  const { topicData, timeoutMs } = request
+  if (isTransactional && !isForbidden) return pending.runInTransaction(request)
+  if (partitionsIn(topicData) > PARTITIONS_AT_ONCE) {
+    return pending.runInSlices(topicData, isForbidden, timeoutMs)
+  }
+  pending.run(topicData, isForbidden)
+  return pending.start(timeoutMs)
+}
+
+function partitionsIn(topicData: readonly TopicData[]): number {
+  let count = 0
+  for (const { partitionData } of topicData) count += partitionData.length
+  return count
+}
+
+function* recordsIn(topicData: readonly TopicData[]): Generator<Buffer, void> {
+  for (const { partitionData } of topicData) {
+    for (const { records } of partitionData) if (records !== null) yield records
+  }
+}
+
+function hasTransactional({ topicData }: Request): boolean {
+  for (const { partitionData } of topicData) {
+    for (const { records } of partitionData) {
+      if (records !== null && startsTransactional(records)) return true
+    }
+  }
+  return false
+}
+
+/** Of the first batch: a second one is refused anyway. */
+function startsTransactional(records: Uint8Array): boolean {
+  if (records.length < RECORD_BATCH_OVERHEAD || records[MAGIC_AT] !== MAGIC_V2) return false
+  return (records[ATTRIBUTES_AT + 1]! & TRANSACTIONAL_BIT) !== 0
+}
+
+/** Its name, or why the client may not write there. */
+function topicName(context: RequestContext<Reply>, name: string, id: string): string | number {
+  const byId = context.version >= 13
+  const topic = byId ? context.node.metadata.image().topicsById.get(id)?.name : name
+  if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
+  return may(context, 'WRITE', 'TOPIC', topic) ? topic : errors.TOPIC_AUTHORIZATION_FAILED
+}
+
+function partitionOf(
+  context: RequestContext<Reply>,
+  { name, topicId }: Pick<TopicData, 'name' | 'topicId'>,
+  index: number,
+): Partition | undefined {
+  const topic = topicName(context, name, topicId)
+  return typeof topic === 'number' ? undefined : context.node.partitions.get(topic, index)
+}
+
+/** All transactional batches of a request are of one producer. */
+function transactionOf(context: RequestContext<Reply>, request: Request): TxnWrite {
+  const { version } = context
+  const places: TxnWrite['places'][number][] = []
+  const producer = { producerId: -1, producerEpoch: -1 }
+  for (const { name, topicId, partitionData } of request.topicData) {
+    const topic = topicName(context, name, topicId)
+    for (const { index, records } of partitionData) {
+      if (typeof topic === 'number' || records === null || !startsTransactional(records)) continue
+      const batch = new BatchView(records)
+      producer.producerId = batch.producerId
+      producer.producerEpoch = batch.producerEpoch
+      places.push({ topic, index, baseSequence: batch.baseSequence })
+    }
+  }
+  const support = version >= 12 ? 'add' : version >= 11 ? 'abortable' : 'verify'
+  return { transactionalId: request.transactionalId ?? '', ...producer, places, support }
+}
+
+/** Producers know few errors of coordinators. This one makes them try again at once. */
+function refuseWrite(reply: PartitionReply, errorCode: number): void {
+  const isPassing = COORDINATOR_IS_BUSY.has(errorCode)
+  reply.refuse(isPassing ? errors.NOT_ENOUGH_REPLICAS : errorCode)
+  if (isPassing) {
+    reply.errorMessage = `The transaction coordinator cannot answer: ${errorName(errorCode)}.`
+  } else if (errorCode === errors.INVALID_TXN_STATE) {
+    reply.errorMessage = 'The partition does not belong to the transaction.'
+  }
+}
+
+/** One Produce request between its appends and its reply. */
+class PendingProduce {
+  readonly #context: RequestContext<Reply>
+  readonly #acks: number
+  #topics: readonly TopicReply[] = NO_TOPICS
+  /** Appends that are not written, or not replicated, yet. */
+  #open = 0
+  #later: Later<Reply> | null = null
+  #timeout: Deadline | null = null
+  /** By the batches that were looked at before. */
+  #examined: Map<Uint8Array, Examined> | undefined
+  /** Of a transactional request. */
+  #admission: Admission | undefined
+
+  constructor(context: RequestContext<Reply>, acks: number) {
+    this.#context = context
+    this.#acks = acks
+  }
+
+  /** Nobody may append transactional records without naming the transaction. */
+  mayWriteIn(transactionalId: string | null): boolean {
+    return (
+      transactionalId !== null && may(this.#context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
+    )
+  }
+
+  /** Looks at batches that unfold to much, in slices between other requests, and then does what any
+   * request does. */
+  runExamined(request: Request): Later<Reply> {
+    const { node } = this.#context
+    const later = this.#ownLater()
+    const copied = copyOf(recordsIn(request.topicData))
+    const topicData = request.topicData.map((topic) => ({
+      ...topic,
+      partitionData: topic.partitionData.map((partition) => ({
+        ...partition,
+        records: partition.records === null ? null : copied(partition.records),
+      })),
+    }))
+    node.partitions.examinations.add(this.#examineAndRun({ ...request, topicData }, later))
+    return later
+  }
+
+  *#examineAndRun(request: Request, later: Later<Reply>): Generator<void, void> {
+    const { node, version } = this.#context
+    try {
+      this.#examined = new Map()
+      for (const topic of request.topicData) {
+        for (const { index, records } of topic.partitionData) {
+          const partition = partitionOf(this.#context, topic, index)
+          if (partition === undefined || records === null || !isLarge(records)) continue
+          if (!needsExamination(records, partition.settings)) continue
+          const draft = { bytes: records, version, origin: 'client' } as const
+          const examined = yield* partition.examine(draft)
+          if (examined !== undefined) this.#examined.set(records, examined)
+        }
+      }
+      const answer = run(this, request)
+      if (answer !== later) later.answer(answer as Reply)
+    } catch (error) {
+      node.unexpected(error)
+      later.close('its request failed')
+    }
+  }
+
+  /** The place of the reply, behind which nothing on its connection starts before the answer. */
+  #ownLater(): Later<Reply> {
+    return (this.#later ??= this.#context.later('effects to come'))
+  }
+
+  run(topicData: readonly TopicData[], isForbidden: boolean): void {
+    // One topic and one partition are the rule: they cost no closures.
+    this.#topics =
+      topicData.length === 1
+        ? [this.#runTopic(topicData[0]!, isForbidden)]
+        : topicData.map((topic) => this.#runTopic(topic, isForbidden))
+  }
+
+  /** Once the coordinator of the transaction has said that its producer may write there. */
+  runInTransaction(request: Request): Reply | Later<Reply> {
+    const { topicData, timeoutMs } = request
+    const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
+    let later: Later<Reply> | undefined
+    let answer: Reply | Later<Reply> | undefined
+    admitWrites(this.#context.node, transactionOf(this.#context, request), (admission) => {
+      this.#admission = admission
+      const steps = this.#steps(topicData, false, of)
+      while (steps.next().done !== true);
+      answer = this.start(timeoutMs)
+      if (later !== undefined && answer !== later) later.answer(answer as Reply)
+    })
+    if (answer !== undefined) return answer
+    later = this.#ownLater()
+    of.records = this.#kept(topicData)
+    return later
+  }
+
+  /** The first slice at once, the others in later turns; nothing behind it on its connection starts
+   * before the answer. */
+  runInSlices(
+    topicData: readonly TopicData[],
+    isForbidden: boolean,
+    timeoutMs: number,
+  ): Later<Reply> {
+    const { node } = this.#context
+    const later = this.#ownLater()
+    // One that is closed when all are there.
+    this.#open = 1
+    const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
+    let isRunning = true
+    inSlices(node.clock, this.#steps(topicData, isForbidden, of), (error) => {
+      isRunning = false
+      if (error !== undefined) {
+        node.unexpected(error)
+        later.close('its request failed')
+        return
+      }
+      this.#open--
+      const answer = this.start(timeoutMs)
+      if (answer !== later) later.answer(answer as Reply)
+    })
+    if (isRunning) of.records = this.#kept(topicData)
+    return later
+  }
+
+  /** The records when the frame of the request is gone. */
+  #kept(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
+    return this.#examined === undefined ? copyOf(recordsIn(topicData)) : (view) => view
+  }
+
+  *#steps(
+    topicData: readonly TopicData[],
+    isForbidden: boolean,
+    of: { readonly records: (view: Buffer) => Buffer },
+  ): Generator<void, void> {
+    const topics: TopicReply[] = []
+    this.#topics = topics
+    for (const { name, topicId, partitionData } of topicData) {
+      const topic = isForbidden
+        ? errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+        : topicName(this.#context, name, topicId)
+      const partitionResponses: PartitionReply[] = []
+      topics.push({ name, topicId, partitionResponses })
+      for (const { index, records: view } of partitionData) {
+        const records = view === null ? null : of.records(view)
+        partitionResponses.push(this.#runPartition({ index, records }, topic))
+        yield
+      }
+    }
+  }
+
+  #runTopic({ name, topicId, partitionData }: TopicData, isForbidden: boolean): TopicReply {
+    const topic = isForbidden
+      ? errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+      : topicName(this.#context, name, topicId)
+    const partitionResponses =
+      partitionData.length === 1
+        ? [this.#runPartition(partitionData[0]!, topic)]
+        : partitionData.map((partition) => this.#runPartition(partition, topic))
+    return { name, topicId, partitionResponses }
+  }
+
+  /** `topic` is its name, or why there is none. */
+  #runPartition({ index, records }: PartitionData, topic: string | number): PartitionReply {
+    const reply = new PartitionReply(this, index)
+    if (typeof topic === 'number') reply.refuse(topic)
+    else this.#append(reply, topic, records)
+    return reply
+  }
+
+  /** Appends, and fills in the partition's reply, which `settled` may still turn into an error. */
+  #append(reply: PartitionReply, topic: string, records: Uint8Array | null): void {
+    const { node, clientId, version } = this.#context
+    const { index } = reply
+    const image = node.metadata.image().topicsByName.get(topic)?.partitions[index]
+    if (image === undefined) return reply.refuse(errors.UNKNOWN_TOPIC_OR_PARTITION)
+    if (isInternalTopic(topic) && clientId !== ADMIN_CLIENT_ID) {
+      return reply.refuse(errors.INVALID_TOPIC_EXCEPTION)
+    }
+    const partition = node.partitions.get(topic, index, image.topicId)
+    if (partition === undefined) {
+      reply.refuse(node.partitions.absence(topic, index))
+      node.telemetry?.produced(topic, reply.errorCode)
+      if (version >= 10 && reply.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
+        reply.currentLeader = { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
+      }
+      return
+    }
+    let failure = partition.check(-1)
+    if (failure === errors.NONE && this.#acks === -1 && lacksReplicas(image, partition.settings)) {
+      failure = errors.NOT_ENOUGH_REPLICAS
+    }
+    if (failure !== errors.NONE) {
+      node.telemetry?.produced(topic, failure)
+      return reply.refuse(failure)
+    }
+    const bytes = records ?? EMPTY
+    if (this.#acks < -1 || this.#acks > 1) {
+      const fault = checkForm({ bytes, version })
+      return fault === undefined ? reply.refuse(errors.INVALID_REQUIRED_ACKS) : reply.take(fault)
+    }
+    const verification = this.#admission?.of(topic, index)
+    if (typeof verification === 'number') return refuseWrite(reply, verification)
+    const received = this.#context.connection
+    const examined = this.#examined?.get(bytes)
+    const origin = 'client'
+    const result = partition.append({ bytes, version, origin, received, verification, examined })
+    reply.take(result)
+    node.telemetry?.produced(topic, result.errorCode)
+    if (result.errorCode !== errors.NONE) return
+    if (node.telemetry !== undefined) {
+      const traffic = node.telemetry.trafficOf(partition.topic)
+      traffic.bytesIn += bytes.length
+      traffic.recordsIn += result.lastOffset - result.baseOffset + 1
+    }
+    if (verification !== undefined) node.verifications.end(partition, verification.producerId)
+    node.turn.dirty(partition)
+    this.#open++
+    partition.awaitAppend(reply, this.#acks === -1)
+  }
+
+  start(timeoutMs: number): Reply | Later<Reply> {
+    if (this.#open === 0 && this.#acks !== 0) return this.#reply()
+    const later = this.#later ?? this.#context.later()
+    this.#later = later
+    // Also without a reply the next request waits for the write, so that it can read it.
+    if (this.#open === 0) this.#finish()
+    if (this.#acks === -1) {
+      const { clock, deadlines } = this.#context.node
+      this.#timeout = deadlines.set(clock.monotonic() + timeoutMs, () => this.#timedOut())
+    }
+    return later
+  }
+
+  /** One of the appends is where it should be, or never will be. */
+  settled(): void {
+    this.#open--
+    if (this.#open === 0) this.#finish()
+  }
+
+  #timedOut(): void {
+    this.#open = 0
+    for (const topic of this.#topics) {
+      for (const reply of topic.partitionResponses) reply.timedOut()
+    }
+    this.#finish()
+  }
+
+  #finish(): void {
+    if (this.#timeout !== null) this.#context.node.deadlines.cancel(this.#timeout)
+    if (this.#acks !== 0) this.#later?.answer(this.#reply())
+    else if (this.#hasFailed()) this.#later?.close('a Produce request with acks=0 failed')
+    else this.#later?.skip()
+  }
+
+  #reply(): Reply {
+    if (this.#context.version < 10) return { responses: this.#topics }
+    let leaders: Set<number> | undefined
+    for (const topic of this.#topics) {
+      for (const { currentLeader } of topic.partitionResponses) {
+        if (currentLeader.leaderId !== -1) (leaders ??= new Set()).add(currentLeader.leaderId)
+      }
+    }
+    if (leaders === undefined) return { responses: this.#topics }
+    const nodeEndpoints = [...leaders].flatMap((id) => nodeEndpoint(this.#context, id) ?? [])
+    return { responses: this.#topics, nodeEndpoints }
+  }
+
+  /** With acks=0 success is silence; a failure must close the connection, or nobody would know. */
+  #hasFailed(): boolean {
+    return this.#topics.some((topic) =>
+      topic.partitionResponses.some((partition) => partition.errorCode !== errors.NONE),
+    )
+  }
+}
+
+/** The reply of one partition, and the place of its append among those who wait for the log: one
+ * object for both, because one is made for every batch. A request may name a partition twice. */
+class PartitionReply implements AppendWaiter {
+  readonly index: number
+  errorCode: number = errors.NONE
+  baseOffset = -1
+  logAppendTimeMs = -1
+  logStartOffset = -1
+  recordErrors: readonly RecordError[] = NO_RECORD_ERRORS
+  errorMessage: string | null = null
+  currentLeader: { leaderId: number; leaderEpoch: number } = NO_LEADER
+  requiredOffset = -1
+  readonly #request: PendingProduce
+  #isOpen = false
+
+  constructor(request: PendingProduce, index: number) {
+    this.#request = request
+    this.index = index
+  }
+
+  take(result: AppendResult): void {
+    this.errorCode = result.errorCode
+    this.baseOffset = result.baseOffset
+    this.logAppendTimeMs = result.logAppendTimeMs
+    this.logStartOffset = result.logStartOffset
+    this.recordErrors = result.recordErrors
+    this.errorMessage = result.errorMessage
+    this.requiredOffset = result.lastOffset + 1
+    this.#isOpen = result.errorCode === errors.NONE
+  }
+
+  refuse(errorCode: number): void {
+    this.errorCode = errorCode
+    this.baseOffset = this.logAppendTimeMs = this.logStartOffset = -1
+  }
+
+  settled(_: Partition, errorCode: number): void {
+    if (!this.#isOpen) return
+    this.#isOpen = false
+    if (errorCode !== errors.NONE) this.refuse(errorCode)
+    this.#request.settled()
+  }
+
+  timedOut(): void {
+    if (!this.#isOpen) return
+    this.#isOpen = false
+    this.refuse(errors.REQUEST_TIMED_OUT)
+  }
+}
+
+const EMPTY = new Uint8Array(0)
+const NO_TOPICS: readonly TopicReply[] = []
+const NO_RECORD_ERRORS: readonly RecordError[] = []
+const NO_LEADER = { leaderId: -1, leaderEpoch: -1 }

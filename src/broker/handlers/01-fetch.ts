@@ -1,0 +1,531 @@
+// Fetch: reads partitions in the order of the session (KIP-227), waits for more bytes up to maxWait
+// (long poll), and answers with parts that are not copied together. Never converts messages.
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { RecordParts } from '../../../protocol/wire/part.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
+import { fetchKey, type FetchContext, type FetchPartition } from '../partition/fetch-session.ts'
+import type { Isolation, Partition } from '../partition/partition.ts'
+import type { ReadWaiter } from '../partition/waiters.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
+import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
+import { selectsByRack } from '../../config/load.ts'
+import { nodeEndpoint } from './endpoints.ts'
+import { nearestFollower } from './read-replica.ts'
+import { may, mayOnCluster } from './rights.ts'
+
+type Request = RequestOf<typeof Fetch>
+type Reply = ResponseDraft<typeof Fetch>
+type TopicReply = Reply['responses'][number]
+type PartitionReply = Filling<TopicReply['partitions'][number]>
+type Context = RequestContext<Reply>
+
+export const fetch = handle(Fetch, '4-18', (context: Context, request: Request) => {
+  const session = openSession(context, request)
+  if (session.errorCode !== errors.NONE) {
+    return { throttleTimeMs: 0, errorCode: session.errorCode, sessionId: 0, responses: [] }
+  }
+  return new PendingFetch(context, request, session).start()
+})
+
+function openSession(context: Context, request: Request): FetchContext {
+  const byId = context.version >= 13
+  const image = context.node.metadata.image()
+  const nameOf = (id: string): string | undefined => image.topicsById.get(id)?.name
+  const partitions = request.topics.flatMap((topic) =>
+    topic.partitions.map((asked): FetchPartition => {
+      const name = byId ? (nameOf(topic.topicId) ?? null) : topic.topic
+      const topicId = byId ? topic.topicId : ZERO_UUID
+      return {
+        key: fetchKey(name, topicId, asked.partition),
+        topic: name,
+        topicId,
+        partition: asked.partition,
+        maxBytes: asked.partitionMaxBytes,
+        fetchOffset: asked.fetchOffset,
+        currentLeaderEpoch: asked.currentLeaderEpoch,
+        logStartOffset: asked.logStartOffset,
+        lastFetchedEpoch: asked.lastFetchedEpoch,
+        toldHighWatermark: -1,
+        toldLogStartOffset: -1,
+      }
+    }),
+  )
+  const forgotten = request.forgottenTopicsData.flatMap((topic) =>
+    topic.partitions.map((index) => fetchKey(topic.topic, byId ? topic.topicId : ZERO_UUID, index)),
+  )
+  // A partition that is named twice stands where it came first and asks for what came last.
+  const distinct = [...new Map(partitions.map((one) => [one.key, one])).values()]
+  const { sessionId, sessionEpoch } = request
+  const isFollower = replicaOf(context.version, request) >= 0
+  return context.node.fetchSessions.begin(
+    {
+      version: context.version,
+      sessionId,
+      sessionEpoch,
+      isFollower,
+      partitions: distinct,
+      forgotten,
+    },
+    nameOf,
+  )
+}
+
+function replicaOf(version: number, request: Request): number {
+  return version >= 15 ? request.replicaState.replicaId : request.replicaId
+}
+
+interface ReadPartition {
+  readonly asked: FetchPartition
+  readonly reply: PartitionReply
+  readonly records: LogSlice | null
+  /** Set where the records are those of an older segment: nobody waits to get more than these. */
+  readonly goesOn?: boolean
+  /** This broker's metadata does not know it, or the client may not read it: told last, and nobody's
+   * wait ends for it. */
+  readonly isUnknown?: true
+}
+
+/** One Fetch between its first look at the logs and its reply. */
+class PendingFetch implements ReadWaiter {
+  readonly #context: Context
+  readonly #request: Request
+  readonly #session: FetchContext
+  readonly #asked: readonly FetchPartition[]
+  readonly #isolation: Isolation
+  /** Of the follower that fetches; below 0 for a consumer. */
+  readonly #replicaId: number
+  /** Consumers that know of racks are served by followers too (KIP-392). */
+  readonly #readsFollowers: boolean
+  /** High watermarks by partition. A waiting follower that serves consumers is told at once when
+   * one moves, and not with the next records. */
+  #waitsAbove: readonly number[] | undefined
+  /** Bytes of records in the answer. */
+  readonly #mostBytes: number
+  /** Holds back followers that are not in sync; undefined for consumers and without a limit. */
+  readonly #throttle: ReplicationThrottle | undefined
+  readonly #watched = new Set<Partition>()
+  #later: Later<Reply> | null = null
+  #lookScheduled = false
+  #cancelTimeout: () => void = () => undefined
+
+  constructor(context: Context, request: Request, session: FetchContext) {
+    this.#context = context
+    this.#request = request
+    this.#session = session
+    this.#asked = [...session.partitions]
+    this.#replicaId = replicaOf(context.version, request)
+    this.#readsFollowers = this.#replicaId < 0 && context.version >= 11
+    if (this.#replicaId >= 0) {
+      context.meter?.exempt()
+      const { leaderThrottle } = context.node
+      if (leaderThrottle.isSet()) this.#throttle = leaderThrottle
+    }
+    this.#mostBytes = Math.min(
+      request.maxBytes,
+      context.node.limits.fetchMaxBytes,
+      context.meter?.mostFetched() ?? Infinity,
+    )
+    this.#isolation =
+      this.#replicaId >= 0
+        ? 'log_end'
+        : request.isolationLevel === 1
+          ? 'read_committed'
+          : 'read_uncommitted'
+  }
+
+  start(): Reply | Later<Reply> {
+    const read = this.#read()
+    if (this.#replicaId >= 0) this.#noteProgress(read)
+    if (this.#isEnough(read) || this.#request.maxWaitMs <= 0) return this.#reply(read)
+    releaseAll(read)
+    const selector = this.#context.node.config.get('replica.selector.class')
+    if (this.#replicaId >= 0 && selectsByRack(selector)) {
+      this.#waitsAbove = read.map(({ reply }) => reply.highWatermark)
+    }
+    const later = this.#context.later()
+    this.#later = later
+    for (const partition of this.#watched) partition.awaitRecords(this)
+    const { clock, deadlines } = this.#context.node
+    const at = clock.monotonic() + this.#request.maxWaitMs
+    const timeout = deadlines.set(at, () => this.stop())
+    this.#cancelTimeout = () => deadlines.cancel(timeout)
+    later.onAbandoned(() => this.#stop())
+    this.#context.node.parked.add(this)
+    return later
+  }
+
+  /** A follower has everything below the offsets that it asks for. */
+  #noteProgress(read: readonly ReadPartition[]): void {
+    const { turn, clock, partitions } = this.#context.node
+    const brokerEpoch = this.#request.replicaState.replicaEpoch
+    for (const { asked, reply } of read) {
+      if (reply.errorCode !== errors.NONE || reply.divergingEpoch !== undefined) continue
+      const partition = partitions.get(asked.topic ?? '', asked.partition)
+      if (partition?.replicas?.isFollower(this.#replicaId) !== true) continue
+      const { fetchOffset: offset, logStartOffset } = asked
+      const fetch = { replicaId: this.#replicaId, brokerEpoch, offset, logStartOffset }
+      partition.fetchedBy(fetch, clock.monotonic())
+      turn.dirty(partition)
+      this.#context.node.replicaFetched(partition)
+    }
+  }
+
+  /** A watched partition has news: look again, once, when this turn's writes are all done. */
+  readable(): void {
+    if (this.#lookScheduled || this.#later === null) return
+    this.#lookScheduled = true
+    this.#context.node.turn.afterWrites(() => {
+      this.#lookScheduled = false
+      this.#look(false)
+    })
+  }
+
+  /** The time is over, or the node stops: answer with what there is. */
+  stop(): void {
+    this.#look(true)
+  }
+
+  #look(isLast: boolean): void {
+    const later = this.#later
+    if (later === null) return
+    try {
+      const read = this.#read()
+      if (isLast || this.#isEnough(read)) this.#answer(read)
+      else releaseAll(read)
+    } catch (error) {
+      this.#context.node.unexpected(error)
+      this.#stop()
+      later.close('its Fetch failed')
+    }
+  }
+
+  #answer(read: readonly ReadPartition[]): void {
+    const later = this.#later
+    this.#stop()
+    if (later === null) return releaseAll(read)
+    later.answer(this.#reply(read))
+  }
+
+  #stop(): void {
+    this.#later = null
+    this.#cancelTimeout()
+    for (const partition of this.#watched) partition.forget(this)
+    this.#context.node.parked.delete(this)
+  }
+
+  #read(): ReadPartition[] {
+    let left = this.#mostBytes
+    let minOneMessage = true
+    return this.#asked.map((asked) => {
+      const read = this.#readOne(asked, Math.min(asked.maxBytes, left), minOneMessage)
+      const bytes = read.records?.byteLength ?? 0
+      if (bytes > 0) minOneMessage = false
+      if (read.reply.errorCode !== errors.NONE) this.#tellLeader(read)
+      left = Math.max(0, left - bytes)
+      return read
+    })
+  }
+
+  /** Who is sent away is told where to (KIP-951). */
+  #tellLeader({ asked, reply }: ReadPartition): void {
+    const { node, version } = this.#context
+    if (version < 16 || !SENT_AWAY.has(reply.errorCode) || asked.topic === null) return
+    const topic = node.metadata.image().topicsByName.get(asked.topic)
+    const partition = topic?.partitions[asked.partition]
+    if (partition === undefined) return
+    reply.currentLeader = { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch }
+  }
+
+  #readOne(asked: FetchPartition, maxBytes: number, minOneMessage: boolean): ReadPartition {
+    const failed = (errorCode: number): ReadPartition => ({
+      asked,
+      reply: refused(asked.partition, errorCode, this.#context.version),
+      records: null,
+    })
+    const unknown = (errorCode: number): ReadPartition => toldLast(failed(errorCode))
+    const refusal = this.#refusal(asked.topic)
+    if (asked.topic === null || refusal !== errors.NONE) return unknown(refusal)
+    const image = this.#context.node.metadata.image().topicsByName.get(asked.topic)
+    if (image?.partitions[asked.partition] === undefined) {
+      return unknown(errors.UNKNOWN_TOPIC_OR_PARTITION)
+    }
+    if (asked.topicId !== ZERO_UUID && asked.topicId !== image.id) {
+      return failed(errors.INCONSISTENT_TOPIC_ID)
+    }
+    const { partitions } = this.#context.node
+    const partition = this.#readsFollowers
+      ? partitions.held(asked.topic, asked.partition, image.id)
+      : partitions.get(asked.topic, asked.partition, image.id)
+    if (partition === undefined) return failed(partitions.absence(asked.topic, asked.partition))
+    this.#watched.add(partition)
+    // Here, unlike in ListOffsets, every negative epoch means that none is given.
+    const by = this.#readsFollowers ? 'any replica' : 'leader'
+    const wrongEpoch = partition.check(Math.max(-1, asked.currentLeaderEpoch), by)
+    if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
+    const isStranger = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
+    // A follower that was added a moment ago has to ask again.
+    const isNew = asked.currentLeaderEpoch >= 0
+    if (isStranger) return failed(errors[isNew ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'])
+    if (asked.lastFetchedEpoch >= 0) {
+      const end = partition.log.endOffsetForEpoch(asked.lastFetchedEpoch)
+      if (end === undefined) return failed(errors.OFFSET_OUT_OF_RANGE)
+      if (end.epoch < asked.lastFetchedEpoch || end.endOffset < asked.fetchOffset) {
+        return { asked, reply: diverging(asked.partition, partition, end), records: null }
+      }
+    }
+    const empty = this.#sentOn(partition, asked) ?? this.#heldBack(partition, asked)
+    if (empty !== undefined) return empty
+    if (maxBytes < 0) return failed(errors.UNKNOWN_SERVER_ERROR)
+    const read = partition.read({
+      offset: asked.fetchOffset,
+      maxBytes,
+      minOneMessage,
+      isolation: this.#isolation,
+    })
+    if (read.errorCode !== errors.NONE) return failed(read.errorCode)
+    const { highWatermark, lastStableOffset, logStartOffset, records } = read
+    const committed = this.#isolation === 'read_committed'
+    const abortedTransactions = committed ? aborted(partition, asked.fetchOffset, records) : null
+    if (typeof abortedTransactions === 'number') {
+      records?.release()
+      return failed(abortedTransactions)
+    }
+    const reply: PartitionReply = {
+      partitionIndex: asked.partition,
+      errorCode: errors.NONE,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      abortedTransactions,
+      records: records === null ? EMPTY : partsOf(records),
+    }
+    const goesOn = partition.goesOnBehindSegment(asked.fetchOffset, this.#isolation)
+    return { asked, reply, records, goesOn }
+  }
+
+  /** Followers need one right for everything, consumers one for each topic. */
+  #refusal(topic: string | null): number {
+    const context = this.#context
+    const isFollower = this.#replicaId >= 0
+    if (isFollower && !mayOnCluster(context, 'CLUSTER_ACTION')) {
+      return errors.TOPIC_AUTHORIZATION_FAILED
+    }
+    if (topic === null) return errors.UNKNOWN_TOPIC_ID
+    const isAllowed = isFollower || may(context, 'READ', 'TOPIC', topic)
+    return isAllowed ? errors.NONE : errors.TOPIC_AUTHORIZATION_FAILED
+  }
+
+  /** Without records, where followers that are not in sync have had enough. */
+  #heldBack(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
+    const throttle = this.#throttle
+    if (throttle?.names(partition) !== true || !throttle.isExceeded()) return undefined
+    const isInSync = partition.replicas?.assignment.isr.includes(this.#replicaId) === true
+    if (isInSync) return undefined
+    return { asked, reply: withoutRecords(asked.partition, partition), records: null }
+  }
+
+  /** Without records, where the consumer has a replica in its own rack. */
+  #sentOn(partition: Partition, asked: FetchPartition): ReadPartition | undefined {
+    const { rackId } = this.#request
+    if (rackId === '') return undefined
+    const wish = { rackId, offset: asked.fetchOffset }
+    const preferredReadReplica = nearestFollower(this.#context, partition, wish)
+    if (preferredReadReplica === undefined) return undefined
+    const reply = { ...withoutRecords(asked.partition, partition), preferredReadReplica }
+    return { asked, reply, records: null }
+  }
+
+  #isEnough(read: readonly ReadPartition[]): boolean {
+    if (read.every(({ isUnknown }) => isUnknown)) return true
+    if (this.#waitsAbove?.some((told, i) => read[i]!.reply.highWatermark > told)) return true
+    let bytes = 0
+    for (const { reply, records, isUnknown, goesOn } of read) {
+      if (isUnknown) continue
+      if (goesOn) return true
+      if (reply.errorCode !== errors.NONE || mustSend(reply)) return true
+      bytes += records?.byteLength ?? 0
+    }
+    return bytes >= Math.min(this.#request.minBytes, this.#mostBytes)
+  }
+
+  #reply(found: readonly ReadPartition[]): Reply {
+    const { meter } = this.#context
+    if (meter !== null && meter.fetched(bytesOf(found)) > 0) {
+      releaseAll(found)
+      return this.#throttled()
+    }
+    if (this.#throttle !== undefined) countThrottled(this.#throttle, found)
+    this.#context.whenSent(() => releaseAll(found))
+    // In Apache Kafka's order: what could be read or refused by a log, ids that are not known, and
+    // what else is not known or not allowed.
+    const read = found.toSorted((left, right) => rankOf(left) - rankOf(right))
+    const { telemetry } = this.#context.node
+    if (telemetry !== undefined) countFetched(telemetry, read, this.#replicaId < 0)
+    const outcomes = read.map(({ reply, records }) => ({
+      errorCode: reply.errorCode,
+      highWatermark: reply.highWatermark,
+      logStartOffset: reply.logStartOffset ?? -1,
+      recordsBytes: records?.byteLength ?? 0,
+      mustSend: mustSend(reply),
+    }))
+    const frame = this.#session.finish(
+      read.map(({ asked }) => asked),
+      outcomes,
+    )
+    const send = frame.send.map((i) => read[i]!)
+    return {
+      throttleTimeMs: 0,
+      errorCode: frame.errorCode,
+      sessionId: frame.sessionId,
+      responses: byTopic(send),
+      ...this.#endpoints(send),
+    }
+  }
+
+  /** Nothing, and the session stays as it is: the consumer asks for the same again. */
+  #throttled(): Reply {
+    if (this.#session.isFirst) return { errorCode: errors.NONE, sessionId: 0, responses: [] }
+    const { errorCode, sessionId } = this.#session.finish([], [])
+    return { errorCode, sessionId, responses: [] }
+  }
+
+  #endpoints(send: readonly ReadPartition[]): Pick<Reply, 'nodeEndpoints'> {
+    // Followers know where the others are.
+    if (this.#replicaId >= 0) return {}
+    const leaders = new Set(send.flatMap(({ reply }) => reply.currentLeader?.leaderId ?? []))
+    if (leaders.size === 0 || this.#context.version < 16) return {}
+    return { nodeEndpoints: [...leaders].flatMap((id) => nodeEndpoint(this.#context, id) ?? []) }
+  }
+}
+
+function countFetched(
+  telemetry: Telemetry,
+  read: readonly ReadPartition[],
+  isOfClient: boolean,
+): void {
+  for (const { asked, reply, records, isUnknown } of read) {
+    // Not known: there would be a count for whatever clients think of.
+    if (asked.topic === null || isUnknown === true) continue
+    telemetry.fetched(asked.topic, reply.errorCode)
+    if (isOfClient && records !== null)
+      telemetry.trafficOf(asked.topic).bytesOut += records.byteLength
+  }
+}
+
+const SENT_AWAY: ReadonlySet<number> = new Set([
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.FENCED_LEADER_EPOCH,
+])
+
+function toldLast({ reply, ...read }: ReadPartition): ReadPartition {
+  return { ...read, reply: { ...reply, abortedTransactions: [] }, isUnknown: true }
+}
+
+function rankOf({ isUnknown, reply }: ReadPartition): number {
+  if (isUnknown !== true) return 0
+  return reply.errorCode === errors.UNKNOWN_TOPIC_ID ? 1 : 2
+}
+
+const EMPTY = new Uint8Array(0)
+
+function partsOf({ byteLength, parts }: LogSlice): RecordParts {
+  return { kind: 'parts', byteLength, parts }
+}
+
+/** Neighbours of the same topic share one entry; a topic may come twice, as in Apache Kafka. */
+function byTopic(send: readonly ReadPartition[]): TopicReply[] {
+  const topics: (TopicReply & { readonly partitions: PartitionReply[] })[] = []
+  let last: FetchPartition | undefined
+  for (const { asked, reply } of send) {
+    if (last === undefined || last.topic !== asked.topic || last.topicId !== asked.topicId) {
+      topics.push({ topic: asked.topic ?? '', topicId: asked.topicId, partitions: [] })
+    }
+    topics.at(-1)!.partitions.push(reply)
+    last = asked
+  }
+  return topics
+}
+
+function refused(partitionIndex: number, errorCode: number, version: number): PartitionReply {
+  // Clients of version 5 and below do not know the storage error and would not retry.
+  const known = errorCode !== errors.KAFKA_STORAGE_ERROR || version > 5
+  return {
+    partitionIndex,
+    errorCode: known ? errorCode : errors.NOT_LEADER_OR_FOLLOWER,
+    highWatermark: -1,
+    lastStableOffset: -1,
+    logStartOffset: -1,
+    abortedTransactions: null,
+    records: EMPTY,
+  }
+}
+
+/** The reader is told where else to read, or that it has to truncate: it waits for nothing. */
+function mustSend({ divergingEpoch, preferredReadReplica }: PartitionReply): boolean {
+  return divergingEpoch !== undefined || preferredReadReplica !== undefined
+}
+
+/** The reader's log and ours part at `divergingEpoch`: it has to truncate (KIP-595). */
+function diverging(
+  partitionIndex: number,
+  partition: Partition,
+  divergingEpoch: { epoch: number; endOffset: number },
+): PartitionReply {
+  return { ...withoutRecords(partitionIndex, partition), divergingEpoch }
+}
+
+function withoutRecords(partitionIndex: number, partition: Partition): PartitionReply {
+  const { highWatermark, lastStableOffset, log } = partition
+  return {
+    partitionIndex,
+    errorCode: errors.NONE,
+    highWatermark,
+    lastStableOffset,
+    logStartOffset: log.logStartOffset,
+    abortedTransactions: null,
+    records: EMPTY,
+  }
+}
+
+/** As Kafka bounds them: by what was read, or by the last stable offset where nothing was. */
+function aborted(
+  partition: Partition,
+  offset: number,
+  records: LogSlice | null,
+): { producerId: number; firstOffset: number }[] | number {
+  if (records === null || records.byteLength === 0) return []
+  const found = partition.reading<AbortedTxn[] | number>(
+    () => {
+      // A slice ends with its segment at the latest.
+      const segments = partition.log.segments()
+      const next = segments.at(segments.floor(records.firstOffset) + 1)?.baseOffset ?? Infinity
+      return partition.log.abortedTxns(offset, Math.min(next, partition.lastStableOffset))
+    },
+    (errorCode) => errorCode,
+  )
+  if (typeof found === 'number') return found
+  return found.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
+}
+
+function countThrottled(throttle: ReplicationThrottle, read: readonly ReadPartition[]): void {
+  for (const { asked, records } of read) {
+    if (records === null || asked.topic === null) continue
+    const replica = { topic: asked.topic, index: asked.partition }
+    if (throttle.names(replica)) throttle.record(records.byteLength)
+  }
+}
+
+function bytesOf(read: readonly ReadPartition[]): number {
+  let bytes = 0
+  for (const { records } of read) bytes += records?.byteLength ?? 0
+  return bytes
+}
+
+function releaseAll(read: readonly ReadPartition[]): void {
+  for (const { records } of read) records?.release()
+}

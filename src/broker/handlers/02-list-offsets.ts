@@ -1,0 +1,218 @@
+// ListOffsets: offsets by time, or by a place that a negative time names. A time that lies in a
+// batch that unfolds to much is looked for in slices, between other requests. The codes and their
+// order are Apache Kafka's; tiered storage does not exist here, so its two places answer as an
+// empty tier.
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { Log } from '../../../storage/log/log.ts'
+import {
+  maxTimestampOffset,
+  offsetForTimestamp,
+  type TimestampOffset,
+} from '../../../storage/log/time-search.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { splitTopics } from './rights.ts'
+
+type Request = RequestOf<typeof ListOffsets>
+type Reply = ResponseDraft<typeof ListOffsets>
+type Asked = Request['topics'][number]['partitions'][number]
+type PartitionReply = Reply['topics'][number]['partitions'][number]
+type Context = RequestContext<Reply>
+
+const LATEST = -1
+const EARLIEST = -2
+const MAX_TIMESTAMP = -3
+const EARLIEST_LOCAL = -4
+const LATEST_TIERED = -5
+const EARLIEST_PENDING_UPLOAD = -6
+
+/** The version from which a negative time means something (KIP-734, KIP-405, KIP-1005,
+ * KIP-1023). */
+const SINCE: Record<number, number> = {
+  [MAX_TIMESTAMP]: 7,
+  [EARLIEST_LOCAL]: 8,
+  [LATEST_TIERED]: 9,
+  [EARLIEST_PENDING_UPLOAD]: 11,
+}
+
+const CONSUMER = -1
+
+export const listOffsets = handle(ListOffsets, '1-11', (context: Context, request: Request) => {
+  const topics = splitTopics(context, 'DESCRIBE', request.topics, ({ name }) => name)
+  const seen = new Set<string>()
+  const duplicates = new Set<string>()
+  for (const topic of topics.allowed) {
+    for (const { partitionIndex } of topic.partitions) {
+      const key = `${partitionIndex}:${topic.name}`
+      if (seen.has(key)) duplicates.add(key)
+      seen.add(key)
+    }
+  }
+  const hidden = topics.refused.map(({ name, partitions }) => {
+    const refuse = (asked: Asked) => refused(asked, errors.TOPIC_AUTHORIZATION_FAILED)
+    return { name, partitions: partitions.map(refuse) }
+  })
+  const steps = lookUpAll(context, request, { topics: topics.allowed, duplicates, hidden })
+  const step = steps.next()
+  if (step.done === true) return step.value
+  const later = context.later()
+  context.node.partitions.examinations.add(answered(context, steps, later))
+  return later
+})
+
+function* answered(
+  { node }: Context,
+  steps: Generator<void, Reply>,
+  later: Later<Reply>,
+): Generator<void, void> {
+  try {
+    later.answer(yield* steps)
+  } catch (error) {
+    node.unexpected(error)
+    later.close('its request failed')
+  }
+}
+
+function* lookUpAll(
+  context: Context,
+  request: Request,
+  of: {
+    readonly topics: Request['topics']
+    readonly duplicates: ReadonlySet<string>
+    /** Topics of which the client may know nothing. */
+    readonly hidden: Reply['topics']
+  },
+): Generator<void, Reply> {
+  const topics: Reply['topics'][number][] = []
+  for (const { name, partitions } of of.topics) {
+    const found: PartitionReply[] = []
+    for (const asked of firsts(partitions)) {
+      const isAmbiguous = of.duplicates.has(`${asked.partitionIndex}:${name}`)
+      if (isAmbiguous) found.push(refused(asked, errors.INVALID_REQUEST))
+      else found.push(yield* lookUp(context, request, { topic: name, asked }))
+    }
+    topics.push({ name, partitions: found })
+  }
+  return { topics: [...topics, ...of.hidden] }
+}
+
+/** A partition that is asked for twice is answered once. */
+function firsts(partitions: readonly Asked[]): Asked[] {
+  const seen = new Set<number>()
+  return partitions.filter(({ partitionIndex }) => {
+    if (seen.has(partitionIndex)) return false
+    seen.add(partitionIndex)
+    return true
+  })
+}
+
+function* lookUp(
+  context: Context,
+  request: Request,
+  { topic, asked }: { topic: string; asked: Asked },
+): Generator<void, PartitionReply> {
+  const { version, node } = context
+  if (asked.timestamp < 0 && asked.timestamp < EARLIEST) {
+    const since = SINCE[asked.timestamp]
+    if (since === undefined || version < since) return refused(asked, errors.UNSUPPORTED_VERSION)
+  }
+  const image = node.metadata.image().topicsByName.get(topic)
+  if (image?.partitions[asked.partitionIndex] === undefined) {
+    return refused(asked, errors.UNKNOWN_TOPIC_OR_PARTITION)
+  }
+  const partition = node.partitions.get(topic, asked.partitionIndex)
+  if (partition === undefined) {
+    return refused(asked, node.partitions.absence(topic, asked.partitionIndex))
+  }
+  const failure = partition.check(asked.currentLeaderEpoch)
+  if (failure !== errors.NONE) return refused(asked, failure)
+  const isConsumer = request.replicaId === CONSUMER
+  const lastFetchable = !isConsumer
+    ? partition.log.writtenEndOffset
+    : request.isolationLevel === 1
+      ? partition.lastStableOffset
+      : partition.highWatermark
+  // A new leader does not know yet what its predecessor had promised (KIP-207).
+  const behind = isConsumer && partition.epochStartOffset > partition.highWatermark
+  const notAvailable = version >= 5 ? errors.OFFSET_NOT_AVAILABLE : errors.LEADER_NOT_AVAILABLE
+  if (asked.timestamp === LATEST) {
+    if (behind) return refused(asked, notAvailable)
+    return found(
+      asked,
+      { offset: lastFetchable, timestamp: -1, epoch: partition.leaderEpoch },
+      version,
+    )
+  }
+  const search = placeOf(partition, asked.timestamp)
+  const next = () => search.next()
+  let place: Place | undefined
+  for (;;) {
+    const step = partition.reading<ReturnType<typeof next> | number>(next, (errorCode) => errorCode)
+    if (typeof step === 'number') return refused(asked, step)
+    if (step.done === true) {
+      place = step.value
+      break
+    }
+    yield
+    const changed = partition.check(asked.currentLeaderEpoch)
+    if (changed !== errors.NONE) return refused(asked, changed)
+  }
+  const exempt = asked.timestamp === EARLIEST || asked.timestamp === EARLIEST_LOCAL
+  if (exempt && place !== undefined) return found(asked, place, version)
+  if (place === undefined || place.offset >= lastFetchable) {
+    return behind ? refused(asked, notAvailable) : refused(asked, errors.NONE)
+  }
+  return found(asked, place, version)
+}
+
+interface Place {
+  readonly offset: number
+  readonly timestamp: number
+  readonly epoch: number
+}
+
+function* placeOf(partition: Partition, timestamp: number): Generator<void, Place | undefined> {
+  const { log, codecs, settings } = partition
+  const decompression = { codecs, maxDecompressedBytes: settings.decompressedMaxBytes }
+  switch (timestamp) {
+    case EARLIEST:
+    case EARLIEST_LOCAL:
+      return { offset: log.logStartOffset, timestamp: -1, epoch: epochAtStart(log) }
+    case MAX_TIMESTAMP:
+      return place(yield* maxTimestampOffset(log, decompression))
+    case LATEST_TIERED:
+    case EARLIEST_PENDING_UPLOAD:
+      return { offset: -1, timestamp: -1, epoch: -1 }
+    default:
+      return place(yield* offsetForTimestamp(log, timestamp, decompression))
+  }
+}
+
+function place(found: TimestampOffset | undefined): Place | undefined {
+  if (found === undefined) return undefined
+  const { offset, timestamp, leaderEpoch: epoch } = found
+  return { offset, timestamp, epoch }
+}
+
+/** -1 where the first epoch that is known began behind the log's start. */
+function epochAtStart(log: Log): number {
+  const first = log.leaderEpochs.earliest()
+  return first !== undefined && first.startOffset <= log.logStartOffset ? first.epoch : -1
+}
+
+function found(asked: Asked, place: Place, version: number): PartitionReply {
+  return {
+    partitionIndex: asked.partitionIndex,
+    errorCode: errors.NONE,
+    timestamp: place.timestamp,
+    offset: place.offset,
+    // Told to those who can hold it against a later leader (KIP-320).
+    ...(version >= 4 ? { leaderEpoch: place.epoch } : {}),
+  }
+}
+
+function refused(asked: Asked, errorCode: number): PartitionReply {
+  return { partitionIndex: asked.partitionIndex, errorCode, timestamp: -1, offset: -1 }
+}

@@ -1,0 +1,215 @@
+// Metadata: brokers, topics, partitions and their leaders, as this client may reach them. May
+// create the topics that it is asked for (auto.create.topics.enable).
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { PartitionImage, TopicImage } from '../controller/image.ts'
+import { autoCreate, type Refusals } from './auto-create.ts'
+import { liveEndpoints, liveIds } from './endpoints.ts'
+import { type Filling, handle, type Later, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import type { TopicDraft } from './kept-topics.ts'
+import { has, hasOnCluster, may, mayOnCluster, operationsOn, splitTopics } from './rights.ts'
+import { CLUSTER_NAME } from '../controller/authorizer.ts'
+import { invalidTopicName } from '../controller/topic-name.ts'
+
+type Request = RequestOf<typeof Metadata>
+type Reply = ResponseDraft<typeof Metadata>
+type TopicReply = Filling<TopicDraft>
+type PartitionReply = TopicReply['partitions'][number]
+type Context = RequestContext<Reply>
+
+export const metadata = handle(Metadata, '0-13', serve)
+
+function serve(context: Context, request: Request): Reply | Later<Reply> {
+  const fault = badTopic(context.version, request)
+  if (fault !== undefined) return fault
+  const wanted = wantedTopics(context, request)
+  if (wanted === 'all') return ofAllTopics(context, request)
+  const ids = wanted.ids.map((id) => byId(context, id))
+  const { allowed, refused } = splitTopics(context, 'DESCRIBE', wanted.names, (name) => name)
+  const missing = allowed.filter((name) => !exists(context, name))
+  const creates =
+    request.allowAutoTopicCreation && context.node.config.get('auto.create.topics.enable')
+  const notMade = new Set(creates ? missing.filter((name) => !mayCreate(context, name)) : [])
+  const finish = (refusals?: Refusals): Reply => {
+    const named = allowed.map((name) => {
+      if (notMade.has(name)) return topicReply(errors.TOPIC_AUTHORIZATION_FAILED, name, ZERO_UUID)
+      const refusal = refusals?.get(name)
+      return refusal === undefined ? byName(context, name) : topicReply(refusal, name, ZERO_UUID)
+    })
+    const isAsked = asksForRights(context.version, request)
+    const known = [...ids, ...named].map((topic) => withRights(context, isAsked, topic))
+    return reply(context, request, [...known, ...refused.map(hidden)])
+  }
+  if (!creates || missing.length === notMade.size) return finish()
+  const later = context.later()
+  const made = missing.filter((name) => !notMade.has(name))
+  autoCreate(context, made, (refusals) => later.answer(finish(refusals)))
+  return later
+}
+
+/** On the cluster, or for that name. */
+function mayCreate(context: Context, topic: string): boolean {
+  return hasOnCluster(context, 'CREATE') || may(context, 'CREATE', 'TOPIC', topic)
+}
+
+/** Whether it exists is not told. */
+function hidden(name: string): TopicReply {
+  const errorCode = errors.TOPIC_AUTHORIZATION_FAILED
+  return { errorCode, name, topicId: ZERO_UUID, isInternal: false, partitions: [] }
+}
+
+/** The topics are encoded once per image, and of these only what changed. What each client may do
+ * with them is not kept. */
+function ofAllTopics(context: Context, request: Request): Reply {
+  const { node, version } = context
+  const image = node.metadata.image()
+  const isAsked = asksForRights(version, request)
+  const isVisible = ({ name }: TopicImage): boolean => has(context, 'DESCRIBE', 'TOPIC', name)
+  const describeFor = (topic: TopicImage): TopicReply =>
+    withRights(context, isAsked, describe(context, topic))
+  if (isAsked && context.rights !== null) {
+    const visible = [...image.topicsByName.values()].filter(isVisible)
+    return reply(context, request, visible.map(describeFor))
+  }
+  const asked = {
+    image,
+    version,
+    surroundings: `${isAsked} ${knownBrokers(context)}`,
+    describe: describeFor,
+  }
+  const { topics } = node.imageCache
+  const isOpen = context.rights === null
+  return reply(context, request, isOpen ? topics.of(asked) : topics.visible(asked, isVisible))
+}
+
+/** All that `describePartition` asks of the brokers: who is known, and who of these is live. */
+function knownBrokers(context: Context): string {
+  const live = liveIds(context)
+  let known = ''
+  for (const id of context.node.metadata.image().brokers.keys()) {
+    known += live.has(id) ? `${id},` : `${id}!`
+  }
+  return known
+}
+
+function asksForRights(version: number, request: Request): boolean {
+  return version >= 8 && request.includeTopicAuthorizedOperations
+}
+
+function withRights(context: Context, isAsked: boolean, topic: TopicReply): TopicReply {
+  const isHidden = topic.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
+  if (!isAsked || isHidden || topic.name == null) return topic
+  topic.topicAuthorizedOperations = operationsOn(context, 'TOPIC', topic.name)
+  return topic
+}
+
+/**
+ * Before version 12 a topic is asked for by its name, or the whole request is refused. From then on
+ * only one that has neither name nor id is wrong, and Apache Kafka stumbles over it.
+ */
+function badTopic(version: number, request: Request): Reply | undefined {
+  if (request.topics === null) return undefined
+  const isById = request.topics.some(({ topicId }) => topicId !== ZERO_UUID)
+  const isNameless = request.topics.some(({ name }) => name === null)
+  const wrong = version < 12 ? isNameless || isById : isNameless && !isById
+  if (!wrong) return undefined
+  const errorCode = version < 12 ? errors.INVALID_REQUEST : errors.UNKNOWN_SERVER_ERROR
+  const topics = request.topics.map(({ name, topicId }) => ({
+    ...topicReply(errorCode, name ?? '', topicId),
+  }))
+  return { brokers: [], topics, errorCode }
+}
+
+function wantedTopics(
+  context: Context,
+  request: Request,
+): 'all' | { ids: string[]; names: string[] } {
+  // Version 0 has no null: there an empty list means all topics.
+  if (request.topics === null) return 'all'
+  if (request.topics.length === 0 && context.version === 0) return 'all'
+  const ids = request.topics.map((topic) => topic.topicId).filter((id) => id !== ZERO_UUID)
+  if (ids.length > 0) return { ids: [...new Set(ids)], names: [] }
+  return { ids: [], names: [...new Set(request.topics.map((topic) => topic.name ?? ''))] }
+}
+
+function reply(context: Context, request: Request, topics: Reply['topics']): Reply {
+  const { node, version } = context
+  const brokers = liveEndpoints(context)
+  const describeCluster = version <= 10 && request.includeClusterAuthorizedOperations
+  return {
+    brokers,
+    clusterId: node.clusterId,
+    // Admin clients send controller requests there, and any live broker passes them on.
+    controllerId: brokers[0]!.nodeId,
+    topics,
+    ...(version >= 8 && describeCluster
+      ? { clusterAuthorizedOperations: clusterOperations(context) }
+      : {}),
+  }
+}
+
+function clusterOperations(context: Context): number {
+  return mayOnCluster(context, 'DESCRIBE') ? operationsOn(context, 'CLUSTER', CLUSTER_NAME) : 0
+}
+
+function exists(context: Context, name: string): boolean {
+  return context.node.metadata.image().topicsByName.has(name)
+}
+
+function byId(context: Context, id: string): TopicReply {
+  const topic = context.node.metadata.image().topicsById.get(id)
+  if (topic === undefined) return topicReply(errors.UNKNOWN_TOPIC_ID, null, id)
+  return may(context, 'DESCRIBE', 'TOPIC', topic.name)
+    ? describe(context, topic)
+    : topicReply(errors.TOPIC_AUTHORIZATION_FAILED, null, id)
+}
+
+function byName(context: Context, name: string): TopicReply {
+  const topic = context.node.metadata.image().topicsByName.get(name)
+  if (topic !== undefined) return describe(context, topic)
+  const valid = invalidTopicName(name) === undefined
+  const code = valid ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.INVALID_TOPIC_EXCEPTION
+  return topicReply(code, name, ZERO_UUID)
+}
+
+function topicReply(errorCode: number, name: string | null, topicId: string): TopicReply {
+  const isInternal = name !== null && isInternalTopic(name)
+  return { errorCode, name, topicId, isInternal, partitions: [] }
+}
+
+function describe(context: Context, topic: TopicImage): TopicReply {
+  const partitions = topic.partitions.map((partition) => describePartition(context, partition))
+  return { ...topicReply(errors.NONE, topic.name, topic.id), partitions }
+}
+
+function describePartition(context: Context, partition: PartitionImage): PartitionReply {
+  const live = liveIds(context)
+  const { replicas, isr, leader } = partition
+  const isWhole = replicas.every((id) => live.has(id)) && isr.every((id) => live.has(id))
+  // Version 0 clients take a missing broker for an error; later ones are just not told of it.
+  const isLess = !isWhole && context.version === 0
+  const leaderAlive = leader >= 0 && live.has(leader)
+  return {
+    errorCode: leaderAlive
+      ? isLess
+        ? errors.REPLICA_NOT_AVAILABLE
+        : errors.NONE
+      : noLeader(context, leader),
+    partitionIndex: partition.index,
+    leaderId: leaderAlive ? leader : -1,
+    leaderEpoch: partition.leaderEpoch,
+    replicaNodes: isLess ? replicas.filter((id) => live.has(id)) : replicas,
+    isrNodes: isLess ? isr.filter((id) => live.has(id)) : isr,
+    offlineReplicas: isWhole ? NONE : replicas.filter((id) => !live.has(id)),
+  }
+}
+
+const NONE: readonly number[] = []
+
+function noLeader(context: Context, leader: number): number {
+  const known = context.node.metadata.image().brokers.has(leader)
+  return known && context.version >= 6 ? errors.LISTENER_NOT_FOUND : errors.LEADER_NOT_AVAILABLE
+}

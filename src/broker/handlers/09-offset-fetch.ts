@@ -1,0 +1,132 @@
+// OffsetFetch: one question per group to its coordinator, and the answers together again. Versions
+// below 8 ask for one group; from version 10 on topics have ids.
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type {
+  Caller,
+  OffsetFetchResponseGroup,
+  OffsetFetchResponseTopic,
+} from '../coordinator/group/messages.ts'
+import type { GroupCoordinator } from '../coordinator/registry.ts'
+import { gather } from '../../../base/gather.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { type Asker, may, splitTopics } from './rights.ts'
+
+type Request = RequestOf<typeof OffsetFetch>
+type Reply = ResponseDraft<typeof OffsetFetch>
+type Group = Request['groups'][number]
+type Topic = NonNullable<Group['topics']>[number]
+
+export const offsetFetch = handle(OffsetFetch, '1-10', (context, request) => {
+  const { node, version } = context
+  const groups = version >= 8 ? request.groups : [onlyGroup(request)]
+  const asking: Asking = {
+    groups: node.groups,
+    image: node.metadata.image(),
+    caller: callerOf(context),
+    requireStable: request.requireStable,
+    by: context,
+  }
+  const later = context.later()
+  gather<OffsetFetchResponseGroup>(
+    groups.map((group) => (found) => fetchGroup(asking, group, found)),
+    (found) => later.answer(toReply(version, found)),
+  )
+  return later
+})
+
+interface Asking {
+  readonly groups: GroupCoordinator
+  readonly image: MetadataImage
+  readonly caller: Caller
+  readonly requireStable: boolean
+  readonly by: Asker
+}
+
+function onlyGroup({ groupId, topics }: Request): Group {
+  const named = topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
+  return { groupId, memberId: null, memberEpoch: -1, topics: named }
+}
+
+function fetchGroup(
+  asking: Asking,
+  group: Group,
+  found: (reply: OffsetFetchResponseGroup) => void,
+): void {
+  const { caller, image, requireStable, by } = asking
+  if (!may(by, 'DESCRIBE', 'GROUP', group.groupId)) {
+    return found(groupError(group, errors.GROUP_AUTHORIZATION_FAILED, caller.apiVersion))
+  }
+  const byId = caller.apiVersion >= 10
+  const named = byId && group.topics !== null ? withNames(image, group.topics) : group.topics
+  const isKnown = ({ name }: Topic): boolean => !byId || name !== ''
+  const unknown = named?.filter((topic) => !isKnown(topic)) ?? []
+  const asked = splitTopics(by, 'DESCRIBE', named?.filter(isKnown) ?? [], ({ name }) => name)
+  const topics = named === null ? null : asked.allowed
+  const question = { caller, request: { ...group, topics, requireStable } }
+  asking.groups.ask('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
+    if (reply === null) return found(groupError(group, errorCode, caller.apiVersion))
+    const fetched = topics === null ? allOf(asking, reply.topics) : reply.topics
+    const hidden = asked.refused.map((one) => noOffsets(one, errors.TOPIC_AUTHORIZATION_FAILED))
+    const missing = unknown.map((topic) => noOffsets(topic, errors.UNKNOWN_TOPIC_ID))
+    found({ ...reply, topics: [...fetched, ...hidden, ...missing] })
+  })
+}
+
+/** The offsets of all topics that the client may see. */
+function allOf(
+  { by, image, caller }: Asking,
+  topics: readonly OffsetFetchResponseTopic[],
+): readonly OffsetFetchResponseTopic[] {
+  const { allowed } = splitTopics(by, 'DESCRIBE', topics, ({ name }) => name)
+  return caller.apiVersion >= 10 ? withIds(image, allowed) : allowed
+}
+
+function withNames(image: MetadataImage, topics: readonly Topic[]): Topic[] {
+  return topics.map((topic) => ({
+    ...topic,
+    name: image.topicsById.get(topic.topicId)?.name ?? '',
+  }))
+}
+
+/** What belongs to no topic that exists cannot be named by an id, and is left out. */
+function withIds(
+  image: MetadataImage,
+  topics: readonly OffsetFetchResponseTopic[],
+): OffsetFetchResponseTopic[] {
+  return topics.flatMap((topic) => {
+    const topicId = image.topicsByName.get(topic.name)?.id
+    return topicId === undefined ? [] : [{ ...topic, topicId }]
+  })
+}
+
+/** Version 1 has no place for an error but the partitions. */
+function groupError(group: Group, errorCode: number, version: number): OffsetFetchResponseGroup {
+  const { groupId } = group
+  if (version >= 2) return { groupId, errorCode, topics: [] }
+  const topics = (group.topics ?? []).map((topic) => noOffsets(topic, errorCode))
+  return { groupId, errorCode, topics }
+}
+
+function noOffsets(topic: Topic, errorCode: number): OffsetFetchResponseTopic {
+  const { name, topicId, partitionIndexes } = topic
+  const partitions = partitionIndexes.map((partitionIndex) => ({
+    partitionIndex,
+    committedOffset: -1,
+    committedLeaderEpoch: -1,
+    metadata: '',
+    errorCode,
+  }))
+  return { name, topicId, partitions }
+}
+
+function toReply(version: number, groups: readonly OffsetFetchResponseGroup[]): Reply {
+  if (version >= 8) return { topics: [], groups }
+  const [group] = groups
+  const { errorCode = errors.NONE, topics = [] } = group ?? {}
+  return { errorCode, topics, groups: [] }
+}

@@ -1,0 +1,121 @@
+// FindCoordinator: which broker leads the partition of an internal topic that a group, a
+// transactional id or the state of a share partition belongs to. The first one to ask creates the
+// topic.
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { partitionFor } from '../coordinator/partition-for.ts'
+import { coordinatorKey, parseCoordinatorKey } from '../coordinator/share/share-partition.ts'
+import { createInternalTopic } from './auto-create.ts'
+import { nodeEndpoint } from './endpoints.ts'
+import { handle, type RequestContext } from './handler.ts'
+import {
+  GROUP_METADATA_TOPIC,
+  SHARE_GROUP_STATE_TOPIC,
+  TRANSACTION_STATE_TOPIC,
+} from './internal-topics.ts'
+import { may, mayOnCluster } from './rights.ts'
+
+type Request = RequestOf<typeof FindCoordinator>
+type Reply = ResponseDraft<typeof FindCoordinator>
+type Context = RequestContext<Reply>
+
+const GROUP = 0
+const TRANSACTION = 1
+const SHARE = 2
+
+const TOPICS: ReadonlyMap<number, string> = new Map([
+  [GROUP, GROUP_METADATA_TOPIC],
+  [TRANSACTION, TRANSACTION_STATE_TOPIC],
+  [SHARE, SHARE_GROUP_STATE_TOPIC],
+])
+
+/** The first version with key type 2. */
+const SHARE_SINCE = 6
+
+export const findCoordinator = handle(
+  FindCoordinator,
+  '0-6',
+  (context: Context, request: Request) => {
+    const { node, version } = context
+    const keys = version < 4 ? [request.key] : request.coordinatorKeys
+    const finish = (): Reply => {
+      const found = keys.map((key) => find(context, request.keyType, key))
+      return version < 4 ? single(found[0]!) : { coordinators: found.map(listed) }
+    }
+    const topic = TOPICS.get(request.keyType)
+    const isRefused = keys.every((key) => refusal(context, request.keyType, key) !== errors.NONE)
+    if (isRefused || topic === undefined || node.metadata.image().topicsByName.has(topic))
+      return finish()
+    const later = context.later()
+    createInternalTopic(node, topic, () => later.answer(finish()))
+    return later
+  },
+)
+
+interface Found {
+  readonly key: string
+  readonly errorCode: number
+  readonly errorMessage?: string
+  readonly nodeId: number
+  readonly host: string
+  readonly port: number
+}
+
+/** Who may not see a group learns nothing of its coordinator. */
+function refusal(context: Context, keyType: number, key: string): number {
+  if (keyType === GROUP && !may(context, 'DESCRIBE', 'GROUP', key)) {
+    return errors.GROUP_AUTHORIZATION_FAILED
+  }
+  if (keyType === TRANSACTION && !may(context, 'DESCRIBE', 'TRANSACTIONAL_ID', key)) {
+    return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+  }
+  if (keyType !== SHARE) return errors.NONE
+  if (context.version < SHARE_SINCE) return errors.INVALID_REQUEST
+  if (!mayOnCluster(context, 'CLUSTER_ACTION')) return errors.CLUSTER_AUTHORIZATION_FAILED
+  return parseCoordinatorKey(key) === undefined ? errors.INVALID_REQUEST : errors.NONE
+}
+
+/** What is hashed: a share partition has several texts and one place. */
+function hashedKey(keyType: number, key: string): string {
+  const of = keyType === SHARE ? parseCoordinatorKey(key) : undefined
+  return of === undefined ? key : coordinatorKey(of)
+}
+
+function find(context: Context, keyType: number, key: string): Found {
+  const refused = refusal(context, keyType, key)
+  if (refused !== errors.NONE) return nowhere(key, refused)
+  const name = TOPICS.get(keyType)
+  if (name === undefined) {
+    const errorMessage = `There is no coordinator type ${keyType}.`
+    return { ...nowhere(key, errors.INVALID_REQUEST), errorMessage }
+  }
+  const topic = context.node.metadata.image().topicsByName.get(name)
+  if (topic === undefined) return nowhere(key, errors.COORDINATOR_NOT_AVAILABLE)
+  const partition = topic.partitions[partitionFor(hashedKey(keyType, key), topic.partitions.length)]
+  const endpoint = partition === undefined ? undefined : nodeEndpoint(context, partition.leader)
+  if (endpoint === undefined) return nowhere(key, errors.COORDINATOR_NOT_AVAILABLE)
+  const { nodeId, host, port } = endpoint
+  return { key, errorCode: errors.NONE, nodeId, host, port }
+}
+
+function nowhere(key: string, errorCode: number): Found {
+  return { key, errorCode, nodeId: -1, host: '', port: -1 }
+}
+
+/** As Apache Kafka says it: librdkafka shows it to people. */
+const MESSAGES: ReadonlyMap<number, string> = new Map([
+  [errors.COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
+  [errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.'],
+  [errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.'],
+  [errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'Transactional Id authorization failed.'],
+])
+
+function single({ errorCode, nodeId, host, port }: Found): Reply {
+  const errorMessage = MESSAGES.get(errorCode) ?? errorName(errorCode)
+  return { errorCode, errorMessage, nodeId, host, port, coordinators: [] }
+}
+
+function listed(found: Found): NonNullable<Reply['coordinators']>[number] {
+  return found
+}

@@ -1,0 +1,18 @@
+// ListGroups: the groups that this broker coordinates, as far as the client may see them.
+import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { has, hasOnCluster } from './rights.ts'
+
+export const listGroups = handle(ListGroups, '0-5', (context, request) => {
+  const later = context.later()
+  const question = { caller: callerOf(context), request }
+  context.node.groups.list(question, ({ errorCode, reply }) => {
+    const groups = reply ?? []
+    const isVisible = ({ groupId }: { readonly groupId: string }): boolean =>
+      has(context, 'DESCRIBE', 'GROUP', groupId)
+    const seesAll = hasOnCluster(context, 'DESCRIBE')
+    later.answer({ errorCode, groups: seesAll ? groups : groups.filter(isVisible) })
+  })
+  return later
+})

@@ -1,0 +1,21 @@
+// SaslHandshake: the client chooses the mechanism of its login. Version 0 announces bare tokens in
+// place of SaslAuthenticate requests.
+import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { handle } from './handler.ts'
+import { stopLater } from './login.ts'
+
+export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism }) => {
+  const { connection, version } = context
+  const { session } = connection
+  const outcome = session?.handshake(mechanism, version) ?? 'logged in'
+  // Behind a login, or where there is none, as Apache Kafka answers it.
+  if (outcome === 'logged in') return { errorCode: errors.ILLEGAL_SASL_STATE, mechanisms: [] }
+  const mechanisms = [...session!.mechanisms]
+  if (outcome === 'chosen') return { errorCode: errors.NONE, mechanisms }
+  return stopLater(
+    context,
+    { errorCode: errors.UNSUPPORTED_SASL_MECHANISM, mechanisms },
+    context.later(),
+  )
+})

@@ -1,0 +1,133 @@
+// DeleteRecords: moves the log start of partitions forward (KIP-107). Answered when the new starts
+// are in their checkpoint, so that no crash takes them back: several requests wait for one write.
+// Then every replica whose broker is alive has to follow, or the next leader would give the records
+// back. Whole segments below the starts go later.
+import type { Deadline } from '../../../base/deadlines.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { Partition } from '../partition/partition.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import { may } from './rights.ts'
+
+type Request = RequestOf<typeof DeleteRecords>
+type Reply = ResponseDraft<typeof DeleteRecords>
+
+interface Result {
+  readonly partitionIndex: number
+  lowWatermark: number
+  errorCode: number
+}
+
+const TO_HIGH_WATERMARK = -1
+
+export const deleteRecords = handle(
+  DeleteRecords,
+  '0-2',
+  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+    const { timeoutMs } = request
+    const moved = new Map<Result, Partition>()
+    const topics = request.topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex, offset }) => {
+        const outcome = deleteBefore(context, { topic: name, partitionIndex, offset })
+        if (typeof outcome === 'number') return refused(partitionIndex, outcome)
+        const lowWatermark = outcome.log.logStartOffset
+        const result: Result = { partitionIndex, lowWatermark, errorCode: errors.NONE }
+        moved.set(result, outcome)
+        return result
+      }),
+    }))
+    const reply = { throttleTimeMs: 0, topics }
+    if (moved.size === 0) return reply
+    const later = context.later()
+    context.node.retention.startsMoved(moved.values(), (isWritten) => {
+      if (isWritten) return awaitReplicas(context, { moved, timeoutMs }, () => later.answer(reply))
+      for (const result of moved.keys()) {
+        Object.assign(result, refused(result.partitionIndex, errors.KAFKA_STORAGE_ERROR))
+      }
+      later.answer(reply)
+    })
+    return later
+  },
+)
+
+/** Followers tell their log start with each fetch. */
+const LOOK_AGAIN_MS = 10
+
+/** Calls `done` when all followers have moved their starts. After `timeoutMs` the results of the
+ * others get an error. */
+function awaitReplicas(
+  { node }: RequestContext<Reply>,
+  { moved, timeoutMs }: { readonly moved: Map<Result, Partition>; readonly timeoutMs: number },
+  done: () => void,
+): void {
+  const { clock, deadlines, parked } = node
+  const until = clock.monotonic() + timeoutMs
+  const isAlive = (id: number): boolean => node.metadata.image().brokers.get(id)?.fenced === false
+  const look = (isLast: boolean): void => {
+    for (const [result, partition] of moved) {
+      if (isSettled(result, partition, { isAlive, isLast })) moved.delete(result)
+    }
+    if (moved.size > 0) {
+      const at = Math.min(clock.monotonic() + LOOK_AGAIN_MS, until)
+      next = deadlines.set(at, () => look(clock.monotonic() >= until))
+      return
+    }
+    parked.delete(waiting)
+    done()
+  }
+  let next: Deadline | undefined
+  const waiting = {
+    stop: (): void => {
+      if (next !== undefined) deadlines.cancel(next)
+      look(true)
+    },
+  }
+  parked.add(waiting)
+  look(false)
+}
+
+function isSettled(
+  result: Result,
+  { state, replicas }: Partition,
+  when: { readonly isAlive: (id: number) => boolean; readonly isLast: boolean },
+): boolean {
+  if (state !== 'leader') {
+    Object.assign(result, refused(result.partitionIndex, errors.NOT_LEADER_OR_FOLLOWER))
+    return true
+  }
+  const lowest = replicas?.lowestStart(when.isAlive) ?? Infinity
+  if (lowest >= result.lowWatermark) return true
+  if (when.isLast) {
+    Object.assign(result, { lowWatermark: lowest, errorCode: errors.REQUEST_TIMED_OUT })
+  }
+  return when.isLast
+}
+
+/** The partition whose start was moved, or why it was not. */
+function deleteBefore(
+  context: RequestContext<Reply>,
+  asked: { topic: string; partitionIndex: number; offset: number },
+): Partition | number {
+  const { topic, partitionIndex, offset } = asked
+  if (!may(context, 'DELETE', 'TOPIC', topic)) return errors.TOPIC_AUTHORIZATION_FAILED
+  const image = context.node.metadata.image().topicsByName.get(topic)
+  if (image?.partitions[partitionIndex] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
+  if (isInternalTopic(topic)) return errors.INVALID_TOPIC_EXCEPTION
+  const partition = context.node.partitions.get(topic, partitionIndex)
+  if (partition === undefined) return context.node.partitions.absence(topic, partitionIndex)
+  const failure = partition.check(-1)
+  if (failure !== errors.NONE) return failure
+  const { compacted, deletes } = partition.settings
+  if (compacted && !deletes) return errors.POLICY_VIOLATION
+  const start = offset === TO_HIGH_WATERMARK ? partition.highWatermark : offset
+  if (start < 0 || start > partition.highWatermark) return errors.OFFSET_OUT_OF_RANGE
+  partition.deleteRecordsBefore(start)
+  return partition
+}
+
+function refused(partitionIndex: number, errorCode: number): Result {
+  return { partitionIndex, lowWatermark: -1, errorCode }
+}

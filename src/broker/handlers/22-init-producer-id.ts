@@ -1,0 +1,65 @@
+// InitProducerId: an id for an idempotent producer (KIP-98, KIP-360), out of the controller's
+// blocks; with a transactional id also an epoch, from its coordinator.
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { type ProducerReply, refused } from '../coordinator/txn/messages.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { hasOnCluster, may, mayAny } from './rights.ts'
+
+type Request = RequestOf<typeof InitProducerId>
+type Reply = ResponseDraft<typeof InitProducerId>
+
+const NONE = -1
+/** Older clients do not know PRODUCER_FENCED. */
+const KNOWS_FENCED = 4
+
+export const initProducerId = handle(
+  InitProducerId,
+  '0-5',
+  (context: RequestContext<Reply>, request: Request) => {
+    const { node, version } = context
+    const { producerId, producerEpoch, transactionalId, transactionTimeoutMs: timeoutMs } = request
+    const forbidden = forbiddenBy(context, transactionalId)
+    if (forbidden !== errors.NONE) return refuse(forbidden)
+    // Both or neither: a producer that only knows one of them is confused.
+    if ((producerId === NONE) !== (producerEpoch === NONE)) return refuse(errors.INVALID_REQUEST)
+    if (transactionalId === '') return refuse(errors.INVALID_REQUEST)
+    if (transactionalId !== null) {
+      const isAllowed = timeoutMs > 0 && timeoutMs <= node.config.get('transaction.max.timeout.ms')
+      if (!isAllowed) return refuse(errors.INVALID_TRANSACTION_TIMEOUT)
+    }
+    const later = context.later()
+    if (transactionalId === null) {
+      node.producerIds.next((id) => {
+        if (typeof id !== 'number') later.answer(refuse(id.errorCode))
+        else later.answer(toReply({ errorCode: errors.NONE, producerId: id, producerEpoch: 0 }))
+      })
+      return later
+    }
+    const expected = producerId === NONE ? null : { producerId, producerEpoch }
+    node.transactions.initProducerId({ transactionalId, timeoutMs, expected }, (reply) => {
+      const isUnknown = reply.errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+      later.answer(isUnknown ? refuse(errors.INVALID_PRODUCER_EPOCH) : toReply(reply))
+    })
+    return later
+  },
+)
+
+/** Whoever may write to some topic may do so idempotently (KIP-679). */
+function forbiddenBy(context: RequestContext<Reply>, transactionalId: string | null): number {
+  if (transactionalId !== null) {
+    const isAllowed = may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
+    return isAllowed ? errors.NONE : errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+  }
+  const isAllowed = hasOnCluster(context, 'IDEMPOTENT_WRITE') || mayAny(context, 'WRITE', 'TOPIC')
+  return isAllowed ? errors.NONE : errors.CLUSTER_AUTHORIZATION_FAILED
+}
+
+function toReply(reply: ProducerReply): Reply {
+  return { throttleTimeMs: 0, ...reply }
+}
+
+function refuse(errorCode: number): Reply {
+  return toReply(refused(errorCode))
+}

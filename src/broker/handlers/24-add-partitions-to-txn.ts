@@ -1,0 +1,109 @@
+// AddPartitionsToTxn: the partitions that a producer is going to write to. From version 4 on for
+// several transactions, asked by brokers; with `verifyOnly` they are only looked up (KIP-890).
+import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import { gather } from '../../../base/gather.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import { may, mayOnCluster } from './rights.ts'
+
+type Request = RequestOf<typeof AddPartitionsToTxn>
+type Reply = ResponseDraft<typeof AddPartitionsToTxn>
+type Transaction = Request['transactions'][number]
+type Result = NonNullable<Reply['resultsByTransaction']>[number]
+
+/** Older clients do not know PRODUCER_FENCED. */
+const KNOWS_FENCED = 2
+const IN_BATCHES = 4
+
+export const addPartitionsToTxn = handle(
+  AddPartitionsToTxn,
+  '0-5',
+  (context: RequestContext<Reply>, request: Request) => {
+    const { version } = context
+    if (version >= IN_BATCHES && !mayOnCluster(context, 'CLUSTER_ACTION')) {
+      return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED }
+    }
+    const later = context.later()
+    const transactions = version < IN_BATCHES ? [onlyTransaction(request)] : request.transactions
+    gather<Result>(
+      transactions.map((transaction) => (done) => add(context, transaction, done)),
+      (results) =>
+        later.answer(
+          version < IN_BATCHES
+            ? { throttleTimeMs: 0, resultsByTopicV3AndBelow: results[0]!.topicResults }
+            : { throttleTimeMs: 0, resultsByTransaction: results },
+        ),
+    )
+    return later
+  },
+)
+
+function onlyTransaction(request: Request): Transaction {
+  return {
+    transactionalId: request.v3AndBelowTransactionalId,
+    producerId: request.v3AndBelowProducerId,
+    producerEpoch: request.v3AndBelowProducerEpoch,
+    verifyOnly: false,
+    topics: request.v3AndBelowTopics,
+  }
+}
+
+function add(
+  context: RequestContext<Reply>,
+  transaction: Transaction,
+  done: (result: Result) => void,
+): void {
+  const { node, version } = context
+  const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = transaction
+  const finish = (outcome: MarkerOutcome): void => done(resultOf(transaction, outcome))
+  // The rights of a broker's client are the broker's to check.
+  const isClient = version < IN_BATCHES
+  if (isClient && !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return finish(() => errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+  }
+  const { topicsByName } = node.metadata.image()
+  const faultOf = (topic: string, partition: number): number => {
+    const isAllowed = !isClient || mayAdd(context, topic)
+    if (!isAllowed) return errors.TOPIC_AUTHORIZATION_FAILED
+    const isKnown = topicsByName.get(topic)?.partitions[partition] !== undefined
+    return isKnown ? errors.NONE : errors.UNKNOWN_TOPIC_OR_PARTITION
+  }
+  const isFaulty = topics.some(({ name, partitions }) =>
+    partitions.some((one) => faultOf(name, one) !== errors.NONE),
+  )
+  if (isFaulty) {
+    return finish((topic, partition) => {
+      const fault = faultOf(topic, partition)
+      return fault === errors.NONE ? errors.OPERATION_NOT_ATTEMPTED : fault
+    })
+  }
+  if (transactionalId === '') return finish(() => errors.INVALID_REQUEST)
+  const partitions = topics.map(({ name, partitions: indexes }) => {
+    return { topic: name, partitions: indexes }
+  })
+  const clientVersion = version < IN_BATCHES ? 0 : 2
+  const asked = { transactionalId, producerId, producerEpoch, partitions, clientVersion }
+  if (verifyOnly) return node.transactions.verifyPartitions(asked, finish)
+  node.transactions.addPartitions(asked, (errorCode) => {
+    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+    finish(() => (isUnknown ? errors.INVALID_PRODUCER_EPOCH : errorCode))
+  })
+}
+
+/** No client adds an internal topic by its name: AddOffsetsToTxn does that. */
+function mayAdd(context: RequestContext<Reply>, topic: string): boolean {
+  return !isInternalTopic(topic) && may(context, 'WRITE', 'TOPIC', topic)
+}
+
+function resultOf({ transactionalId, topics }: Transaction, outcome: MarkerOutcome): Result {
+  const topicResults = topics.map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex) => {
+      return { partitionIndex, partitionErrorCode: outcome(name, partitionIndex) }
+    }),
+  }))
+  return { transactionalId, topicResults }
+}

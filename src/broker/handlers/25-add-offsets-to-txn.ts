@@ -1,0 +1,32 @@
+// AddOffsetsToTxn: the transaction will commit offsets of a group, so the group's partition of
+// __consumer_offsets becomes one of its partitions.
+import { AddOffsetsToTxn } from '../../../protocol/api/25-add-offsets-to-txn.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
+import { handle } from './handler.ts'
+import { may } from './rights.ts'
+
+/** Older clients do not know PRODUCER_FENCED. */
+const KNOWS_FENCED = 2
+
+export const addOffsetsToTxn = handle(AddOffsetsToTxn, '0-4', (context, request) => {
+  const { node, version } = context
+  const { transactionalId, producerId, producerEpoch, groupId } = request
+  if (!may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return { throttleTimeMs: 0, errorCode: errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED }
+  }
+  if (!may(context, 'READ', 'GROUP', groupId)) {
+    return { throttleTimeMs: 0, errorCode: errors.GROUP_AUTHORIZATION_FAILED }
+  }
+  if (transactionalId === '') return { throttleTimeMs: 0, errorCode: errors.INVALID_REQUEST }
+  const partition = node.groups.partitionOf(groupId)
+  const partitions = [{ topic: GROUP_METADATA_TOPIC, partitions: [partition] }]
+  const asked = { transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 }
+  const later = context.later()
+  node.transactions.addPartitions(asked, (errorCode) => {
+    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+    const known = isUnknown ? errors.INVALID_PRODUCER_EPOCH : errorCode
+    later.answer({ throttleTimeMs: 0, errorCode: known })
+  })
+  return later
+})

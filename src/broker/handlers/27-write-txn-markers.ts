@@ -1,0 +1,56 @@
+// WriteTxnMarkers: another broker's coordinator, or an administrator, ends transactions in
+// partitions that this broker leads.
+import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import { gather } from '../../../base/gather.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { hasOnCluster, mayOnCluster } from './rights.ts'
+import { writeMarkers } from './write-markers.ts'
+
+type Reply = ResponseDraft<typeof WriteTxnMarkers>
+type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
+type Result = Reply['markers'][number]
+
+export const writeTxnMarkers = handle(
+  WriteTxnMarkers,
+  '1-2',
+  (context: RequestContext<Reply>, { markers }) => {
+    if (!hasOnCluster(context, 'ALTER') && !mayOnCluster(context, 'CLUSTER_ACTION')) {
+      const refuse = (marker: Marker): Result =>
+        resultOf(marker, () => errors.CLUSTER_AUTHORIZATION_FAILED)
+      return { markers: markers.map(refuse) }
+    }
+    const later = context.later()
+    gather<Result>(
+      markers.map((marker) => (done) => write(context, marker, done)),
+      (results) => later.answer({ markers: results }),
+    )
+    return later
+  },
+)
+
+function write(
+  { node }: RequestContext<Reply>,
+  marker: Marker,
+  done: (result: Result) => void,
+): void {
+  const { topics, transactionResult: isCommit } = marker
+  const partitions = topics.map(({ name, partitionIndexes }) => {
+    return { topic: name, partitions: partitionIndexes }
+  })
+  writeMarkers(node, { ...marker, isCommit }, partitions, (outcome) => {
+    done(resultOf(marker, outcome))
+  })
+}
+
+function resultOf({ producerId, topics }: Marker, outcome: MarkerOutcome): Result {
+  const written = topics.map(({ name, partitionIndexes }) => ({
+    name,
+    partitions: partitionIndexes.map((partitionIndex) => {
+      return { partitionIndex, errorCode: outcome(name, partitionIndex) }
+    }),
+  }))
+  return { producerId, topics: written }
+}

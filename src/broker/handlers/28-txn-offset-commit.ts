@@ -1,0 +1,102 @@
+// TxnOffsetCommit: offsets of a group that count when the transaction is committed. The producer
+// must have its transaction reach the group's partition, as for any other write (KIP-98, KIP-890).
+import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { TxnOffsetCommitRequest } from '../coordinator/group/messages.ts'
+import { type Admission, admitWrites } from './admit-writes.ts'
+import { mergeTopics, refuseTopic, sortTopics } from './committed-topics.ts'
+import { callerOf } from './group-caller.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
+import { may } from './rights.ts'
+
+type Request = RequestOf<typeof TxnOffsetCommit>
+type Reply = ResponseDraft<typeof TxnOffsetCommit>
+type Context = RequestContext<Reply>
+
+const BY_ID = 6
+/** Producers before it could not take COORDINATOR_LOAD_IN_PROGRESS. */
+const KNOWS_LOADING = 2
+
+export const txnOffsetCommit = handle(
+  TxnOffsetCommit,
+  '0-6',
+  (context: Context, request: Request): Reply | Later<Reply> => {
+    const { node, version } = context
+    const byId = version >= BY_ID
+    const forbidden = forbiddenBy(context, request)
+    if (forbidden !== errors.NONE) {
+      return { throttleTimeMs: 0, topics: request.topics.map((one) => refuseTopic(one, forbidden)) }
+    }
+    const sorted = sortTopics(node.metadata.image(), request.topics, { byId, by: context })
+    if (sorted.valid.length === 0) return { throttleTimeMs: 0, topics: sorted.refused }
+    const later = context.later()
+    const valid = { ...request, topics: sorted.valid }
+    commit(context, valid, (answered) => {
+      const known = version >= KNOWS_LOADING ? answered : answered.map(withoutLoading)
+      later.answer({ throttleTimeMs: 0, topics: mergeTopics(sorted.refused, known, byId) })
+    })
+    return later
+  },
+)
+
+function forbiddenBy(context: Context, { transactionalId, groupId }: Request): number {
+  if (!may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+  }
+  return may(context, 'READ', 'GROUP', groupId) ? errors.NONE : errors.GROUP_AUTHORIZATION_FAILED
+}
+
+type Answered = ReturnType<typeof refuseTopic>[]
+
+function withoutLoading({ partitions, ...topic }: Answered[number]): Answered[number] {
+  return {
+    ...topic,
+    partitions: partitions.map(({ partitionIndex, errorCode }) => {
+      const isLoading = errorCode === errors.COORDINATOR_LOAD_IN_PROGRESS
+      return {
+        partitionIndex,
+        errorCode: isLoading ? errors.COORDINATOR_NOT_AVAILABLE : errorCode,
+      }
+    }),
+  }
+}
+
+function commit(
+  context: Context,
+  request: TxnOffsetCommitRequest,
+  answered: (topics: Answered) => void,
+): void {
+  const { node, version } = context
+  const { transactionalId, groupId, producerId, producerEpoch, topics } = request
+  const refuse = (errorCode: number): void =>
+    answered(topics.map((topic) => refuseTopic(topic, errorCode)))
+  if (groupId === '') return refuse(errors.INVALID_GROUP_ID)
+  const index = node.groups.partitionOf(groupId)
+  const partition = node.partitions.get(GROUP_METADATA_TOPIC, index)
+  if (partition === undefined) return refuse(errors.NOT_COORDINATOR)
+  const places = [{ topic: GROUP_METADATA_TOPIC, index, baseSequence: 0 }]
+  const support = version >= 5 ? 'add' : version >= 4 ? 'abortable' : 'verify'
+  const write = { transactionalId, producerId, producerEpoch, places, support } as const
+  admitWrites(node, write, (admission) => {
+    const errorCode = refusal(admission, index)
+    if (errorCode !== errors.NONE) return refuse(errorCode)
+    const known = partition.log.producers.get(producerId)
+    if (known !== undefined && known.epoch > producerEpoch) {
+      return refuse(errors.INVALID_PRODUCER_EPOCH)
+    }
+    const question = { caller: callerOf(context), request }
+    node.groups.ask('txn-offset-commit', groupId, question, (outcome) => {
+      if (outcome.reply === null) refuse(outcome.errorCode)
+      else answered(outcome.reply)
+    })
+    node.verifications.end(partition, producerId)
+  })
+}
+
+function refusal(admission: Admission, index: number): number {
+  const found = admission.of(GROUP_METADATA_TOPIC, index)
+  if (typeof found !== 'number') return errors.NONE
+  return found === errors.NETWORK_EXCEPTION ? errors.COORDINATOR_LOAD_IN_PROGRESS : found
+}

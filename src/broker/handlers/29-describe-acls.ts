@@ -1,0 +1,45 @@
+// DescribeAcls: the ACLs that a filter finds (KIP-140, KIP-290).
+import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { describedAcls, matchingAcls } from '../controller/acls.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { CLUSTER_REFUSED } from './refused-calls.ts'
+import { mayOnCluster } from './rights.ts'
+
+type Request = RequestOf<typeof DescribeAcls>
+type Reply = ResponseDraft<typeof DescribeAcls>
+
+/** What every request about ACLs is told where none count. */
+export const NO_AUTHORIZER = {
+  errorCode: errors.SECURITY_DISABLED,
+  errorMessage: 'No authorizer is configured on this broker.',
+} as const
+
+const UNKNOWN = 0
+
+/** Clients write this code only for something that they do not know themselves. Apache Kafka takes
+ * such a request for a malformed one. */
+export function closeOnUnknown<Reply>(context: RequestContext<Reply>): Later<Reply> {
+  const later = context.later()
+  later.close('its request about ACLs has a field of kind UNKNOWN')
+  return later
+}
+
+export const describeAcls = handle(
+  DescribeAcls,
+  '1-3',
+  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+    const { authorizer, metadata } = context.node
+    const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = request
+    if ([resourceTypeFilter, patternTypeFilter, operation, permissionType].includes(UNKNOWN)) {
+      return closeOnUnknown(context)
+    }
+    if (authorizer === null) return { throttleTimeMs: 0, ...NO_AUTHORIZER, resources: [] }
+    if (!mayOnCluster(context, 'DESCRIBE')) {
+      return { throttleTimeMs: 0, ...CLUSTER_REFUSED, resources: [] }
+    }
+    const resources = describedAcls(matchingAcls(metadata.image(), request))
+    return { throttleTimeMs: 0, errorCode: errors.NONE, errorMessage: '', resources }
+  },
+)

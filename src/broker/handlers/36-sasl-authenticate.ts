@@ -1,0 +1,35 @@
+// SaslAuthenticate: one token of the client's login, and the broker's answer to it.
+import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { handle } from './handler.ts'
+import { stopLater } from './login.ts'
+
+const NO_BYTES = new Uint8Array(0)
+
+export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { authBytes }) => {
+  const { session } = context.connection
+  if (session?.isOpen !== false) {
+    return {
+      errorCode: errors.ILLEGAL_SASL_STATE,
+      errorMessage: 'SaslAuthenticate request received after successful authentication',
+      authBytes: NO_BYTES,
+    }
+  }
+  const later = context.later()
+  session.authenticate(authBytes, (outcome) => {
+    if (outcome.kind === 'token') {
+      const { token, sessionLifetimeMs } = outcome
+      later.answer({
+        errorCode: errors.NONE,
+        errorMessage: null,
+        authBytes: token,
+        sessionLifetimeMs,
+      })
+      return
+    }
+    const errorCode = errors.SASL_AUTHENTICATION_FAILED
+    const reply = { errorCode, errorMessage: outcome.message, authBytes: NO_BYTES }
+    stopLater(context, reply, later)
+  })
+  return later
+})

@@ -1,0 +1,74 @@
+// DescribeDelegationToken (KIP-48): the tokens that concern certain people, with their secrets.
+import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import {
+  type DelegationToken,
+  principalOf,
+  principalText,
+  tokenHmac,
+} from '../controller/delegation-tokens.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { may } from './rights.ts'
+import { mayAskForTokens } from './token-requests.ts'
+
+type Request = RequestOf<typeof DescribeDelegationToken>
+type Reply = ResponseDraft<typeof DescribeDelegationToken>
+
+export const describeDelegationToken = handle(
+  DescribeDelegationToken,
+  '1-3',
+  (context: RequestContext<Reply>, { owners }: Request): Reply => {
+    const { node, version } = context
+    const none = (errorCode: number): Reply => ({ throttleTimeMs: 0, errorCode, tokens: [] })
+    if (!mayAskForTokens(context)) return none(errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
+    const secretKey = node.config.get('delegation.token.secret.key')
+    if (secretKey === null || secretKey === '') return none(errors.DELEGATION_TOKEN_AUTH_DISABLED)
+    const asked = owners?.map(({ principalType: type, principalName: name }) =>
+      principalText({ type, name }),
+    )
+    const tokens = [...node.metadata.image().delegationTokens.values()]
+      .filter((token) => asked?.some((principal) => concerns(token, principal)) ?? true)
+      .filter((token) => maySee(context, token))
+      .map((token) => described(token, secretKey, version))
+    return { throttleTimeMs: 0, errorCode: errors.NONE, tokens }
+  },
+)
+
+function maySee(context: RequestContext<Reply>, token: DelegationToken): boolean {
+  return (
+    concerns(token, principalText(context.client.principal)) ||
+    may(context, 'DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
+    may(context, 'DESCRIBE_TOKENS', 'USER', token.owner)
+  )
+}
+
+function concerns({ owner, requester, renewers }: DelegationToken, principal: string): boolean {
+  return principal === owner || principal === requester || renewers.includes(principal)
+}
+
+function described(
+  token: DelegationToken,
+  secretKey: string,
+  version: number,
+): Reply['tokens'][number] {
+  const owner = principalOf(token.owner)
+  const requester = principalOf(token.requester)
+  return {
+    principalType: owner.type,
+    principalName: owner.name,
+    ...(version >= 3 && {
+      tokenRequesterPrincipalType: requester.type,
+      tokenRequesterPrincipalName: requester.name,
+    }),
+    issueTimestamp: token.issueTimestamp,
+    expiryTimestamp: token.expirationTimestamp,
+    maxTimestamp: token.maxTimestamp,
+    tokenId: token.tokenId,
+    hmac: tokenHmac(token.tokenId, secretKey),
+    renewers: token.renewers.map((renewer) => {
+      const { type, name } = principalOf(renewer)
+      return { principalType: type, principalName: name }
+    }),
+  }
+}

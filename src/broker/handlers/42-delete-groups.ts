@@ -1,0 +1,55 @@
+// DeleteGroups: removes empty groups with their offsets, each at its own coordinator.
+import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
+import { gather } from '../../../base/gather.ts'
+import type { Caller } from '../coordinator/group/messages.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import type { Node } from './node.ts'
+import { may } from './rights.ts'
+import { deleteStates, isWell } from './share-groups.ts'
+
+type Result = ResponseDraft<typeof DeleteGroups>['results'][number]
+
+export const deleteGroups = handle(DeleteGroups, '0-3', (context, request) => {
+  const { node } = context
+  const caller = callerOf(context)
+  const groups = [...new Set(request.groupsNames)]
+  const isAllowed = (groupId: string): boolean => may(context, 'DELETE', 'GROUP', groupId)
+  const errorCode = errors.GROUP_AUTHORIZATION_FAILED
+  const refused = groups
+    .filter((groupId) => !isAllowed(groupId))
+    .map((groupId) => ({ groupId, errorCode }))
+  const later = context.later()
+  gather<Result>(
+    groups.filter(isAllowed).map((groupId) => (found) => {
+      forgetShareStates(node, caller, groupId, (errorCode) => {
+        if (errorCode !== errors.NONE) return found({ groupId, errorCode })
+        const question = { caller, request: { groups: [groupId] } }
+        node.groups.ask('delete', groupId, question, (outcome) => {
+          found(outcome.reply?.[0] ?? { groupId, errorCode: outcome.errorCode })
+        })
+      })
+    }),
+    (results) => later.answer({ throttleTimeMs: 0, results: [...results, ...refused] }),
+  )
+  return later
+})
+
+/** A share group goes when the states of its partitions have gone. */
+function forgetShareStates(
+  node: Node,
+  caller: Caller,
+  groupId: string,
+  done: (errorCode: number) => void,
+): void {
+  const question = { caller, request: { groupId } }
+  node.groups.ask('share-group-delete', groupId, question, ({ errorCode, reply }) => {
+    if (reply === null || reply.errorCode !== errors.NONE)
+      return done(reply?.errorCode ?? errorCode)
+    deleteStates(node, { groupId, toDelete: reply.toDelete }, (results) => {
+      done(results.find((result) => !isWell(result))?.errorCode ?? errors.NONE)
+    })
+  })
+}

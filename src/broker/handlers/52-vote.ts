@@ -1,0 +1,13 @@
+// Vote: a candidate of the metadata quorum asks this voter.
+import { Vote } from '../../../protocol/api/52-vote.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
+import { isNode, NODES_ONLY } from './rights.ts'
+
+type Request = RequestOf<typeof Vote>
+type Reply = ResponseDraft<typeof Vote>
+
+export const vote = handle(Vote, '0-2', (context: RequestContext<Reply>, request: Request): Reply =>
+  isNode(context) ? inVersion(context.node.quorum.vote(request), context.version) : NODES_ONLY,
+)

@@ -1,0 +1,18 @@
+// BeginQuorumEpoch: a new leader of the metadata quorum makes itself known.
+import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
+import { isNode, NODES_ONLY } from './rights.ts'
+
+type Request = RequestOf<typeof BeginQuorumEpoch>
+type Reply = ResponseDraft<typeof BeginQuorumEpoch>
+
+export const beginQuorumEpoch = handle(
+  BeginQuorumEpoch,
+  '0-1',
+  (context: RequestContext<Reply>, request: Request): Reply =>
+    isNode(context)
+      ? inVersion(context.node.quorum.beginEpoch(request), context.version)
+      : NODES_ONLY,
+)

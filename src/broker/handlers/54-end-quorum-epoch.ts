@@ -1,0 +1,18 @@
+// EndQuorumEpoch: a leader of the metadata quorum gives up and names who should follow.
+import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
+import { isNode, NODES_ONLY } from './rights.ts'
+
+type Request = RequestOf<typeof EndQuorumEpoch>
+type Reply = ResponseDraft<typeof EndQuorumEpoch>
+
+export const endQuorumEpoch = handle(
+  EndQuorumEpoch,
+  '0-1',
+  (context: RequestContext<Reply>, request: Request): Reply =>
+    isNode(context)
+      ? inVersion(context.node.quorum.endEpoch(request), context.version)
+      : NODES_ONLY,
+)

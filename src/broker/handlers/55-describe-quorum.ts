@@ -1,0 +1,39 @@
+// DescribeQuorum: voters and observers of the metadata log and how far they are (KIP-595, KIP-836).
+import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { DescribeQuorumResponse } from '../controller/describe-quorum.ts'
+import { askerOf } from './ask-controller.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { CLUSTER_REFUSED } from './refused-calls.ts'
+import { mayOnCluster } from './rights.ts'
+
+type Request = RequestOf<typeof DescribeQuorum>
+type Reply = ResponseDraft<typeof DescribeQuorum>
+
+export const describeQuorum = handle(
+  DescribeQuorum,
+  '0-2',
+  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+    const { metadata } = context.node
+    const isController = context.node.isControllerListener(context.connection.listenerName)
+    if ((isController || metadata.isActive()) && !mayOnCluster(context, 'DESCRIBE')) {
+      const { errorCode, errorMessage } = CLUSTER_REFUSED
+      return { errorCode, topics: [], ...(context.version >= 2 && { errorMessage }) }
+    }
+    if (isController) {
+      return replyIn(context.version, metadata.describeQuorum(request))
+    }
+    const later = context.later()
+    metadata.askQuorum(request, askerOf(context), (reply) => {
+      if ('refused' in reply) later.answer({ errorCode: errors.REQUEST_TIMED_OUT, topics: [] })
+      else later.answer(replyIn(context.version, reply))
+    })
+    return later
+  },
+)
+
+/** Version 2 tells where the nodes listen; before it there is no place for them. */
+function replyIn(version: number, { nodes, ...reply }: DescribeQuorumResponse): Reply {
+  return version >= 2 ? { ...reply, nodes } : reply
+}

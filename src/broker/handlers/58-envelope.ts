@@ -1,0 +1,143 @@
+// Envelope (KIP-590): a broker passes on what a client asked it. The request is served like any
+// other, with the rights of that client.
+import { Envelope } from '../../../protocol/api/58-envelope.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+import type { Rights } from '../controller/authorizer.ts'
+import { type Client, encloseReply, type Opened, openRequest } from '../controller/envelope.ts'
+import type { Connection } from '../../net/connection.ts'
+import type { RequestMeter } from '../quotas/request-meter.ts'
+import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
+import type { Node } from './node.ts'
+import { isNode } from './rights.ts'
+
+type Request = RequestOf<typeof Envelope>
+type Reply = ResponseDraft<typeof Envelope>
+type Context = RequestContext<Reply>
+
+/** The requests of clients that only the active controller decides. */
+export const PASSED_ON: readonly string[] = [
+  'CreateTopics',
+  'DeleteTopics',
+  'CreateAcls',
+  'DeleteAcls',
+  'AlterConfigs',
+  'CreatePartitions',
+  'CreateDelegationToken',
+  'RenewDelegationToken',
+  'ExpireDelegationToken',
+  'ElectLeaders',
+  'IncrementalAlterConfigs',
+  'AlterPartitionReassignments',
+  'ListPartitionReassignments',
+  'AlterClientQuotas',
+  'AlterUserScramCredentials',
+  'DescribeQuorum',
+  'UpdateFeatures',
+  'UnregisterBroker',
+  'UnregisterController',
+  'AddRaftVoter',
+  'RemoveRaftVoter',
+]
+
+export const envelope = handle(
+  Envelope,
+  '0',
+  (context: Context, request: Request): Reply | Later<Reply> => {
+    if (!isNode(context)) {
+      return { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED }
+    }
+    const opened = orRefused(() => openRequest(request), errors.PRINCIPAL_DESERIALIZATION_FAILURE)
+    if (typeof opened === 'number') return { errorCode: opened }
+    if (opened === undefined) return { errorCode: errors.INVALID_REQUEST }
+    const { apiKey, apiVersion } = opened.head
+    const { node, connection } = context
+    const handler = node.handlersOn(connection.listenerName).find(({ api }) => api.key === apiKey)
+    if (handler === undefined || !PASSED_ON.includes(handler.api.name)) {
+      return { errorCode: errors.INVALID_REQUEST }
+    }
+    if (apiVersion < handler.min || apiVersion > handler.max) {
+      return { errorCode: errors.UNSUPPORTED_VERSION }
+    }
+    const body = orRefused(() => opened.body(), errors.UNSUPPORTED_VERSION)
+    if (typeof body === 'number') return { errorCode: body }
+    return new EnclosedRequest(context, opened, handler).serve(body)
+  },
+)
+
+function orRefused<Value>(read: () => Value, errorCode: number): Value | number {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof MalformedFrame) return errorCode
+    throw error
+  }
+}
+
+/** The context that the handler of the enclosed request sees. */
+class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
+  readonly node: Node
+  readonly version: number
+  readonly clientId: string | null
+  readonly connection: Connection
+  readonly client: Client
+  readonly rights: Rights | null
+  readonly meter: RequestMeter | null
+  readonly #handler: Handler
+  readonly #correlationId: number
+  readonly #outer: Context
+  readonly #later: Later<Reply>
+
+  constructor(outer: Context, { head, client }: Opened, handler: Handler) {
+    const { node, connection } = outer
+    this.node = node
+    this.connection = connection
+    this.version = head.apiVersion
+    this.clientId = head.clientId
+    this.client = client
+    this.rights = node.authorizer?.rightsOf(client.principal, client.host) ?? null
+    const { principal, clientId } = client
+    const named = { user: principal.name, clientId: clientId ?? '' }
+    this.meter = node.quotas.meterPassedOn(named, handler.api.key)
+    this.#handler = handler
+    this.#correlationId = head.correlationId
+    this.#outer = outer
+    this.#later = outer.later()
+  }
+
+  serve(request: unknown): Later<Reply> {
+    const result = this.#handler.serve(this, request)
+    if (result !== this) this.answer(result)
+    return this.#later
+  }
+
+  later(): Later<unknown> {
+    return this
+  }
+
+  whenSent(release: () => void): void {
+    this.#outer.whenSent(release)
+  }
+
+  answer(reply: unknown): void {
+    const { api } = this.#handler
+    const told = this.meter === null ? reply : this.meter.tell(reply)
+    const enclosed = { api, version: this.version }
+    const responseData = encloseReply(enclosed, this.#correlationId, told)
+    this.#later.answer({ responseData, errorCode: errors.NONE })
+  }
+
+  skip(): void {
+    this.#later.skip()
+  }
+
+  /** This node is not the active controller: the broker looks for another one. */
+  close(): void {
+    this.#later.answer({ errorCode: errors.NOT_CONTROLLER })
+  }
+
+  onAbandoned(left: () => void): void {
+    this.#later.onAbandoned(left)
+  }
+}

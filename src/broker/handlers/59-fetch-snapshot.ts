@@ -1,0 +1,18 @@
+// FetchSnapshot: a node that is far behind takes a part of a snapshot of the metadata log.
+import { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
+import { isNode, NODES_ONLY } from './rights.ts'
+
+type Request = RequestOf<typeof FetchSnapshot>
+type Reply = ResponseDraft<typeof FetchSnapshot>
+
+export const fetchSnapshot = handle(
+  FetchSnapshot,
+  '0-1',
+  (context: RequestContext<Reply>, request: Request): Reply =>
+    isNode(context)
+      ? inVersion(context.node.quorum.fetchSnapshot(request), context.version)
+      : NODES_ONLY,
+)

@@ -1,0 +1,59 @@
+// DescribeCluster: cluster id, brokers and controller (KIP-700, KIP-919, KIP-1073).
+import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { CLUSTER_NAME } from '../controller/authorizer.ts'
+import { answeringNode, controllerEndpoints, registeredEndpoints } from './endpoints.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { CLUSTER_REFUSED } from './refused-calls.ts'
+import { mayOnCluster, operationsOn } from './rights.ts'
+
+type Request = RequestOf<typeof DescribeCluster>
+type Reply = ResponseDraft<typeof DescribeCluster>
+
+const BROKERS = 1
+const CONTROLLERS = 2
+
+export const describeCluster = handle(
+  DescribeCluster,
+  '0-2',
+  (context: RequestContext<Reply>, request: Request): Reply => {
+    const { endpointType } = request
+    const { node, connection } = context
+    const own = node.isControllerListener(connection.listenerName) ? CONTROLLERS : BROKERS
+    if (own === CONTROLLERS && !mayOnCluster(context, 'ALTER')) {
+      return { throttleTimeMs: 0, ...CLUSTER_REFUSED, clusterId: '', brokers: [] }
+    }
+    if (endpointType !== own) {
+      const known = endpointType === CONTROLLERS || endpointType === BROKERS
+      const errorCode = known ? errors.MISMATCHED_ENDPOINT_TYPE : errors.UNSUPPORTED_ENDPOINT_TYPE
+      const errorMessage = `This listener is of endpoint type ${own}.`
+      return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] }
+    }
+    const all = own === CONTROLLERS ? controllerEndpoints(context) : registeredEndpoints(context)
+    const listed = all.filter(({ isFenced }) => !isFenced || request.includeFencedBrokers)
+    const live = listed.find(({ isFenced }) => !isFenced)
+    if (live === undefined && !listed.some(({ nodeId }) => nodeId === node.id)) {
+      listed.push({ ...answeringNode(context), isFenced: false })
+    }
+    const brokers = listed.map(({ nodeId: brokerId, ...rest }) => ({ brokerId, ...rest }))
+    return {
+      throttleTimeMs: 0,
+      errorCode: errors.NONE,
+      ...(own === CONTROLLERS ? { endpointType: CONTROLLERS } : {}),
+      clusterId: context.node.clusterId,
+      // Clients may ask any broker for what the controller does, but of the controllers only one.
+      controllerId:
+        own === CONTROLLERS ? node.quorum.driver.quorum.leaderId : (live?.nodeId ?? node.id),
+      brokers,
+      ...(request.includeClusterAuthorizedOperations
+        ? { clusterAuthorizedOperations: ownOperations(context) }
+        : {}),
+    }
+  },
+)
+
+/** Nothing is said to those who may not see the cluster. */
+function ownOperations(context: RequestContext<Reply>): number {
+  return mayOnCluster(context, 'DESCRIBE') ? operationsOn(context, 'CLUSTER', CLUSTER_NAME) : 0
+}

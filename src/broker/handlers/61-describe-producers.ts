@@ -1,0 +1,58 @@
+// DescribeProducers: who writes to a partition, and with which transaction open (KIP-664).
+import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { invalidTopicName } from '../controller/topic-name.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { may } from './rights.ts'
+
+type Request = RequestOf<typeof DescribeProducers>
+type Reply = ResponseDraft<typeof DescribeProducers>
+type PartitionReply = Reply['topics'][number]['partitions'][number]
+
+export const describeProducers = handle(
+  DescribeProducers,
+  '0',
+  (context: RequestContext<Reply>, request: Request): Reply => ({
+    throttleTimeMs: 0,
+    topics: request.topics.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((index) => describe(context, name, index)),
+    })),
+  }),
+)
+
+function describe(
+  context: RequestContext<Reply>,
+  topic: string,
+  partitionIndex: number,
+): PartitionReply {
+  const { node } = context
+  const refuse = (errorCode: number, errorMessage: string | null = null): PartitionReply => {
+    return { partitionIndex, errorCode, errorMessage, activeProducers: [] }
+  }
+  const invalid = invalidTopicName(topic)
+  if (invalid !== undefined) return refuse(errors.INVALID_TOPIC_EXCEPTION, invalid)
+  if (!may(context, 'READ', 'TOPIC', topic)) {
+    const why = `The right to read ${topic} is missing.`
+    return refuse(errors.TOPIC_AUTHORIZATION_FAILED, why)
+  }
+  const known = node.metadata.image().topicsByName.get(topic)
+  if (known?.partitions[partitionIndex] === undefined) {
+    const why = known === undefined ? 'There is no such topic.' : null
+    return refuse(errors.UNKNOWN_TOPIC_OR_PARTITION, why)
+  }
+  const partition = node.partitions.get(topic, partitionIndex)
+  if (partition === undefined) return refuse(node.partitions.absence(topic, partitionIndex))
+  const errorCode = partition.check(-1)
+  if (errorCode !== errors.NONE) return refuse(errorCode)
+  const activeProducers = Array.from(partition.log.producers.entries(), (producer) => ({
+    producerId: producer.producerId,
+    producerEpoch: producer.epoch,
+    lastSequence: producer.batches.at(-1)?.lastSequence ?? -1,
+    lastTimestamp: producer.lastTimestamp,
+    coordinatorEpoch: producer.coordinatorEpoch,
+    currentTxnStartOffset: producer.currentTxnFirstOffset ?? -1,
+  }))
+  return { partitionIndex, errorCode, errorMessage: null, activeProducers }
+}

@@ -1,0 +1,71 @@
+// DescribeTransactions: what the coordinator knows of transactional ids (KIP-664).
+import { DescribeTransactions } from '../../../protocol/api/65-describe-transactions.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { Transaction } from '../coordinator/txn/transaction.ts'
+import { gather } from '../../../base/gather.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { may } from './rights.ts'
+
+type Reply = ResponseDraft<typeof DescribeTransactions>
+type Described = Reply['transactionStates'][number]
+
+export const describeTransactions = handle(
+  DescribeTransactions,
+  '0',
+  (context: RequestContext<Reply>, { transactionalIds }) => {
+    const later = context.later()
+    gather<Described>(
+      transactionalIds.map((id) => (done) => describe(context, id, done)),
+      (transactionStates) => later.answer({ throttleTimeMs: 0, transactionStates }),
+    )
+    return later
+  },
+)
+
+function describe(
+  context: RequestContext<Reply>,
+  transactionalId: string,
+  done: (found: Described) => void,
+): void {
+  if (!may(context, 'DESCRIBE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return done(nothing(transactionalId, errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED))
+  }
+  if (transactionalId === '') return done(nothing(transactionalId, errors.INVALID_REQUEST))
+  context.node.transactions.describe(transactionalId, ({ errorCode, reply }) => {
+    if (errorCode !== errors.NONE) done(nothing(transactionalId, errorCode))
+    else if (reply === null) done(nothing(transactionalId, errors.TRANSACTIONAL_ID_NOT_FOUND))
+    else {
+      const described = found(transactionalId, reply)
+      const isVisible = ({ topic }: { readonly topic: string }): boolean =>
+        may(context, 'DESCRIBE', 'TOPIC', topic)
+      done({ ...described, topics: described.topics.filter(isVisible) })
+    }
+  })
+}
+
+function found(transactionalId: string, transaction: Transaction): Described {
+  return {
+    errorCode: errors.NONE,
+    transactionalId,
+    transactionState: transaction.state,
+    transactionTimeoutMs: transaction.timeoutMs,
+    transactionStartTimeMs: transaction.startTimestamp,
+    producerId: transaction.producerId,
+    producerEpoch: transaction.producerEpoch,
+    topics: transaction.partitions,
+  }
+}
+
+function nothing(transactionalId: string, errorCode: number): Described {
+  return {
+    errorCode,
+    transactionalId,
+    transactionState: '',
+    transactionTimeoutMs: 0,
+    transactionStartTimeMs: 0,
+    producerId: 0,
+    producerEpoch: 0,
+    topics: [],
+  }
+}

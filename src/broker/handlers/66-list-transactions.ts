@@ -1,0 +1,71 @@
+// ListTransactions: the transactional ids that this broker coordinates, with filters (KIP-664,
+// KIP-994; KIP-1152 adds a regular expression of RE2, which has to match the whole id).
+import { runInNewContext } from 'node:vm'
+import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
+import { errors } from '../../../protocol/errors.ts'
+import {
+  InvalidPattern,
+  type TopicPattern,
+  topicPattern,
+} from '../coordinator/group/consumer/topic-pattern.ts'
+import type { ListedTransaction } from '../coordinator/txn/messages.ts'
+import { TRANSACTION_STATES } from '../coordinator/txn/transaction.ts'
+import { handle } from './handler.ts'
+import { may } from './rights.ts'
+
+export const listTransactions = handle(ListTransactions, '0-2', (context, request) => {
+  const known: readonly string[] = TRANSACTION_STATES
+  const unknownStateFilters = request.stateFilters.filter((state) => !known.includes(state))
+  const answer = (errorCode: number, transactionStates: readonly ListedTransaction[] = []) => {
+    return { throttleTimeMs: 0, errorCode, unknownStateFilters, transactionStates }
+  }
+  const pattern = patternOf(request.transactionalIdPattern)
+  if (pattern === 'invalid') return answer(errors.INVALID_REGULAR_EXPRESSION)
+  const later = context.later()
+  context.node.transactions.list(request, ({ errorCode, reply }) => {
+    const isVisible = ({ transactionalId }: ListedTransaction): boolean =>
+      may(context, 'DESCRIBE', 'TRANSACTIONAL_ID', transactionalId)
+    const visible = (reply ?? []).filter(isVisible)
+    if (pattern === undefined) return later.answer(answer(errorCode, visible))
+    const found: ListedTransaction[] = []
+    const matchFrom = (start: number): void => {
+      const end = start + IDS_PER_TURN
+      const more = matching(visible.slice(start, end), pattern)
+      if (more === 'too slow') return later.answer(answer(errors.INVALID_REGULAR_EXPRESSION))
+      found.push(...more)
+      if (end < visible.length) context.node.clock.endOfTurn(() => matchFrom(end))
+      else later.answer(answer(errorCode, found))
+    }
+    matchFrom(0)
+  })
+  return later
+})
+
+function patternOf(text: string | null): TopicPattern | undefined | 'invalid' {
+  if (text === null || text === '') return undefined
+  try {
+    return topicPattern(text)
+  } catch (error) {
+    if (error instanceof InvalidPattern) return 'invalid'
+    throw error
+  }
+}
+
+const IDS_PER_TURN = 2000
+const PATIENCE_MS = 100
+
+/** A large expression takes long on many ids, and nobody else is served meanwhile. */
+function matching(
+  transactions: readonly ListedTransaction[],
+  pattern: TopicPattern,
+): readonly ListedTransaction[] | 'too slow' {
+  const isMatch = ({ transactionalId }: ListedTransaction): boolean =>
+    pattern.matches(transactionalId)
+  try {
+    const around = { transactions, isMatch }
+    const timeout = { timeout: PATIENCE_MS }
+    return runInNewContext('transactions.filter(isMatch)', around, timeout) as ListedTransaction[]
+  } catch {
+    return 'too slow'
+  }
+}

@@ -1,0 +1,37 @@
+// ConsumerGroupHeartbeat: members of the consumer protocol join, stay, learn their partitions,
+// leave.
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { GROUP_VERSION } from '../controller/features.ts'
+import { checkHeartbeat } from '../coordinator/group/consumer/check-heartbeat.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { has, may, splitTopics } from './rights.ts'
+
+export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (context, request) => {
+  const { node, version } = context
+  if (!node.metadata.image().features.has(GROUP_VERSION)) {
+    return refused({ errorCode: errors.UNSUPPORTED_VERSION })
+  }
+  if (!may(context, 'READ', 'GROUP', request.groupId)) {
+    return refused({ errorCode: errors.GROUP_AUTHORIZATION_FAILED })
+  }
+  const names = request.subscribedTopicNames ?? []
+  if (splitTopics(context, 'DESCRIBE', names, (name) => name).refused.length > 0) {
+    return refused({ errorCode: errors.TOPIC_AUTHORIZATION_FAILED })
+  }
+  const fault = checkHeartbeat(request, version, node.groups.limits().consumer.assignors)
+  if (fault !== undefined) return refused(fault)
+  const later = context.later()
+  const mayDescribe = (topic: string): boolean => has(context, 'DESCRIBE', 'TOPIC', topic)
+  const question = { caller: callerOf(context), request: { ...request, mayDescribe } }
+  const { groupId } = request
+  node.groups.ask('consumer-heartbeat', groupId, question, ({ errorCode, reply }) => {
+    later.answer(reply ?? refused({ errorCode }))
+  })
+  return later
+})
+
+function refused(why: { readonly errorCode: number; readonly errorMessage?: string }) {
+  return { ...why, throttleTimeMs: 0, memberEpoch: 0, heartbeatIntervalMs: 0 }
+}

@@ -1,0 +1,34 @@
+// PushTelemetry: takes the metrics of a client (KIP-714) and keeps the newest, as they came.
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { softwareOf } from '../../telemetry/telemetry.ts'
+import { subscriptionOf } from './client-subscription.ts'
+import { handle } from './handler.ts'
+
+const MOST_COMPRESSION_TYPE = 4
+
+export const pushTelemetry = handle(PushTelemetry, '0', (context, request) => {
+  const { node, connection, clientId } = context
+  const { clientInstanceId: instanceId, subscriptionId, terminating, compressionType } = request
+  const { metrics } = request
+  const answer = (errorCode: number) => ({ throttleTimeMs: 0, errorCode })
+  if (instanceId === ZERO_UUID) return answer(errors.INVALID_REQUEST)
+  const { id } = subscriptionOf(node.metadata.image(), instanceId, connection)
+  if (subscriptionId !== id) return answer(errors.UNKNOWN_SUBSCRIPTION_ID)
+  if (compressionType < 0 || compressionType > MOST_COMPRESSION_TYPE) {
+    return answer(errors.UNSUPPORTED_COMPRESSION_TYPE)
+  }
+  if (metrics.length > node.config.get('telemetry.max.bytes')) {
+    return answer(errors.TELEMETRY_TOO_LARGE)
+  }
+  const kept = node.telemetry?.clientMetrics
+  if (terminating) kept?.forget(instanceId)
+  else {
+    const client = { clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
+    const at = node.clock.now()
+    // The frame is the connection's.
+    kept?.add({ instanceId, ...client, at, compressionType, metrics: Uint8Array.from(metrics) })
+  }
+  return answer(errors.NONE)
+})

@@ -1,0 +1,120 @@
+// DescribeTopicPartitions: topics and partitions in pages, by name (KIP-966).
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { invalidTopicName } from '../controller/topic-name.ts'
+import type { PartitionImage, TopicImage } from '../controller/image.ts'
+import { liveIds } from './endpoints.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import { may, operationsOn } from './rights.ts'
+
+type Request = RequestOf<typeof DescribeTopicPartitions>
+type Reply = ResponseDraft<typeof DescribeTopicPartitions>
+type TopicReply = Reply['topics'][number]
+type PartitionReply = TopicReply['partitions'][number]
+type Context = RequestContext<Reply>
+
+export const describeTopicPartitions = handle(
+  DescribeTopicPartitions,
+  '0',
+  (context: Context, request: Request): Reply => {
+    const { cursor } = request
+    const first = cursor?.topicName ?? ''
+    const { topicsByName } = context.node.metadata.image()
+    const all = request.topics.length === 0
+    const asked = all ? topicsByName.keys() : request.topics.map((topic) => topic.name)
+    const names = [...new Set(asked)].filter((name) => name >= first).toSorted(byCodeUnit)
+    const lost = cursor !== null && !all && !names.includes(first)
+    if (lost || (cursor !== null && cursor.partitionIndex < 0)) {
+      return refuseAll(request, errors.INVALID_REQUEST)
+    }
+    // Apache Kafka stumbles over the empty name and refuses the whole request.
+    if (names.includes('')) return refuseAll(request, errors.UNKNOWN_SERVER_ERROR)
+    const most = context.node.config.get('max.request.partition.size.limit')
+    let left = Math.max(1, Math.min(most, request.responsePartitionLimit))
+    const topics: TopicReply[] = []
+    /** Told last, as if they did not exist where all are asked for. */
+    const hidden: TopicReply[] = []
+    const page = (nextCursor: Reply['nextCursor'] | null): Reply => {
+      return { topics: [...topics, ...hidden], nextCursor: nextCursor ?? null }
+    }
+    for (const name of names) {
+      if (!may(context, 'DESCRIBE', 'TOPIC', name)) {
+        if (!all) hidden.push(refused(name, errors.TOPIC_AUTHORIZATION_FAILED))
+        continue
+      }
+      if (left === 0) return page({ topicName: name, partitionIndex: 0 })
+      const topic = topicsByName.get(name)
+      if (topic === undefined) {
+        if (!all) topics.push(unknown(context, name))
+        continue
+      }
+      const from = name === first && cursor !== null ? cursor.partitionIndex : 0
+      const until = Math.min(topic.partitions.length, from + left)
+      topics.push(describe(context, topic, { from, until }))
+      if (until < topic.partitions.length) {
+        return page({ topicName: name, partitionIndex: until })
+      }
+      left -= Math.max(0, until - from)
+    }
+    return page(null)
+  },
+)
+
+/** Java orders names by UTF-16 code units. */
+function byCodeUnit(left: string, right: string): number {
+  return left < right ? -1 : left > right ? 1 : 0
+}
+
+function refuseAll({ topics }: Request, errorCode: number): Reply {
+  return { topics: topics.map(({ name }) => refused(name, errorCode)), nextCursor: null }
+}
+
+function refused(name: string, errorCode: number): TopicReply {
+  return { errorCode, name, topicId: ZERO_UUID, isInternal: false, partitions: [] }
+}
+
+function unknown(context: Context, name: string): TopicReply {
+  const valid = invalidTopicName(name) === undefined
+  return {
+    errorCode: valid ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.INVALID_TOPIC_EXCEPTION,
+    name,
+    topicId: ZERO_UUID,
+    isInternal: isInternalTopic(name),
+    partitions: [],
+    topicAuthorizedOperations: operationsOn(context, 'TOPIC', name),
+  }
+}
+
+function describe(
+  context: Context,
+  topic: TopicImage,
+  range: { from: number; until: number },
+): TopicReply {
+  const live = liveIds(context)
+  const partitions = topic.partitions.slice(range.from, range.until)
+  return {
+    errorCode: errors.NONE,
+    name: topic.name,
+    topicId: topic.id,
+    isInternal: isInternalTopic(topic.name),
+    partitions: partitions.map((partition) => describePartition(partition, live)),
+    topicAuthorizedOperations: operationsOn(context, 'TOPIC', topic.name),
+  }
+}
+
+function describePartition(image: PartitionImage, live: ReadonlySet<number>): PartitionReply {
+  return {
+    errorCode: errors.NONE,
+    partitionIndex: image.index,
+    leaderId: live.has(image.leader) ? image.leader : -1,
+    leaderEpoch: image.leaderEpoch,
+    replicaNodes: image.replicas,
+    isrNodes: image.isr,
+    eligibleLeaderReplicas: image.eligibleLeaderReplicas,
+    lastKnownElr: image.lastKnownElr,
+    offlineReplicas: image.replicas.filter((id) => !live.has(id)),
+  }
+}

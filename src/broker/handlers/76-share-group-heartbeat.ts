@@ -1,0 +1,36 @@
+// ShareGroupHeartbeat: members of share groups join, stay, learn their partitions, leave (KIP-932).
+import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { checkShareHeartbeat } from '../coordinator/group/share/check-heartbeat.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { may, splitTopics } from './rights.ts'
+import { isMemberId, makeStates, servesShareGroups } from './share-groups.ts'
+
+export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, request) => {
+  const { node } = context
+  const { groupId } = request
+  if (!servesShareGroups(node)) return refused({ errorCode: errors.UNSUPPORTED_VERSION })
+  if (!may(context, 'READ', 'GROUP', groupId)) {
+    return refused({ errorCode: errors.GROUP_AUTHORIZATION_FAILED })
+  }
+  if (!isMemberId(request.memberId)) return refused({ errorCode: errors.INVALID_REQUEST })
+  const names = request.subscribedTopicNames ?? []
+  if (splitTopics(context, 'DESCRIBE', names, (name) => name).refused.length > 0) {
+    return refused({ errorCode: errors.TOPIC_AUTHORIZATION_FAILED })
+  }
+  const fault = checkShareHeartbeat(request)
+  if (fault !== undefined) return refused(fault)
+  const later = context.later()
+  const caller = callerOf(context)
+  node.groups.ask('share-heartbeat', groupId, { caller, request }, ({ errorCode, reply }) => {
+    later.answer(reply?.response ?? refused({ errorCode }))
+    // The member learns of new partitions with a later heartbeat.
+    if (reply !== null) makeStates(node, { caller, groupId, toMake: reply.toMake })
+  })
+  return later
+})
+
+function refused(why: { readonly errorCode: number; readonly errorMessage?: string }) {
+  return { ...why, throttleTimeMs: 0, memberEpoch: 0, heartbeatIntervalMs: 0 }
+}

@@ -1,0 +1,27 @@
+// ShareGroupDescribe: share groups with their members (KIP-932).
+import { ShareGroupDescribe } from '../../../protocol/api/77-share-group-describe.ts'
+import type { DescribedShareGroup } from '../coordinator/group/share/messages.ts'
+import { blankDescription } from '../coordinator/group/modern/description.ts'
+import { describeOwnGroups } from './described-groups.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { servesShareGroups } from './share-groups.ts'
+
+export const shareGroupDescribe = handle(ShareGroupDescribe, '1', (context, request) => {
+  const { node } = context
+  const caller = callerOf(context)
+  return describeOwnGroups<DescribedShareGroup>(context, request, {
+    isServed: servesShareGroups(node),
+    blank: blankDescription,
+    ask: (groupId, found) => {
+      const question = { caller, request: { groupId } }
+      node.groups.ask('share-describe', groupId, question, ({ errorCode, reply }) => {
+        found(errorCode, reply)
+      })
+    },
+    topicsOf: ({ members }) =>
+      members.flatMap(({ assignment }) =>
+        assignment.topicPartitions.map(({ topicName }) => topicName),
+      ),
+  })
+})

@@ -1,0 +1,237 @@
+// ShareFetch: a member of a share group gets records that nobody else has, and says on the way what
+// became of earlier ones. Waits for records up to maxWait, as Fetch does.
+import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import {
+  FINAL_EPOCH,
+  FIRST_EPOCH,
+  type SessionPartition,
+  type ShareSession,
+} from '../share/share-sessions.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import {
+  type AcknowledgedPartition,
+  acknowledgeRecords,
+  refusedShareCall,
+} from './share-acknowledgements.ts'
+import { ShareRead, type SharedPartition } from './share-read.ts'
+import { byTopic, leadersOf, lockDurationOf } from './share-replies.ts'
+
+type Request = RequestOf<typeof ShareFetch>
+type Reply = ResponseDraft<typeof ShareFetch>
+type Context = RequestContext<Reply>
+
+export const shareFetch = handle(ShareFetch, '1-2', (context: Context, request: Request) => {
+  const refused = refusedShareCall(context, request)
+  if (refused !== errors.NONE) return failed(refused)
+  if (request.isRenewAck && asksForRecords(request)) return failed(errors.INVALID_REQUEST)
+  const session = openSession(context, request)
+  if (session === errors.SHARE_SESSION_LIMIT_REACHED) return failedLater(context, request, session)
+  if (typeof session === 'number') return failed(session)
+  return new PendingShareFetch(context, request, session).start()
+})
+
+function failed(errorCode: number): Reply {
+  return {
+    throttleTimeMs: 0,
+    errorCode,
+    acquisitionLockTimeoutMs: 0,
+    responses: [],
+    nodeEndpoints: [],
+  }
+}
+
+/** The client tries again at once: it has to wait as it would for records. */
+function failedLater(context: Context, request: Request, errorCode: number): Later<Reply> {
+  const later = context.later()
+  const { clock, deadlines, parked } = context.node
+  const stop = (): void => {
+    deadlines.cancel(timeout)
+    parked.delete(waiting)
+    later.answer(failed(errorCode))
+  }
+  const waiting = { stop }
+  const timeout = deadlines.set(clock.monotonic() + Math.max(0, request.maxWaitMs), stop)
+  later.onAbandoned(stop)
+  parked.add(waiting)
+  return later
+}
+
+/** Who renews locks gets no records: they could take longer than the locks last (KIP-1222). */
+function asksForRecords({ maxBytes, minBytes, maxRecords, maxWaitMs }: Request): boolean {
+  return maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0
+}
+
+/** null for the last request of a session, which fetches nothing. */
+function openSession(context: Context, request: Request): ShareSession | null | number {
+  const { shareSessions } = context.node
+  const { shareSessionEpoch: epoch, topics, forgottenTopicsData } = request
+  const of = { groupId: request.groupId!, memberId: request.memberId!, epoch }
+  if (epoch === FINAL_EPOCH) {
+    const refusal = shareSessions.acknowledge(of)
+    return refusal === errors.NONE ? null : refusal
+  }
+  if (epoch === FIRST_EPOCH && hasAcknowledgements(request)) return errors.INVALID_REQUEST
+  const partitions = topics.flatMap(({ topicId, partitions: asked }) =>
+    asked.map(({ partitionIndex: index }) => ({ topicId, index })),
+  )
+  const forgotten = forgottenTopicsData.flatMap(({ topicId, partitions: indexes }) =>
+    indexes.map((index) => ({ topicId, index })),
+  )
+  const { connection } = context
+  return shareSessions.begin(
+    { ...of, partitions, forgotten },
+    { id: connection.socket.id, whenClosed: (run) => connection.whenClosed(run) },
+  )
+}
+
+function hasAcknowledgements({ topics }: Request): boolean {
+  return topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  )
+}
+
+/** One ShareFetch until records are there and the acknowledgements are written. */
+class PendingShareFetch {
+  readonly #context: Context
+  readonly #request: Request
+  readonly #session: ShareSession | null
+  /** Of the session when this request came. */
+  readonly #epoch: number
+  readonly #partitions: readonly SessionPartition[]
+  #later: Later<Reply> | null = null
+  #reading: ShareRead | undefined
+  #read: readonly SharedPartition[] | undefined
+  #acknowledged: readonly AcknowledgedPartition[] | undefined
+  #reply: Reply | undefined
+
+  constructor(context: Context, request: Request, session: ShareSession | null) {
+    this.#context = context
+    this.#request = request
+    this.#session = session
+    this.#epoch = session?.epoch ?? FINAL_EPOCH
+    const partitions = [...(session?.partitions.values() ?? [])]
+    // Each partition is the first one in turn.
+    const first = Math.max(0, request.shareSessionEpoch) % Math.max(1, partitions.length)
+    this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
+  }
+
+  start(): Reply | Later<Reply> {
+    if (hasAcknowledgements(this.#request)) {
+      acknowledgeRecords(this.#context, this.#request, (outcomes) => {
+        this.#acknowledged = outcomes
+        this.#finish()
+      })
+    } else this.#acknowledged = []
+    if (this.#request.isRenewAck || this.#session === null) this.#read = []
+    else {
+      const { groupId, memberId } = this.#session
+      const asked = { ...this.#request, groupId, memberId, partitions: this.#partitions }
+      this.#reading = new ShareRead(this.#context, asked, (read) => {
+        this.#read = read
+        this.#finish()
+      })
+      this.#reading.start()
+    }
+    this.#finish()
+    if (this.#reply !== undefined) return this.#reply
+    this.#later = this.#context.later()
+    this.#later.onAbandoned(() => this.#reading?.abandon())
+    return this.#later
+  }
+
+  #finish(): void {
+    if (this.#read === undefined || this.#acknowledged === undefined) return
+    if (this.#reply !== undefined) return
+    this.#reply = this.#answer(this.#read, this.#acknowledged)
+    if (this.#session === null) {
+      this.#context.node.shareSessions.end({
+        groupId: this.#request.groupId!,
+        memberId: this.#request.memberId!,
+      })
+    }
+    this.#later?.answer(this.#reply)
+  }
+
+  #answer(read: readonly SharedPartition[], acknowledged: readonly AcknowledgedPartition[]): Reply {
+    // The session went on while this request waited: a duplicate of it was served.
+    if (this.#session !== null && this.#session.epoch !== this.#epoch) {
+      for (const partition of read) partition.takeBack()
+      return failed(errors.INVALID_SHARE_SESSION_EPOCH)
+    }
+    const sent = this.#unthrottled(read).filter((partition) => this.#mustSend(partition))
+    const { leaderOf, nodeEndpoints } = leadersOf(this.#context, sent)
+    const open = new Map(acknowledged.map((one) => [`${one.partitionIndex}:${one.topicId}`, one]))
+    const partitions = sent.map((one) => {
+      const { topicId, partitionIndex, errorCode, records, acquiredRecords } = one
+      const key = `${partitionIndex}:${topicId}`
+      const said = open.get(key)
+      open.delete(key)
+      const partition = {
+        partitionIndex,
+        errorCode,
+        ...outcomeOf(said),
+        currentLeader: leaderOf(one),
+        records,
+        acquiredRecords,
+      }
+      return { topicId, partition }
+    })
+    const others = Array.from(open.values(), (said) => {
+      const { topicId, partitionIndex } = said
+      const partition = {
+        partitionIndex,
+        errorCode: errors.NONE,
+        ...outcomeOf(said),
+        ...NO_RECORDS,
+      }
+      return { topicId, partition }
+    })
+    return {
+      throttleTimeMs: 0,
+      errorCode: errors.NONE,
+      acquisitionLockTimeoutMs: lockDurationOf(this.#context, this.#request.groupId!),
+      responses: byTopic([...partitions, ...others]),
+      nodeEndpoints,
+    }
+  }
+
+  /** A client that has used up its quota gets nothing now, and may have the same records later. */
+  #unthrottled(read: readonly SharedPartition[]): readonly SharedPartition[] {
+    const { meter } = this.#context
+    const bytes = read.reduce((sum, { records }) => sum + records.byteLength, 0)
+    if (meter === null || meter.fetched(bytes) === 0) {
+      this.#context.whenSent(() => {
+        for (const partition of read) partition.release()
+      })
+      return read
+    }
+    for (const partition of read) partition.takeBack()
+    return []
+  }
+
+  /** In a session, partitions without news are left out. */
+  #mustSend({ session, errorCode, records }: SharedPartition): boolean {
+    const isFirst = this.#request.shareSessionEpoch === FIRST_EPOCH
+    const isDue = isFirst || session.isDue || errorCode !== errors.NONE || records.byteLength > 0
+    session.isDue = errorCode !== errors.NONE
+    return isDue
+  }
+}
+
+const NO_RECORDS = {
+  currentLeader: { leaderId: 0, leaderEpoch: 0 },
+  records: new Uint8Array(0),
+  acquiredRecords: [],
+}
+
+function outcomeOf(said: AcknowledgedPartition | undefined): {
+  acknowledgeErrorCode: number
+  acknowledgeErrorMessage: string | null
+} {
+  return {
+    acknowledgeErrorCode: said?.errorCode ?? errors.NONE,
+    acknowledgeErrorMessage: said?.errorMessage ?? null,
+  }
+}

@@ -1,0 +1,58 @@
+// ShareAcknowledge: a member of a share group says what became of records that it had acquired.
+import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
+import { FINAL_EPOCH } from '../share/share-sessions.ts'
+import { handle, type RequestContext } from './handler.ts'
+import {
+  type AcknowledgedPartition,
+  acknowledgeRecords,
+  refusedShareCall,
+} from './share-acknowledgements.ts'
+import { byTopic, leadersOf, lockDurationOf } from './share-replies.ts'
+
+type Reply = ResponseDraft<typeof ShareAcknowledge>
+
+export const shareAcknowledge = handle(ShareAcknowledge, '1-2', (context, request) => {
+  const { shareSessions } = context.node
+  const epoch = request.shareSessionEpoch
+  const refused = refusedShareCall(context, request)
+  if (refused !== errors.NONE) return failed(refused)
+  const of = { groupId: request.groupId!, memberId: request.memberId! }
+  const sessionError = shareSessions.acknowledge({ ...of, epoch })
+  if (sessionError !== errors.NONE) return failed(sessionError)
+  const later = context.later()
+  acknowledgeRecords(context, request, (outcomes) => {
+    if (epoch === FINAL_EPOCH) shareSessions.end(of)
+    later.answer(replyOf(context, of.groupId, outcomes))
+  })
+  return later
+})
+
+function failed(errorCode: number): Reply {
+  return {
+    throttleTimeMs: 0,
+    errorCode,
+    acquisitionLockTimeoutMs: 0,
+    responses: [],
+    nodeEndpoints: [],
+  }
+}
+
+function replyOf(
+  context: RequestContext<Reply>,
+  groupId: string,
+  outcomes: readonly AcknowledgedPartition[],
+): Reply {
+  const { leaderOf, nodeEndpoints } = leadersOf(context, outcomes)
+  const partitions = outcomes.map(({ topicId, ...outcome }) => {
+    return { topicId, partition: { ...outcome, currentLeader: leaderOf({ topicId, ...outcome }) } }
+  })
+  return {
+    throttleTimeMs: 0,
+    errorCode: errors.NONE,
+    acquisitionLockTimeoutMs: lockDurationOf(context, groupId),
+    responses: byTopic(partitions),
+    nodeEndpoints,
+  }
+}

@@ -1,0 +1,18 @@
+// UpdateRaftVoter: a voter of the metadata quorum says where it listens by now (KIP-853).
+import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { isNode } from './rights.ts'
+
+type Request = RequestOf<typeof UpdateRaftVoter>
+type Reply = ResponseDraft<typeof UpdateRaftVoter>
+
+export const updateRaftVoter = handle(
+  UpdateRaftVoter,
+  '0',
+  (context: RequestContext<Reply>, request: Request): Reply =>
+    isNode(context)
+      ? { throttleTimeMs: 0, ...context.node.quorum.updateVoter(request) }
+      : { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED },
+)

@@ -1,0 +1,10 @@
+// InitializeShareGroupState: makes the state of share partitions (KIP-932).
+import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
+import { handle } from './handler.ts'
+import { askShareStates } from './share-states.ts'
+
+export const initializeShareGroupState = handle(
+  InitializeShareGroupState,
+  '0',
+  askShareStates('initialize'),
+)

@@ -1,0 +1,6 @@
+// ReadShareGroupState: the leader of a partition takes over its state (KIP-932).
+import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
+import { handle } from './handler.ts'
+import { askShareStates } from './share-states.ts'
+
+export const readShareGroupState = handle(ReadShareGroupState, '0', askShareStates('read'))

@@ -1,0 +1,7 @@
+// DeleteShareGroupState: the state of share partitions goes with their group or its offsets
+// (KIP-932).
+import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-group-state.ts'
+import { handle } from './handler.ts'
+import { askShareStates } from './share-states.ts'
+
+export const deleteShareGroupState = handle(DeleteShareGroupState, '0', askShareStates('delete'))

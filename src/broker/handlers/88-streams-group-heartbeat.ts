@@ -1,0 +1,80 @@
+// StreamsGroupHeartbeat: members of streams groups join, stay, learn their tasks, leave. Internal
+// topics that the group needs are made with the rights of the member that asks.
+import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
+import { invalidTopicName } from '../controller/topic-name.ts'
+import type { StreamsHeartbeatRequest } from '../coordinator/group/messages.ts'
+import { type Refusal, refuse } from '../coordinator/group/modern/refusal.ts'
+import { checkHeartbeat } from '../coordinator/group/streams/check-heartbeat.ts'
+import { invalidTopology, requiredTopics } from '../coordinator/group/streams/topology.ts'
+import { callerOf } from './group-caller.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
+import { may, splitTopics } from './rights.ts'
+import { createStreamsTopics, servesStreamsGroups } from './streams-topics.ts'
+
+type Reply = ResponseDraft<typeof StreamsGroupHeartbeat>
+
+export const streamsGroupHeartbeat = handle(
+  StreamsGroupHeartbeat,
+  '0-1',
+  (context: RequestContext<Reply>, request: StreamsHeartbeatRequest) => {
+    const fault = faultOf(context, request)
+    if (fault !== undefined) return { ...NOTHING, ...fault }
+    const later = context.later()
+    const question = { caller: callerOf(context), request }
+    const { groupId } = request
+    context.node.groups.ask('streams-heartbeat', groupId, question, ({ errorCode, reply }) => {
+      if (reply === null) return later.answer({ ...NOTHING, errorCode })
+      const { response, missingTopics } = reply
+      const status = createStreamsTopics(context, missingTopics, response)
+      later.answer({ ...NOTHING, ...response, status })
+    })
+    return later
+  },
+)
+
+const NOTHING: Reply = {
+  throttleTimeMs: 0,
+  errorCode: errors.NONE,
+  memberId: '',
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+  acceptableRecoveryLagLegacy: 0,
+  taskOffsetIntervalMs: 0,
+  status: [],
+  endpointInformationEpoch: 0,
+}
+
+function faultOf(
+  context: RequestContext<Reply>,
+  request: StreamsHeartbeatRequest,
+): Partial<Refusal> | undefined {
+  if (!servesStreamsGroups(context.node)) return { errorCode: errors.UNSUPPORTED_VERSION }
+  if (!may(context, 'READ', 'GROUP', request.groupId)) {
+    return { errorCode: errors.GROUP_AUTHORIZATION_FAILED }
+  }
+  const { topology } = request
+  return (topology && checkTopics(context, topology)) ?? checkHeartbeat(request)
+}
+
+function checkTopics(
+  context: RequestContext<Reply>,
+  topology: NonNullable<StreamsHeartbeatRequest['topology']>,
+): Refusal | undefined {
+  const sinks = topology.subtopologies.flatMap(({ repartitionSinkTopics }) => repartitionSinkTopics)
+  const topics = [...new Set([...requiredTopics(topology), ...sinks])]
+  const internal = topics.filter(isInternalTopic)
+  if (internal.length > 0) {
+    return invalidTopology(`A topology cannot use topics of the brokers: ${internal.join(', ')}.`)
+  }
+  const invalid = topics.find((name) => invalidTopicName(name) !== undefined)
+  if (invalid !== undefined) {
+    return invalidTopology(`A topic cannot have that name: ${invalidTopicName(invalid)}.`)
+  }
+  const { refused } = splitTopics(context, 'DESCRIBE', topics, (name) => name)
+  if (refused.length === 0) return undefined
+  const message = 'The topology has topics that the client is not authorized to describe.'
+  return refuse(errors.TOPIC_AUTHORIZATION_FAILED, message)
+}

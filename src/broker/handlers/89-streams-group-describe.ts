@@ -1,0 +1,32 @@
+// StreamsGroupDescribe: streams groups with topology, members and tasks (KIP-1071).
+import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { DescribedStreamsGroup } from '../coordinator/group/messages.ts'
+import { blank } from '../coordinator/group/streams/describe.ts'
+import { describeOwnGroups } from './described-groups.ts'
+import { callerOf } from './group-caller.ts'
+import { handle } from './handler.ts'
+import { servesStreamsGroups } from './streams-topics.ts'
+
+export const streamsGroupDescribe = handle(StreamsGroupDescribe, '0-1', (context, request) => {
+  const { node } = context
+  const caller = callerOf(context)
+  return describeOwnGroups<DescribedStreamsGroup>(context, request, {
+    isServed: servesStreamsGroups(node),
+    blank,
+    ask: (groupId, found) => {
+      if (groupId === '') return found(errors.INVALID_GROUP_ID, null)
+      const question = { caller, request: { groups: [groupId] } }
+      node.groups.ask('streams-describe', groupId, question, ({ errorCode, reply }) => {
+        found(errorCode, reply?.[0] ?? null)
+      })
+    },
+    topicsOf: ({ topology }) =>
+      (topology?.subtopologies ?? []).flatMap((subtopology) => [
+        ...subtopology.sourceTopics,
+        ...subtopology.repartitionSinkTopics,
+        ...subtopology.repartitionSourceTopics.map(({ name }) => name),
+        ...subtopology.stateChangelogTopics.map(({ name }) => name),
+      ]),
+  })
+})

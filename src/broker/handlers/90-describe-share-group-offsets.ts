@@ -1,0 +1,132 @@
+// DescribeShareGroupOffsets: where share groups stand in their partitions, and how many records are
+// left (KIP-932, KIP-1226).
+import { gather } from '../../../base/gather.ts'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { callerOf } from './group-caller.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { latestOffset } from './latest-offset.ts'
+import { has, may } from './rights.ts'
+import { servesShareGroups } from './share-groups.ts'
+
+type Reply = ResponseDraft<typeof DescribeShareGroupOffsets>
+type Context = RequestContext<Reply>
+type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number]
+type Group = Reply['groups'][number]
+type Topic = Group['topics'][number]
+type Partition = Topic['partitions'][number]
+
+export const describeShareGroupOffsets = handle(
+  DescribeShareGroupOffsets,
+  '0-1',
+  (context: Context, request) => {
+    const later = context.later()
+    gather<Group>(
+      request.groups.map((group) => (described) => describeGroup(context, group, described)),
+      (groups) => later.answer({ throttleTimeMs: 0, groups }),
+    )
+    return later
+  },
+)
+
+function describeGroup(
+  context: Context,
+  { groupId, topics }: AskedGroup,
+  done: (group: Group) => void,
+): void {
+  const { node } = context
+  const refuse = (errorCode: number): void => done({ groupId, errorCode, topics: [] })
+  if (!servesShareGroups(node)) return refuse(errors.UNSUPPORTED_VERSION)
+  if (!may(context, 'DESCRIBE', 'GROUP', groupId)) return refuse(errors.GROUP_AUTHORIZATION_FAILED)
+  if (topics !== null) {
+    const wrong = topics.find((topic) => hasNegativePartition(context, topic))
+    if (wrong !== undefined) {
+      const errorMessage = `Topic ${wrong.topicName} has no negative partitions.`
+      return done({ groupId, errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage, topics: [] })
+    }
+    const questions = topics.map((topic) => (found: (topic: Topic) => void) => {
+      if (may(context, 'DESCRIBE', 'TOPIC', topic.topicName)) {
+        describeTopic(context, { groupId, ...topic }, found)
+      } else found(hidden(topic))
+    })
+    return gather<Topic>(questions, (all) => done({ groupId, errorCode: errors.NONE, topics: all }))
+  }
+  const question = { caller: callerOf(context), request: { groupId } }
+  node.groups.ask('share-partitions', groupId, question, ({ errorCode, reply }) => {
+    if (reply === null) return refuse(errorCode)
+    const { topicsById } = node.metadata.image()
+    const known = reply.flatMap(({ topicId, partitions }) => {
+      const topicName = topicsById.get(topicId)?.name
+      const isSeen = topicName !== undefined && has(context, 'DESCRIBE', 'TOPIC', topicName)
+      return isSeen ? [{ groupId, topicName, partitions }] : []
+    })
+    gather<Topic>(
+      known.map((topic) => (found) => describeTopic(context, topic, found)),
+      (all) => done({ groupId, errorCode: errors.NONE, topics: all }),
+    )
+  })
+}
+
+interface AskedTopic {
+  readonly groupId: string
+  readonly topicName: string
+  readonly partitions: readonly number[]
+}
+
+/** Apache Kafka fails the whole group for it. */
+function hasNegativePartition(
+  context: Context,
+  { topicName, partitions }: Omit<AskedTopic, 'groupId'>,
+): boolean {
+  return (
+    partitions.some((partition) => partition < 0) &&
+    context.node.metadata.image().topicsByName.has(topicName) &&
+    has(context, 'DESCRIBE', 'TOPIC', topicName)
+  )
+}
+
+/** What is not there has no offset, which is no error. */
+const NOWHERE = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: errors.NONE }
+
+function describeTopic(
+  { node }: Context,
+  { groupId, topicName, partitions }: AskedTopic,
+  done: (topic: Topic) => void,
+): void {
+  const topicId = node.metadata.image().topicsByName.get(topicName)?.id
+  if (topicId === undefined) {
+    const nowhere = partitions.map((partitionIndex) => ({ partitionIndex, ...NOWHERE }))
+    return done({ topicName, topicId: ZERO_UUID, partitions: nowhere })
+  }
+  gather<Partition>(
+    partitions.map((partition) => (found) => {
+      const of = { groupId, topicId, partition }
+      const request = { partition, leaderEpoch: 0 }
+      node.sharePersister.call('summary', of, request, (state) => {
+        const { startOffset, leaderEpoch, deliveryCompleteCount } = state
+        if (state.errorCode !== errors.NONE) return found({ partitionIndex: partition, ...NOWHERE })
+        const here = { partitionIndex: partition, startOffset, leaderEpoch, errorCode: errors.NONE }
+        if (startOffset === -1 || deliveryCompleteCount === -1) return found({ ...here, lag: -1 })
+        latestOffset(node, topicName, partition, ({ errorCode, offset }) => {
+          if (errorCode === errors.NONE) {
+            return found({ ...here, lag: offset - startOffset - deliveryCompleteCount })
+          }
+          found({ partitionIndex: partition, startOffset: 0, leaderEpoch: 0, errorCode })
+        })
+      })
+    }),
+    (all) => done({ topicName, topicId, partitions: all }),
+  )
+}
+
+function hidden({ topicName, partitions }: Omit<AskedTopic, 'groupId'>): Topic {
+  const why = {
+    ...NOWHERE,
+    errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
+    errorMessage: 'Topic authorization failed.',
+  }
+  const refused = partitions.map((partitionIndex) => ({ partitionIndex, ...why }))
+  return { topicName, topicId: ZERO_UUID, partitions: refused }
+}

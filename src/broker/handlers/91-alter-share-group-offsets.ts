@@ -1,0 +1,68 @@
+// AlterShareGroupOffsets: a share group without members starts elsewhere (KIP-932).
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { callerOf } from './group-caller.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { may, splitTopics } from './rights.ts'
+import { isWell, makeStates, servesShareGroups } from './share-groups.ts'
+
+type Reply = ResponseDraft<typeof AlterShareGroupOffsets>
+type AskedTopic = RequestOf<typeof AlterShareGroupOffsets>['topics'][number]
+
+export const alterShareGroupOffsets = handle(
+  AlterShareGroupOffsets,
+  '0',
+  (context: RequestContext<Reply>, request) => {
+    const { node } = context
+    const { groupId } = request
+    if (!servesShareGroups(node)) return refused(errors.UNSUPPORTED_VERSION)
+    if (!may(context, 'READ', 'GROUP', groupId)) return refused(errors.GROUP_AUTHORIZATION_FAILED)
+    if (groupId === '') return refused(errors.INVALID_GROUP_ID)
+    const topics = splitTopics(context, 'READ', request.topics, ({ topicName }) => topicName)
+    const hidden = topics.refused.map(hide)
+    const later = context.later()
+    const caller = callerOf(context)
+    const question = { caller, request: { groupId, topics: [...topics.allowed] } }
+    node.groups.ask('share-offsets-alter', groupId, question, ({ errorCode, reply }) => {
+      if (reply === null) return later.answer(refused(errorCode))
+      const { response, toMake } = reply
+      if (response.errorCode !== errors.NONE) return later.answer(response)
+      makeStates(node, { caller, groupId, toMake }, (results) => {
+        const failures = new Map(
+          results
+            .filter((result) => !isWell(result))
+            .map((result) => [`${result.topicId}:${result.partition}`, result]),
+        )
+        const responses = response.responses.map((topic) => ({
+          ...topic,
+          partitions: topic.partitions.map((one) => {
+            const failure = failures.get(`${topic.topicId}:${one.partitionIndex}`)
+            if (failure === undefined) return one
+            const { errorCode: code, errorMessage } = failure
+            return { ...one, errorCode: code, errorMessage }
+          }),
+        }))
+        const isUnknown = ({ topicId }: { readonly topicId: string }) => topicId === ZERO_UUID
+        const unknown = responses.filter(isUnknown)
+        const others = responses.filter((topic) => !isUnknown(topic))
+        later.answer({ ...response, responses: [...hidden, ...unknown, ...others] })
+      })
+    })
+    return later
+  },
+)
+
+function refused(errorCode: number): Reply {
+  return { throttleTimeMs: 0, errorCode, responses: [] }
+}
+
+function hide({ topicName, partitions }: AskedTopic): Reply['responses'][number] {
+  const why = {
+    errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
+    errorMessage: 'Topic authorization failed.',
+  }
+  const all = partitions.map(({ partitionIndex }) => ({ partitionIndex, ...why }))
+  return { topicName, topicId: ZERO_UUID, partitions: all }
+}

@@ -1,0 +1,62 @@
+// DeleteShareGroupOffsets: a share group without members forgets topics (KIP-932).
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
+import { callerOf } from './group-caller.ts'
+import { handle, type RequestContext } from './handler.ts'
+import { may, splitTopics } from './rights.ts'
+import { deleteStates, isWell, servesShareGroups } from './share-groups.ts'
+
+type Reply = ResponseDraft<typeof DeleteShareGroupOffsets>
+
+export const deleteShareGroupOffsets = handle(
+  DeleteShareGroupOffsets,
+  '0',
+  (context: RequestContext<Reply>, request) => {
+    const { node } = context
+    const { groupId } = request
+    if (!servesShareGroups(node)) return refused(errors.UNSUPPORTED_VERSION)
+    if (!may(context, 'DELETE', 'GROUP', groupId)) {
+      return refused(errors.GROUP_AUTHORIZATION_FAILED)
+    }
+    if (groupId === '') return refused(errors.INVALID_GROUP_ID)
+    const topics = splitTopics(context, 'READ', request.topics, ({ topicName }) => topicName)
+    const hidden = topics.refused.map(({ topicName }) => ({
+      topicName,
+      topicId: ZERO_UUID,
+      errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
+      errorMessage: 'Topic authorization failed.',
+    }))
+    const later = context.later()
+    const caller = callerOf(context)
+    const question = { caller, request: { groupId, topics: [...topics.allowed] } }
+    node.groups.ask('share-offsets-delete', groupId, question, ({ errorCode, reply }) => {
+      if (reply === null) return later.answer(refused(errorCode))
+      const { response, toDelete } = reply
+      if (response.errorCode !== errors.NONE) return later.answer(response)
+      deleteStates(node, { groupId, toDelete }, (results) => {
+        const { topicsById } = node.metadata.image()
+        const deleted = toDelete.map(({ topicId }) => {
+          const failure = results.find((one) => one.topicId === topicId && !isWell(one))
+          const { errorCode: code, errorMessage } = failure ?? WELL
+          const topicName = topicsById.get(topicId)?.name ?? ''
+          return { topicName, topicId, errorCode: code, errorMessage }
+        })
+        const responses = [...hidden, ...deleted, ...response.responses]
+        const gone = deleted.filter((one) => one.errorCode === errors.NONE)
+        const told = { groupId, topicIds: gone.map(({ topicId }) => topicId) }
+        node.groups.ask('share-states-deleted', groupId, { caller, request: told }, () =>
+          later.answer({ ...response, responses }),
+        )
+      })
+    })
+    return later
+  },
+)
+
+const WELL = { errorCode: errors.NONE, errorMessage: null }
+
+function refused(errorCode: number): Reply {
+  return { throttleTimeMs: 0, errorCode, responses: [] }
+}

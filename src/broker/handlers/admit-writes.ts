@@ -1,0 +1,202 @@
+// Whether a producer may write to partitions in its transaction: asked of the coordinator, here or
+// on another broker, before the first write of the transaction to each partition. Without that a
+// late write would open a transaction that nobody ends (KIP-890). Producers of the newer protocol
+// add partitions by writing to them.
+import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { effectiveValue } from '../../config/layers.ts'
+import type { PartitionsRequest } from '../coordinator/txn/messages.ts'
+import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
+import type { Partition } from '../partition/partition.ts'
+import { TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
+import type { Node } from './node.ts'
+import type { Check, WaitingWrite } from './verifications.ts'
+
+export interface TxnWrite {
+  readonly transactionalId: string
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly places: readonly {
+    readonly topic: string
+    readonly index: number
+    readonly baseSequence: number
+  }[]
+  /** What the version of the request allows: older clients only have their partitions verified, and
+   * the oldest do not know TRANSACTION_ABORTABLE. */
+  readonly support: 'verify' | 'abortable' | 'add'
+}
+
+export interface Admission {
+  /** An error code, the check that the write has passed, or undefined where none was needed. */
+  of(topic: string, index: number): number | Check | undefined
+}
+
+const ADMITTED: Admission = { of: () => undefined }
+
+/** `admitted` is called once, possibly before this returns. */
+export function admitWrites(
+  node: Node,
+  write: TxnWrite,
+  admitted: (admission: Admission) => void,
+): void {
+  const adds = write.support === 'add'
+  const verifies = effectiveValue(node.configLayers(), 'transaction.partition.verification.enable')
+  if (!adds && !verifies) return admitted(ADMITTED)
+  const places = unopened(node, write)
+  if (places.length === 0) admitted(ADMITTED)
+  else new PendingAdmission(node, write, admitted).start(places)
+}
+
+/** Errors of a coordinator that cannot answer now: the producer sends its write again. */
+export const COORDINATOR_IS_BUSY: ReadonlySet<number> = new Set([
+  errors.CONCURRENT_TRANSACTIONS,
+  errors.NETWORK_EXCEPTION,
+  errors.COORDINATOR_LOAD_IN_PROGRESS,
+  errors.COORDINATOR_NOT_AVAILABLE,
+  errors.NOT_COORDINATOR,
+])
+
+interface Place {
+  readonly partition: Partition
+  readonly baseSequence: number
+}
+
+/** The partitions in which this write would open a transaction. */
+function unopened(node: Node, { places, producerId, producerEpoch }: TxnWrite): Place[] {
+  const found: Place[] = []
+  for (const { topic, index, baseSequence } of places) {
+    const partition = node.partitions.get(topic, index)
+    if (partition === undefined || partition.check(-1) !== errors.NONE) continue
+    const known = partition.log.producers.get(producerId)
+    if (known?.currentTxnFirstOffset !== undefined && known.epoch === producerEpoch) continue
+    found.push({ partition, baseSequence })
+  }
+  return found
+}
+
+/** One write, until the coordinator has answered or a later epoch of its producer has come. */
+class PendingAdmission implements WaitingWrite {
+  readonly producerId: number
+  readonly epoch: number
+  readonly supportsEpochBump: boolean
+  readonly #node: Node
+  readonly #write: TxnWrite
+  readonly #admitted: (admission: Admission) => void
+  /** By the name of the partition; undefined where the write was fenced before its check began. */
+  readonly #checks = new Map<string, Check | undefined>()
+  #isOver = false
+
+  constructor(node: Node, write: TxnWrite, admitted: (admission: Admission) => void) {
+    this.producerId = write.producerId
+    this.epoch = write.producerEpoch
+    this.supportsEpochBump = write.support === 'add'
+    this.#node = node
+    this.#write = write
+    this.#admitted = admitted
+  }
+
+  start(places: readonly Place[]): void {
+    const { transactionalId, producerId, producerEpoch } = this.#write
+    for (const { partition } of places) this.#checks.set(partition.name, undefined)
+    for (const { partition, baseSequence } of places) {
+      const logged = partition.log.producers.get(producerId)?.epoch ?? producerEpoch
+      if (logged > producerEpoch) return this.fenced()
+      const check = this.#node.verifications.begin(partition, this, baseSequence)
+      if (check === undefined) return this.fenced()
+      this.#checks.set(partition.name, check)
+    }
+    const partitions = places.map(({ partition: { topic, index } }) => ({
+      topic,
+      partitions: [index],
+    }))
+    const adds = this.supportsEpochBump
+    const clientVersion = adds ? 2 : 0
+    const request = { transactionalId, producerId, producerEpoch, partitions, clientVersion }
+    askCoordinator(this.#node, request, adds, (outcome) => this.#answered(places, outcome))
+  }
+
+  fenced(): void {
+    if (this.#isOver) return
+    this.#release()
+    this.#admit(() => errors.INVALID_PRODUCER_EPOCH)
+  }
+
+  #answered(places: readonly Place[], outcome: MarkerOutcome): void {
+    if (this.#isOver) return
+    // The end of the last transaction came in between: the answer may be about that one. A busy
+    // coordinator is asked again by the producer, which pauses first.
+    const isOutdated = places.some(
+      ({ partition: { name, topic, index } }) =>
+        !this.#node.verifications.holds(this.#checks.get(name)!) &&
+        !COORDINATOR_IS_BUSY.has(outcome(topic, index)),
+    )
+    this.#release()
+    if (isOutdated) admitWrites(this.#node, this.#write, this.#admitted)
+    else this.#admit(outcome)
+  }
+
+  #release(): void {
+    this.#isOver = true
+    for (const check of this.#checks.values()) {
+      if (check !== undefined) this.#node.verifications.release(check, this)
+    }
+  }
+
+  #admit(outcome: MarkerOutcome): void {
+    this.#admitted({
+      of: (topic, index) => {
+        const name = `${topic}-${index}`
+        if (!this.#checks.has(name)) return undefined
+        const errorCode = asProducersKnowIt(outcome(topic, index), this.#write.support)
+        return errorCode === errors.NONE ? this.#checks.get(name) : errorCode
+      },
+    })
+  }
+}
+
+function asProducersKnowIt(errorCode: number, support: TxnWrite['support']): number {
+  if (errorCode === errors.PRODUCER_FENCED) return errors.INVALID_PRODUCER_EPOCH
+  const isUnknown = errorCode === errors.TRANSACTION_ABORTABLE && support === 'verify'
+  return isUnknown ? errors.INVALID_TXN_STATE : errorCode
+}
+
+function askCoordinator(
+  node: Node,
+  request: PartitionsRequest,
+  adds: boolean,
+  answered: (outcome: MarkerOutcome) => void,
+): void {
+  const coordinator = coordinatorOf(node, request.transactionalId)
+  if (coordinator === node.id) {
+    if (!adds) return node.transactions.verifyPartitions(request, answered)
+    return node.transactions.addPartitions(request, (errorCode) => answered(() => errorCode))
+  }
+  if (coordinator < 0) return answered(() => errors.COORDINATOR_NOT_AVAILABLE)
+  const { transactionalId, producerId, producerEpoch, partitions: topics } = request
+  const transaction = {
+    transactionalId,
+    producerId,
+    producerEpoch,
+    verifyOnly: !adds,
+    topics: topics.map(({ topic: name, partitions }) => ({ name, partitions })),
+  }
+  const call = { api: AddPartitionsToTxn, draft: () => ({ transactions: [transaction] }) }
+  node.brokers.call({ brokerId: coordinator, purpose: 'transactions' }, call, (result) => {
+    if (!('reply' in result)) return answered(() => errors.NETWORK_EXCEPTION)
+    const { errorCode, resultsByTransaction } = result.reply
+    if (errorCode !== errors.NONE) return answered(() => errorCode)
+    const codes = new Map<string, number>()
+    for (const { name, resultsByPartition } of resultsByTransaction[0]?.topicResults ?? []) {
+      for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
+        codes.set(`${name}-${partitionIndex}`, partitionErrorCode)
+      }
+    }
+    answered((topic, index) => codes.get(`${topic}-${index}`) ?? errors.UNKNOWN_SERVER_ERROR)
+  })
+}
+
+/** The id of the broker that coordinates the transactional id, -1 while there is none. */
+function coordinatorOf(node: Node, transactionalId: string): number {
+  const topic = node.metadata.image().topicsByName.get(TRANSACTION_STATE_TOPIC)
+  return topic?.partitions[node.transactions.partitionOf(transactionalId)]?.leader ?? -1
+}

@@ -1,0 +1,116 @@
+// AlterConfigs and IncrementalAlterConfigs at the broker that is asked: as in Apache Kafka it
+// refuses changes to the configuration of other brokers and stores that it cannot use itself, and
+// passes the rest on to the controller. The answer holds all results in the order of the request.
+import { errors } from '../../../protocol/errors.ts'
+import { validateBrokerConfigs } from '../../config/dynamic.ts'
+import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
+import type { Overrides } from '../../config/layers.ts'
+import { DELETE, listAfter, SET } from '../controller/configs.ts'
+import type { ReplyTo, RequestTo } from '../controller/controller.ts'
+import { RESOURCE_BROKER } from '../controller/image.ts'
+import { askController, isDecidedElsewhere } from './ask-controller.ts'
+import type { Later, RequestContext } from './handler.ts'
+import { mayOnCluster } from './rights.ts'
+
+type Kind = 'alterConfigs' | 'incrementalAlterConfigs'
+type Reply = ReplyTo<Kind>
+type Result = Reply['responses'][number]
+type Resource = RequestTo<Kind>['resources'][number]
+
+export function askToAlterConfigs<K extends Kind>(
+  context: RequestContext<Reply>,
+  kind: K,
+  request: RequestTo<K>,
+): Reply | Later<Reply> {
+  const { node, connection } = context
+  // A controller takes what brokers have checked.
+  const isChecked = node.isControllerListener(connection.listenerName)
+  const faults = request.resources.map((resource) => certificateRefusal(context, kind, resource))
+  // The reason may quote a file, and only the controller knows whether this client may hear it.
+  const isStranger = context.rights === null && isDecidedElsewhere(context)
+  if (isStranger && faults.length === 1 && faults[0] !== undefined) {
+    return tellIfEntitled(context, kind, faults[0])
+  }
+  const refusals = request.resources.map((resource, i) => {
+    const fault = faults[i]
+    if (fault === undefined) return isChecked ? undefined : refusalOf(resource, node.id)
+    return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+  })
+  const allowed = request.resources.filter((_, i) => refusals[i] === undefined)
+  const merged = ({ responses, ...reply }: Reply): Reply => {
+    const decided = responses.values()
+    return { ...reply, responses: refusals.map((refusal) => refusal ?? decided.next().value!) }
+  }
+  if (allowed.length === 0 && refusals.length > 0)
+    return merged({ throttleTimeMs: 0, responses: [] })
+  return askController(context, kind, { ...request, resources: allowed }, merged)
+}
+
+const REASON_WITHHELD =
+  'The broker cannot take this change. A request for this resource alone is told why.'
+
+/** The controller checks the client's right on a request that changes nothing. */
+function tellIfEntitled(context: RequestContext<Reply>, kind: Kind, fault: Result): Later<Reply> {
+  const { resourceType, resourceName } = fault
+  const trial = { resources: [{ resourceType, resourceName, configs: [] }], validateOnly: true }
+  return askController(context, kind, trial, (reply) =>
+    reply.responses[0]?.errorCode === errors.NONE ? { ...reply, responses: [fault] } : reply,
+  )
+}
+
+/** Only the node itself has its files. They are not opened for a client of which the node knows
+ * that it lacks the right. */
+function certificateRefusal(
+  context: RequestContext<Reply>,
+  kind: Kind,
+  { resourceType, resourceName, configs }: Resource,
+): Result | undefined {
+  const { node } = context
+  const isOwn = resourceType === RESOURCE_BROKER && resourceName === String(node.id)
+  if (!isOwn || node.certificates === undefined) return undefined
+  const layers = node.configLayers()
+  const isWhole = kind === 'alterConfigs'
+  const dropped = isWhole ? layers.brokerOverrides.keys() : []
+  const names = [...configs.map(({ name }) => name), ...dropped]
+  if (!node.certificates.concerns(names)) return undefined
+  const refusal = (errorCode: number, errorMessage: string | null): Result => {
+    return { errorCode, errorMessage, resourceType, resourceName }
+  }
+  const after = altered(isWhole ? new Map() : layers.brokerOverrides, configs)
+  const invalid = validateBrokerConfigs(layers, after, true)
+  if (invalid === undefined && !mayOnCluster(context, 'ALTER_CONFIGS')) {
+    return refusal(errors.CLUSTER_AUTHORIZATION_FAILED, null)
+  }
+  const fault = invalid ?? node.certificates.changeFault(after, names)
+  return fault === undefined ? undefined : refusal(errors.INVALID_REQUEST, fault)
+}
+
+/** As the controller will decide it; a malformed change is its to refuse. */
+function altered(before: Overrides, configs: Resource['configs']): Overrides {
+  const after = new Map(before)
+  for (const config of configs) {
+    const { name, value } = config
+    const operation = 'configOperation' in config ? config.configOperation : SET
+    if (operation === DELETE || value === null) after.delete(name)
+    else if (operation === SET) after.set(name, value)
+    else {
+      const initial = brokerKey(withoutListenerPrefix(name))?.initial
+      after.set(name, listAfter(before.get(name) ?? initial ?? '', operation, value))
+    }
+  }
+  return after
+}
+
+function refusalOf(
+  resource: { readonly resourceType: number; readonly resourceName: string },
+  nodeId: number,
+): Result | undefined {
+  const { resourceType, resourceName } = resource
+  if (resourceType !== RESOURCE_BROKER || resourceName === '') return undefined
+  const isId = /^-?\d+$/.test(resourceName)
+  if (isId && Number(resourceName) === nodeId) return undefined
+  const errorMessage = isId
+    ? `Unexpected broker id, expected ${nodeId}, but received ${Number(resourceName)}`
+    : `Node id must be an integer, but it is: ${resourceName}`
+  return { errorCode: errors.INVALID_REQUEST, errorMessage, resourceType, resourceName }
+}

@@ -1,0 +1,52 @@
+// Appends that the broker makes for itself to a partition that it leads, and waits for as a client
+// with acks=all does.
+import { errors } from '../../../protocol/errors.ts'
+import type { AppendRequest } from '../partition/append.ts'
+import type { Partition } from '../partition/partition.ts'
+import type { AppendWaiter } from '../partition/waiters.ts'
+import type { Node } from './node.ts'
+
+export type AppendNode = Pick<Node, 'turn' | 'clock' | 'deadlines' | 'config'>
+
+/** The newest Produce version: brokers may use every codec. */
+const NEWEST = 13
+
+/** `written` is called once, with an error code: when the batch is on enough replicas, or never
+ * will be there. */
+export function appendReplicated(
+  node: AppendNode,
+  partition: Partition,
+  batch: Pick<AppendRequest, 'bytes' | 'origin'>,
+  written: (errorCode: number) => void,
+): void {
+  const { errorCode, lastOffset } = partition.append({ ...batch, version: NEWEST })
+  if (errorCode !== errors.NONE) return written(errorCode)
+  node.turn.dirty(partition)
+  partition.awaitAppend(new Replicated(node, lastOffset + 1, written), true)
+}
+
+class Replicated implements AppendWaiter {
+  readonly requiredOffset: number
+  #written: ((errorCode: number) => void) | undefined
+  readonly #cancel: () => void
+
+  constructor(node: AppendNode, requiredOffset: number, written: (errorCode: number) => void) {
+    this.requiredOffset = requiredOffset
+    this.#written = written
+    const { clock, deadlines, config } = node
+    const at = clock.monotonic() + config.get('request.timeout.ms')
+    const timeout = deadlines.set(at, () => this.#tell(errors.REQUEST_TIMED_OUT))
+    this.#cancel = () => deadlines.cancel(timeout)
+  }
+
+  settled(_: Partition, errorCode: number): void {
+    this.#cancel()
+    this.#tell(errorCode)
+  }
+
+  #tell(errorCode: number): void {
+    const written = this.#written
+    this.#written = undefined
+    written?.(errorCode)
+  }
+}

@@ -1,0 +1,105 @@
+// Requests that the active controller answers: passed on decoded, with the reply passed back. If no
+// controller is found in time, if it lacks room, or if the request leaves no time, everything in it
+// is refused. A request that a broker passed on is not passed on again: its connection closes.
+//
+// The active controller checks what the client may do, wherever the request arrived: only there
+// is an ACL known as soon as CreateAcls is answered. This file checks rights on the whole cluster;
+// what a request names is checked where it is decided (`src/broker/controller/`).
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
+import type { Operation } from '../controller/authorizer.ts'
+import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
+import { HOST_PROGRAM } from '../../net/session.ts'
+import type { Later, RequestContext } from './handler.ts'
+import {
+  CLUSTER_REFUSED,
+  FAILED,
+  isOutOfTime,
+  NO_ROOM,
+  type Refusal,
+  refusedReply,
+  TIMED_OUT,
+} from './refused-calls.ts'
+import { mayOnCluster } from './rights.ts'
+
+const NEEDED: { readonly [Kind in CallKind]?: Operation } = {
+  createAcls: 'ALTER',
+  deleteAcls: 'ALTER',
+  alterClientQuotas: 'ALTER_CONFIGS',
+  alterUserScramCredentials: 'ALTER',
+  electLeaders: 'ALTER',
+  alterPartitionReassignments: 'ALTER',
+  listPartitionReassignments: 'DESCRIBE',
+  updateFeatures: 'ALTER',
+  unregisterBroker: 'ALTER',
+  unregisterController: 'ALTER',
+}
+
+export function askController<Kind extends CallKind, Reply>(
+  context: RequestContext<Reply>,
+  kind: Kind,
+  request: RequestTo<Kind>,
+  finish = (reply: ReplyTo<Kind>): ReplyTo<Kind> => reply,
+): Later<Reply> {
+  const later = context.later()
+  const refuse = (why: Refusal): void => {
+    const reply = refusedReply(kind, request, why, context.version)
+    later.answer(finish(reply as ReplyTo<Kind>) as Reply)
+  }
+  const { metadata } = context.node
+  const isFromBroker = context.node.isControllerListener(context.connection.listenerName)
+  const needed = NEEDED[kind]
+  if (needed !== undefined && metadata.isActive() && !mayOnCluster(context, needed)) {
+    refuse(CLUSTER_REFUSED)
+    return later
+  }
+  if (isOutOfTime(kind, request)) {
+    refuse(TIMED_OUT)
+    return later
+  }
+  const answer = (reply: ReplyTo<Kind> | { readonly refused: number }): void => {
+    if (typeof reply !== 'object' || !('refused' in reply)) later.answer(finish(reply) as Reply)
+    else if (reply.refused === errors.KAFKA_STORAGE_ERROR) refuse(NO_ROOM)
+    else if (reply.refused === errors.UNKNOWN_SERVER_ERROR) refuse(FAILED)
+    else if (isFromBroker) later.close('this node is not the active controller')
+    else refuse(TIMED_OUT)
+  }
+  const mutations = context.meter?.mutations({ kind, version: context.version })
+  const by = { ...askerOf(context), mutations }
+  if (isFromBroker) metadata.callHere(kind, request, answer, by)
+  else metadata.call(kind, request, answer, by)
+  return later
+}
+
+/** The client is always named, an anonymous one too: this broker cannot know whether the controller
+ * has an authorizer, and a request without a name would have the rights of the broker. */
+export function askerOf(
+  context: Pick<RequestContext<unknown>, 'client' | 'rights' | 'version'>,
+): Asker {
+  const { client, rights, version } = context
+  const { may, has } = rights ?? ALL_RIGHTS
+  return { may, has, version, client }
+}
+
+/** For topics that a broker creates because of another request of the client: the controller sees
+ * a CreateTopics of that client, with its rights and its quota. */
+export function creatorOf(
+  context: Pick<RequestContext<unknown>, 'client' | 'node' | 'rights'>,
+): Asker {
+  const { client, node, rights } = context
+  const version = CreateTopics.versions.max
+  const named = { user: client.principal.name, clientId: client.clientId ?? '' }
+  const isOwn = client.principal === HOST_PROGRAM
+  const meter = isOwn ? null : node.quotas.meterPassedOn(named, CreateTopics.key)
+  const mutations = meter?.mutations({ kind: 'createTopics', version })
+  return { ...askerOf({ client, rights, version }), mutations }
+}
+
+/** The request goes on to another node, whose settings and ACLs decide it. */
+export function isDecidedElsewhere({
+  node,
+  connection,
+}: Pick<RequestContext<unknown>, 'connection' | 'node'>): boolean {
+  return !node.metadata.isActive() && !node.isControllerListener(connection.listenerName)
+}

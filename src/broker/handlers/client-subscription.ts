@@ -1,0 +1,72 @@
+// Which metrics a client should push (KIP-714): those of the subscriptions whose patterns fit it.
+// As long as nobody has made a subscription, all of them, for the console shows them.
+import { crc32c } from '../../../protocol/records/crc32c.ts'
+import { fitsClient } from '../../config/client-metrics.ts'
+import { describeClientMetricsConfigs } from '../../config/describe.ts'
+import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
+import type { Connection } from '../../net/connection.ts'
+import { javaAddress } from '../../net/java-address.ts'
+
+export interface Subscription {
+  readonly id: number
+  /** Prefixes of names; '*' is all. */
+  readonly metrics: readonly string[]
+  readonly intervalMs: number
+}
+
+const ALL = '*'
+const USUAL_INTERVAL_MS = 10_000
+/** Of interval.ms. */
+const LONGEST_INTERVAL_MS = 300_000
+
+export function subscriptionOf(
+  image: MetadataImage,
+  instanceId: string,
+  client: Pick<Connection, 'clientId' | 'softwareName' | 'softwareVersion' | 'socket'>,
+): Subscription {
+  const names = [...image.configNames(RESOURCE_CLIENT_METRICS)]
+  const fitting = names
+    .map((name) => valuesOf(image, name))
+    .filter(({ match }) => fits(match, instanceId, client))
+  const wanted = new Set(fitting.flatMap(({ metrics }) => metrics))
+  const metrics = names.length === 0 || wanted.has(ALL) ? [ALL] : [...wanted].toSorted()
+  const intervalMs =
+    names.length === 0
+      ? USUAL_INTERVAL_MS
+      : Math.min(LONGEST_INTERVAL_MS, ...fitting.map((each) => each.intervalMs))
+  // Another subscription has another id, by which a client notices that it has to ask again.
+  const text = Buffer.from(`${metrics.join()} ${intervalMs} ${instanceId}`)
+  const id = crc32c(text, 0, text.length) | 0
+  return { id, metrics, intervalMs }
+}
+
+interface Values {
+  readonly metrics: readonly string[]
+  readonly match: readonly string[]
+  readonly intervalMs: number
+}
+
+function valuesOf(image: MetadataImage, name: string): Values {
+  const set = image.config(RESOURCE_CLIENT_METRICS, name)
+  const described = new Map(describeClientMetricsConfigs(set).map((one) => [one.name, one.value]))
+  const list = (key: string): string[] => {
+    return (described.get(key) ?? '').split(',').filter((each) => each !== '')
+  }
+  const intervalMs = Number(described.get('interval.ms'))
+  return { metrics: list('metrics'), match: list('match'), intervalMs }
+}
+
+function fits(
+  patterns: readonly string[],
+  instanceId: string,
+  { clientId, softwareName, softwareVersion, socket }: Parameters<typeof subscriptionOf>[2],
+): boolean {
+  return fitsClient(patterns, {
+    client_instance_id: instanceId,
+    client_id: clientId ?? '',
+    client_software_name: softwareName,
+    client_software_version: softwareVersion,
+    client_source_address: javaAddress(socket.remote.host),
+    client_source_port: `${socket.remote.port}`,
+  })
+}

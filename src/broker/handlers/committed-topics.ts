@@ -1,0 +1,78 @@
+// The topics of an offset commit, in a transaction or not: those that exist go to the group's
+// coordinator, the others are refused, and the answers come together again. The newest versions
+// name topics by their ids; before, ids are looked up for the record.
+import { errors } from '../../../protocol/errors.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type { OffsetCommitResponseTopic } from '../coordinator/group/messages.ts'
+import { type Asker, may } from './rights.ts'
+
+interface CommittedTopic {
+  readonly name: string
+  readonly topicId: string
+  readonly partitions: readonly { readonly partitionIndex: number }[]
+}
+
+export interface SortedTopics<Topic> {
+  readonly valid: readonly Topic[]
+  readonly refused: readonly OffsetCommitResponseTopic[]
+}
+
+/** A topic may be in both lists, with different partitions. Nobody learns of a topic by its name
+ * without the right to read it. */
+export function sortTopics<Topic extends CommittedTopic>(
+  image: MetadataImage,
+  topics: readonly Topic[],
+  asked: { readonly byId: boolean; readonly by: Asker },
+): SortedTopics<Topic> {
+  const { byId, by } = asked
+  const valid: Topic[] = []
+  const refused: OffsetCommitResponseTopic[] = []
+  for (const given of topics) {
+    const known = byId ? image.topicsById.get(given.topicId) : image.topicsByName.get(given.name)
+    const name = byId ? known?.name : given.name
+    if (name === undefined) {
+      refused.push(refuseTopic(given, errors.UNKNOWN_TOPIC_ID))
+      continue
+    }
+    if (!may(by, 'READ', 'TOPIC', name)) {
+      refused.push(refuseTopic(given, errors.TOPIC_AUTHORIZATION_FAILED))
+      continue
+    }
+    if (known === undefined) {
+      refused.push(refuseTopic(given, errors.UNKNOWN_TOPIC_OR_PARTITION))
+      continue
+    }
+    const topic = { ...given, name: known.name, topicId: known.id }
+    const exists = ({ partitionIndex }: Topic['partitions'][number]): boolean =>
+      known.partitions[partitionIndex] !== undefined
+    const present = given.partitions.filter(exists)
+    const absent = given.partitions.filter((partition) => !exists(partition))
+    if (absent.length > 0) {
+      refused.push(refuseTopic({ ...topic, partitions: absent }, errors.UNKNOWN_TOPIC_OR_PARTITION))
+    }
+    if (present.length > 0) valid.push({ ...topic, partitions: present })
+  }
+  return { valid, refused }
+}
+
+export function refuseTopic(topic: CommittedTopic, errorCode: number): OffsetCommitResponseTopic {
+  const { name, topicId } = topic
+  const partitions = topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
+  return { name, topicId, partitions }
+}
+
+/** Each topic once: what was refused first, as Apache Kafka orders it. */
+export function mergeTopics(
+  refused: readonly OffsetCommitResponseTopic[],
+  answered: readonly OffsetCommitResponseTopic[],
+  byId: boolean,
+): OffsetCommitResponseTopic[] {
+  if (refused.length === 0) return [...answered]
+  const merged = new Map<string, OffsetCommitResponseTopic>()
+  for (const topic of [...refused, ...answered]) {
+    const key = byId ? topic.topicId : topic.name
+    const before = merged.get(key)?.partitions ?? []
+    merged.set(key, { ...topic, partitions: [...before, ...topic.partitions] })
+  }
+  return [...merged.values()]
+}

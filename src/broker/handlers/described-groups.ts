@@ -1,0 +1,75 @@
+// What ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in common: each
+// group comes from its own coordinator, and whoever may not see its topics does not see the group.
+import { gather } from '../../../base/gather.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Later, RequestContext } from './handler.ts'
+import { has, may, operationsOn } from './rights.ts'
+
+interface Description {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+  readonly groupId: string
+  readonly authorizedOperations: number
+}
+
+interface Described<Group> {
+  readonly throttleTimeMs: number
+  readonly groups: Group[]
+}
+
+/** `group` is null where the coordinator gave no answer. */
+type Found<Group> = (errorCode: number, group: Group | null) => void
+
+interface GroupProtocol<Group> {
+  readonly isServed: boolean
+  blank(groupId: string): Group
+  ask(groupId: string, found: Found<Group>): void
+  topicsOf(group: Group): readonly string[]
+}
+
+export function describeOwnGroups<Group extends Description>(
+  context: RequestContext<Described<Group>>,
+  request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
+  { isServed, ...protocol }: GroupProtocol<Group>,
+): Described<Group> | Later<Described<Group>> {
+  const refuse = (
+    groupId: string,
+    errorCode: number,
+    errorMessage: string | null = null,
+  ): Group => ({
+    ...protocol.blank(groupId),
+    errorCode,
+    errorMessage,
+  })
+  const { groupIds } = request
+  if (!isServed) {
+    const groups = groupIds.map((groupId) => refuse(groupId, errors.UNSUPPORTED_VERSION))
+    return { throttleTimeMs: 0, groups }
+  }
+  const shown = (group: Group): Group => {
+    const { errorCode, groupId } = group
+    if (errorCode !== errors.NONE) return group
+    const isVisible =
+      context.rights === null ||
+      [...new Set(protocol.topicsOf(group))].every((topic) =>
+        has(context, 'DESCRIBE', 'TOPIC', topic),
+      )
+    if (!isVisible) return refuse(groupId, errors.TOPIC_AUTHORIZATION_FAILED, HIDDEN)
+    if (!request.includeAuthorizedOperations) return group
+    return { ...group, authorizedOperations: operationsOn(context, 'GROUP', groupId) }
+  }
+  const isAllowed = (groupId: string): boolean => may(context, 'DESCRIBE', 'GROUP', groupId)
+  const refused = groupIds
+    .filter((groupId) => !isAllowed(groupId))
+    .map((groupId) => refuse(groupId, errors.GROUP_AUTHORIZATION_FAILED))
+  const later = context.later()
+  gather<Group>(
+    groupIds.filter(isAllowed).map((groupId) => (found) => {
+      protocol.ask(groupId, (errorCode, group) => found(group ?? refuse(groupId, errorCode)))
+    }),
+    (groups) => later.answer({ throttleTimeMs: 0, groups: [...refused, ...groups.map(shown)] }),
+  )
+  return later
+}
+
+const HIDDEN = 'The group has topics that the client is not authorized to describe.'

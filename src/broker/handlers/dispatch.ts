@@ -1,0 +1,402 @@
+// From a frame to a handler and from its reply to bytes: table look-up, version range, reader,
+// handler, writer. A key or version that is not advertised closes the connection, ApiVersions
+// excepted. Knows no API but that one.
+import { errors } from '../../../protocol/errors.ts'
+import { reader, writer } from '../../../protocol/schema/codec.ts'
+import { beginFrame, endFrame } from '../../../protocol/wire/frame.ts'
+import {
+  readRequestHeaderInto,
+  type ReusedHead,
+  responseHeaderVersion,
+  writeResponseHeader,
+} from '../../../protocol/wire/header.ts'
+import { Reader } from '../../../protocol/wire/reader.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
+import type { Rights } from '../controller/authorizer.ts'
+import type { Asked } from '../../net/asked.ts'
+import type { Client } from '../controller/envelope.ts'
+import type { Connection, Started } from '../../net/connection.ts'
+import { javaAddress } from '../../net/java-address.ts'
+import type { ReplySlot } from '../../net/reply-slot.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import type { RequestMeter } from '../quotas/request-meter.ts'
+import { unsupportedVersion } from './18-api-versions.ts'
+import { MOST_REFUSED_BYTES, takeBareToken, withinLogin } from './login.ts'
+import type { Handler, Later, RequestContext } from './handler.ts'
+import type { Interceptor, Intervention } from './interceptor.ts'
+import type { Node } from './node.ts'
+
+export interface RequestTrace {
+  /** One call per request once its reply is ready; `micros` from the first byte read to then. */
+  answered(request: TracedRequest): void
+}
+
+export interface TracedRequest {
+  readonly api: string
+  readonly version: number
+  readonly clientId: string | null
+  /** Topics or groups, a few of them; undefined where the request names none. */
+  readonly subject: string | undefined
+  readonly connection: string
+  readonly micros: number
+  readonly outcome: string
+}
+
+interface Traced {
+  readonly trace: RequestTrace
+  readonly request: unknown
+  readonly startedAt: number
+}
+
+interface Timing {
+  /** Monotonic, milliseconds. */
+  readonly startedAt: number
+  /** Until the handler returned; -1 before that. */
+  workMs: number
+}
+
+const FETCH_KEY = 1
+const API_VERSIONS_KEY = 18
+
+export class Dispatch {
+  readonly #node: Node
+  /** By listener, then by API key. */
+  readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
+  readonly #trace: RequestTrace | null
+  readonly #interceptor: Interceptor | null
+  /** Of the request that is being started; nobody keeps them. */
+  readonly #head: ReusedHead = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
+  readonly #input = Reader.remembering()
+
+  constructor(node: Node, trace: RequestTrace | null, interceptor: Interceptor | null = null) {
+    this.#node = node
+    this.#trace = trace
+    this.#interceptor = interceptor
+  }
+
+  #tableOf(listener: string): readonly (Handler | undefined)[] {
+    const known = this.#tables.get(listener)
+    if (known !== undefined) return known
+    const table: (Handler | undefined)[] = []
+    for (const handler of this.#node.handlersOn(listener)) table[handler.api.key] = handler
+    this.#tables.set(listener, table)
+    return table
+  }
+
+  /** Starts the request in frame[start..end). Throws MalformedFrame: the connection closes. */
+  start(slot: ReplySlot<Connection>, frame: Buffer, start: number, end: number): Started {
+    const { connection } = slot
+    const { session } = connection
+    if (session !== null && session.takesBareTokens) {
+      return takeBareToken(this.#node, slot, frame.subarray(start, end))
+    }
+    const input = this.#input.reset(frame, start, end)
+    const header = this.#head
+    header.clientId = connection.clientId
+    readRequestHeaderInto(header, input)
+    connection.clientId = header.clientId
+    const refusal = session === null ? undefined : session.refusal(header.apiKey)
+    if (refusal !== undefined && !(session!.isWithinLogin && end - start <= MOST_REFUSED_BYTES)) {
+      return refuse(slot, refusal)
+    }
+    const handler = this.#tableOf(connection.listenerName)[header.apiKey]
+    if (handler === undefined) {
+      return refuse(slot, `API key ${header.apiKey} is not served here`)
+    }
+    const { min, max } = handler
+    if (header.apiVersion < min || header.apiVersion > max) {
+      const isTold = header.apiKey === API_VERSIONS_KEY && refusal === undefined
+      if (isTold) return this.#unsupported(slot, header, handler)
+      return refuse(slot, `${handler.api.name} ${header.apiVersion} is outside ${min}-${max}`)
+    }
+    // Bytes behind the body are not looked at, as with Apache Kafka: librdkafka 2.16 leaves three
+    // there when it asks for all topics (Metadata 13).
+    const request = reader(handler.api.request, header.apiVersion)(input)
+    if (refusal !== undefined) {
+      return new PendingRequest(this.#node, slot, withinLogin(handler), header).serve(request)
+    }
+    const pending = new PendingRequest(this.#node, slot, handler, header)
+    if (this.#node.telemetry !== undefined) pending.count(this.#node.telemetry, request)
+    const { quotas } = this.#node.metadata.image()
+    if (quotas.size > 0) pending.measure(end - start)
+    if (this.#trace !== null) pending.trace(this.#trace, request)
+    if (this.#interceptor !== null) return pending.intercept(this.#interceptor, request)
+    return pending.serve(request)
+  }
+
+  #unsupported(slot: ReplySlot<Connection>, header: ReusedHead, handler: Handler): Started {
+    const reply = unsupportedVersion([handler])
+    encode(handler, 0, header.correlationId, reply)
+    fill(slot, undefined)
+    return 'answered'
+  }
+}
+
+/** One request between its first byte and its reply; the context that its handler sees. */
+class PendingRequest implements RequestContext<unknown>, Later<unknown> {
+  readonly node: Node
+  readonly version: number
+  readonly clientId: string | null
+  meter: RequestMeter | null = null
+  readonly #slot: ReplySlot<Connection>
+  readonly #handler: Handler
+  readonly #correlationId: number
+  #whenSent: (() => void) | undefined = undefined
+  /** held: an interceptor keeps the reply back. */
+  #state: 'serving' | 'waiting' | 'held' | 'done' = 'serving'
+  #traced: Traced | null = null
+  /** Where somebody counts. */
+  #asked: Asked | null = null
+  /** What a refusal may be about, where the reply does not say it. */
+  #request: unknown = undefined
+  /** null for the many that are not timed. */
+  #timing: Timing | null = null
+  #intervention: Intervention | null = null
+  #isOrderFixed: boolean
+
+  constructor(node: Node, slot: ReplySlot<Connection>, handler: Handler, header: ReusedHead) {
+    this.node = node
+    this.version = header.apiVersion
+    this.clientId = header.clientId
+    this.#slot = slot
+    this.#handler = handler
+    this.#isOrderFixed = handler.orderIsFixed
+    this.#correlationId = header.correlationId
+  }
+
+  get connection(): Connection {
+    return this.#slot.connection
+  }
+
+  get client(): Client {
+    const { principal, socket } = this.connection
+    return { principal, host: javaAddress(socket.remote.host), clientId: this.clientId }
+  }
+
+  get rights(): Rights | null {
+    const { authorizer } = this.node
+    return authorizer === null ? null : authorizer.rightsOn(this.#slot.connection)
+  }
+
+  trace(trace: RequestTrace, request: unknown): void {
+    this.#traced = { trace, request, startedAt: this.node.clock.monotonic() }
+  }
+
+  count(telemetry: Telemetry, request: unknown): void {
+    const { api } = this.#handler
+    this.#asked = telemetry.asked(this.connection, api)
+    if (this.#asked.begin()) this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
+    // Those with records name all that they are about in their replies, and would hold memory.
+    if (api.key > FETCH_KEY) this.#request = request
+  }
+
+  /** Quotas are set: what this client has used of them counts. */
+  measure(bytes: number): void {
+    const { quotas } = this.node
+    this.meter = quotas.meter(this.connection, { apiKey: this.#handler.api.key, bytes })
+    // The next request waits until it is known for how long.
+    if (this.meter !== null) this.#isOrderFixed = false
+  }
+
+  serve(request: unknown): Started {
+    const result = this.#handler.serve(this, request)
+    if (this.#timing !== null) this.#timing.workMs = this.#elapsed(this.#timing)
+    if (result === this) {
+      this.meter?.waits()
+      if (this.#state === 'done') return 'answered'
+      return this.#isOrderFixed ? 'pending-order-fixed' : 'pending'
+    }
+    this.answer(result)
+    return this.#state === 'held' ? 'pending' : 'answered'
+  }
+
+  /** As serve, unless the interceptor has something else in mind. */
+  intercept(interceptor: Interceptor, request: unknown): Started {
+    const { node, version, clientId, connection } = this
+    const intervention = interceptor.arrived({
+      api: this.#handler.api,
+      version,
+      clientId,
+      connection,
+      request,
+      topicName: (id) => node.metadata.image().topicsById.get(id)?.name,
+    })
+    this.#intervention = intervention
+    const refusal = intervention?.refuse
+    if (refusal === undefined) return this.serve(request)
+    if (refusal === 'hang') this.#hold(Infinity, () => this.close('a fault rule let it hang'))
+    else if (refusal === 'disconnect') this.close('a fault rule says so')
+    else this.answer(refusal.reply)
+    return this.#state === 'done' ? 'answered' : 'pending'
+  }
+
+  later(order?: 'effects to come'): Later<unknown> {
+    this.#state = 'waiting'
+    if (order !== undefined) this.#isOrderFixed = false
+    return this
+  }
+
+  whenSent(release: () => void): void {
+    this.#whenSent = release
+  }
+
+  answer(reply: unknown): void {
+    if (this.#state === 'done' || this.#state === 'held') return
+    const intervention = this.#intervention
+    if (intervention === null) return this.#send(reply)
+    const changed = intervention.reply === undefined ? reply : intervention.reply(reply)
+    if (intervention.loseReply === true) {
+      this.#whenSent?.()
+      this.close('a fault rule loses its reply')
+    } else if (intervention.delayMs === undefined) this.#send(changed)
+    else this.#hold(intervention.delayMs, () => this.#send(changed))
+  }
+
+  /** Keeps the reply back for so long, or until the broker stops. */
+  #hold(delayMs: number, release: () => void): void {
+    const { deadlines, clock, parked } = this.node
+    this.#state = 'held'
+    const due = deadlines.set(clock.monotonic() + delayMs, () => held.stop())
+    const held = {
+      stop: (): void => {
+        deadlines.cancel(due)
+        parked.delete(held)
+        if (this.#state === 'held') release()
+      },
+    }
+    parked.add(held)
+    this.onAbandoned(() => {
+      deadlines.cancel(due)
+      parked.delete(held)
+      this.#state = 'done'
+      this.#whenSent?.()
+    })
+  }
+
+  #send(answer: unknown): void {
+    this.#state = 'done'
+    const reply = this.meter === null ? answer : this.#throttled(this.meter, answer)
+    try {
+      encode(this.#handler, this.version, this.#correlationId, reply)
+    } catch (error) {
+      // Whoever answers must not suffer from it: it may be a turn with the answers of others.
+      this.node.unexpected(error)
+      this.#whenSent?.()
+      this.#slot.closeConnection('its reply could not be written')
+      this.node.turn.schedule()
+      return
+    }
+    if (this.#asked !== null) this.#answered(this.#asked, reply, out.errorCodes !== errors.NONE)
+    fill(this.#slot, this.#whenSent)
+    this.meter?.written()
+    if (this.#traced !== null) this.#note(this.#traced, outcomeOf(reply))
+    this.node.turn.schedule()
+  }
+
+  #elapsed({ startedAt }: Timing): number {
+    return this.node.clock.monotonic() - startedAt
+  }
+
+  #answered(asked: Asked, reply: unknown, isRefused: boolean): void {
+    if (this.#timing !== null) {
+      const ms = this.#elapsed(this.#timing)
+      asked.took(ms, this.#timing.workMs === -1 ? ms : this.#timing.workMs)
+    }
+    if (!isRefused) return
+    asked.refused++
+    const { version, clientId, connection, node } = this
+    const { api } = this.#handler
+    const topicName = (id: string): string | undefined =>
+      node.metadata.image().topicsById.get(id)?.name
+    const asker = { api, version, clientId, connection }
+    node.telemetry?.refused({ ...asker, request: this.#request, reply, topicName })
+  }
+
+  /** The client is told how long it has to wait, and nothing more is read from it meanwhile. */
+  #throttled(meter: RequestMeter, reply: unknown): unknown {
+    const told = meter.tell(reply) as { readonly throttleTimeMs?: number }
+    if ((told.throttleTimeMs ?? 0) > 0) this.connection.throttle(told.throttleTimeMs!)
+    return told
+  }
+
+  skip(): void {
+    if (this.#state === 'done') return
+    this.#state = 'done'
+    const throttleMs = this.meter?.throttleMs(false) ?? 0
+    if (throttleMs > 0) this.connection.throttle(throttleMs)
+    this.#slot.skip()
+    if (this.#traced !== null) this.#note(this.#traced, 'no reply')
+    this.node.turn.schedule()
+  }
+
+  close(why: string): void {
+    if (this.#state === 'done') return
+    this.#state = 'done'
+    this.#slot.closeConnection(why)
+    this.node.turn.schedule()
+  }
+
+  onAbandoned(left: () => void): void {
+    this.#slot.onAbandoned(left)
+  }
+
+  #note({ trace, request, startedAt }: Traced, outcome: string): void {
+    trace.answered({
+      api: this.#handler.api.name,
+      version: this.version,
+      clientId: this.clientId,
+      subject: subjectOf(request),
+      connection: this.#slot.connection.describe(),
+      micros: Math.round((this.node.clock.monotonic() - startedAt) * 1000),
+      outcome,
+    })
+  }
+}
+
+/** Holds the reply that was encoded last, until `fill` takes it out. */
+const out = new Writer()
+
+function encode({ api }: Handler, version: number, correlationId: number, reply: unknown): void {
+  out.reset()
+  out.errorCodes = errors.NONE
+  const mark = beginFrame(out)
+  writeResponseHeader(out, responseHeaderVersion(api.key, version), correlationId)
+  // The handler's own type says what its reply is; here it has any.
+  writer(api.response, version)(out, reply as never)
+  endFrame(out, mark)
+}
+
+function fill(slot: ReplySlot<Connection>, whenSent: (() => void) | undefined): void {
+  const from = out.takeRange()
+  if (from >= 0) slot.fillRange(out.buffer, from, out.position, whenSent)
+  else slot.fill(out.take(), whenSent)
+}
+
+function refuse(slot: ReplySlot<Connection>, why: string): Started {
+  slot.closeConnection(why)
+  return 'answered'
+}
+
+const MOST_NAMES = 3
+
+/** What a request is about, found by the names of its fields: for people who read the log. */
+function subjectOf(request: unknown): string | undefined {
+  const fields = request as Record<string, unknown>
+  const lists = [fields['topics'], fields['topicData'], fields['groups'], fields['topicNames']]
+  const names = lists.flatMap((list) => (Array.isArray(list) ? list.map(nameIn) : []))
+  if (typeof fields['groupId'] === 'string') names.unshift(fields['groupId'])
+  if (names.length === 0) return undefined
+  const more = names.length > MOST_NAMES ? `,+${names.length - MOST_NAMES}` : ''
+  return names.slice(0, MOST_NAMES).join(',') + more
+}
+
+function nameIn(element: unknown): string {
+  if (typeof element === 'string') return element
+  const { name, topic, topicId, groupId } = element as Record<string, string | null | undefined>
+  return groupId || name || topic || topicId || ''
+}
+
+function outcomeOf(reply: unknown): string {
+  const code = (reply as { errorCode?: number }).errorCode ?? errors.NONE
+  return code === errors.NONE ? 'ok' : `error ${code}`
+}

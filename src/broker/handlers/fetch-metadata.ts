@@ -1,0 +1,28 @@
+// Fetch on a controller's listener: voters and brokers read the metadata log.
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { handle, type Later, type RequestContext } from './handler.ts'
+import { inVersion } from './quorum-reply.ts'
+import { isNode } from './rights.ts'
+
+type Request = RequestOf<typeof Fetch>
+type Reply = ResponseDraft<typeof Fetch>
+
+const WITH_ENDPOINTS = 16
+
+export const fetchMetadata = handle(
+  Fetch,
+  '12-18',
+  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
+    if (!isNode(context)) {
+      return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, responses: [] }
+    }
+    const later = context.later()
+    context.node.quorum.fetch(request, (reply, release) => {
+      if (release !== undefined) context.whenSent(release)
+      later.answer(inVersion(reply, context.version, WITH_ENDPOINTS))
+    })
+    return later
+  },
+)

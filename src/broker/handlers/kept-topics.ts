@@ -1,0 +1,146 @@
+// The topics of a Metadata reply as bytes, kept from one image to the next: what has not changed is
+// copied, what has is encoded. Knows what a topic's bytes depend on, and not who asks: a client
+// from whom topics are hidden gets the bytes of the others.
+import { MetadataTopic } from '../../../protocol/api/03-metadata.ts'
+import { writer } from '../../../protocol/schema/codec.ts'
+import type { Draft } from '../../../protocol/schema/message.ts'
+import { EncodedItems } from '../../../protocol/wire/part.ts'
+import { Writer } from '../../../protocol/wire/writer.ts'
+import type { MetadataImage, TopicImage } from '../controller/image.ts'
+
+export type TopicDraft = Draft<typeof MetadataTopic>
+
+export interface TopicsAsked {
+  readonly image: MetadataImage
+  readonly version: number
+  /** Everything besides the topic itself and the version that `describe` looks at. */
+  readonly surroundings: string
+  readonly describe: (topic: TopicImage) => TopicDraft
+}
+
+interface Kept {
+  readonly image: MetadataImage
+  readonly topics: readonly TopicImage[]
+  /** Where each topic ends in `bytes`. */
+  readonly ends: readonly number[]
+  readonly bytes: Buffer
+  readonly items: EncodedItems
+}
+
+/** Clients mix few versions and listeners; with thousands of topics each of them is megabytes. */
+const MOST_KEPT = 4
+
+export class KeptTopics {
+  /** By version and surroundings; the one used longest ago is first. */
+  readonly #kept = new Map<string, Kept>()
+
+  of(asked: TopicsAsked): EncodedItems {
+    return this.#keep(asked).items
+  }
+
+  /** Without the topics that are hidden from the client. */
+  visible(asked: TopicsAsked, isVisible: (topic: TopicImage) => boolean): EncodedItems {
+    const { topics, ends, bytes, items } = this.#keep(asked)
+    const runs: Run[] = []
+    let count = 0
+    let length = 0
+    for (const [i, topic] of topics.entries()) {
+      if (!isVisible(topic)) continue
+      const from = ends[i - 1] ?? 0
+      extend(runs, { isOld: true, from, to: ends[i]! })
+      length += ends[i]! - from
+      count++
+    }
+    return count === topics.length
+      ? items
+      : new EncodedItems(count, join(runs, bytes, bytes, length))
+  }
+
+  #keep(asked: TopicsAsked): Kept {
+    const key = `${asked.version} ${asked.surroundings}`
+    const before = this.#kept.get(key)
+    if (before?.image === asked.image) return before
+    const now = encode(asked, before ?? NOTHING)
+    this.#kept.delete(key)
+    this.#kept.set(key, now)
+    if (this.#kept.size > MOST_KEPT) this.#kept.delete(this.#kept.keys().next().value!)
+    return now
+  }
+}
+
+const NOTHING = { topics: [], ends: [], bytes: Buffer.alloc(0) } as const
+
+/** Neighbours in one source of bytes. */
+interface Run {
+  readonly isOld: boolean
+  readonly from: number
+  to: number
+}
+
+function encode(
+  { image, version, describe }: TopicsAsked,
+  before: Pick<Kept, 'topics' | 'ends' | 'bytes'>,
+): Kept {
+  const topics = Array.from(image.topicsByName.values())
+  const write = writer(MetadataTopic, version)
+  const fresh = new Writer(4096)
+  const search = new Search(before.topics)
+  const ends: number[] = []
+  const runs: Run[] = []
+  let bytes = 0
+  for (const topic of topics) {
+    const old = search.find(topic)
+    const from = old >= 0 ? (before.ends[old - 1] ?? 0) : fresh.byteLength()
+    if (old < 0) write(fresh, describe(topic))
+    const to = old >= 0 ? before.ends[old]! : fresh.byteLength()
+    extend(runs, { isOld: old >= 0, from, to })
+    bytes += to - from
+    ends.push(bytes)
+  }
+  const joined = join(runs, before.bytes, fresh.toBuffer(), bytes)
+  return { image, topics, ends, bytes: joined, items: new EncodedItems(topics.length, joined) }
+}
+
+function extend(runs: Run[], next: Run): void {
+  const last = runs[runs.length - 1]
+  if (last !== undefined && last.isOld === next.isOld && last.to === next.from) last.to = next.to
+  else runs.push(next)
+}
+
+function join(runs: readonly Run[], old: Buffer, fresh: Buffer, bytes: number): Buffer {
+  const joined = Buffer.allocUnsafeSlow(bytes)
+  let at = 0
+  for (const { isOld, from, to } of runs) at += (isOld ? old : fresh).copy(joined, at, from, to)
+  return joined
+}
+
+/** Finds the topics of an image among those of an earlier one. Both are in nearly one order: new
+ * topics come last, others keep their places. Where that is not so, some are not found. */
+class Search {
+  readonly #topics: readonly TopicImage[]
+  #next = 0
+  /** Steps that may still be made in vain: so all of it takes no more than twice its length. */
+  #patience: number
+
+  constructor(topics: readonly TopicImage[]) {
+    this.#topics = topics
+    this.#patience = topics.length
+  }
+
+  /** The place of this very topic, or -1. */
+  find(topic: TopicImage): number {
+    const topics = this.#topics
+    if (topics[this.#next] === topic) return this.#next++
+    // It has changed in its place.
+    if (topics[this.#next]?.id === topic.id) {
+      this.#next++
+      return -1
+    }
+    for (let i = this.#next + 1; i < topics.length && this.#patience > 0; i++, this.#patience--) {
+      if (topics[i] !== topic) continue
+      this.#next = i + 1
+      return i
+    }
+    return -1
+  }
+}

@@ -1,0 +1,45 @@
+// The offset at which a partition's next record will lie, asked of its leader: this broker or
+// another.
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Node } from './node.ts'
+
+export interface LatestOffset {
+  readonly errorCode: number
+  readonly offset: number
+}
+
+const LATEST = -1
+
+/** `found` is called once, possibly before this returns. */
+export function latestOffset(
+  node: Node,
+  topic: string,
+  index: number,
+  found: (latest: LatestOffset) => void,
+): void {
+  const failed = (errorCode: number): void => found({ errorCode, offset: -1 })
+  const image = node.metadata.image().topicsByName.get(topic)?.partitions[index]
+  if (image === undefined) return failed(errors.UNKNOWN_TOPIC_OR_PARTITION)
+  if (image.leader < 0) return failed(errors.LEADER_NOT_AVAILABLE)
+  if (image.leader === node.id) {
+    const partition = node.partitions.get(topic, index)
+    if (partition === undefined) return failed(node.partitions.absence(topic, index))
+    const errorCode = partition.check(-1)
+    return errorCode === errors.NONE
+      ? found({ errorCode, offset: partition.highWatermark })
+      : failed(errorCode)
+  }
+  const asked = { partitionIndex: index, currentLeaderEpoch: -1, timestamp: LATEST }
+  const draft = () => ({
+    replicaId: -1,
+    isolationLevel: 0,
+    topics: [{ name: topic, partitions: [asked] }],
+  })
+  const to = { brokerId: image.leader, purpose: 'offsets' }
+  node.brokers.call(to, { api: ListOffsets, draft }, (result) => {
+    const reply = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
+    if (reply === undefined) failed(errors.NETWORK_EXCEPTION)
+    else found(reply)
+  })
+}

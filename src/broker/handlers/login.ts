@@ -1,0 +1,72 @@
+// What the two requests of a login share, and logins without requests: bare tokens.
+import { errors } from '../../../protocol/errors.ts'
+import type { Connection, Started } from '../../net/connection.ts'
+import type { ReplySlot } from '../../net/reply-slot.ts'
+import type { Handler, Later, RequestContext } from './handler.ts'
+import type { Node } from './node.ts'
+import { wholeRefusal } from './whole-refusal.ts'
+
+/** A larger request within a login gets no reply. That has an element for each one of the request,
+ * so anybody could hold up the node for seconds. */
+export const MOST_REFUSED_BYTES = 8 * 1024
+
+/** Refuses a login: the reply leaves after connection.failed.authentication.delay.ms, so that
+ * nobody can try passwords quickly, and the connection closes behind it. */
+export function stopLater<Reply>(
+  { node, connection }: RequestContext<Reply>,
+  reply: Reply,
+  later: Later<Reply>,
+): Later<Reply> {
+  afterDelay(node, () => {
+    later.answer(reply)
+    connection.stop()
+  })
+  return later
+}
+
+/** Stands in for the handler of a request that came within a login: some clients take the challenge
+ * that refuses their token for a success, and learn only from this reply that they are not in. */
+export function withinLogin({ api, min, max }: Handler): Handler {
+  const serve: Handler['serve'] = (context, request) => {
+    const { node, connection, version } = context
+    const reason = `${api.name} came within its login`
+    connection.session!.fail(reason)
+    const later = context.later()
+    if ((request as { readonly acks?: number }).acks === 0) {
+      afterDelay(node, () => later.close(reason))
+      return later
+    }
+    const errorMessage = `This client has not finished its login, so ${api.name} is not served.`
+    const why = { errorCode: errors.ILLEGAL_SASL_STATE, errorMessage }
+    return stopLater(context, wholeRefusal(api, version, request, why), later)
+  }
+  return { api, min, max, orderIsFixed: false, serve }
+}
+
+/** One bare token (SaslHandshake version 0): it is answered with a bare token, or not at all. */
+export function takeBareToken(node: Node, slot: ReplySlot<Connection>, token: Uint8Array): Started {
+  const { connection } = slot
+  let isAnswered = false
+  connection.session!.authenticate(Uint8Array.from(token), (outcome) => {
+    isAnswered = true
+    if (outcome.kind === 'refused') {
+      isAnswered = false
+      afterDelay(node, () => slot.closeConnection(outcome.message))
+      return
+    }
+    const frame = Buffer.alloc(4 + outcome.token.length)
+    frame.writeInt32BE(outcome.token.length)
+    frame.set(outcome.token, 4)
+    slot.fill([frame])
+    node.turn.schedule()
+  })
+  return isAnswered ? 'answered' : 'pending'
+}
+
+function afterDelay({ clock, deadlines, config, turn }: Node, run: () => void): void {
+  const delayMs = config.get('connection.failed.authentication.delay.ms')
+  deadlines.set(clock.monotonic() + delayMs, () => {
+    run()
+    turn.schedule()
+  })
+}

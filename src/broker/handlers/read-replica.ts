@@ -1,0 +1,20 @@
+// From which replica a consumer reads (KIP-392): with Apache Kafka's RackAwareReplicaSelector the
+// leader sends a consumer to a follower in its rack, if one is in sync and has the offset.
+import { selectsByRack } from '../../config/load.ts'
+import type { Partition } from '../partition/partition.ts'
+import { nodeEndpoint } from './endpoints.ts'
+import type { RequestContext } from './handler.ts'
+
+/** The follower to which the leader sends the consumer; undefined where the leader serves it. */
+export function nearestFollower(
+  context: RequestContext<unknown>,
+  partition: Partition,
+  { rackId, offset }: { readonly rackId: string; readonly offset: number },
+): number | undefined {
+  const { node } = context
+  if (partition.replicas === undefined) return undefined
+  if (!selectsByRack(node.config.get('replica.selector.class'))) return undefined
+  const rackOf = (id: number): string | null => nodeEndpoint(context, id)?.rack ?? null
+  if (rackOf(node.id) === rackId) return undefined
+  return partition.replicas.mostCompleteWith(offset, (id) => rackOf(id) === rackId)
+}

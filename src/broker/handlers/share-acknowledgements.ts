@@ -1,0 +1,108 @@
+// The acknowledgements in ShareFetch and ShareAcknowledge: checks who sends them and their form,
+// and passes them to the share partitions.
+import { gather, type Question } from '../../../base/gather.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { PersisterError } from '../share/persister.ts'
+import { ACKNOWLEDGE, type Acknowledgement } from '../share/share-partition.ts'
+import type { RequestContext } from './handler.ts'
+import { may } from './rights.ts'
+import { isMemberId, servesShareGroups } from './share-groups.ts'
+
+export interface AcknowledgedPartition extends PersisterError {
+  readonly topicId: Uuid
+  readonly partitionIndex: number
+}
+
+interface AskedPartition {
+  readonly partitionIndex: number
+  readonly acknowledgementBatches: readonly Acknowledgement[]
+}
+
+export interface ShareCall {
+  readonly groupId: string | null
+  readonly memberId: string | null
+  readonly isRenewAck: boolean
+  readonly topics: readonly {
+    readonly topicId: Uuid
+    readonly partitions: readonly AskedPartition[]
+  }[]
+}
+
+/** NONE, or why nothing of the request is served. */
+export function refusedShareCall(context: RequestContext<never>, request: ShareCall): number {
+  const { groupId, memberId } = request
+  if (!servesShareGroups(context.node)) return errors.UNSUPPORTED_VERSION
+  if (groupId === null) return errors.INVALID_REQUEST
+  if (!may(context, 'READ', 'GROUP', groupId)) return errors.GROUP_AUTHORIZATION_FAILED
+  return isMemberId(memberId) ? errors.NONE : errors.INVALID_REQUEST
+}
+
+/** `done` is called once, possibly before this returns, when the outcomes are written. */
+export function acknowledgeRecords(
+  context: RequestContext<never>,
+  request: ShareCall,
+  done: (outcomes: readonly AcknowledgedPartition[]) => void,
+): void {
+  const refused: AcknowledgedPartition[] = []
+  const silent: AcknowledgedPartition[] = []
+  const questions: Question<AcknowledgedPartition>[] = []
+  for (const { topicId, partitions } of request.topics) {
+    for (const partition of partitions) {
+      const { partitionIndex, acknowledgementBatches: said } = partition
+      const outcome = (error: PersisterError | null): AcknowledgedPartition => {
+        return { topicId, partitionIndex, ...(error ?? ACCEPTED) }
+      }
+      const errorCode = refusal(context, request, { topicId, partition })
+      if (errorCode !== errors.NONE) refused.push(outcome({ errorCode, errorMessage: null }))
+      else if (said.length === 0) silent.push(outcome(null))
+      else {
+        questions.push((answered) => {
+          const leader = context.node.shares.find(request.groupId!, topicId, partitionIndex)
+          if (leader === undefined) answered(outcome(UNKNOWN))
+          else leader.acknowledge(request.memberId!, said, (error) => answered(outcome(error)))
+        })
+      }
+    }
+  }
+  // As Apache Kafka: who said nothing is answered only beside others.
+  if (questions.length === 0) return done(refused)
+  gather(questions, (answers) => done([...answers, ...refused, ...silent]))
+}
+
+const ACCEPTED = { errorCode: errors.NONE, errorMessage: null }
+const UNKNOWN = { errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: null }
+
+function refusal(
+  context: RequestContext<never>,
+  { isRenewAck }: ShareCall,
+  { topicId, partition }: { readonly topicId: Uuid; readonly partition: AskedPartition },
+): number {
+  const topic = context.node.metadata.image().topicsById.get(topicId)
+  if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
+  const mostType = context.version >= 2 ? ACKNOWLEDGE.renew : ACKNOWLEDGE.reject
+  if (!isSound(partition.acknowledgementBatches, { mostType, isRenewAck })) {
+    return errors.INVALID_REQUEST
+  }
+  if (!may(context, 'READ', 'TOPIC', topic.name)) return errors.TOPIC_AUTHORIZATION_FAILED
+  if (topic.partitions[partition.partitionIndex] === undefined) {
+    return errors.UNKNOWN_TOPIC_OR_PARTITION
+  }
+  return errors.NONE
+}
+
+/** The spans rise, and each has one type, or one for each offset. */
+function isSound(
+  said: readonly Acknowledgement[],
+  { mostType, isRenewAck }: { readonly mostType: number; readonly isRenewAck: boolean },
+): boolean {
+  let before = -1
+  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of said) {
+    if (firstOffset > lastOffset || firstOffset < before || types.length === 0) return false
+    if (types.length > 1 && types.length !== lastOffset - firstOffset + 1) return false
+    if (types.some((type) => type < 0 || type > mostType)) return false
+    if (types.includes(ACKNOWLEDGE.renew) && !isRenewAck) return false
+    before = lastOffset
+  }
+  return true
+}

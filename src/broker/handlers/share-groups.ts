@@ -1,0 +1,89 @@
+// The way between a group's coordinator and the share coordinator, which keeps the states of its
+// partitions (KIP-932): one names what is to be made or deleted, the other does it, and the first
+// one is told.
+import { gather } from '../../../base/gather.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { SHARE_VERSION } from '../controller/features.ts'
+import type { Caller } from '../coordinator/group/messages.ts'
+import type { PartitionsOfTopic, StatesToMake } from '../coordinator/group/share/messages.ts'
+import type { Node } from './node.ts'
+
+export function servesShareGroups({ metadata }: Pick<Node, 'metadata'>): boolean {
+  return (metadata.image().features.get(SHARE_VERSION) ?? 0) > 0
+}
+
+/** As long as a UUID in its text of 36 characters. */
+const MOST_MEMBER_ID = 36
+
+export function isMemberId(text: string | null): boolean {
+  return text !== null && text !== '' && text.length <= MOST_MEMBER_ID
+}
+
+export interface StateResult {
+  readonly topicId: string
+  readonly partition: number
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+/** `done` is called when the coordinator of the group knows of it, too. */
+export function makeStates(
+  node: Node,
+  asked: { readonly caller: Caller; readonly groupId: string; readonly toMake: StatesToMake },
+  done: (results: readonly StateResult[]) => void = () => undefined,
+): void {
+  const { caller, groupId, toMake } = asked
+  if (toMake.length === 0) return done([])
+  gather<StateResult>(
+    toMake.flatMap(({ topicId, partitions }) =>
+      partitions.map((request) => (made) => {
+        const { partition } = request
+        const of = { groupId, topicId, partition }
+        node.sharePersister.call('initialize', of, request, (reply) => made({ ...reply, topicId }))
+      }),
+    ),
+    (results) => {
+      const request = {
+        groupId,
+        made: byTopic(results.filter(isWell)),
+        failed: byTopic(results.filter((result) => !isWell(result))),
+      }
+      node.groups.ask('share-states-made', groupId, { caller, request }, () => done(results))
+    },
+  )
+}
+
+export function deleteStates(
+  node: Node,
+  {
+    groupId,
+    toDelete,
+  }: { readonly groupId: string; readonly toDelete: readonly PartitionsOfTopic[] },
+  done: (results: readonly StateResult[]) => void,
+): void {
+  gather<StateResult>(
+    toDelete.flatMap(({ topicId, partitions }) =>
+      partitions.map((partition) => (deleted) => {
+        const of = { groupId, topicId, partition }
+        node.sharePersister.call('delete', of, { partition }, (reply) =>
+          deleted({ ...reply, topicId }),
+        )
+      }),
+    ),
+    done,
+  )
+}
+
+export function isWell({ errorCode }: StateResult): boolean {
+  return errorCode === errors.NONE
+}
+
+function byTopic(results: readonly StateResult[]): PartitionsOfTopic[] {
+  const topics = new Map<string, number[]>()
+  for (const { topicId, partition } of results) {
+    const partitions = topics.get(topicId)
+    if (partitions === undefined) topics.set(topicId, [partition])
+    else partitions.push(partition)
+  }
+  return Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions }))
+}

@@ -1,0 +1,315 @@
+// The reading half of a ShareFetch: looks for records that the member may have, waits for them, and
+// acquires them in the moment in which they leave.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RecordParts } from '../../../protocol/wire/part.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { Isolation, Partition } from '../partition/partition.ts'
+import type { AcquiredRecords } from '../share/acquisition.ts'
+import { batchesIn, partsBetween, type SentBatch } from '../share/log-batches.ts'
+import type { ShareLeader, ShareWaiter } from '../share/share-leader.ts'
+import type { SessionPartition } from '../share/share-sessions.ts'
+import type { Parked } from './node.ts'
+import type { RequestContext } from './handler.ts'
+import { may } from './rights.ts'
+
+export interface ShareReadRequest {
+  readonly groupId: string
+  readonly memberId: string
+  readonly maxWaitMs: number
+  readonly minBytes: number
+  readonly maxBytes: number
+  readonly maxRecords: number
+  readonly batchSize: number
+  /** 0 whole batches, 1 a number of records. */
+  readonly shareAcquireMode: number
+  readonly partitions: readonly SessionPartition[]
+}
+
+export interface SharedPartition {
+  readonly session: SessionPartition
+  readonly topicId: Uuid
+  readonly partitionIndex: number
+  readonly errorCode: number
+  readonly records: Uint8Array | RecordParts
+  readonly acquiredRecords: readonly AcquiredRecords[]
+  /** The records were sent. */
+  release(): void
+  /** They were not, and others may have them. */
+  takeBack(): void
+}
+
+/** Records that may be acquired. */
+interface Found {
+  readonly session: SessionPartition
+  readonly partition: Partition
+  readonly leader: ShareLeader
+  readonly fetchOffset: number
+  readonly records: LogSlice
+  readonly goesOn: boolean
+}
+
+interface Look {
+  readonly refused: readonly SharedPartition[]
+  readonly found: readonly Found[]
+  /** Members may have more of their records, and there are none. */
+  readonly idle: readonly SharedPartition[]
+  /** Members of the group may have more records of some partition. */
+  readonly isOpen: boolean
+}
+
+export class ShareRead implements ShareWaiter, Parked {
+  readonly #context: RequestContext<never>
+  readonly #request: ShareReadRequest
+  readonly #done: (read: readonly SharedPartition[]) => void
+  readonly #mostBytes: number
+  readonly #isolation: Isolation
+  /** Kept for the whole request, so that it is told why one has failed. */
+  readonly #leaders = new Map<SessionPartition, ShareLeader>()
+  #isOver = false
+  #lookScheduled = false
+  #cancelTimeout: () => void = () => undefined
+
+  /** `done` is called once, possibly by `start`. */
+  constructor(
+    context: RequestContext<never>,
+    request: ShareReadRequest,
+    done: (read: readonly SharedPartition[]) => void,
+  ) {
+    this.#context = context
+    this.#request = request
+    this.#done = done
+    const { node, meter } = context
+    this.#mostBytes = Math.min(
+      request.maxBytes,
+      node.limits.fetchMaxBytes,
+      meter?.mostFetched() ?? Infinity,
+    )
+    const level = node.groupConfig(request.groupId)['share.isolation.level']
+    this.#isolation = level === 'read_committed' ? level : 'read_uncommitted'
+  }
+
+  start(): void {
+    const { maxWaitMs, maxRecords } = this.#request
+    const isEmpty = this.#request.partitions.length === 0 || maxRecords <= 0 || this.#mostBytes <= 0
+    if (isEmpty) return this.#end([])
+    this.#look(maxWaitMs <= 0)
+    if (this.#isOver) return
+    const { clock, deadlines, parked } = this.#context.node
+    const timeout = deadlines.set(clock.monotonic() + maxWaitMs, () => this.stop())
+    this.#cancelTimeout = () => deadlines.cancel(timeout)
+    parked.add(this)
+  }
+
+  /** Nobody is there any more to get records. */
+  abandon(): void {
+    this.#end([])
+  }
+
+  /** Look again, once, when this turn's writes are all done. */
+  readable(): void {
+    if (this.#lookScheduled || this.#isOver) return
+    this.#lookScheduled = true
+    this.#context.node.turn.afterWrites(() => {
+      this.#lookScheduled = false
+      if (!this.#isOver) this.#look(false)
+    })
+  }
+
+  /** The time is over, or the node stops: answer with what there is. */
+  stop(): void {
+    if (!this.#isOver) this.#look(true)
+  }
+
+  #end(read: readonly SharedPartition[]): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#cancelTimeout()
+    for (const leader of this.#leaders.values()) leader.forget(this)
+    this.#context.node.parked.delete(this)
+    this.#done(read)
+  }
+
+  #look(isLast: boolean): void {
+    try {
+      this.#lookAll(isLast)
+    } catch (error) {
+      this.#context.node.unexpected(error)
+      this.#end([])
+    }
+  }
+
+  #lookAll(isLast: boolean): void {
+    const look = this.#find()
+    const { refused, found, idle } = look
+    const isRefused = refused.length === this.#request.partitions.length
+    if (!isLast && !isRefused && !this.#isEnough(look)) {
+      for (const { records } of found) records.release()
+      return
+    }
+    const taken = this.#take(found)
+    const isNothing = taken.every(({ acquiredRecords }) => acquiredRecords.length === 0)
+    // What was read is of aborted transactions, or others have it: the next look begins behind it.
+    if (isNothing && found.length > 0 && !isLast) return this.readable()
+    this.#end([...taken, ...idle, ...refused])
+  }
+
+  #find(): Look {
+    const refused: SharedPartition[] = []
+    const open: Omit<Found, 'records' | 'goesOn'>[] = []
+    for (const session of this.#request.partitions) {
+      const led = this.#leaderOf(session)
+      if (typeof led === 'number') {
+        refused.push(withoutRecords(session, led))
+        continue
+      }
+      const { records } = led.leader
+      // Its state is still on its way, or members have as many records as they may.
+      if (records === undefined || !records.canAcquire()) continue
+      open.push({ session, ...led, fetchOffset: records.nextFetchOffset() })
+    }
+    const found: Found[] = []
+    const idle: SharedPartition[] = []
+    // The same share for each, so that a full partition does not starve the others.
+    const maxBytes = Math.max(1, Math.floor(this.#mostBytes / Math.max(1, open.length)))
+    for (const one of open) {
+      const read = this.#readOne(one, maxBytes, found.length === 0)
+      if (typeof read === 'number') refused.push(withoutRecords(one.session, read))
+      else if (read === undefined) idle.push(withoutRecords(one.session, errors.NONE))
+      else found.push(read)
+    }
+    return { refused, found, idle, isOpen: open.length > 0 }
+  }
+
+  /** Who leads this partition of the group here, or the error code that is the answer. */
+  #leaderOf(
+    session: SessionPartition,
+  ): { readonly partition: Partition; readonly leader: ShareLeader } | number {
+    const { node } = this.#context
+    const { topicId, index } = session
+    const topic = node.metadata.image().topicsById.get(topicId)
+    if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
+    if (!may(this.#context, 'READ', 'TOPIC', topic.name)) return errors.TOPIC_AUTHORIZATION_FAILED
+    if (topic.partitions[index] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
+    const partition = node.partitions.get(topic.name, index, topicId)
+    if (partition === undefined) return node.partitions.absence(topic.name, index)
+    const refusal = partition.check(-1)
+    if (refusal !== errors.NONE) return refusal
+    let leader = this.#leaders.get(session)
+    if (leader === undefined) {
+      leader = node.shares.open(this.#request.groupId, partition)
+      this.#leaders.set(session, leader)
+      leader.await(this)
+    }
+    return leader.failure === null ? { partition, leader } : leader.failure.errorCode
+  }
+
+  /** undefined where there are no records. */
+  #readOne(
+    one: Omit<Found, 'records' | 'goesOn'>,
+    maxBytes: number,
+    minOneMessage: boolean,
+  ): Found | number | undefined {
+    const { partition, leader } = one
+    const isolation = this.#isolation
+    let { fetchOffset } = one
+    if (fetchOffset < partition.log.logStartOffset) {
+      leader.logStartMoved(partition.log.logStartOffset)
+      fetchOffset = leader.records?.nextFetchOffset() ?? fetchOffset
+    }
+    const read = partition.read({ offset: fetchOffset, maxBytes, minOneMessage, isolation })
+    // Behind the end of a log that lost records in an unclean election: they will come again.
+    if (read.errorCode === errors.OFFSET_OUT_OF_RANGE) return undefined
+    if (read.errorCode !== errors.NONE) return read.errorCode
+    const { records } = read
+    if (records === null || records.byteLength === 0) {
+      records?.release()
+      return undefined
+    }
+    const goesOn = partition.goesOnBehindSegment(fetchOffset, isolation)
+    return { ...one, fetchOffset, records, goesOn }
+  }
+
+  #isEnough({ found, isOpen }: Look): boolean {
+    if (found.some(({ goesOn }) => goesOn)) return true
+    const bytes = found.reduce((sum, { records }) => sum + records.byteLength, 0)
+    return isOpen && bytes >= Math.min(this.#request.minBytes, this.#mostBytes)
+  }
+
+  #take(found: readonly Found[]): SharedPartition[] {
+    let left = this.#request.maxRecords
+    return found.map((one) => {
+      const taken = this.#takeFrom(one, left)
+      for (const range of taken.acquiredRecords) left -= range.lastOffset - range.firstOffset + 1
+      return taken
+    })
+  }
+
+  #takeFrom(
+    { session, partition, leader, fetchOffset, records }: Found,
+    maxRecords: number,
+  ): SharedPartition {
+    const { memberId, batchSize, shareAcquireMode } = this.#request
+    const until = Math.max(leader.records?.endOffset ?? 0, fetchOffset) + maxRecords
+    const batches = partition.reading<SentBatch[] | number>(
+      () => batchesIn(records, until, this.#abortedIn(partition, fetchOffset)),
+      (errorCode) => errorCode,
+    )
+    if (typeof batches === 'number' || maxRecords <= 0) {
+      records.release()
+      return withoutRecords(session, typeof batches === 'number' ? batches : errors.NONE)
+    }
+    const mode = shareAcquireMode === 1 ? 'record_limit' : 'batch_optimized'
+    const acquiredRecords = leader.acquire({
+      memberId,
+      mode,
+      batchSize,
+      maxRecords,
+      fetchOffset,
+      batches,
+    })
+    const first = acquiredRecords[0]?.firstOffset ?? 0
+    const last = acquiredRecords.at(-1)?.lastOffset ?? -1
+    const sent = batches.filter((one) => one.lastOffset >= first && one.baseOffset <= last)
+    if (sent.length === 0) {
+      records.release()
+      return withoutRecords(session, errors.NONE)
+    }
+    const parts = partsBetween(records, sent[0]!, sent.at(-1)!)
+    const traffic = this.#context.node.telemetry?.trafficOf(partition.topic)
+    if (traffic !== undefined) {
+      traffic.fetched++
+      traffic.bytesOut += parts.byteLength
+    }
+    return {
+      ...withoutRecords(session, errors.NONE),
+      records: parts,
+      acquiredRecords,
+      release: () => records.release(),
+      takeBack() {
+        records.release()
+        leader.takeBack(memberId, acquiredRecords)
+      },
+    }
+  }
+
+  #abortedIn(partition: Partition, fetchOffset: number) {
+    if (this.#isolation !== 'read_committed') return []
+    return partition.log.abortedTxns(fetchOffset, partition.lastStableOffset)
+  }
+}
+
+const EMPTY = new Uint8Array(0)
+
+function withoutRecords(session: SessionPartition, errorCode: number): SharedPartition {
+  return {
+    session,
+    topicId: session.topicId,
+    partitionIndex: session.index,
+    errorCode,
+    records: EMPTY,
+    acquiredRecords: [],
+    release: () => undefined,
+    takeBack: () => undefined,
+  }
+}

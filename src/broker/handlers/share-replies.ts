@@ -1,0 +1,61 @@
+// What the answers of ShareFetch and ShareAcknowledge have in common.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { type BrokerEndpoint, nodeEndpoint } from './endpoints.ts'
+import type { RequestContext } from './handler.ts'
+
+/** For how long a member may keep what it acquires now. */
+export function lockDurationOf({ node }: RequestContext<never>, groupId: string): number {
+  return node.groupConfig(groupId)['share.record.lock.duration.ms']
+}
+
+/** One entry for each topic, in the order in which they come. */
+export function byTopic<Partition>(
+  partitions: readonly { readonly topicId: Uuid; readonly partition: Partition }[],
+): { readonly topicId: Uuid; readonly partitions: Partition[] }[] {
+  const topics = new Map<Uuid, Partition[]>()
+  for (const { topicId, partition } of partitions) {
+    const known = topics.get(topicId)
+    if (known === undefined) topics.set(topicId, [partition])
+    else known.push(partition)
+  }
+  return Array.from(topics, ([topicId, found]) => ({ topicId, partitions: found }))
+}
+
+interface Outcome {
+  readonly topicId: Uuid
+  readonly partitionIndex: number
+  readonly errorCode: number
+}
+
+interface Leader {
+  readonly leaderId: number
+  readonly leaderEpoch: number
+}
+
+const NO_LEADER: Leader = { leaderId: 0, leaderEpoch: 0 }
+
+const SENT_AWAY: ReadonlySet<number> = new Set([
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.FENCED_LEADER_EPOCH,
+])
+
+/** Clients that are sent away are told where to (KIP-951). */
+export function leadersOf(
+  context: RequestContext<never>,
+  outcomes: readonly Outcome[],
+): {
+  readonly leaderOf: (outcome: Outcome) => Leader
+  readonly nodeEndpoints: readonly BrokerEndpoint[]
+} {
+  const leaderOf = ({ topicId, partitionIndex, errorCode }: Outcome): Leader => {
+    if (!SENT_AWAY.has(errorCode)) return NO_LEADER
+    const topic = context.node.metadata.image().topicsById.get(topicId)
+    const partition = topic?.partitions[partitionIndex]
+    if (partition === undefined) return NO_LEADER
+    return { leaderId: partition.leader, leaderEpoch: partition.leaderEpoch }
+  }
+  const sentAway = outcomes.filter(({ errorCode }) => SENT_AWAY.has(errorCode))
+  const ids = new Set(sentAway.map((outcome) => leaderOf(outcome).leaderId))
+  return { leaderOf, nodeEndpoints: [...ids].flatMap((id) => nodeEndpoint(context, id) ?? []) }
+}

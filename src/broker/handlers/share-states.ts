@@ -1,0 +1,63 @@
+// The requests between the leaders of partitions, group coordinators and share coordinators
+// (KIP-932): each names share partitions, and each of those is a question of its own.
+import { gather } from '../../../base/gather.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { refusal, type ShareCallKind, type ShareExchange } from '../coordinator/share/messages.ts'
+import type { Later, RequestContext } from './handler.ts'
+import { isNode } from './rights.ts'
+
+interface Asked<Kind extends ShareCallKind> {
+  readonly groupId: string
+  readonly topics: readonly {
+    readonly topicId: Uuid
+    readonly partitions: readonly ShareExchange[Kind]['request'][]
+  }[]
+}
+
+interface Result<Kind extends ShareCallKind> {
+  readonly topicId: Uuid
+  readonly partitions: readonly ShareExchange[Kind]['reply'][]
+}
+
+interface Reply<Kind extends ShareCallKind> {
+  readonly results: readonly Result<Kind>[]
+}
+
+const REFUSED = {
+  errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
+  errorMessage: 'Cluster authorization failed.',
+}
+
+export function askShareStates<Kind extends ShareCallKind>(kind: Kind) {
+  return (
+    context: RequestContext<Reply<Kind>>,
+    { groupId, topics }: Asked<Kind>,
+  ): Reply<Kind> | Later<Reply<Kind>> => {
+    if (!isNode(context)) {
+      const results = topics.map(({ topicId, partitions }) => ({
+        topicId,
+        partitions: partitions.map(({ partition }) => refusal(kind, partition, REFUSED)),
+      }))
+      return { results }
+    }
+    // Apache Kafka answers such a request with nothing at all.
+    const isEmpty = groupId === '' || topics.some(({ partitions }) => partitions.length === 0)
+    if (isEmpty) return { results: [] }
+    const later = context.later()
+    const { shareStates } = context.node
+    gather<Result<Kind>>(
+      topics.map(({ topicId, partitions }) => (done) => {
+        gather<ShareExchange[Kind]['reply']>(
+          partitions.map((request) => (answered) => {
+            const of = { groupId, topicId, partition: request.partition }
+            shareStates.ask(kind, of, request, answered)
+          }),
+          (replies) => done({ topicId, partitions: replies }),
+        )
+      }),
+      (results) => later.answer({ results }),
+    )
+    return later
+  }
+}

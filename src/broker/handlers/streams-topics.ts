@@ -1,0 +1,123 @@
+// Internal topics of streams groups: the broker makes them when a member that may create topics
+// asks for its tasks. What went wrong is told with the next heartbeats.
+import { errors } from '../../../protocol/errors.ts'
+import type { Answer, Asker } from '../controller/active-controller.ts'
+import type { ReplyTo } from '../controller/controller.ts'
+import { STREAMS_VERSION } from '../controller/features.ts'
+import type { StreamsHeartbeatResponse } from '../coordinator/group/messages.ts'
+import type { NewTopic } from '../coordinator/group/streams/internal-topics.ts'
+import { type GroupStatus, STATUS, status } from '../coordinator/group/streams/status.ts'
+import { creatorOf } from './ask-controller.ts'
+import type { RequestContext } from './handler.ts'
+import type { Node } from './node.ts'
+import { hasOnCluster, splitTopics } from './rights.ts'
+
+export function servesStreamsGroups({ config, metadata }: Node): boolean {
+  const isOn = config.get('group.coordinator.rebalance.protocols').includes('streams')
+  return isOn && (metadata.image().features.get(STREAMS_VERSION) ?? 0) > 0
+}
+
+/** Returns the status of the answer, with what is known of the topics. */
+export function createStreamsTopics(
+  context: RequestContext<never>,
+  topics: readonly NewTopic[],
+  { status: told, heartbeatIntervalMs = 0 }: Partial<StreamsHeartbeatResponse>,
+): readonly GroupStatus[] {
+  if (topics.length === 0) return told ?? []
+  const { node } = context
+  const refused = hasOnCluster(context, 'CREATE')
+    ? []
+    : splitTopics(context, 'CREATE', topics, ({ name }) => name).refused
+  if (refused.length > 0) {
+    const names = refused.map(({ name }) => name).join(', ')
+    return withDetail(told, `not authorized to create ${names}`)
+  }
+  const creation = creationOf(node)
+  creation.start(topics, 2 * heartbeatIntervalMs, creatorOf(context))
+  const failures = creation.failures(topics)
+  return failures.length === 0 ? (told ?? []) : withDetail(told, failures.join('; '))
+}
+
+function withDetail(
+  told: readonly GroupStatus[] | null | undefined,
+  detail: string,
+): readonly GroupStatus[] {
+  return (told ?? []).map((one) =>
+    one.statusCode === STATUS.MISSING_INTERNAL_TOPICS
+      ? status(one.statusCode, `${one.statusDetail}; ${detail}.`)
+      : one,
+  )
+}
+
+const creations = new WeakMap<Node, TopicCreation>()
+
+function creationOf(node: Node): TopicCreation {
+  const known = creations.get(node) ?? new TopicCreation(node)
+  creations.set(node, known)
+  return known
+}
+
+/** Topics whose failures are remembered at the same time. */
+const MAX_FAILURES = 1000
+
+/** Every member asks for the same topics with each heartbeat: they are made once, and a failure is
+ * not repeated at once. */
+class TopicCreation {
+  readonly #node: Node
+  readonly #running = new Set<string>()
+  /** By topic, oldest first. */
+  readonly #failures = new Map<string, { readonly sentence: string; readonly until: number }>()
+
+  constructor(node: Node) {
+    this.#node = node
+  }
+
+  start(topics: readonly NewTopic[], pauseMs: number, by: Asker): void {
+    const { config, metadata, clock } = this.#node
+    const now = clock.monotonic()
+    const wanted = topics.filter(({ name }) => {
+      const failure = this.#failures.get(name)
+      return !this.#running.has(name) && (failure === undefined || failure.until <= now)
+    })
+    if (wanted.length === 0) return
+    for (const { name } of wanted) {
+      this.#running.add(name)
+      this.#failures.delete(name)
+    }
+    const timeoutMs = config.get('request.timeout.ms')
+    const request = { topics: wanted, timeoutMs, validateOnly: false }
+    const answered: Answer<ReplyTo<'createTopics'>> = (reply) => {
+      const until = clock.monotonic() + pauseMs
+      const failed = (name: string, sentence: string): void => this.#failed(name, sentence, until)
+      if ('refused' in reply) {
+        for (const { name } of wanted) failed(name, `the controller refused (${reply.refused})`)
+      } else {
+        for (const { name, errorCode, errorMessage } of reply.topics) {
+          const isThere = errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS
+          if (!isThere) failed(name, errorMessage ?? `error ${errorCode}`)
+        }
+      }
+      for (const { name } of wanted) this.#running.delete(name)
+    }
+    metadata.call('createTopics', request, answered, by)
+  }
+
+  /** At most three sentences, so that the answer stays short. */
+  failures(topics: readonly NewTopic[]): string[] {
+    const now = this.#node.clock.monotonic()
+    return topics
+      .flatMap(({ name }) => {
+        const failure = this.#failures.get(name)
+        const isRecent = failure !== undefined && failure.until > now
+        return isRecent ? [`topic ${name} was not created: ${failure.sentence}`] : []
+      })
+      .slice(0, 3)
+  }
+
+  #failed(name: string, sentence: string, until: number): void {
+    this.#failures.set(name, { sentence, until })
+    if (this.#failures.size <= MAX_FAILURES) return
+    const [oldest] = this.#failures.keys()
+    this.#failures.delete(oldest!)
+  }
+}

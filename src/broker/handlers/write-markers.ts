@@ -1,0 +1,66 @@
+// Ends a transaction in partitions that this broker leads: for WriteTxnMarkers, and for this
+// broker's own coordinator. The offsets of groups are ended by the group coordinator, which has to
+// know.
+import { errors } from '../../../protocol/errors.ts'
+import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
+import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-sender.ts'
+import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
+import { gather } from '../../../base/gather.ts'
+import { type AppendNode, appendReplicated } from './append-replicated.ts'
+import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
+import type { Node } from './node.ts'
+
+export type MarkerNode = AppendNode & Pick<Node, 'partitions' | 'groups' | 'verifications'>
+
+/** `done` is called once, when every partition has its marker on enough replicas, or never will. */
+export function writeMarkers(
+  node: MarkerNode,
+  marker: SentMarker,
+  partitions: readonly TopicPartitions[],
+  done: (outcome: MarkerOutcome) => void,
+): void {
+  const places = partitions.flatMap(({ topic, partitions: indexes }) =>
+    indexes.map((index) => ({ topic, index })),
+  )
+  gather<number>(
+    places.map((place) => (written) => writeMarker(node, marker, place, written)),
+    (codes) => {
+      const byPlace = new Map(places.map(({ topic, index }, i) => [`${topic}-${index}`, codes[i]!]))
+      done((topic, index) => byPlace.get(`${topic}-${index}`) ?? errors.NONE)
+    },
+  )
+}
+
+function writeMarker(
+  node: MarkerNode,
+  marker: SentMarker,
+  { topic, index }: { readonly topic: string; readonly index: number },
+  written: (errorCode: number) => void,
+): void {
+  const partition = node.partitions.get(topic, index)
+  if (partition === undefined) return written(errors.UNKNOWN_TOPIC_OR_PARTITION)
+  const unusable = partition.check(-1)
+  if (unusable !== errors.NONE) return written(unusable)
+  const { producerId, producerEpoch } = marker
+  const verdict = partition.log.producers.validateMarker(producerId, producerEpoch, marker)
+  if (verdict.kind === 'error') return written(errors[verdict.error])
+  node.verifications.end(partition, producerId)
+  if (topic === GROUP_METADATA_TOPIC) return endOffsets(node, marker, index, written)
+  const bytes = txnMarkerBatch(marker, node.clock.now())
+  appendReplicated(node, partition, { bytes, origin: 'coordinator' }, written)
+}
+
+/** Transaction coordinators do not know the errors of group coordinators. */
+function endOffsets(
+  { groups }: MarkerNode,
+  marker: SentMarker,
+  partition: number,
+  written: (errorCode: number) => void,
+): void {
+  const question = { caller: OURSELVES, request: marker }
+  groups.askShard('end-transaction', partition, question, ({ errorCode }) =>
+    written(errorCode === errors.NONE ? errorCode : errors.NOT_LEADER_OR_FOLLOWER),
+  )
+}
+
+const OURSELVES = { apiVersion: 0, clientId: '', clientHost: '', connection: -1 }

@@ -1,0 +1,42 @@
+// A broker on this machine: with its disk, or memory in its place, its network, clock and chance.
+import { systemClock } from '../../base/clock.ts'
+import { systemRandom } from '../../base/random.ts'
+import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
+import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
+import {
+  type BrokerOptions,
+  type BrokerParts,
+  type RunningBroker,
+  startBrokerOn,
+} from './broker.ts'
+import { fetchText } from '../net/fetch-text.ts'
+import type { Network } from '../net/network.ts'
+import { tcpNetwork } from '../net/tcp-network.ts'
+
+/** `watch` is told the parts before they start. */
+export function startBroker(
+  options: BrokerOptions,
+  network: Network = tcpNetwork(),
+  watch?: (parts: BrokerParts) => void,
+): Promise<RunningBroker> {
+  const clock = systemClock()
+  const defer = (run: () => void): void => clock.endOfTurn(run)
+  const fs =
+    options.memory === true
+      ? new MemoryFileSystem({ defer, now: () => clock.now() })
+      : nodeFileSystem()
+  return startBrokerOn(
+    {
+      clock,
+      random: systemRandom(),
+      fs,
+      network,
+      configFiles: nodeFileSystem(),
+      fetchText,
+      security: () => import('./assembly/listener-security.ts'),
+      reports: () => import('./assembly/node-report.ts'),
+    },
+    options,
+    watch,
+  )
+}

@@ -1,0 +1,461 @@
+// The leader's append of one batch: checks in Apache Kafka's order, stamps offset, leader epoch and
+// time into the header in place, and gives the bytes to the log. Walks records over one reused
+// cursor; only a batch that must be recompressed is decoded into objects. Refusals are values.
+//
+// Of most batches the accelerator says that they are fine. All others go through the checks here,
+// which alone decide what is wrong.
+import { accelerator, SEEN } from '../../../base/accelerator.ts'
+import {
+  type BatchFault,
+  BatchView,
+  checkProducedBatch,
+  CODEC_MASK,
+  LOG_OVERHEAD,
+  nextBatch,
+  RECORD_BATCH_OVERHEAD,
+} from '../../../protocol/records/batch.ts'
+import { int32At } from '../../../protocol/records/int.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { type Codecs, unfoldsToMore } from '../../../protocol/records/compression/codecs.ts'
+import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
+import { addTimestamp, RecordCursor } from '../../../protocol/records/record.ts'
+import { isHeldWhole, walkPieces } from '../../../protocol/records/record-pieces.ts'
+import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite-pieces.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Log } from '../../../storage/log/log.ts'
+import type { AppendOrigin, Verification } from '../../../storage/producers/producers.ts'
+import type { KeptMemory } from '../../../storage/segment/tail-cache.ts'
+import { RecordChecks, type RecordFaultAt } from './record-checks.ts'
+import type { PartitionSettings } from './settings.ts'
+
+export interface RecordError {
+  readonly batchIndex: number
+  readonly batchIndexErrorMessage: string | null
+}
+
+export interface AppendResult {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+  readonly recordErrors: readonly RecordError[]
+  /** -1 on failure. */
+  readonly baseOffset: number
+  readonly lastOffset: number
+  /** Milliseconds, -1 unless the topic stamps the append time. */
+  readonly logAppendTimeMs: number
+  /** -1 where the failure says nothing of the log. */
+  readonly logStartOffset: number
+}
+
+export interface AppendRequest {
+  readonly bytes: Uint8Array
+  /** Version of the Produce request: zstd needs 7. Coordinators pass the newest. */
+  readonly version: number
+  readonly origin: AppendOrigin
+  /** Of the first write of a transaction. */
+  readonly verification?: Verification | undefined
+  /** Where the bytes were received, when that could be kept. */
+  readonly received?: ReceivedIn
+  /** What `examine` has found in these bytes. */
+  readonly examined?: Examined | undefined
+}
+
+/** What the records of a batch lead to, known before its append. */
+export interface Examined {
+  readonly refusal: AppendResult | undefined
+  readonly maxTimestamp: number
+  readonly rebuild: boolean
+  /** What `rebuild` has led to; the batch takes it with it. */
+  readonly rebuilt?: Uint8Array
+}
+
+export interface ReceivedIn {
+  /** Lets the log have the memory of which `batch` is a view; undefined when others need it too, or
+   * it is much larger. */
+  keepMemory(batch: Uint8Array): KeptMemory | undefined
+}
+
+export interface AppendTarget {
+  readonly log: Log
+  readonly leaderEpoch: number
+  readonly settings: PartitionSettings
+  readonly codecs: Codecs
+  /** Wall time, milliseconds. */
+  now(): number
+}
+
+const NONE = 0
+const LZ4 = 3
+const ZSTD = 4
+/** To load the accelerator takes as long as to check so many bytes without it: a start that is sent
+ * little does without. */
+const ACCELERATED_AFTER_BYTES = 64 * 1024
+const MAGIC_AT = 16
+const LENGTH_AT = 8
+const SMALLEST_MESSAGE_BYTES = 14
+
+/** The accelerator looks at so much of lz4 at once. */
+const ACCELERATED_BYTES = 8 * 1024 * 1024
+/** Records that unfold to more are compressed piece by piece, before the append. */
+const REBUILT_WHOLE_BYTES = 256 * 1024
+
+/** Smaller batches are copied: a log has them in few blocks. */
+const KEPT_FROM_BYTES = 64 * 1024
+
+const view = new BatchView(new Uint8Array(0))
+const cursor = new RecordCursor()
+/** Up to ACCELERATED_AFTER_BYTES. */
+let checkedBytes = 0
+
+/** Appends the one batch that `bytes` holds. The bytes may be changed, and are copied or kept. */
+export function appendBatch(target: AppendTarget, request: AppendRequest): AppendResult {
+  const form = checkForm(request)
+  if (form !== undefined) return form
+  const { log, settings } = target
+  const batch = view.at(request.bytes, 0)
+  const now = target.now()
+  const isWalked = request.origin === 'client' && mustWalk(settings)
+  const { examined } = request
+  const isFine = isWalked && examined === undefined && isSeenFine(batch, settings, now)
+  const header = checkHeader(batch, target, request.origin, isFine)
+  if (header !== undefined) return header
+  if (isWalked && !isFine) {
+    const refused = examined === undefined ? walk(batch, target, now) : recall(examined)
+    if (refused !== undefined) return refused
+  }
+  let stamped = batch
+  if (isWalked && walked.rebuild) {
+    const made = examined?.rebuilt
+    const rebuilt = made === undefined ? rebuild(batch, target, now) : view.at(made, 0)
+    if ('errorCode' in rebuilt) return rebuilt
+    stamped = rebuilt
+    if (stamped.sizeInBytes > settings.maxMessageBytes) return refuse(errors.MESSAGE_TOO_LARGE)
+  }
+  const size = stamped.sizeInBytes
+  const baseOffset = log.logEndOffset
+  stamped.setBaseOffset(baseOffset)
+  stamped.setPartitionLeaderEpoch(target.leaderEpoch)
+  if (settings.logAppendTime) stamped.setMaxTimestamp(now, true)
+  else if (isWalked) stamped.setMaxTimestamp(walked.maxTimestamp, false)
+  if (size > settings.segmentBytes) return refuse(errors.RECORD_LIST_TOO_LARGE)
+  const verdict = log.producers.validate(stamped, request.origin, request.verification)
+  if (verdict.kind === 'error') return refuse(errors[verdict.error], log.logStartOffset)
+  if (verdict.kind === 'duplicate') return duplicate(log, verdict.batch)
+  const bytes = stamped.buffer
+  const memory = size < KEPT_FROM_BYTES ? undefined : request.received?.keepMemory(bytes)
+  if (memory === undefined) log.append(bytes, 0, size, target.leaderEpoch)
+  else log.appendKept(bytes.subarray(0, size), target.leaderEpoch, memory)
+  const lastOffset = log.logEndOffset - 1
+  return accepted(log, baseOffset, lastOffset, settings.logAppendTime ? now : -1)
+}
+
+/** Whether the records of a request may unfold to so much that `needsExamination` is to be asked. */
+export function isLarge(bytes: Uint8Array): boolean {
+  if (bytes.length < RECORD_BATCH_OVERHEAD) return false
+  const { codec } = view.at(bytes, 0)
+  if (codec === NONE) return bytes.length > REBUILT_WHOLE_BYTES
+  return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), REBUILT_WHOLE_BYTES)
+}
+
+/** Whether `examine` should look at the records of a large batch before their append. */
+export function needsExamination(bytes: Uint8Array, { targetCodec }: PartitionSettings): boolean {
+  const batch = view.at(bytes, 0)
+  const { codec } = batch
+  if (targetCodec !== -1 && targetCodec !== codec) return true
+  if (codec !== LZ4 || !accelerator().isNative) return !isHeldWhole(batch)
+  return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), ACCELERATED_BYTES)
+}
+
+/**
+ * Looks at the records of a batch that unfolds to much, a block in each step: it can take seconds,
+ * and the unfolded batch may be larger than the memory. Returns undefined where the append refuses
+ * the batch for its header, or looks at no records.
+ */
+export function* examine(
+  target: AppendTarget,
+  request: AppendRequest,
+): Generator<void, Examined | undefined> {
+  const { settings, log } = target
+  if (checkForm(request) !== undefined || !mustWalk(settings)) return undefined
+  // Between the steps other batches are appended, with a view and a cursor of their own.
+  const batch = new BatchView(request.bytes)
+  const records = new RecordCursor()
+  if (checkHeader(batch, target, request.origin, false) !== undefined) return undefined
+  const now = target.now()
+  const checks = new RecordChecks(batch, settings, now)
+  // Without a codec the batch would be as large as what it unfolds to.
+  const isPlainAfter = settings.targetCodec === NONE
+  const most = isPlainAfter ? settings.maxMessageBytes : Infinity
+  const maxBytes = Math.min(settings.decompressedMaxBytes, most)
+  const fault = yield* walkPieces(batch, records, { maxBytes }, () => {
+    checks.look(records)
+    return !checks.isTooLarge
+  })
+  if (fault !== undefined) {
+    return { ...NOTHING_FOUND, refusal: refuseBytes({ error: fault }, log.logStartOffset) }
+  }
+  const refusal = judge(batch, target, records, checks)
+  const { maxTimestamp, rebuild } = walked
+  if (refusal !== undefined || !rebuild) return { refusal, maxTimestamp, rebuild }
+  const rebuilt = yield* rebuildInPieces(batch, target)
+  if (ArrayBuffer.isView(rebuilt)) return { refusal, maxTimestamp, rebuild, rebuilt }
+  return { ...NOTHING_FOUND, refusal: rebuilt }
+}
+
+const NOTHING_FOUND = { maxTimestamp: -1, rebuild: false }
+
+/** Without keys compaction could not keep a record, another codec needs all of them. */
+function mustWalk({ validateRecords, targetCodec, compacted }: PartitionSettings): boolean {
+  return validateRecords || targetCodec !== -1 || compacted
+}
+
+/** Exactly one whole batch of magic 2: what every Produce request is asked for, before any log. */
+export function checkForm({
+  bytes,
+  version,
+}: Pick<AppendRequest, 'bytes' | 'version'>): AppendResult | undefined {
+  if (bytes.length < MAGIC_AT + 1) return refuse(errors.INVALID_RECORD)
+  const length = int32At(bytes, LENGTH_AT)
+  const magic = (bytes[MAGIC_AT]! << 24) >> 24
+  if (length < SMALLEST_MESSAGE_BYTES) return refuse(errors.CORRUPT_MESSAGE)
+  if (magic < 0 || magic > 2) {
+    const errorMessage = `There is no record format with magic ${magic}.`
+    return { ...refuse(errors.CORRUPT_MESSAGE), errorMessage }
+  }
+  if (length + LOG_OVERHEAD > bytes.length) return refuse(errors.INVALID_RECORD)
+  if (magic !== 2) return refuse(errors.INVALID_RECORD)
+  const size = nextBatch(bytes, 0, bytes.length)
+  if (size === 0) return refuse(errors.CORRUPT_MESSAGE)
+  if (view.at(bytes, 0).codec === ZSTD && version < 7) {
+    return refuse(errors.UNSUPPORTED_COMPRESSION_TYPE)
+  }
+  if (bytes.length - size >= MAGIC_AT + 1) return refuse(errors.INVALID_RECORD)
+  return undefined
+}
+
+/** `isSummed`: the checksum is known to be right. */
+function checkHeader(
+  batch: BatchView,
+  { log, settings }: AppendTarget,
+  origin: AppendOrigin,
+  isSummed: boolean,
+): AppendResult | undefined {
+  if (origin === 'client' && batch.baseOffset !== 0) {
+    return refuse(errors.INVALID_RECORD, log.logStartOffset)
+  }
+  if (batch.sizeInBytes > settings.maxMessageBytes) return refuse(errors.MESSAGE_TOO_LARGE)
+  if (!isSummed && !batch.verifyCrc()) return refuse(errors.CORRUPT_MESSAGE)
+  if (origin !== 'client') return undefined
+  const fault = checkProducedBatch(batch)
+  return fault === undefined ? undefined : refuseFault(fault, log.logStartOffset)
+}
+
+/** What the last walk saw; nobody keeps it. */
+const walked = {
+  /** The largest timestamp of the records. */
+  maxTimestamp: -1,
+  /** The bytes cannot stay: another codec is wanted, or inner offsets have gaps. */
+  rebuild: false,
+}
+
+/** Whether the checksum is right and `walk` would refuse nothing and rebuild nothing; then what it
+ * would have seen stands in `walked`. False also for what the accelerator does not know. */
+function isSeenFine(batch: BatchView, settings: PartitionSettings, now: number): boolean {
+  const { codec, sizeInBytes } = batch
+  if (sizeInBytes > settings.maxMessageBytes) return false
+  if (checkedBytes < ACCELERATED_AFTER_BYTES) {
+    checkedBytes += sizeInBytes
+    return false
+  }
+  if ((codec !== NONE && codec !== LZ4) || batch.isLogAppendTime) return false
+  if (settings.targetCodec !== -1 && settings.targetCodec !== codec) return false
+  const { checkBatch, seen } = accelerator()
+  const { buffer, start } = batch
+  const maxBytes = Math.min(settings.decompressedMaxBytes, ACCELERATED_BYTES)
+  if (!checkBatch(buffer, start, sizeInBytes, maxBytes)) return false
+  if (settings.compacted && seen[SEEN.nullKeys]! > 0) return false
+  if (codec !== NONE) {
+    if (seen[SEEN.largestRecord]! > settings.decompressedRecordMaxBytes) return false
+    if (seen[SEEN.offsetGaps]! > 0) return false
+  }
+  const base = batch.baseTimestamp
+  const newest = addTimestamp(base, seen[SEEN.greatestTimestampDelta]!)
+  if (!settings.logAppendTime) {
+    const oldest = addTimestamp(base, seen[SEEN.leastTimestampDelta]!)
+    if (oldest < now - settings.timestampBeforeMaxMs) return false
+    if (newest > now + settings.timestampAfterMaxMs) return false
+  }
+  walked.maxTimestamp = Math.max(-1, newest)
+  walked.rebuild = false
+  return true
+}
+
+/** Looks at every record: well-formed, keyed where it must be, its time within bounds. What it saw
+ * stands in `walked`, unless it refuses the batch. */
+function walk(batch: BatchView, target: AppendTarget, now: number): AppendResult | undefined {
+  const { settings, log, codecs } = target
+  const isPlain = batch.codec === NONE
+  const bytes = isPlain ? batch.buffer : recordBytes(batch, codecs, settings.decompressedMaxBytes)
+  if (!ArrayBuffer.isView(bytes)) return refuseBytes(bytes, log.logStartOffset)
+  const start = isPlain ? batch.start + RECORD_BATCH_OVERHEAD : 0
+  cursor.at(bytes, start, isPlain ? batch.end : bytes.length, batch.recordCount)
+  const checks = new RecordChecks(batch, settings, now)
+  checks.look(cursor)
+  return judge(batch, target, cursor, checks)
+}
+
+/** As `walk`, of records that were looked at before. */
+function recall({ refusal, maxTimestamp, rebuild }: Examined): AppendResult | undefined {
+  walked.maxTimestamp = maxTimestamp
+  walked.rebuild = rebuild
+  return refusal
+}
+
+/** What follows from the records of a batch that were all looked at. */
+function judge(
+  batch: BatchView,
+  { settings, log }: AppendTarget,
+  { fault }: RecordCursor,
+  { isTooLarge, faults, maxTimestamp, hasGaps }: RecordChecks,
+): AppendResult | undefined {
+  if (isTooLarge) return refuse(errors.INVALID_RECORD, log.logStartOffset)
+  if (fault !== undefined) {
+    return refuseFault({ error: 'INVALID_RECORD', reason: fault }, log.logStartOffset)
+  }
+  if (faults !== undefined) return refuseRecords(faults, log.logStartOffset)
+  const { targetCodec } = settings
+  const otherCodec = targetCodec !== -1 && targetCodec !== batch.codec
+  walked.maxTimestamp = maxTimestamp
+  walked.rebuild = otherCodec || (hasGaps && batch.codec !== 0)
+  return undefined
+}
+
+/** Decodes the batch and writes it again with the topic's codec and dense offsets. */
+function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView | AppendResult {
+  const { settings, codecs, log } = target
+  const records = decodeRecords(batch.buffer, codecs, settings.decompressedMaxBytes, batch.start)
+  if (!Array.isArray(records)) return refuseFault(records, log.logStartOffset)
+  if (!records.every(({ timestamp }) => isWritableTime(timestamp))) {
+    return refuse(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
+  }
+  const bytes = buildBatch(
+    records,
+    {
+      codec: settings.targetCodec === -1 ? batch.codec : settings.targetCodec,
+      level: settings.targetLevel,
+      producerId: batch.producerId,
+      producerEpoch: batch.producerEpoch,
+      baseSequence: batch.baseSequence,
+      transactional: batch.isTransactional,
+      ...(settings.logAppendTime ? { logAppendTime: now } : {}),
+    },
+    codecs,
+  )
+  return view.at(bytes, 0)
+}
+
+/** As `rebuild`, without ever holding the records unfolded. */
+function* rebuildInPieces(
+  batch: BatchView,
+  { settings, log }: AppendTarget,
+): Generator<void, Uint8Array | AppendResult> {
+  const codec = settings.targetCodec === -1 ? batch.codec : settings.targetCodec
+  let isWritable = true
+  const written = yield* rewriteRecords(batch, {
+    codec,
+    level: settings.targetLevel,
+    maxBytes: settings.decompressedMaxBytes,
+    isDense: true,
+    keeps(_, timestamp) {
+      if (!isWritableTime(timestamp)) isWritable = false
+      return isWritable
+    },
+  })
+  if (typeof written === 'string') return refuse(errors.INVALID_RECORD, log.logStartOffset)
+  if (!isWritable) return refuse(errors.UNKNOWN_SERVER_ERROR, log.logStartOffset)
+  const { records, count, baseTimestamp } = written
+  return batchWith(batch, records, {
+    attributes: (batch.attributes & ~CODEC_MASK) | codec,
+    baseTimestamp,
+    maxTimestamp: undefined,
+    count,
+    lastOffsetDelta: count - 1,
+  })
+}
+
+/** Apache Kafka writes no negative time either, though it keeps one that it need not write. */
+function isWritableTime(timestamp: number): boolean {
+  return timestamp >= -1 && Number.isSafeInteger(timestamp)
+}
+
+/** A batch that is in the log already: it gets the answer that it had the first time. */
+function duplicate(
+  log: Log,
+  batch: { lastOffset: number; offsetDelta: number; timestamp: number },
+): AppendResult {
+  const { lastOffset, offsetDelta, timestamp: time } = batch
+  return accepted(log, lastOffset - offsetDelta, lastOffset, time)
+}
+
+/** One literal with every field: a spread that is then extended costs microseconds. */
+function accepted(log: Log, baseOffset: number, lastOffset: number, time: number): AppendResult {
+  return {
+    errorCode: errors.NONE,
+    errorMessage: null,
+    recordErrors: NO_RECORD_ERRORS,
+    baseOffset,
+    lastOffset,
+    logAppendTimeMs: time,
+    logStartOffset: log.logStartOffset,
+  }
+}
+
+const FAULT_TEXTS = {
+  key: 'The topic is compacted, so a record needs a key.',
+  time: 'The timestamp of the record is outside the bounds of the topic.',
+  'time type': 'A producer may not set the timestamp type to LogAppendTime.',
+} as const
+
+function refuseRecords(faults: readonly RecordFaultAt[], logStartOffset: number): AppendResult {
+  const time = faults.some((fault) => fault.kind !== 'key')
+  return {
+    ...REFUSED,
+    errorCode: time ? errors.INVALID_TIMESTAMP : errors.INVALID_RECORD,
+    errorMessage: time
+      ? 'One or more records have an invalid timestamp.'
+      : `${faults.length} of the records cannot be accepted.`,
+    recordErrors: faults.map(({ index, kind }) => ({
+      batchIndex: index,
+      batchIndexErrorMessage: FAULT_TEXTS[kind],
+    })),
+    logStartOffset,
+  }
+}
+
+function refuseFault(fault: BatchFault | { error: string }, logStartOffset: number): AppendResult {
+  const code = errors[fault.error as keyof typeof errors]
+  return refuse(code, code === errors.INVALID_RECORD ? logStartOffset : -1)
+}
+
+/** Bytes that their codec cannot read: Apache Kafka does not expect them and says only that. */
+function refuseBytes(fault: { error: string }, logStartOffset: number): AppendResult {
+  const isUnexpected =
+    fault.error === 'CORRUPT_MESSAGE' || fault.error === 'UNSUPPORTED_COMPRESSION_TYPE'
+  if (!isUnexpected) return refuseFault(fault, logStartOffset)
+  return refuse(errors.UNKNOWN_SERVER_ERROR, logStartOffset)
+}
+
+const NO_RECORD_ERRORS: readonly RecordError[] = []
+
+const REFUSED = {
+  errorCode: errors.UNKNOWN_SERVER_ERROR,
+  errorMessage: null as string | null,
+  recordErrors: [] as RecordError[],
+  baseOffset: -1,
+  lastOffset: -1,
+  logAppendTimeMs: -1,
+  logStartOffset: -1,
+}
+
+function refuse(errorCode: number, logStartOffset = -1): AppendResult {
+  return { ...REFUSED, errorCode, logStartOffset }
+}

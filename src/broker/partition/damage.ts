@@ -1,0 +1,34 @@
+// What the log says of files that were repaired, and of those that only a person may decide on.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join, nameOf } from '../../../storage/fs/path.ts'
+import { type LogDamage, LogFailure, type LogReport } from '../../../storage/segment/log-failure.ts'
+import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
+
+/** What was repaired, as one line. */
+export function reportLine({ file, what, position, lostBytes, cause }: LogReport): string {
+  const where = position === undefined ? file : `${file} at byte ${position}`
+  const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes cut off`
+  const reason = cause instanceof Error ? cause.message : cause
+  const why = typeof reason === 'string' ? ` (${reason})` : ''
+  return `${what}: ${where}${lost}${why}`
+}
+
+/** Behind the line on a partition that serves no more; empty where nothing can be said. */
+export function whatToDo(failure: unknown, fs: FileSystem): string {
+  if (!(failure instanceof LogFailure) || failure.damage === undefined) return ''
+  const { damage, directory } = failure
+  const bytes = bytesBehind(damage, directory, fs)
+  const loss = bytes === 0 ? 'no more than is gone' : `the ${bytes} bytes from there on are lost`
+  return (
+    '; nothing was changed. Put the files back from a copy, or stop the broker and run ' +
+    `'samsa log repair ${directory}' to go on without: ${loss}`
+  )
+}
+
+/** Of the damaged segment and those that follow. */
+function bytesBehind({ file, position }: LogDamage, directory: string, fs: FileSystem): number {
+  const from = nameOf(file)
+  const names = fs.readdir(directory).filter((name) => name.endsWith(LOG_SUFFIX) && name >= from)
+  const sizes = names.map((name) => fs.stat(join(directory, name))?.size ?? 0)
+  return sizes.reduce((sum, size) => sum + size, -position)
+}

@@ -1,0 +1,263 @@
+// The partition directories of one log directory: whose each is, which are put aside and which go.
+// A directory is only as good as the topic id in it: after a crash between the commit of a deletion
+// and its rename, the name of a re-created topic still leads to the records of the old one.
+// Knows no log; the names are Apache Kafka's (`-delete`, `-stray`).
+import type { Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import { inSlices } from '../../../base/slices.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { syncFile } from '../../../storage/fs/whole-file.ts'
+import {
+  ignoresCase,
+  readPartitionMetadata,
+  writePartitionMetadata,
+} from '../../../storage/directory/identity.ts'
+import { METADATA_DIRECTORY } from '../controller/format.ts'
+import {
+  parsePartitionDirectory,
+  removeDirectoryLater,
+  renameForRemoval,
+  renameToStray,
+} from '../../../storage/directory/removal.ts'
+import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
+import { readTopicIds } from '../../../storage/directory/topic-ids.ts'
+
+export interface DirectoriesOptions {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly random: Random
+  readonly directory: string
+  /** Whether the metadata log says so; asked at the start, of topics that are not there. */
+  wasDeleted?(topicId: Uuid): boolean
+  /** One line for the log. */
+  note(level: 'info' | 'warn' | 'error', line: string): void
+}
+
+/** What the metadata says of a partition: its topic, and whether this broker has a replica. */
+export type AssignedPlace = (
+  topic: string,
+  index: number,
+) => { readonly topicId: Uuid; readonly isHere: boolean } | undefined
+
+export class PartitionDirectories {
+  readonly #options: DirectoriesOptions
+  readonly #toRemove: string[] = []
+  /** Of deleted partitions, which still have their names. */
+  readonly #leaving = new Set<string>()
+  /** Counts renames, and those that a power loss cannot undo. */
+  #renamed = 0
+  #durable = 0
+  #isSyncing = false
+  #isSettled = false
+  /** Names that were there at the start or were claimed since; any other is not on the disk. By the
+   * name itself, or without case where the file system ignores it. */
+  #seen: Map<string, string> | undefined
+  #ignoresCase = false
+  /** Of the last process, by name. */
+  readonly #topicIds: ReadonlyMap<string, Uuid>
+  #isRemoving = false
+  #isLeaving = false
+  #state: 'open' | 'closed' = 'open'
+
+  constructor(options: DirectoriesOptions) {
+    this.#options = options
+    this.#topicIds = readTopicIds(options.fs, options.directory)
+  }
+
+  pathOf(topic: string, index: number): string {
+    return join(this.#options.directory, `${topic}-${index}`)
+  }
+
+  /** Whether the partition's directory is there; one of another topic of that name is put aside
+   * first. Throws what the file system throws. Costs no file operation for a new name. */
+  claim(topic: string, index: number, topicId: Uuid): 'found' | 'missing' {
+    const { fs } = this.#options
+    const name = `${topic}-${index}`
+    const path = this.pathOf(topic, index)
+    const seen = this.#names()
+    const key = this.#keyOf(name)
+    const there = seen.get(key)
+    if (there !== undefined && this.#leaving.delete(there)) this.#rename(there)
+    if (!seen.has(key)) {
+      seen.set(key, name)
+      return 'missing'
+    }
+    const owner = readPartitionMetadata(fs, path)
+    if (owner !== topicId && there !== name && !this.#isDeleted(owner)) {
+      throw new Error(`${there} is the same directory: this file system ignores case`)
+    }
+    seen.set(key, name)
+    if (owner === topicId) return 'found'
+    if (owner === undefined && fs.stat(path) === undefined) return 'missing'
+    if ((owner ?? undefined) === undefined) {
+      // A start that ended between the directory's making and its first file left nothing to lose.
+      const isEmpty = !fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
+      if (isEmpty && owner === undefined) return 'found'
+      if (isEmpty || this.#topicIds.get(topic) === topicId) {
+        syncFile(fs, writePartitionMetadata(fs, path, topicId))
+        if (!isEmpty) this.#tellNamedAgain(path, topicId)
+        return 'found'
+      }
+    }
+    if (this.#isDeleted(owner)) {
+      this.#rename(name)
+      seen.set(key, name)
+      return 'missing'
+    }
+    const whose = owner === undefined || owner === null ? 'an unknown topic' : `topic id ${owner}`
+    this.#putAside(path, `it holds records of ${whose}, ${topic} is ${topicId}`)
+    return 'missing'
+  }
+
+  /** The partition is deleted: its directory, if there is one, goes with `removeReleased`. */
+  release(topic: string, index: number): void {
+    const name = `${topic}-${index}`
+    if (this.#names().get(this.#keyOf(name)) === name) this.#leaving.add(name)
+  }
+
+  /** Renames the released directories, a first slice of them at once, and removes their files in
+   * the background. */
+  removeReleased(): void {
+    if (this.#isLeaving) return
+    this.#isLeaving = true
+    inSlices(this.#options.clock, this.#renames(), () => {
+      this.#isLeaving = false
+      this.#scheduleRemoval()
+    })
+  }
+
+  /** At start: continues removals that an earlier process began, removes replicas that a
+   * reassignment took from this broker meanwhile, and renames directories of unknown topics. */
+  *settle(assigned: AssignedPlace): Generator<void, void> {
+    const { directory } = this.#options
+    for (const name of this.#names().values()) {
+      const found = parsePartitionDirectory(name)
+      if (found === undefined || name === METADATA_DIRECTORY) continue
+      if (found.state === 'delete') this.#toRemove.push(join(directory, name))
+      else if (found.state === 'live') {
+        const place = assigned(found.topic, found.partition)
+        if (place?.isHere !== true) this.#removeOrPutAside(name, found.topic, place?.topicId)
+      }
+      yield
+    }
+    this.#isSettled = true
+    this.#scheduleRemoval()
+  }
+
+  /** `movedId`: the topic of that name, whose replica here was moved to another broker. */
+  #removeOrPutAside(name: string, topic: string, movedId: Uuid | undefined): void {
+    const path = join(this.#options.directory, name)
+    // What a power loss tore says nothing; the last process may have noted it.
+    const owner = readPartitionMetadata(this.#options.fs, path) ?? this.#topicIds.get(topic)
+    const isMoved = owner !== undefined && owner === movedId
+    if (isMoved || this.#isDeleted(owner)) return this.#rename(name)
+    this.#putAside(path, 'it belongs to no topic of this cluster')
+    this.#names().delete(this.#keyOf(name))
+  }
+
+  /** Whether no start would find anything that was released under its old name, after a power loss
+   * neither. If one would, this is seen to in the background. */
+  mayForgetDeleted(): boolean {
+    if (this.#leaving.size > 0 || !this.#isSettled) return false
+    if (this.#durable === this.#renamed) return true
+    if (this.#isSyncing) return false
+    this.#isSyncing = true
+    const renamed = this.#renamed
+    this.#options.fs.syncDirectoryLater(this.#options.directory, (error) => {
+      this.#isSyncing = false
+      if (error === null) this.#durable = renamed
+    })
+    return false
+  }
+
+  #tellNamedAgain(path: string, topicId: Uuid): void {
+    const line = `${path} has lost its partition.metadata, which was written again: ${topicId}`
+    this.#options.note('warn', line)
+  }
+
+  /** What was released gets its new name, or the next start would take it for a stray. */
+  close(): void {
+    this.#state = 'closed'
+    for (const name of this.#leaving) this.#rename(name)
+    this.#leaving.clear()
+  }
+
+  #names(): Map<string, string> {
+    if (this.#seen !== undefined) return this.#seen
+    const { fs, directory } = this.#options
+    this.#ignoresCase = ignoresCase(fs, directory)
+    this.#seen = new Map(fs.readdir(directory).map((name) => [this.#keyOf(name), name]))
+    return this.#seen
+  }
+
+  #keyOf(name: string): string {
+    return this.#ignoresCase ? name.toLowerCase() : name
+  }
+
+  *#renames(): Generator<void, void> {
+    for (const name of this.#leaving) {
+      this.#leaving.delete(name)
+      this.#rename(name)
+      yield
+    }
+  }
+
+  #rename(name: string): void {
+    const { fs, random, directory } = this.#options
+    const path = join(directory, name)
+    try {
+      this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
+      this.#renamed++
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') {
+        // Its topic id keeps it from being served; the next start tries again.
+        this.#options.note('error', `${path} could not be removed: ${String(error)}`)
+        return
+      }
+    }
+    this.#seen?.delete(this.#keyOf(name))
+  }
+
+  /** The last process may have ended before it had renamed the topic's directories, or a power loss
+   * brought the old names back. */
+  #isDeleted(owner: Uuid | null | undefined): boolean {
+    return typeof owner === 'string' && this.#options.wasDeleted?.(owner) === true
+  }
+
+  #putAside(path: string, why: string): void {
+    const { fs, random } = this.#options
+    const target = renameToStray(fs, path, uniqueId(random))
+    this.#options.note('warn', `${path} was renamed to ${target}: ${why}`)
+  }
+
+  #scheduleRemoval(): void {
+    if (this.#isRemoving || this.#toRemove.length === 0) return
+    this.#isRemoving = true
+    this.#options.clock.endOfTurn(() => this.#removeNext())
+  }
+
+  #removeNext(): void {
+    const next = this.#state === 'closed' ? undefined : this.#toRemove.pop()
+    if (next === undefined) return
+    const done = (error: Error | null): void => {
+      // The next start tries again.
+      if (error !== null) {
+        this.#options.note('warn', `${next} could not be removed: ${String(error)}`)
+      }
+      this.#isRemoving = false
+      this.#scheduleRemoval()
+    }
+    try {
+      removeDirectoryLater(this.#options.fs, next, done)
+    } catch (error) {
+      done(error as Error)
+    }
+  }
+}
+
+function uniqueId(random: Random): string {
+  return Buffer.from(random.bytes(16)).toString('hex')
+}

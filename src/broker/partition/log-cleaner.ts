@@ -1,0 +1,315 @@
+// Compacts the logs of topics with the policy `compact`, whether this broker leads or follows, one at
+// a time and a short slice per turn:
+// looks every log.cleaner.backoff.ms for the log with the most to gain, drives its cleaning, keeps
+// to log.cleaner.io.max.bytes.per.second. A log that cannot be cleaned serves on and is tried again
+// later and later. Knows no file; what remains of a log is storage/cleaner's affair.
+import { assert } from '../../../base/assert.ts'
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import type { Random } from '../../../base/random.ts'
+import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { cleanablePart, dirtyRatio } from '../../../storage/cleaner/cleanable.ts'
+import type { CleanablePart } from '../../../storage/cleaner/cleanable.ts'
+import { Cleaning, type CleaningCounts } from '../../../storage/cleaner/cleaning.ts'
+import { SECRET_BYTES } from '../../../storage/cleaner/key-hash.ts'
+import type { CleanerSettings } from './cleaner-settings.ts'
+import type { Partition } from './partition.ts'
+import type { Partitions } from './partitions.ts'
+import type { CompactionRound } from './rounds.ts'
+
+export interface LogCleanerOptions {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly random: Random
+  readonly codecs: Codecs
+  readonly partitions: Partitions
+  /** As the configuration is now. */
+  readonly settings: () => CleanerSettings
+  /** Lets go of records of these partitions that have had their time (`compact,delete`): as often
+   * as the cleaner looks, as in Apache Kafka. */
+  readonly retain: (partitions: readonly Partition[]) => void
+  /** One line for the log. */
+  readonly note: (level: 'info' | 'warn', line: string) => void
+  /** The partition's log may have failed: who waits for it is told. */
+  readonly touched: (partition: Partition) => void
+}
+
+type Answer = (round: CompactionRound | Error) => void
+
+interface Order {
+  /** Still to be cleaned, the next one last. */
+  readonly partitions: Partition[]
+  readonly round: { -readonly [Name in keyof CompactionRound]: number }
+  readonly answer: Answer
+}
+
+interface Job {
+  readonly partition: Partition
+  readonly part: CleanablePart
+  readonly order: Order | undefined
+  readonly cleaning: Cleaning
+}
+
+interface Failure {
+  readonly attempts: number
+  /** Monotonic. */
+  readonly retryAt: number
+}
+
+/** Of the time between two inputs; a step is a small part of it. */
+const SLICE_MS = 2
+const STEP_BYTES = 32 * 1024
+/** Where time stands still, as in tests. */
+const MOST_STEPS = 1000
+const PARTITIONS_PER_TURN = 100
+/** As much time that was lost to late timers is made up for; Apache Kafka looks as often. */
+const MAKE_UP_MS = 300
+const LEAST_RETRY_MS = 15_000
+const MOST_RETRY_MS = 3_600_000
+
+export class LogCleaner {
+  readonly #options: LogCleanerOptions
+  readonly #secret: Uint8Array
+  readonly #failures = new WeakMap<Partition, Failure>()
+  readonly #orders: Order[] = []
+  #state: 'idle' | 'looking' | 'cleaning' | 'stopped' = 'idle'
+  #job: Job | undefined
+  #next: Deadline | undefined
+  /** Monotonic: what was read and written so far is within the limit. */
+  #paidAt = 0
+
+  constructor(options: LogCleanerOptions) {
+    this.#options = options
+    this.#secret = options.random.bytes(SECRET_BYTES)
+  }
+
+  start(): void {
+    this.#lookLater()
+  }
+
+  stop(): void {
+    this.#state = 'stopped'
+    if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
+    this.#job?.cleaning.abandon()
+    this.#job = undefined
+    for (const { answer } of this.#orders.splice(0)) answer(new Error('The broker stops.'))
+  }
+
+  /** Cleans all that may be cleaned of these partitions, however little it is, before anything
+   * else; `answer` is told later. */
+  compact(partitions: readonly Partition[], answer: Answer): void {
+    const round = { bytesRead: 0, bytesWritten: 0, recordsRead: 0, recordsRemoved: 0 }
+    this.#orders.push({ partitions: [...partitions].reverse(), round, answer })
+    if (this.#state === 'idle') this.#look()
+  }
+
+  #lookLater(): void {
+    const { clock, deadlines } = this.#options
+    this.#state = 'idle'
+    const backoffMs = Math.max(1, this.#options.settings().backoffMs)
+    this.#next = deadlines.set(clock.monotonic() + backoffMs, () => this.#look())
+  }
+
+  #look(): void {
+    const { deadlines, clock, partitions } = this.#options
+    if (this.#state !== 'idle') return
+    if (this.#next !== undefined) deadlines.cancel(this.#next)
+    this.#state = 'looking'
+    clock.endOfTurn(() => {
+      if (this.#state !== 'looking') return
+      const order = this.#orders[0]
+      if (order !== undefined) this.#serve(order)
+      else if (!this.#options.settings().enabled) this.#lookLater()
+      else {
+        const opened = [...partitions.opened()].reverse()
+        this.#options.retain(
+          opened.filter(({ settings }) => settings.compacted && settings.deletes),
+        )
+        this.#search(opened, undefined)
+      }
+    })
+  }
+
+  #serve(order: Order): void {
+    const partition = order.partitions.at(-1)
+    const part = partition === undefined ? undefined : this.#partOf(partition)
+    if (partition !== undefined && part !== undefined && part.dirtyBytes > 0) {
+      this.#start(partition, part, order)
+      return
+    }
+    if (partition === undefined) {
+      this.#orders.shift()
+      order.answer(order.round)
+    } else {
+      order.partitions.pop()
+    }
+    this.#lookForOrders()
+  }
+
+  /** Looks at some partitions in a turn and cleans the one with the largest dirty part. */
+  #search(left: Partition[], found: Partition | undefined, ratio = -1): void {
+    let best = found
+    let bestRatio = ratio
+    const { clock } = this.#options
+    // Whether a record has waited for too long may stand in a file.
+    const until = clock.monotonic() + SLICE_MS
+    for (let n = 0; n < PARTITIONS_PER_TURN && clock.monotonic() <= until; n++) {
+      const partition = left.pop()
+      if (partition === undefined) break
+      if (!partition.settings.compacted || this.#isPutOff(partition)) continue
+      const part = this.#partOf(partition)
+      if (part === undefined || !isDue(part, partition) || dirtyRatio(part) <= bestRatio) continue
+      best = partition
+      bestRatio = dirtyRatio(part)
+    }
+    if (left.length > 0) {
+      clock.endOfTurn(() => {
+        if (this.#state === 'looking') this.#search(left, best, bestRatio)
+      })
+      return
+    }
+    // Once more, since turns may have passed.
+    const part = best === undefined ? undefined : this.#partOf(best)
+    if (best !== undefined && part !== undefined && isDue(part, best)) this.#start(best, part)
+    else this.#lookLater()
+  }
+
+  #partOf(partition: Partition): CleanablePart | undefined {
+    const { log, settings, lastStableOffset } = partition
+    const isServed = partition.state === 'leader' || partition.state === 'follower'
+    if (!isServed || log.state !== 'open') return undefined
+    try {
+      const now = this.#options.clock.now()
+      return cleanablePart(log, settings.compaction, { now, lastStableOffset })
+    } catch (error) {
+      this.#putOff(partition, error)
+      return undefined
+    }
+  }
+
+  #isPutOff(partition: Partition): boolean {
+    const failure = this.#failures.get(partition)
+    return failure !== undefined && this.#options.clock.monotonic() < failure.retryAt
+  }
+
+  #start(partition: Partition, part: CleanablePart, order?: Order): void {
+    const { clock, codecs, settings } = this.#options
+    const cleaning = new Cleaning({
+      log: partition.log,
+      firstDirtyOffset: part.firstDirtyOffset,
+      upTo: part.upTo,
+      deleteRetentionMs: partition.settings.compaction.deleteRetentionMs,
+      highWatermark: () => partition.highWatermark,
+      codecs,
+      limits: settings().limits,
+      hashSecret: this.#secret,
+      resume: () => this.#later(job),
+    })
+    const job: Job = { partition, part, order, cleaning }
+    this.#job = job
+    this.#paidAt = Math.max(this.#paidAt, clock.monotonic())
+    this.#state = 'cleaning'
+    this.#later(job)
+  }
+
+  #later(job: Job): void {
+    const { clock } = this.#options
+    const run = (): void => this.#run(job)
+    if (this.#paidAt - clock.monotonic() < 1) clock.endOfTurn(run)
+    else clock.at(this.#paidAt, run)
+  }
+
+  #run(job: Job): void {
+    if (this.#job !== job) return
+    const { clock, settings, touched } = this.#options
+    const { cleaning, partition } = job
+    const began = clock.monotonic()
+    const before = ioBytes(cleaning.counts)
+    let step: ReturnType<Cleaning['step']> = 'more'
+    try {
+      for (let steps = 0; step === 'more' && steps < MOST_STEPS; steps++) {
+        step = cleaning.step(STEP_BYTES)
+        if (clock.monotonic() - began >= SLICE_MS) break
+      }
+    } catch (fault) {
+      this.#ended(job)
+      this.#putOff(partition, fault)
+      touched(partition)
+      this.#failed(job, fault)
+      return
+    }
+    const seconds = (ioBytes(cleaning.counts) - before) / settings().maxBytesPerSecond
+    this.#paidAt = Math.max(this.#paidAt, began - MAKE_UP_MS) + seconds * 1000
+    if (step === 'more') this.#later(job)
+    else if (step !== 'waiting') this.#ended(job, step)
+  }
+
+  #ended(job: Job, how?: 'done' | 'overtaken'): void {
+    const { counts } = job.cleaning
+    this.#job = undefined
+    this.#state = 'idle'
+    if (job.order !== undefined) {
+      const { round } = job.order
+      round.bytesRead += counts.bytesRead
+      round.bytesWritten += counts.bytesWritten
+      round.recordsRead += counts.recordsRead
+      round.recordsRemoved += counts.recordsRead - counts.recordsKept
+    }
+    if (how === undefined) return
+    if (how === 'done') {
+      this.#failures.delete(job.partition)
+      this.#options.note('info', doneLine(job))
+    }
+    this.#look()
+  }
+
+  #failed({ order }: Job, fault: unknown): void {
+    if (order === undefined) {
+      this.#lookLater()
+      return
+    }
+    const at = this.#orders.indexOf(order)
+    assert(at >= 0, 'an order is there until it is answered')
+    this.#orders.splice(at, 1)
+    order.answer(fault instanceof Error ? fault : new Error(String(fault)))
+    this.#lookForOrders()
+  }
+
+  /** What was not ordered comes at its own time. */
+  #lookForOrders(): void {
+    this.#state = 'idle'
+    if (this.#orders.length > 0) this.#look()
+    else this.#lookLater()
+  }
+
+  #putOff(partition: Partition, fault: unknown): void {
+    const { clock, note, settings } = this.#options
+    const attempts = (this.#failures.get(partition)?.attempts ?? 0) + 1
+    const least = Math.max(LEAST_RETRY_MS, settings().backoffMs)
+    const delayMs = Math.min(MOST_RETRY_MS, least * 2 ** (attempts - 1))
+    this.#failures.set(partition, { attempts, retryAt: clock.monotonic() + delayMs })
+    const reason = fault instanceof Error ? fault.message : String(fault)
+    const again = `it serves on, and is tried again in ${Math.round(delayMs / 1000)} s`
+    note('warn', `${partition.name} was not compacted: ${reason}; ${again}`)
+  }
+}
+
+/** There is something to clean, and either enough of it or for too long. */
+function isDue(part: CleanablePart, { settings }: Partition): boolean {
+  if (part.dirtyBytes === 0) return false
+  return part.isOverdue || dirtyRatio(part) > settings.compaction.minCleanableDirtyRatio
+}
+
+function ioBytes({ bytesRead, bytesWritten }: CleaningCounts): number {
+  return bytesRead + bytesWritten
+}
+
+function doneLine({ partition, part, cleaning }: Job): string {
+  const { bytesRead, bytesWritten, recordsRead, recordsKept, keylessRecords } = cleaning.counts
+  const keyless = keylessRecords === 0 ? '' : `, ${keylessRecords} of them without a key`
+  return (
+    `${partition.name} is compacted up to offset ${cleaning.endOffset} (from ` +
+    `${part.firstDirtyOffset}): ${recordsRead - recordsKept} of ${recordsRead} records went` +
+    `${keyless}; ${bytesRead} bytes read, ${bytesWritten} written`
+  )
+}

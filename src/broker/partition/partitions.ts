@@ -1,0 +1,502 @@
+// All partitions that this node leads, as the published metadata says: opens their logs, gives them
+// new epochs and settings, ends and removes them. What a topic of thousands brings is done in
+// slices: its logs are opened in the background, or by whoever asks for one before. Owns which are
+// open. Knows no request.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import { inSlices, SliceQueue } from '../../../base/slices.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { FileRemovals } from '../../../storage/segment/file-removals.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import type { Random } from '../../../base/random.ts'
+import type { LogReport } from '../../../storage/segment/log-failure.ts'
+import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
+import { Log, type LogOptions } from '../../../storage/log/log.ts'
+import { SyncSlots } from '../../../storage/log/background-sync.ts'
+import type { TailCache } from '../../../storage/segment/tail-cache.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
+import { type CheckpointedEnds, OffsetCheckpoints } from './checkpoints.ts'
+import { reportLine, whatToDo } from './damage.ts'
+import { type AssignedPlace, PartitionDirectories } from './directories.ts'
+import { Fencing } from './fencing.ts'
+import { Leaving } from './leaving.ts'
+import { Partition, type PartitionSurroundings, type ReplicaRole } from './partition.ts'
+import { Reopening } from './reopening.ts'
+import type { PartitionSettings } from './settings.ts'
+import { closed, syncTogether } from './stop-syncs.ts'
+import { Truncations } from './truncations.ts'
+import { Unopened, type UnopenedPartition } from './unopened.ts'
+
+export interface PartitionsOptions {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly random: Random
+  readonly codecs: Codecs
+  readonly tail: TailCache
+  /** What logs share; each has its own without it. */
+  readonly shared?: LogShared
+  readonly producerIdExpirationMs: () => number
+  readonly directory: string
+  readonly nodeId: number
+  /** The last stop wrote everything and said so. */
+  readonly cleanShutdown: boolean
+  /** Logs that are damaged are cut, as far as it takes. */
+  readonly repair?: boolean
+  /** While this is true, logs are opened in later turns: there may be many files to read. */
+  isStarting?(): boolean
+  settingsOf(image: MetadataImage, topic: string): TopicLimits
+  readonly isrLimits?: PartitionSurroundings['isrLimits']
+  wasDeleted?(topicId: Uuid): boolean
+  /** Told what somebody threw who waited for a partition. */
+  readonly unexpected: (error: unknown) => void
+  /** A partition serves no more until it is reopened: its log cannot be written. */
+  fenced(partition: Partition): void
+  reopened(partition: Partition): void
+  /** A sync came to its end: what waits for it is to be told in this turn. */
+  settleSoon(partition: Partition): void
+  /** One line for the log. */
+  note(level: 'info' | 'warn' | 'error', line: string): void
+}
+
+/** What a topic's configuration means to its partitions and to their logs. */
+export interface TopicLimits {
+  readonly partition: PartitionSettings
+  readonly log: LogOptions['limits']
+}
+
+/** What a newly published image changed, as far as partitions are concerned. */
+export interface TopicsChange {
+  readonly removed: readonly TopicImage[]
+  /** Created, or with partitions whose leader, epoch or replicas changed. */
+  readonly changed: readonly TopicImage[]
+  readonly configured: ReadonlySet<string>
+}
+
+/** Of the four threads of the pool two are left to those who read from the disk. */
+const MOST_SYNCS = 2
+
+export class Partitions {
+  /** What failed for want of room and goes on when there is some. */
+  readonly reopening: Reopening
+  readonly checkpoints: OffsetCheckpoints
+  readonly truncations: Truncations
+  readonly #options: PartitionsOptions
+  readonly #syncSlots = new SyncSlots(MOST_SYNCS)
+  readonly #byTopic = new Map<string, (Partition | undefined)[]>()
+  readonly #fencing: Fencing
+  readonly #directories: PartitionDirectories
+  readonly #leaving: Leaving
+  readonly #removals: FileRemovals
+  readonly #shared: LogShared
+  /** The same for all of them, and made once. */
+  readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
+  readonly #reported = (report: LogReport): void => this.#report(report)
+  /** Could not be opened, by name: their topics. What the checkpoints say of them stays. */
+  readonly #offline = new Map<string, string>()
+  readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
+  #isOpening = false
+  /** Changes at the start, and what came behind them. */
+  readonly #slices: SliceQueue
+  /** Batches that unfold to much are looked at one behind the other: so only one takes memory. */
+  readonly examinations: SliceQueue
+  #hasStaleRows = false
+  #state: 'open' | 'closed' = 'open'
+
+  constructor(options: PartitionsOptions) {
+    this.#options = options
+    this.reopening = new Reopening(options)
+    this.#slices = new SliceQueue(options.clock, options.unexpected)
+    this.examinations = new SliceQueue(options.clock, options.unexpected)
+    this.#shared = options.shared ?? logShared(options.fs)
+    const { clock, codecs, unexpected } = options
+    const fenced = (partition: Partition): void => this.#fencing.fenced(partition)
+    const { isrLimits } = options
+    this.#around = { codecs, unexpected, fenced, isrLimits, now: () => clock.now() }
+    const isOurs = (partition: Partition): boolean => this.#isOurs(partition)
+    const openAgain = (partition: Partition): void => this.reopen(partition)
+    this.#fencing = new Fencing(options, this.reopening, isOurs, openAgain)
+    this.#directories = new PartitionDirectories(options)
+    this.#leaving = new Leaving(options, this.#directories)
+    this.#removals = new FileRemovals(options.clock)
+    this.checkpoints = new OffsetCheckpoints({
+      ...options,
+      note: (level, line) => options.note(level, line),
+      opened: () => this.opened(),
+      offline: this.#offline,
+      topicIds: () => this.#topicIds(),
+    })
+    const { checkpoints } = this
+    const reopened = (partition: Partition): void => options.reopened(partition)
+    this.truncations = new Truncations({ clock, checkpoints, unexpected, reopened })
+  }
+
+  /** A partition that this broker leads. With `topicId` only one of that topic: where the metadata
+   * is published in slices, the name may still be that of a deleted one. */
+  get(topic: string, index: number, topicId?: Uuid): Partition | undefined {
+    const held = this.held(topic, index, topicId)
+    return held?.leads === true ? held : undefined
+  }
+
+  /** A partition of which this broker has a replica, whoever leads it. `topicId` as in `get`. */
+  held(topic: string, index: number, topicId?: Uuid): Partition | undefined {
+    const held = this.#byTopic.get(topic)?.[index] ?? this.#openWaiting(topic, index)
+    return topicId === undefined || held?.topicId === topicId ? held : undefined
+  }
+
+  #openWaiting(topic: string, index: number): Partition | undefined {
+    if (this.#unopened.isEmpty) return undefined
+    const waiting = this.#unopened.take(topic, index)
+    return waiting === undefined ? undefined : this.#openPartition(waiting)
+  }
+
+  /** Why there is no such partition here: it is led elsewhere, or its files cannot be opened. */
+  absence(topic: string, index: number): number {
+    return this.#offline.has(`${topic}-${index}`)
+      ? errors.KAFKA_STORAGE_ERROR
+      : errors.NOT_LEADER_OR_FOLLOWER
+  }
+
+  ofTopic(topic: string): Partition[] {
+    const partitions = Array.from(this.#byTopic.get(topic) ?? [], (_, i) => this.get(topic, i))
+    return partitions.filter((partition) => partition !== undefined)
+  }
+
+  /** One after the other, also over several turns; opens those that are not open yet. */
+  *all(): IterableIterator<Partition> {
+    for (const [topic, { length }] of this.#byTopic) {
+      for (let index = 0; index < length; index++) {
+        const partition = this.held(topic, index)
+        if (partition !== undefined) yield partition
+      }
+    }
+  }
+
+  /** As `all`, without those that have no open log and so no records yet. */
+  *opened(): IterableIterator<Partition> {
+    for (const partitions of this.#byTopic.values()) {
+      for (const partition of partitions) if (partition !== undefined) yield partition
+    }
+  }
+
+  /** Makes the partitions what `image` says: at once, for a client may use them in this turn. Of
+   * very many, logs are opened and closed in the turns behind it. */
+  publish(image: MetadataImage, change: TopicsChange): void {
+    const isStarting = this.#options.isStarting?.() === true
+    if (isStarting || !this.#slices.isIdle) return this.publishInSlices(image, change)
+    this.#remove(change.removed)
+    for (const topic of change.changed) this.#announce(image, topic)
+    this.#leaving.run()
+    for (const name of change.configured) this.#configure(image, name)
+    this.#openInBackground()
+  }
+
+  /** As publish, all of it in later turns: at start, when there are files to read. */
+  publishInSlices(image: MetadataImage, change: TopicsChange): void {
+    this.#slices.add(this.#apply(image, change))
+  }
+
+  /** At start, when the first image is there: what lies around is removed or put aside. */
+  settleDirectories(image: MetadataImage): void {
+    const assigned: AssignedPlace = (name, index) => {
+      const topic = image.topicsByName.get(name)
+      const partition = topic?.partitions[index]
+      if (topic === undefined || partition === undefined) return undefined
+      return { topicId: topic.id, isHere: partition.replicas.includes(this.#options.nodeId) }
+    }
+    this.#slices.add(this.#settle(assigned))
+  }
+
+  /** As settled, without a turn between where there is nothing to wait for. */
+  whenSettled(run: () => void): void {
+    this.#slices.whenIdle(run)
+  }
+
+  /** The metadata knows this process: replicas that it names in sync are those of today. */
+  registered(): void {
+    for (const partition of this.opened()) {
+      if (partition.isReplicated) this.#options.settleSoon(partition)
+    }
+  }
+
+  /** When everything that was published is done. */
+  settled(): Promise<void> {
+    return new Promise((resolve) => this.#slices.whenIdle(resolve))
+  }
+
+  *#settle(assigned: AssignedPlace): Generator<void, void> {
+    yield* this.#directories.settle(assigned)
+    this.checkpoints.allOpened()
+    if (this.#hasStaleRows) this.checkpoints.write()
+  }
+
+  /** Deletions first, as their names may be used again. */
+  *#apply(image: MetadataImage, change: TopicsChange): Generator<void, void> {
+    this.#remove(change.removed)
+    for (const topic of change.changed) {
+      this.#announce(image, topic)
+      yield* this.#openAnnounced()
+    }
+    this.#leaving.run()
+    for (const name of change.configured) {
+      this.#configure(image, name)
+      yield
+    }
+  }
+
+  mayForgetDeleted(): boolean {
+    return this.#directories.mayForgetDeleted()
+  }
+
+  /** Syncs and closes every log, then writes the checkpoints. True when all of it worked. */
+  close(): boolean {
+    const steps = this.#close()
+    for (;;) {
+      const step = steps.next()
+      if (step.done === true) return step.value
+    }
+  }
+
+  /** As close, a few partitions in each turn, once the disk has what it can be given together. */
+  async closeInSlices(): Promise<boolean> {
+    const logs = Array.from(this.opened(), ({ log }) => log)
+    if (this.#state === 'open') await syncTogether(logs, this.#options.clock)
+    const steps = this.#close()
+    let clean = false
+    const watched: Iterator<unknown> = {
+      next: () => {
+        const step = steps.next()
+        if (step.done === true) clean = step.value
+        return step
+      },
+    }
+    return new Promise((resolve, reject) => {
+      inSlices(this.#options.clock, watched, (error) => {
+        if (error === undefined) resolve(clean)
+        else reject(error)
+      })
+    })
+  }
+
+  *#close(): Generator<void, boolean> {
+    if (this.#state === 'closed') return true
+    this.#state = 'closed'
+    this.reopening.stop()
+    this.truncations.stop()
+    this.#leaving.finishAll()
+    this.#directories.close()
+    let clean = this.#offline.size === 0
+    for (const partition of this.opened()) {
+      const failure = closed(partition.log)
+      yield
+      if (failure === undefined) continue
+      clean = false
+      this.#options.note('error', `${partition.name} did not close: ${failure}`)
+    }
+    return this.checkpoints.close() && clean
+  }
+
+  /** Of topics whose partitions here are all open: then it is certain whose the directories are. */
+  #topicIds(): (readonly [string, Uuid])[] {
+    const ids: (readonly [string, Uuid])[] = []
+    const offline = new Set(this.#offline.values())
+    for (const [topic, partitions] of this.#byTopic) {
+      const id = partitions.find((partition) => partition !== undefined)?.topicId
+      const isWhole = !offline.has(topic) && !this.#unopened.has(topic)
+      if (id !== undefined && isWhole) ids.push([topic, id])
+    }
+    return ids
+  }
+
+  /** They are known from here on; those that are new are opened later, or by the first who asks. */
+  #announce(image: MetadataImage, topic: TopicImage): void {
+    this.#leaving.finish(topic.name)
+    let partitions = this.#byTopic.get(topic.name)
+    if (partitions === undefined) {
+      partitions = []
+      this.#byTopic.set(topic.name, partitions)
+    }
+    partitions.length = Math.max(partitions.length, topic.partitions.length)
+    let limits: TopicLimits | undefined
+    for (const assignment of topic.partitions) {
+      const { index, leader, leaderEpoch, replicas } = assignment
+      const ownId = this.#options.nodeId
+      if (leader !== ownId && !replicas.includes(ownId)) {
+        this.#letGo(topic, assignment)
+        continue
+      }
+      const isShared = replicas.length > 1 || leader !== ownId
+      const now = this.#options.clock.monotonic()
+      const role = isShared ? { ownId, leads: leader === ownId, assignment, now } : undefined
+      const known = partitions[index]
+      if (known === undefined) {
+        limits ??= this.#options.settingsOf(image, topic.name)
+        const { name, id } = topic
+        this.#unopened.add({ topic: name, topicId: id, index, leaderEpoch, role, limits })
+      } else if (role === undefined && known.replicas === undefined && !known.follows) {
+        known.becomeLeader(leaderEpoch)
+      } else {
+        known.takeRole({ ownId, leads: leader === ownId, assignment, now })
+        // Fewer replicas in sync, or another leader, may raise the high watermark without a write.
+        this.#options.settleSoon(known)
+      }
+    }
+  }
+
+  /** A reassignment has taken the replica from this broker: the others have all of the log. */
+  #letGo(topic: TopicImage, assignment: PartitionImage): void {
+    const { index } = assignment
+    const partitions = this.#byTopic.get(topic.name)!
+    const partition = partitions[index]
+    const wasWaiting = this.#unopened.take(topic.name, index) !== undefined
+    const wasOffline = this.#offline.delete(`${topic.name}-${index}`)
+    if (partition === undefined && !wasWaiting && !wasOffline) return
+    partition?.markDeleted(errors.NOT_LEADER_OR_FOLLOWER)
+    partitions[index] = undefined
+    this.checkpoints.topicRemoved({ ...topic, partitions: [assignment] })
+    const taken: (Partition | undefined)[] = []
+    taken[index] = partition
+    this.#leaving.add(topic.name, [index], taken)
+  }
+
+  #openInBackground(): void {
+    if (this.#isOpening || this.#unopened.isEmpty) return
+    this.#isOpening = true
+    inSlices(this.#options.clock, this.#openAnnounced(), (error) => {
+      this.#isOpening = false
+      if (error !== undefined) this.#options.unexpected(error)
+    })
+  }
+
+  *#openAnnounced(): Generator<void, void> {
+    for (const waiting of this.#unopened.takeAll()) {
+      if (this.#state === 'closed') return
+      this.#openPartition(waiting)
+      yield
+    }
+  }
+
+  /** undefined when its files cannot be read: everything else goes on without it. */
+  #openPartition(waiting: UnopenedPartition<TopicLimits, ReplicaRole>): Partition | undefined {
+    const { topic, index, leaderEpoch, role, limits } = waiting
+    const partitions = this.#byTopic.get(topic)
+    if (partitions === undefined || this.#state === 'closed') return undefined
+    const name = `${topic}-${index}`
+    const settings = limits.partition
+    const highWatermark = role === undefined ? 0 : this.checkpoints.of(name).highWatermark
+    const around = { ...this.#around, leaderEpoch, role, highWatermark, settings }
+    try {
+      const partition = new Partition(waiting, this.#openLog(waiting, limits.log), around)
+      partitions[index] = partition
+      this.#offline.delete(name)
+      if (role !== undefined) this.#options.settleSoon(partition)
+      return partition
+    } catch (error) {
+      this.#offline.set(name, topic)
+      const what = `${name} is offline, it could not be opened: ${String(error)}`
+      this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
+      return undefined
+    }
+  }
+
+  /** Some partition that others could lead, or have a replica of, cannot be written here. */
+  lacksReplica(): boolean {
+    return this.#fencing.hasReplicated()
+  }
+
+  /** Opens the log of a fenced partition anew. Throws LogFailure when that fails. */
+  reopen(partition: Partition): void {
+    const { limits } = partition.log
+    this.#fencing.reopen(partition, (stop) => this.#openLog(partition, limits, stop))
+  }
+
+  #openLog(
+    { topic, topicId, index }: { topic: string; topicId: Uuid; index: number },
+    limits: LogOptions['limits'],
+    stop?: Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>,
+  ): Log {
+    const { fs, clock, random, tail, cleanShutdown, repair = false } = this.#options
+    // Checkpoints are by name: without its directory the partition is new, and they are of another.
+    const isFound = this.#directories.claim(topic, index, topicId) === 'found'
+    if (!isFound && this.checkpoints.disown(topic, index)) this.#dropStaleRows()
+    const ends = isFound ? this.checkpoints.of(`${topic}-${index}`) : NEW_LOG
+    const options: LogOptions = {
+      syncSlots: this.#syncSlots,
+      removals: this.#removals,
+      onSynced: () => {
+        const partition = this.held(topic, index)
+        if (partition !== undefined) this.#options.settleSoon(partition)
+      },
+      fs,
+      clock,
+      random,
+      tail,
+      shared: this.#shared,
+      producerIdExpirationMs: this.#options.producerIdExpirationMs(),
+      report: this.#reported,
+      directory: this.#directories.pathOf(topic, index),
+      topicId,
+      limits,
+      cleanShutdown,
+      isNew: !isFound,
+      repair,
+      recoveryPoint: ends.recoveryPoint,
+      logStartOffset: ends.logStartOffset,
+      cleanedOffset: ends.cleanedOffset,
+    }
+    return Log.open(stop === undefined ? options : { ...options, ...stop })
+  }
+
+  /** Otherwise a partition would begin, after a crash, where the one did that had its name before.
+   * While others are still to be opened, their rows must stay. */
+  #dropStaleRows(): void {
+    if (this.#slices.isIdle) this.checkpoints.write()
+    else this.#hasStaleRows = true
+  }
+
+  #report(report: LogReport): void {
+    this.#options.note('warn', reportLine(report))
+  }
+
+  #configure(image: MetadataImage, name: string): void {
+    const partitions = this.#byTopic.get(name)
+    if (partitions === undefined) return
+    const limits = this.#options.settingsOf(image, name)
+    this.#unopened.configure(name, limits)
+    for (const partition of partitions) {
+      if (partition === undefined) continue
+      partition.settings = limits.partition
+      partition.log.configure(limits.log)
+      // A lower min.insync.replicas may raise the high watermark without a write.
+      if (partition.isReplicated) this.#options.settleSoon(partition)
+    }
+  }
+
+  /** The names are free when this returns. Who waits for a partition is told, and its directory is
+   * renamed, in slices, a first one at once. */
+  #remove(topics: readonly TopicImage[]): void {
+    for (const topic of topics) {
+      const partitions = this.#byTopic.get(topic.name) ?? []
+      this.#byTopic.delete(topic.name)
+      this.#unopened.forget(topic.name)
+      this.checkpoints.topicRemoved(topic)
+      const indexes = topic.partitions.map(({ index }) => index)
+      for (const index of indexes) this.#offline.delete(`${topic.name}-${index}`)
+      this.#leaving.add(topic.name, indexes, partitions)
+    }
+    this.#leaving.run()
+  }
+
+  #isOurs(partition: Partition): boolean {
+    return this.#state === 'open' && this.held(partition.topic, partition.index) === partition
+  }
+}
+
+const NEW_LOG: CheckpointedEnds = {
+  recoveryPoint: 0,
+  logStartOffset: 0,
+  cleanedOffset: 0,
+  highWatermark: 0,
+}

@@ -1,0 +1,40 @@
+// Reads the offset checkpoints of a data directory, and says in one line when one of them says
+// nothing: what follows from that. Nothing is ever half believed.
+import {
+  CLEANER_CHECKPOINT,
+  HIGH_WATERMARK_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  type PartitionOffset,
+  readOffsetCheckpoint,
+  RECOVERY_POINT_CHECKPOINT,
+} from '../../../storage/directory/checkpoint.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+
+/** Written together: where one of them is, the others were. */
+const TOGETHER = [RECOVERY_POINT_CHECKPOINT, HIGH_WATERMARK_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT]
+const WITHOUT: Readonly<Record<string, string>> = {
+  [RECOVERY_POINT_CHECKPOINT]: 'after a crash the logs are recovered from their start',
+  [LOG_START_OFFSET_CHECKPOINT]: 'logs begin where their first segment does',
+  [CLEANER_CHECKPOINT]: 'compaction looks at every log whole',
+}
+
+/** By partition, without zeros; undefined when the file is garbled, or was there once. */
+export function readCheckpoint(
+  fs: FileSystem,
+  directory: string,
+  name: string,
+  warn: (line: string) => void,
+): Map<string, number> | undefined {
+  const rows = readOffsetCheckpoint(fs, join(directory, name))
+  const has = (file: string): boolean => fs.stat(join(directory, file)) !== undefined
+  const isLost = TOGETHER.includes(name) && !has(name) && TOGETHER.some(has)
+  if (rows !== 'garbled' && !isLost) return byName(rows)
+  warn(`${name} is ${isLost ? 'missing' : 'garbled'}: ${WITHOUT[name] ?? ''}`)
+  return undefined
+}
+
+function byName(rows: readonly PartitionOffset[]): Map<string, number> {
+  const told = rows.filter(({ offset }) => offset > 0)
+  return new Map(told.map((row) => [`${row.topic}-${row.partition}`, row.offset]))
+}

@@ -1,0 +1,180 @@
+// What failed for want of space or descriptors, until it serves again. While something waits, looks
+// from time to time whether there is room, by taking some and giving it back, and lets all go on
+// when there is. Says when the room ran out and when it is back. Knows no log: whoever waits knows
+// how to go on.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { removeFile } from '../../../storage/fs/whole-file.ts'
+import { type Shortage, shortageOf } from '../../../storage/fs/shortage.ts'
+import { WRITE_PROBE } from '../../config/data-directory.ts'
+
+/** Something that takes no writes any more and could, if there were room. */
+export interface Starved {
+  readonly name: string
+  /** False when it was deleted, or goes on already. */
+  isWaiting(): boolean
+  /** Goes on; returns why it cannot. */
+  resume(): unknown
+}
+
+export interface ReopeningOptions {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  /** The log directory: where room is looked for. */
+  readonly directory: string
+  /** One line for the log. */
+  note(level: 'info' | 'warn' | 'error', line: string): void
+}
+
+/** Between two looks. Longer each time that the room was gone again soon after it was there. */
+const FIRST_WAIT_MS = 500
+const LONGEST_WAIT_MS = 30_000
+const SOON_MS = 10_000
+
+/** So much is written, and so many files are open, before anybody goes on. */
+const PROBE_BYTES = 1024 * 1024
+const PROBE_WRITE_BYTES = 256 * 1024
+const PROBE_HANDLES = 8
+
+const SLICE_MS = 5
+const NAMES_IN_LINE = 3
+
+export class Reopening {
+  readonly #options: ReopeningOptions
+  /** Not by name: a topic that was deleted leaves its name to another one, which may starve too. */
+  readonly #waiting = new Set<Starved>()
+  /** Names that went on since the last line about it. */
+  #resumed: string[] = []
+  #resumedAt = -Infinity
+  #waitMs = FIRST_WAIT_MS
+  #look: Deadline | undefined
+  #state: 'open' | 'stopped' = 'open'
+
+  constructor(options: ReopeningOptions) {
+    this.#options = options
+  }
+
+  /** Lets `starved` go on when there is room. `failure` is why it cannot go on now. */
+  add(starved: Starved, failure: unknown): void {
+    if (this.#state === 'stopped') return
+    this.#waiting.add(starved)
+    if (this.#look !== undefined) return
+    const { clock } = this.#options
+    const again = clock.monotonic() - this.#resumedAt < SOON_MS
+    this.#waitMs = again ? Math.min(this.#waitMs * 2, LONGEST_WAIT_MS) : FIRST_WAIT_MS
+    this.#options.note('error', this.#sentence(shortageOf(failure) ?? 'space'))
+    this.#arm()
+  }
+
+  stop(): void {
+    this.#state = 'stopped'
+    this.#waiting.clear()
+    if (this.#look !== undefined) this.#options.deadlines.cancel(this.#look)
+    this.#look = undefined
+  }
+
+  #arm(): void {
+    if (this.#state === 'stopped') return
+    const { clock, deadlines } = this.#options
+    this.#look = deadlines.set(clock.monotonic() + this.#waitMs, () => {
+      if (this.#hasRoom()) this.#resumeSome([...this.#waiting])
+      else this.#arm()
+    })
+  }
+
+  /** In slices: a disk is full for all its partitions at once. */
+  #resumeSome(left: Starved[]): void {
+    const { clock } = this.#options
+    const until = clock.monotonic() + SLICE_MS
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      // The room was not enough for all: the next look is for the others.
+      if (!this.#resumeOne(next)) break
+      if (clock.monotonic() < until || left.length === 0) continue
+      clock.endOfTurn(() => this.#resumeSome(left))
+      return
+    }
+    this.#tellResumed()
+    if (this.#waiting.size > 0) this.#arm()
+    else this.#look = undefined
+  }
+
+  /** False when it finds no room. */
+  #resumeOne(starved: Starved): boolean {
+    const failure = starved.isWaiting() ? starved.resume() : 'gone'
+    if (shortageOf(failure) !== undefined) return false
+    this.#waiting.delete(starved)
+    if (failure === undefined) this.#resumed.push(starved.name)
+    else if (failure !== 'gone') {
+      this.#options.note('error', `${starved.name} stays fenced: ${reasonOf(failure)}`)
+    }
+    return true
+  }
+
+  #tellResumed(): void {
+    const names = this.#resumed
+    if (names.length === 0) return
+    this.#resumed = []
+    this.#resumedAt = this.#options.clock.monotonic()
+    const more = names.length - NAMES_IN_LINE
+    const rest = more > 0 ? ` and ${more} more` : ''
+    const shown = names.slice(0, NAMES_IN_LINE).join(', ')
+    this.#options.note('info', `there is room again: ${shown}${rest} can be written again`)
+  }
+
+  #sentence(shortage: Shortage): string {
+    const { directory } = this.#options
+    const goesOn = 'what could not be written waits, and goes on by itself'
+    if (shortage === 'descriptors') {
+      return `this process may open no more files for ${directory}: raise its limit (ulimit -n); ${goesOn}`
+    }
+    return (
+      `the disk of ${directory} is full, ${this.#bytesLeft()}: free some space, delete topics or ` +
+      `lower their retention; ${goesOn}`
+    )
+  }
+
+  #bytesLeft(): string {
+    const { fs, directory } = this.#options
+    try {
+      return `${fs.space(directory).usableBytes} bytes are left`
+    } catch (error) {
+      return `how much is left cannot be said (${String(error)})`
+    }
+  }
+
+  /** What statfs says is not to be relied on: there are quotas, and limits of the process. */
+  #hasRoom(): boolean {
+    const { fs, directory } = this.#options
+    const path = join(directory, WRITE_PROBE)
+    const handles: FileHandle[] = []
+    try {
+      while (handles.length < PROBE_HANDLES) handles.push(fs.open(path, 'create'))
+      const bytes = Buffer.alloc(PROBE_WRITE_BYTES, 1)
+      for (let at = 0; at < PROBE_BYTES; at += bytes.length) {
+        handles[0]!.write(bytes, 0, bytes.length, at)
+      }
+    } catch {
+      // Whatever it is: those who wait cannot go on yet.
+      return this.#givenBack(path, handles, false)
+    }
+    return this.#givenBack(path, handles, true)
+  }
+
+  #givenBack(path: string, handles: readonly FileHandle[], hasRoom: boolean): boolean {
+    try {
+      for (const handle of handles) handle.close()
+      if (handles.length > 0) removeFile(this.#options.fs, path)
+      return hasRoom
+    } catch (error) {
+      this.#options.note('warn', `${path} could not be removed: ${String(error)}`)
+      return false
+    }
+  }
+}
+
+function reasonOf(failure: unknown): string {
+  return failure instanceof Error ? failure.message : 'it does not say why'
+}

@@ -1,0 +1,229 @@
+// Keeps the replicas of this broker in step with the metadata: each partition that it follows is
+// fetched from its leader, and for each that it leads the controller is told who is in sync.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestTo, ReplyTo } from '../controller/controller.ts'
+import type { MetadataImage } from '../controller/image.ts'
+import type { Link } from '../../link/link.ts'
+import { DirectoryReports, type DirectoryReportsOptions } from './directory-reports.ts'
+import type { Partition } from './partition.ts'
+import type { Partitions } from './partitions.ts'
+import { type FetcherOptions, ReplicaFetcher } from './replica-fetcher.ts'
+import { type IsrMember, liveEpochIn } from './replicas.ts'
+
+type Ask = RequestTo<'alterPartition'>
+type Answer = ReplyTo<'alterPartition'> | { readonly refused: number }
+
+export interface ReplicationOptions extends FetcherOptions, DirectoryReportsOptions {
+  readonly partitions: Partitions
+  image(): MetadataImage
+  /** A connection to that broker's listener for brokers; undefined while it has none. */
+  connect(brokerId: number): Link | undefined
+  alterPartition(request: Ask, answer: (reply: Answer) => void): void
+  /** replica.lag.time.max.ms */
+  readonly lagMaxMs: number
+}
+
+export class Replication {
+  readonly #options: ReplicationOptions
+  readonly #fetchers = new Map<number, ReplicaFetcher>()
+  /** Which broker each followed partition is fetched from. */
+  readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
+  /** Fetched from since the last look, and not all in sync. */
+  readonly #maybeJoined = new Set<Partition>()
+  readonly #directories: DirectoryReports
+  #isAsking = false
+  #isStopped = false
+
+  constructor(options: ReplicationOptions) {
+    this.#options = options
+    this.#directories = new DirectoryReports(options)
+  }
+
+  /** Follows what others lead by now; later changes come through `follow`. */
+  start(): void {
+    this.follow(this.#options.image().topicsByName.keys())
+    this.#watchLag()
+  }
+
+  /** The metadata changed these topics; their partitions have taken their roles. */
+  follow(topics: Iterable<string>): void {
+    const image = this.#options.image()
+    // Deletions first: a fetcher without partitions ends, and with it its connection.
+    for (const partition of this.#sources.keys()) {
+      if (partition.state === 'deleted') this.#leave(partition)
+    }
+    for (const name of topics) {
+      for (const assignment of image.topicsByName.get(name)?.partitions ?? []) {
+        const { index, leader, leaderEpoch } = assignment
+        const partition = this.#options.partitions.held(name, index)
+        if (partition === undefined) continue
+        this.#source(partition, leader, leaderEpoch)
+        this.#directories.check(assignment)
+      }
+    }
+    this.#directories.send()
+  }
+
+  /** A broker that is fenced, or has fetched nothing for too long, holds up no high watermark any
+   * more. It need not have been in the ISR, so that no change of the partition says so. */
+  settleWaiting(): void {
+    for (const partition of this.#options.partitions.opened()) {
+      const { state, replicas, highWatermark, log } = partition
+      const isWaiting = replicas !== undefined && highWatermark < log.promisedEndOffset
+      if (state === 'leader' && isWaiting) this.#options.took(partition)
+    }
+  }
+
+  /** Fetch requests that were sent, by the broker that was asked. */
+  fetches(): ReadonlyMap<number, number> {
+    return new Map(Array.from(this.#fetchers, ([leader, { fetches }]) => [leader, fetches]))
+  }
+
+  /** A follower has fetched: it may be in sync now. */
+  fetched(partition: Partition): void {
+    const { isr, replicas } = partition.replicas?.assignment ?? { isr: [], replicas: [] }
+    if (isr.length < replicas.length) this.#maybeJoined.add(partition)
+  }
+
+  /** End of turn, when the high watermark has moved. */
+  endTurn(): void {
+    for (const fetcher of this.#fetchers.values()) fetcher.endTurn()
+    if (this.#maybeJoined.size === 0 || this.#isAsking) return
+    const partitions = [...this.#maybeJoined]
+    this.#maybeJoined.clear()
+    this.#checkInSync(partitions)
+  }
+
+  #checkInSync(partitions: Iterable<Partition>): void {
+    if (this.#isAsking || this.#isStopped) return
+    const asked = new Map<Uuid, { partition: Partition; isr: readonly IsrMember[] }[]>()
+    for (const partition of partitions) {
+      const isr = this.#isrToAsk(partition)
+      if (isr === undefined) continue
+      const ofTopic = asked.get(partition.topicId) ?? []
+      ofTopic.push({ partition, isr })
+      asked.set(partition.topicId, ofTopic)
+    }
+    if (asked.size > 0) this.#alter(asked)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    for (const fetcher of this.#fetchers.values()) fetcher.stop()
+  }
+
+  #source(partition: Partition, leader: number, epoch: number): void {
+    const before = this.#sources.get(partition)
+    if (before?.leader === leader && before.epoch === epoch) return
+    this.#leave(partition)
+    if (partition.state !== 'follower' || leader < 0 || this.#isStopped) return
+    const fetcher = this.#fetcherOf(leader)
+    if (fetcher === undefined) return
+    this.#sources.set(partition, { leader, epoch })
+    fetcher.add(partition)
+  }
+
+  #leave(partition: Partition): void {
+    const source = this.#sources.get(partition)
+    if (source === undefined) return
+    this.#sources.delete(partition)
+    const fetcher = this.#fetchers.get(source.leader)
+    fetcher?.remove(partition)
+    if (fetcher?.isEmpty !== true) return
+    fetcher.stop()
+    this.#fetchers.delete(source.leader)
+  }
+
+  #fetcherOf(leader: number): ReplicaFetcher | undefined {
+    const known = this.#fetchers.get(leader)
+    if (known !== undefined) return known
+    const link = this.#options.connect(leader)
+    if (link === undefined) return undefined
+    const fetcher = new ReplicaFetcher(this.#options, link)
+    this.#fetchers.set(leader, fetcher)
+    return fetcher
+  }
+
+  #isrToAsk(partition: Partition): readonly IsrMember[] | undefined {
+    const { replicas, log, highWatermark, epochStartOffset: epochStart } = partition
+    if (replicas === undefined || partition.state !== 'leader') return undefined
+    const { clock, lagMaxMs } = this.#options
+    const liveEpoch = liveEpochIn(this.#options.image().brokers)
+    const state = { end: log.promisedEndOffset, highWatermark, epochStart }
+    return replicas.isrToAsk(state, { lagMaxMs, liveEpoch }, clock.monotonic())
+  }
+
+  #alter(
+    asked: ReadonlyMap<Uuid, readonly { partition: Partition; isr: readonly IsrMember[] }[]>,
+  ): void {
+    this.#isAsking = true
+    const topics = [...asked].map(([topicId, partitions]) => ({
+      topicId,
+      partitions: partitions.map(({ partition, isr }) => ({
+        partitionIndex: partition.index,
+        leaderEpoch: partition.leaderEpoch,
+        newIsr: [],
+        newIsrWithEpochs: [...isr],
+        leaderRecoveryState: 0,
+        partitionEpoch: partition.replicas!.assignment.partitionEpoch,
+      })),
+    }))
+    const request = {
+      brokerId: this.#options.nodeId,
+      brokerEpoch: this.#options.brokerEpoch(),
+      topics,
+    }
+    this.#options.alterPartition(request, (reply) => {
+      this.#isAsking = false
+      if (this.#isStopped) return
+      const answers = 'refused' in reply ? [] : reply.topics
+      for (const [topicId, partitions] of asked) {
+        const ofTopic = answers.find((topic) => topic.topicId === topicId)?.partitions
+        for (const { partition } of partitions) {
+          const answer = ofTopic?.find((one) => one.partitionIndex === partition.index)
+          settleIsr(partition, answer)
+          // Who was not taken in holds up the high watermark no longer.
+          this.#options.took(partition)
+        }
+      }
+    })
+  }
+
+  /** Who falls behind does not say so. */
+  #watchLag(): void {
+    const { clock, deadlines, lagMaxMs, partitions } = this.#options
+    deadlines.set(clock.monotonic() + lagMaxMs / 2, () => {
+      if (this.#isStopped) return
+      this.#checkInSync(partitions.opened())
+      this.settleWaiting()
+      this.#watchLag()
+    })
+  }
+}
+
+type PartitionAnswer = ReplyTo<'alterPartition'>['topics'][number]['partitions'][number]
+
+/** The metadata is the truth of what was taken; until it comes nothing else is asked for. */
+function settleIsr({ replicas }: Partition, answer: PartitionAnswer | undefined): void {
+  if (replicas === undefined) return
+  switch (answer?.errorCode) {
+    case errors.NONE:
+      if (answer.partitionEpoch <= replicas.assignment.partitionEpoch) replicas.isrRefused()
+      return
+    case errors.INELIGIBLE_REPLICA:
+    case errors.OPERATION_NOT_ATTEMPTED:
+      replicas.isrRefused()
+      return
+    // The partition has changed, perhaps by this request, and the metadata will say how.
+    case errors.NEW_LEADER_ELECTED:
+    case errors.FENCED_LEADER_EPOCH:
+    case errors.INVALID_UPDATE_VERSION:
+    case errors.INVALID_REQUEST:
+    case errors.UNKNOWN_TOPIC_ID:
+    case errors.UNKNOWN_TOPIC_OR_PARTITION:
+      return
+    default:
+      replicas.isrUnanswered()
+  }
+}

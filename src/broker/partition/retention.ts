@@ -1,0 +1,214 @@
+// Retention of all partitions. A round has three parts, each in slices, so that no turn gets long:
+// the start offsets of the logs move, they are written to their checkpoint, the segment files are
+// deleted. In this order a crash never brings back a record below a start offset that a client has
+// seen. storage/log/retention.ts decides which segments go.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { shortageOf } from '../../../storage/fs/shortage.ts'
+import type { Partition } from './partition.ts'
+import type { Partitions } from './partitions.ts'
+import type { RetentionRound } from './rounds.ts'
+
+export interface RetentionOptions {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly partitions: Partitions
+  /** log.retention.check.interval.ms and log.initial.task.delay.ms */
+  readonly checkMs: number
+  readonly initialDelayMs: number
+  /** One line for the log. */
+  note(level: 'info' | 'warn' | 'error', line: string): void
+  /** Its log may have failed: who waits for the partition is told at the end of the turn. */
+  touched(partition: Partition): void
+}
+
+interface Round {
+  readonly left: Partition[]
+  readonly moved: Set<Partition>
+  segments: number
+  bytes: number
+  heldByFuture: string[]
+  readonly done: (round: RetentionRound) => void
+}
+
+/** A slice ends by whichever comes first. A log that does not move is 1; a segment that goes may
+ * mean an index that is read, and an active one that is ended before. */
+const SLICE_MS = 4
+const WORK_PER_SLICE = 100
+const WORK_PER_SEGMENT = 5
+const SEGMENTS_PER_STEP = 20
+
+export class Retention {
+  readonly #options: RetentionOptions
+  #state: 'running' | 'stopped' = 'running'
+  #next: Deadline | undefined
+  /** Rounds that nobody waits for. */
+  readonly #underWay = new Set<'all' | 'compacted'>()
+  /** Their logs hold segments below the start; true where that is written down. */
+  readonly #toDrop = new Map<Partition, boolean>()
+  #dropsScheduled = false
+  #whenDropped: (() => void)[] = []
+  /** Starts that are still to be written down: how often, by partition. */
+  readonly #unwritten = new Map<Partition, number>()
+
+  constructor(options: RetentionOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    this.#next = this.#arm(this.#options.initialDelayMs)
+  }
+
+  stop(): void {
+    this.#state = 'stopped'
+    if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
+  }
+
+  /** One round over these partitions now. `done` is called once, when the files are gone. */
+  run(partitions: Iterable<Partition>, done: (round: RetentionRound) => void): void {
+    const left = [...partitions].reverse()
+    this.#look({ left, moved: new Set(), segments: 0, bytes: 0, heldByFuture: [], done })
+  }
+
+  /** A round that nobody waits for; none while the one before of its kind goes on. */
+  patrol(kind: 'all' | 'compacted', partitions: Iterable<Partition>): void {
+    if (this.#underWay.has(kind)) return
+    this.#underWay.add(kind)
+    this.run(partitions, (round) => {
+      this.#underWay.delete(kind)
+      this.#tell(round)
+    })
+  }
+
+  /** The starts of these logs were moved: writes that down, together with those that others moved,
+   * and then lets go of the segments below them. `told` later: false when it could not be written;
+   * the segments go all the same, as a disk may be full. */
+  startsMoved(partitions: Iterable<Partition>, told: (isWritten: boolean) => void): void {
+    const moved = [...partitions]
+    for (const partition of moved) {
+      this.#unwritten.set(partition, (this.#unwritten.get(partition) ?? 0) + 1)
+      if (this.#toDrop.has(partition)) this.#toDrop.set(partition, false)
+    }
+    this.#options.partitions.checkpoints.writeLater((isWritten) => {
+      for (const partition of moved) this.#startWritten(partition, isWritten)
+      told(isWritten)
+      this.#scheduleDrops()
+    })
+  }
+
+  /** What goes is what lies below the newest start: it waits for the last one. */
+  #startWritten(partition: Partition, isWritten: boolean): void {
+    const left = this.#unwritten.get(partition)! - 1
+    if (left > 0) {
+      this.#unwritten.set(partition, left)
+      return
+    }
+    this.#unwritten.delete(partition)
+    this.#toDrop.set(partition, isWritten)
+  }
+
+  #arm(delayMs: number): Deadline {
+    const { clock, deadlines, checkMs } = this.#options
+    return deadlines.set(clock.monotonic() + delayMs, () => {
+      // First: a round that fails is not the last one.
+      this.#next = this.#arm(checkMs)
+      this.patrol('all', this.#options.partitions.opened())
+    })
+  }
+
+  #look(round: Round): void {
+    const { clock } = this.#options
+    const until = clock.monotonic() + SLICE_MS
+    for (let work = 0; work < WORK_PER_SLICE && clock.monotonic() <= until; work++) {
+      const partition = round.left.at(-1)
+      if (partition === undefined) break
+      const before = round.segments
+      if (this.#retain(partition, round) === 'done') round.left.pop()
+      work += (round.segments - before) * WORK_PER_SEGMENT
+    }
+    if (this.#state === 'running' && round.left.length > 0) {
+      clock.endOfTurn(() => this.#look(round))
+    } else {
+      this.#finish(round)
+    }
+  }
+
+  #retain(partition: Partition, round: Round): 'more' | 'done' {
+    if (partition.log.state !== 'open') return 'done'
+    const expired = partition.retain(SEGMENTS_PER_STEP)
+    if (expired instanceof LogFailure) {
+      // No room to end the active segment: those before it go all the same, and make some.
+      if (shortageOf(expired) !== undefined && partition.log.resume() === undefined) {
+        round.moved.add(partition)
+        return 'done'
+      }
+      this.#options.note('error', `retention of ${partition.name}: ${expired.message}`)
+      this.#options.touched(partition)
+      return 'done'
+    }
+    if (expired.heldByFuture) round.heldByFuture.push(partition.name)
+    // A follower's start moves with that of its leader.
+    const { log } = partition
+    if (expired.segments > 0 || log.segments().floor(log.logStartOffset) > 0) {
+      round.moved.add(partition)
+      if (this.#toDrop.has(partition)) this.#toDrop.set(partition, false)
+    }
+    round.segments += expired.segments
+    round.bytes += expired.bytes
+    return expired.more ? 'more' : 'done'
+  }
+
+  #finish(round: Round): void {
+    const { segments, bytes, moved, heldByFuture } = round
+    const [first] = heldByFuture
+    if (first !== undefined) {
+      const count = heldByFuture.length
+      const which = count === 1 ? first : `${first} and ${count - 1} other partitions`
+      const why = 'has records dated in the future, which retention.ms does not reach'
+      this.#options.note('warn', `${which}: ${why}`)
+    }
+    const done = (): void => round.done({ segments, bytes, partitions: moved.size })
+    if (moved.size === 0 || this.#state === 'stopped') return done()
+    this.startsMoved(moved, () => this.#whenDropped.push(done))
+  }
+
+  #tell({ segments, bytes, partitions }: RetentionRound): void {
+    if (segments === 0) return
+    const what = `${segments} segments, ${bytes} bytes, of ${partitions} partitions`
+    this.#options.note('info', `retention let go of ${what}`)
+  }
+
+  #scheduleDrops(): void {
+    if (this.#dropsScheduled) return
+    this.#dropsScheduled = true
+    this.#options.clock.endOfTurn(() => {
+      this.#dropsScheduled = false
+      this.#drop()
+    })
+  }
+
+  /** What is still there at a stop goes when the log is opened again. */
+  #drop(): void {
+    const { clock } = this.#options
+    const until = clock.monotonic() + SLICE_MS
+    let steps = 0
+    for (const [partition, isWritten] of this.#toDrop) {
+      if (this.#state === 'stopped' || this.#dropStep(partition, isWritten) !== 'more') {
+        this.#toDrop.delete(partition)
+      }
+      steps++
+      if (steps >= SEGMENTS_PER_STEP || clock.monotonic() > until) break
+    }
+    if (this.#toDrop.size > 0) return this.#scheduleDrops()
+    for (const done of this.#whenDropped.splice(0)) done()
+  }
+
+  #dropStep(partition: Partition, isStartDurable: boolean): 'more' | 'done' {
+    if (partition.log.state !== 'open') return 'done'
+    const outcome = partition.log.dropBelowStart(SEGMENTS_PER_STEP, isStartDurable)
+    if (!(outcome instanceof LogFailure)) return outcome
+    this.#options.touched(partition)
+    return 'done'
+  }
+}

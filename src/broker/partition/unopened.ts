@@ -1,0 +1,76 @@
+// Partitions that are known and whose logs are not open yet: a topic may bring thousands of them in
+// one turn. Owns who waits for it; knows neither files nor logs.
+import type { Uuid } from '../../../base/uuid.ts'
+
+export interface UnopenedPartition<Limits, Role> {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly index: number
+  readonly leaderEpoch: number
+  readonly role: Role | undefined
+  readonly limits: Limits
+}
+
+interface Waiting<Role> {
+  readonly leaderEpoch: number
+  readonly role: Role | undefined
+}
+
+interface Topic<Limits, Role> {
+  readonly topicId: Uuid
+  readonly partitions: Map<number, Waiting<Role>>
+  limits: Limits
+}
+
+export class Unopened<Limits, Role> {
+  readonly #topics = new Map<string, Topic<Limits, Role>>()
+
+  get isEmpty(): boolean {
+    return this.#topics.size === 0
+  }
+
+  /** Another call for the same partition brings its newest epoch. */
+  add(added: UnopenedPartition<Limits, Role>): void {
+    const { topic, topicId, index, leaderEpoch, role, limits } = added
+    let waiting = this.#topics.get(topic)
+    if (waiting === undefined) {
+      waiting = { topicId, partitions: new Map(), limits }
+      this.#topics.set(topic, waiting)
+    }
+    waiting.partitions.set(index, { leaderEpoch, role })
+  }
+
+  has(topic: string): boolean {
+    return this.#topics.has(topic)
+  }
+
+  configure(topic: string, limits: Limits): void {
+    const waiting = this.#topics.get(topic)
+    if (waiting !== undefined) waiting.limits = limits
+  }
+
+  /** Those of a topic that is gone. */
+  forget(topic: string): void {
+    this.#topics.delete(topic)
+  }
+
+  /** It waits no more; undefined when it did not. */
+  take(topic: string, index: number): UnopenedPartition<Limits, Role> | undefined {
+    const waiting = this.#topics.get(topic)
+    const partition = waiting?.partitions.get(index)
+    if (waiting === undefined || partition === undefined) return undefined
+    waiting.partitions.delete(index)
+    if (waiting.partitions.size === 0) this.#topics.delete(topic)
+    return { topic, topicId: waiting.topicId, index, ...partition, limits: waiting.limits }
+  }
+
+  /** Takes them one after the other, also those that come meanwhile. */
+  *takeAll(): Generator<UnopenedPartition<Limits, Role>, void> {
+    for (const [topic, { partitions }] of this.#topics) {
+      for (const index of partitions.keys()) {
+        const taken = this.take(topic, index)
+        if (taken !== undefined) yield taken
+      }
+    }
+  }
+}

@@ -1,0 +1,316 @@
+// The following side of a node of the quorum: fetches the metadata log from its leader, cuts off
+// what the leader does not have, and takes a snapshot where the leader's log begins later than this
+// one ends. A voter syncs what it got before it asks for more, because its next fetch says that it
+// holds the records. Without a leader it asks the voters in turn who leads.
+import { assert } from '../../../base/assert.ts'
+import { ONE_UUID } from '../../../base/uuid.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { type DataRecord, UnreadableMetadata, visitBatches } from './batches.ts'
+import type { RaftDriver, RaftOptions } from './driver.ts'
+import type { QuorumNetwork } from './quorum-network.ts'
+import * as rules from './quorum.ts'
+import { answersForDisk } from './quorum-rules.ts'
+import { METADATA_TOPIC } from './requests.ts'
+import { readSnapshot } from './snapshot.ts'
+import { SnapshotDownload } from './snapshot-download.ts'
+import type { PlacedControl } from './voter-history.ts'
+
+type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+type SnapshotAnswer = ResponseOf<typeof FetchSnapshot>['topics'][number]['partitions'][number]
+
+/** A leader with nothing new holds a fetch for so long. */
+const MAX_WAIT_MS = 500
+
+export class RaftFollower {
+  readonly #driver: RaftDriver
+  readonly #options: RaftOptions & { readonly network: QuorumNetwork }
+  #state: 'idle' | 'busy' | 'stopped' = 'idle'
+  #download: SnapshotDownload | undefined
+  /** Infinity before the first answer of a leader. */
+  leaderHighWatermark = Infinity
+
+  constructor(driver: RaftDriver, options: RaftOptions & { readonly network: QuorumNetwork }) {
+    this.#driver = driver
+    this.#options = options
+  }
+
+  stop(): void {
+    this.#state = 'stopped'
+    this.#dropDownload()
+  }
+
+  /** Fetches, if this node follows and is not at it already. */
+  poll(): void {
+    if (this.#state !== 'idle') return
+    const source = this.#source()
+    if (source === undefined) return
+    this.#state = 'busy'
+    // A former leader has appended records that are on no disk yet.
+    if (this.#isUnsynced() && this.#driver.copy.isOpen) return this.#syncThenPoll()
+    const { epoch } = this.#driver.quorum
+    if (this.#download?.isFrom(source, epoch) === false) this.#dropDownload()
+    if (this.#download === undefined) this.#fetch(source, epoch)
+    else this.#fetchSnapshot(source, epoch, this.#download)
+  }
+
+  /** The leader, or while nobody is known to lead, any node that may know. */
+  #source(): number | undefined {
+    const { role, leaderId } = this.#driver.quorum
+    const { seeds } = this.#options.network
+    if (role.name === 'follower') return leaderId
+    if (role.name !== 'unattached') return undefined
+    return seeds[Math.floor(this.#options.random.float() * seeds.length)]
+  }
+
+  #fetch(source: number, epoch: number): void {
+    const { network } = this.#options
+    const { rules: own } = this.#driver
+    // The leader counts this node for what it asks for: what a failed disk lacks is not claimed.
+    const end = this.#isUnsynced() ? this.#driver.copy.syncedEnd : this.#driver.copy.end
+    const highWatermark = this.#driver.quorum.highWatermark
+    const partition = {
+      partition: 0,
+      currentLeaderEpoch: epoch,
+      fetchOffset: end.offset,
+      lastFetchedEpoch: end.epoch,
+      logStartOffset: -1,
+      partitionMaxBytes: 0,
+      replicaDirectoryId: network.directoryId,
+      highWatermark,
+    }
+    const draft = () => ({
+      clusterId: network.clusterId,
+      replicaState: { replicaId: own.nodeId, replicaEpoch: -1 },
+      maxWaitMs: MAX_WAIT_MS,
+      minBytes: 0,
+      maxBytes: network.fetchMaxBytes,
+      topics: [{ topic: METADATA_TOPIC, topicId: ONE_UUID, partitions: [partition] }],
+      forgottenTopicsData: [],
+    })
+    this.#driver.linkTo(source, 'fetches').call({ api: Fetch, draft, isKept: true }, (result) => {
+      if (this.#state === 'stopped') return
+      if (!('reply' in result)) return this.#later()
+      const answer = result.reply.responses[0]?.partitions[0]
+      if (answer === undefined) return this.#refused(source, result.reply.errorCode)
+      for (const { nodeId, host, port } of result.reply.nodeEndpoints) {
+        network.learn(nodeId, { host, port })
+      }
+      this.#driver.heard(answer.currentLeader)
+      if (!this.#isStill(source, epoch)) return this.#later()
+      if (answer.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
+        this.#driver.step((quorum, moment) =>
+          rules.leaderDenied(this.#driver.rules, quorum, moment),
+        )
+      }
+      // A log that has failed takes nothing, and the leader has news for it each time.
+      if (answer.errorCode !== errors.NONE || !this.#driver.copy.isOpen) return this.#later()
+      this.#take(source, answer)
+    })
+  }
+
+  #isStill(leaderId: number, epoch: number): boolean {
+    const { quorum } = this.#driver
+    return quorum.role.name === 'follower' && quorum.leaderId === leaderId && quorum.epoch === epoch
+  }
+
+  #take(source: number, answer: Answer): void {
+    const { divergingEpoch, snapshotId } = answer
+    const wasCaughtUp = this.#driver.isCaughtUp()
+    let highWatermark = -1
+    let failure: LogFailure | undefined
+    if (divergingEpoch.epoch >= 0) failure = this.#cut(divergingEpoch)
+    else if (snapshotId.endOffset >= 0) {
+      const { fs, directory } = this.#options
+      const from = { leaderId: source, epoch: this.#driver.quorum.epoch }
+      this.#download = new SnapshotDownload(fs, directory, { id: snapshotId, ...from })
+    } else {
+      failure = this.#append(answer.records)
+      highWatermark = answer.highWatermark
+      if (highWatermark >= 0) this.leaderHighWatermark = highWatermark
+    }
+    if (failure !== undefined) return this.#fail(failure)
+    const isNoted = this.#driver.step((quorum, moment) =>
+      rules.fetchAnswered(this.#driver.rules, quorum, highWatermark, moment),
+    )
+    // The leader would give the same answer at once, again and again.
+    if (!isNoted) return this.#later()
+    // A snapshot may have brought all that is committed, before the leader said how much that is.
+    if (!wasCaughtUp && this.#driver.isCaughtUp())
+      this.#options.committed(this.#driver.highWatermark())
+    this.#syncThenPoll(highWatermark)
+  }
+
+  #cut(diverging: { readonly epoch: number; readonly endOffset: number }): LogFailure | undefined {
+    const { highWatermark } = this.#driver.quorum
+    if (diverging.endOffset < highWatermark) {
+      const cause = new UnreadableMetadata(
+        `the leader ends at ${diverging.endOffset}, but ${highWatermark} records are committed here`,
+      )
+      return new LogFailure(this.#options.directory, 'truncate', cause)
+    }
+    const end = this.#driver.copy.cutTo(diverging)
+    if (end instanceof LogFailure) return end
+    this.#options.cutOff(end.offset)
+    this.#driver.logCut()
+    return undefined
+  }
+
+  /** Whole batches; the answer may end in the middle of one, which comes again. */
+  #append(bytes: Buffer | null): LogFailure | undefined {
+    if (bytes === null || bytes.length === 0) return undefined
+    const records: DataRecord[] = []
+    const controls: PlacedControl[] = []
+    const { copy, quorum } = this.#driver
+    let next = copy.end.offset
+    try {
+      const end = visitBatches(bytes, METADATA_TOPIC, {
+        data: (record) => records.push(record),
+        control: (record, offset) => controls.push({ record, offset }),
+        batch(batch) {
+          assert(batch.baseOffset === next, 'the leader sends what was asked for')
+          next = batch.nextOffset
+        },
+      })
+      copy.append(bytes.subarray(0, end), quorum.epoch)
+    } catch (error) {
+      const { directory } = this.#options
+      return error instanceof LogFailure ? error : new LogFailure(directory, 'append', error)
+    }
+    this.#driver.controlsAdded(controls)
+    // An observer is no voice in what is committed, and a start without its log fetches it anew.
+    if (!answersForDisk(this.#driver.rules)) {
+      const failure = copy.write()
+      if (failure !== undefined) return failure
+    }
+    this.#driver.logMoved()
+    this.#options.received(records)
+    return undefined
+  }
+
+  /** It says to others what its disk has, and that lacks the end of the log. */
+  #isUnsynced(): boolean {
+    const { copy, rules: own } = this.#driver
+    return answersForDisk(own) && copy.syncedOffset < copy.end.offset
+  }
+
+  /** `highWatermark`: of the leader whose records these are. */
+  #syncThenPoll(highWatermark?: number): void {
+    const { copy, quorum } = this.#driver
+    if (!copy.isOpen) return this.#later()
+    if (!this.#isUnsynced()) {
+      if (quorum.syncedOffset >= copy.syncedOffset) return this.#next()
+      return this.#synced(highWatermark)
+    }
+    copy.syncLater((failure) => {
+      if (this.#state === 'stopped') return
+      if (failure !== undefined) this.#fail(failure)
+      else this.#synced(highWatermark)
+    })
+  }
+
+  #synced(highWatermark: number | undefined): void {
+    const { copy } = this.#driver
+    const isNoted = this.#driver.step((quorum, moment) => {
+      const { rules: now } = this.#driver
+      const synced = rules.logSynced(now, quorum, copy.syncedOffset)
+      if (highWatermark === undefined) return synced
+      return rules.fetchAnswered(now, synced, highWatermark, moment)
+    })
+    if (isNoted) this.#next()
+    else this.#later()
+  }
+
+  #fetchSnapshot(source: number, epoch: number, download: SnapshotDownload): void {
+    const { network } = this.#options
+    const { rules: own } = this.#driver
+    const partition = {
+      partition: 0,
+      currentLeaderEpoch: epoch,
+      snapshotId: download.id,
+      position: download.position,
+      replicaDirectoryId: network.directoryId,
+    }
+    const draft = () => ({
+      clusterId: network.clusterId,
+      replicaId: own.nodeId,
+      maxBytes: network.snapshotMaxBytes,
+      topics: [{ name: METADATA_TOPIC, partitions: [partition] }],
+    })
+    this.#driver
+      .linkTo(source, 'fetches')
+      .call({ api: FetchSnapshot, draft, isKept: true }, (result) => {
+        if (this.#state === 'stopped') return
+        if (!('reply' in result)) return this.#later()
+        const answer = result.reply.topics[0]?.partitions[0]
+        if (answer === undefined) return this.#refused(source, result.reply.errorCode)
+        this.#driver.heard(answer.currentLeader)
+        if (!this.#isStill(source, epoch)) return this.#later()
+        this.#takePart(download, answer)
+      })
+  }
+
+  #takePart(download: SnapshotDownload, answer: SnapshotAnswer): void {
+    // The snapshot is gone there: the next fetch names another one.
+    if (answer.errorCode !== errors.NONE || answer.position !== download.position) {
+      this.#dropDownload()
+      return this.#later()
+    }
+    this.#driver.step((quorum, moment) =>
+      rules.fetchAnswered(this.#driver.rules, quorum, -1, moment),
+    )
+    try {
+      download.add(answer.unalignedRecords)
+      if (download.position < answer.size) return this.#next()
+      download.finish()
+    } catch (error) {
+      this.#dropDownload()
+      return this.#fail(new LogFailure(this.#options.directory, 'write', error))
+    }
+    this.#download = undefined
+    const { copy } = this.#driver
+    const { id } = download
+    const failure = copy.takeSnapshot(id)
+    if (failure !== undefined) return this.#fail(failure)
+    const content = readSnapshot(this.#options.fs, copy.snapshotPath(id), id)
+    assert(content !== undefined, 'a snapshot that was fetched is there')
+    this.#options.replaced(content.records)
+    this.#driver.votersReplaced(content.voters)
+    this.#driver.step((quorum) => rules.snapshotTaken(quorum, copy.end))
+    this.#next()
+  }
+
+  #refused(source: number, errorCode: number): void {
+    const { network } = this.#options
+    if (errorCode === errors.INCONSISTENT_CLUSTER_ID) {
+      network.note(`controller ${source} does not belong to cluster ${network.clusterId}`)
+    } else if (errorCode !== errors.NONE) {
+      network.note(`controller ${source} refused a fetch of the metadata: ${errorName(errorCode)}`)
+    }
+    this.#later()
+  }
+
+  #fail(failure: LogFailure): void {
+    this.#options.failed(failure)
+    this.#later()
+  }
+
+  #next(): void {
+    if (this.#state === 'stopped') return
+    this.#state = 'idle'
+    this.poll()
+  }
+
+  #later(): void {
+    const { deadlines, clock, network } = this.#options
+    deadlines.set(clock.monotonic() + network.retryBackoffMs, () => this.#next())
+  }
+
+  #dropDownload(): void {
+    this.#download?.abandon()
+    this.#download = undefined
+  }
+}

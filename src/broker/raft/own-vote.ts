@@ -1,0 +1,97 @@
+// A follower's care for its own entry among the voters (KIP-853): tells the leader when it listens
+// elsewhere than the log says, and where controller.quorum.auto.join.enable is set, asks for a
+// vote, after it had the one of its former disk removed. The leader decides (voter-changes.ts).
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
+import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
+import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
+import type { Voter } from './control-records.ts'
+import type { RaftDriver } from './driver.ts'
+import type { VotersAt } from './voter-history.ts'
+import { isSameVoter, voterAt } from './voter-set.ts'
+
+export interface OwnVoteOptions {
+  readonly clusterId: string
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  /** controller.quorum.auto.join.enable */
+  readonly joins: boolean
+  /** Between two requests; controller.quorum.fetch.timeout.ms. */
+  readonly periodMs: number
+  readonly requestTimeoutMs: number
+}
+
+type Wish = 'nothing' | 'update' | 'join' | { readonly removes: Voter }
+
+export class OwnVote {
+  readonly #driver: RaftDriver
+  readonly #options: OwnVoteOptions
+  /** What the wish was made of. */
+  #seen: VotersAt | undefined
+  #wish: Wish = 'nothing'
+  #isWaiting = false
+
+  constructor(driver: RaftDriver, options: OwnVoteOptions) {
+    this.#driver = driver
+    this.#options = options
+  }
+
+  /** Something happened in the quorum. */
+  look(): void {
+    const now = this.#driver.voters.now()
+    if (now !== this.#seen) {
+      this.#seen = now
+      this.#wish = this.#wishFor(now)
+    }
+    if (this.#wish === 'nothing' || this.#isWaiting) return
+    this.#isWaiting = true
+    const { clock, deadlines, periodMs } = this.#options
+    deadlines.set(clock.monotonic() + periodMs, () => {
+      this.#isWaiting = false
+      if (!this.#driver.copy.isOpen) return
+      if (this.#driver.quorum.role.name === 'follower') this.#ask()
+      this.look()
+    })
+  }
+
+  #wishFor({ kraftVersion, voters }: VotersAt): Wish {
+    const own = this.#driver.voters.own()
+    if (kraftVersion === 0 || voters === undefined || own === undefined) return 'nothing'
+    const stated = voterAt(voters, this.#driver.rules)
+    if (stated !== undefined) return isSameVoter(stated, own) ? 'nothing' : 'update'
+    if (!this.#options.joins) return 'nothing'
+    const former = voters.find(({ voterId }) => voterId === own.voterId)
+    return former === undefined ? 'join' : { removes: former }
+  }
+
+  /** Whatever the answer is, the log says what came of it. */
+  #ask(): void {
+    const own = this.#driver.voters.own()
+    if (own === undefined || this.#wish === 'nothing') return
+    const { clusterId, requestTimeoutMs: timeoutMs } = this.#options
+    const { leaderId, epoch: currentLeaderEpoch } = this.#driver.quorum
+    const link = this.#driver.linkTo(leaderId, 'votes')
+    const { endpoints, kRaftVersionFeature, ...replica } = own
+    const listeners = [...endpoints]
+    const ignored = (): void => undefined
+    if (this.#wish === 'update') {
+      const about = { clusterId, currentLeaderEpoch, ...replica }
+      const draft = () => ({ ...about, listeners, kRaftVersionFeature })
+      link.call({ api: UpdateRaftVoter, draft }, ignored)
+    } else if (this.#wish === 'join') {
+      const draft = (version: number) => ({
+        clusterId,
+        timeoutMs,
+        ...replica,
+        listeners,
+        ...(version >= 1 && { ackWhenCommitted: false }),
+      })
+      link.call({ api: AddRaftVoter, draft }, ignored)
+    } else {
+      const { voterId, voterDirectoryId } = this.#wish.removes
+      const draft = () => ({ clusterId, voterId, voterDirectoryId })
+      link.call({ api: RemoveRaftVoter, draft }, ignored)
+    }
+  }
+}

@@ -1,0 +1,123 @@
+// What voters ask each other outside of Fetch: for a vote, and to take note of a new leader or of
+// one that gives up. The answers go back into the rules. From kraft.version 1 on each question
+// names the directory of the voter that it is for: another disk in its place has no vote.
+import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
+import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
+import { Vote } from '../../../protocol/api/52-vote.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import type { VoterEndpoint } from './control-records.ts'
+import type { RaftDriver } from './driver.ts'
+import * as rules from './quorum.ts'
+
+export const METADATA_TOPIC = '__cluster_metadata'
+
+interface Question {
+  readonly clusterId: string
+  readonly directoryId: Uuid
+  /** Where this node's controller listens. */
+  readonly endpoints: readonly VoterEndpoint[]
+  readonly voter: number
+  readonly request: rules.QuorumRequest
+  /** Somebody named the address of the leader. */
+  readonly learn: (
+    nodeId: number,
+    address: { readonly host: string; readonly port: number },
+  ) => void
+}
+
+/** `done(false)`: there was no answer, ask again after a while. */
+export function askVoter(
+  driver: RaftDriver,
+  question: Question,
+  done: (isAnswered: boolean) => void,
+): void {
+  const { request } = question
+  if (request.kind === 'vote') askVote(driver, { ...question, request }, done)
+  else tellEpoch(driver, { ...question, request }, done)
+}
+
+type Asking<Kind> = Question & { readonly request: Extract<rules.QuorumRequest, { kind: Kind }> }
+
+function askVote(
+  driver: RaftDriver,
+  { clusterId, directoryId, voter, request, learn }: Asking<'vote'>,
+  done: (isAnswered: boolean) => void,
+): void {
+  const { epoch, isPreVote, logEnd } = request
+  const partition = {
+    partitionIndex: 0,
+    replicaEpoch: epoch,
+    replicaId: driver.rules.nodeId,
+    replicaDirectoryId: directoryId,
+    voterDirectoryId: directoryOf(driver, voter),
+    lastOffsetEpoch: logEnd.epoch,
+    lastOffset: logEnd.offset,
+    preVote: isPreVote,
+  }
+  const draft = () => ({
+    clusterId,
+    voterId: voter,
+    topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
+  })
+  driver.linkTo(voter, 'votes').call({ api: Vote, draft }, (result) => {
+    const answer = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
+    if (answer === undefined || !('reply' in result)) return done(false)
+    // The log of this node may know the leader where it listened before.
+    for (const { nodeId, host, port } of result.reply.nodeEndpoints) learn(nodeId, { host, port })
+    driver.heard(answer)
+    const isGranted = answer.errorCode === errors.NONE && answer.voteGranted
+    // Where the next state cannot be written, the vote is asked for again.
+    const isCounted = driver.step((quorum, moment) => {
+      const vote = { from: voter, epoch, isPreVote, isGranted }
+      return rules.voteAnswered(driver.rules, quorum, vote, moment)
+    })
+    done(isCounted)
+  })
+}
+
+function tellEpoch(
+  driver: RaftDriver,
+  { clusterId, endpoints, voter, request }: Asking<'begin' | 'end'>,
+  done: (isAnswered: boolean) => void,
+): void {
+  const { epoch: leaderEpoch } = request
+  const about = { partitionIndex: 0, leaderId: driver.rules.nodeId, leaderEpoch }
+  const leaderEndpoints = endpoints.map(({ name, host, port }) => ({ name, host, port }))
+  const successors = request.kind === 'end' ? request.successors : []
+  const taken = (
+    answer: { readonly leaderEpoch: number; readonly leaderId: number } | undefined,
+  ): void => {
+    if (answer === undefined) return done(false)
+    driver.heard(answer)
+    // Where the next state cannot be written, the voter is told again after a while.
+    const isNoted = driver.step((quorum, moment) =>
+      rules.informed(driver.rules, quorum, { nodeId: voter, epoch: leaderEpoch }, moment),
+    )
+    done(isNoted)
+  }
+  const link = driver.linkTo(voter, 'votes')
+  if (request.kind === 'begin') {
+    const partitions = [{ ...about, voterDirectoryId: directoryOf(driver, voter) }]
+    const topics = [{ topicName: METADATA_TOPIC, partitions }]
+    const draft = () => ({ clusterId, voterId: voter, topics, leaderEndpoints })
+    link.call({ api: BeginQuorumEpoch, draft }, (result) =>
+      taken('reply' in result ? result.reply.topics[0]?.partitions[0] : undefined),
+    )
+    return
+  }
+  const preferredCandidates = successors.map((candidateId) => ({
+    candidateId,
+    candidateDirectoryId: directoryOf(driver, candidateId),
+  }))
+  const partitions = [{ ...about, preferredSuccessors: successors, preferredCandidates }]
+  const topics = [{ topicName: METADATA_TOPIC, partitions }]
+  const draft = () => ({ clusterId, topics, leaderEndpoints })
+  link.call({ api: EndQuorumEpoch, draft }, (result) =>
+    taken('reply' in result ? result.reply.topics[0]?.partitions[0] : undefined),
+  )
+}
+
+function directoryOf({ rules: { directories } }: RaftDriver, voter: number): Uuid {
+  return directories?.get(voter) ?? ZERO_UUID
+}

@@ -1,0 +1,119 @@
+// Reads a metadata log directory without touching it: the newest snapshot and what the log holds
+// behind it. So that a directory we cannot continue is refused before one byte of it is changed.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { type DataRecord, UnreadableMetadata, visitBatches } from './batches.ts'
+import { type QuorumState, readQuorumState } from './quorum-state.ts'
+import {
+  BOOTSTRAP_SNAPSHOT,
+  listSnapshots,
+  readSnapshot,
+  snapshotFile,
+  type SnapshotId,
+} from './snapshot.ts'
+import { STATIC_VOTERS, type VoterHistory, withControls } from './voter-history.ts'
+
+export interface ScannedLog {
+  readonly quorumState: QuorumState | undefined
+  readonly snapshot: SnapshotId | undefined
+  /** Of the newest snapshot, then of the log behind it; all below `endOffset`. */
+  readonly records: readonly DataRecord[]
+  readonly voters: VoterHistory
+  /** Data records of the bootstrap snapshot: the first feature levels, as Apache Kafka 4.4 does. */
+  readonly bootstrap: readonly DataRecord[]
+  /** The 0-0 checkpoint is there. */
+  readonly hasBootstrap: boolean
+  readonly endOffset: number
+  /** 0 when there is none. */
+  readonly lastEpoch: number
+  readonly lastTimestampMs: number
+  /** Bytes of log behind the snapshot. */
+  readonly bytesBehindSnapshot: number
+}
+
+const NOTHING: ScannedLog = {
+  quorumState: undefined,
+  snapshot: undefined,
+  records: [],
+  voters: [STATIC_VOTERS],
+  bootstrap: [],
+  hasBootstrap: false,
+  endOffset: 0,
+  lastEpoch: 0,
+  lastTimestampMs: -1,
+  bytesBehindSnapshot: 0,
+}
+
+/** Throws UnreadableMetadata. */
+export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
+  if (fs.stat(directory) === undefined) return NOTHING
+  const quorumState = readQuorumState(fs, directory)
+  if (quorumState === 'garbled') {
+    throw new UnreadableMetadata(`${directory}/quorum-state is garbled`)
+  }
+  const first = readSnapshot(fs, join(directory, snapshotFile(BOOTSTRAP_SNAPSHOT)))
+  const snapshot = listSnapshots(fs, directory).at(-1)
+  const content = snapshot && readSnapshot(fs, join(directory, snapshotFile(snapshot)), snapshot)
+  const ofFirst = first?.voters ?? STATIC_VOTERS
+  const ofNewest = content?.voters ?? ofFirst
+  const found = {
+    records: (content?.records ?? []).map((each) => ({ ...each, offset: snapshot!.endOffset - 1 })),
+    voters: [{ ...ofNewest, voters: ofNewest.voters ?? ofFirst.voters }],
+    endOffset: snapshot?.endOffset ?? 0,
+    lastEpoch: snapshot?.epoch ?? 0,
+    lastTimestampMs: -1,
+    bytesBehindSnapshot: 0,
+  }
+  scanSegments(fs, directory, found)
+  const hasBootstrap = first !== undefined
+  return { quorumState, snapshot, bootstrap: first?.records ?? [], hasBootstrap, ...found }
+}
+
+interface Found {
+  readonly records: DataRecord[]
+  voters: VoterHistory
+  endOffset: number
+  lastEpoch: number
+  lastTimestampMs: number
+  bytesBehindSnapshot: number
+}
+
+function scanSegments(fs: FileSystem, directory: string, found: Found): void {
+  const from = found.endOffset
+  const names = fs.readdir(directory).filter((name) => /^\d{20}\.log$/.test(name))
+  const bases = names.map((name) => Number(name.slice(0, 20))).sort((a, b) => a - b)
+  // The segment that holds `from` is the last one that starts at or before it.
+  const firstIndex = bases.findLastIndex((base) => base <= from)
+  if (bases.length > 0 && firstIndex < 0) {
+    throw new UnreadableMetadata(`${directory}: offsets from ${from} to ${bases[0]} are missing`)
+  }
+  for (const [i, base] of bases.entries()) {
+    if (i < firstIndex) continue
+    const path = join(directory, `${String(base).padStart(20, '0')}.log`)
+    const bytes = readFile(fs, path) ?? Buffer.alloc(0)
+    const end = scanSegment(bytes, path, found)
+    if (end < bytes.length && i < bases.length - 1) {
+      throw new UnreadableMetadata(`${path} is damaged at byte ${end}, and another file follows it`)
+    }
+  }
+}
+
+function scanSegment(bytes: Buffer, path: string, found: Found): number {
+  const from = found.endOffset
+  return visitBatches(bytes, path, {
+    data(record) {
+      if (record.offset >= from) found.records.push(record)
+    },
+    control(record, offset) {
+      if (offset >= from) found.voters = withControls(found.voters, [{ record, offset }])
+    },
+    batch({ nextOffset, partitionLeaderEpoch, maxTimestamp, sizeInBytes }) {
+      if (nextOffset <= from) return
+      found.endOffset = nextOffset
+      found.lastEpoch = partitionLeaderEpoch
+      found.lastTimestampMs = maxTimestamp
+      found.bytesBehindSnapshot += sizeInBytes
+    },
+  })
+}

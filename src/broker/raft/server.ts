@@ -1,0 +1,334 @@
+// What a node of the metadata quorum answers to the others: votes, notices of leaders, fetches of
+// the metadata log and of its snapshots. The order of the checks is Apache Kafka's.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
+import { ONE_UUID, type Uuid } from '../../../base/uuid.ts'
+import type { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { Vote } from '../../../protocol/api/52-vote.ts'
+import type { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
+import type { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
+import type { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
+import type { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseDraft, ResponseOf } from '../../../protocol/schema/message.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import type { VoterEndpoint } from './control-records.ts'
+import type { RaftDriver } from './driver.ts'
+import * as rules from './quorum.ts'
+import { METADATA_TOPIC } from './requests.ts'
+import { VoterChanges } from './voter-changes.ts'
+import { orUnknown } from './voter-set.ts'
+
+export interface RaftServerOptions {
+  readonly driver: RaftDriver
+  readonly clusterId: string
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  /** Where the controller of that voter listens. */
+  endpointOf(voterId: number): VoterEndpoint | undefined
+  /** Of controllers among themselves. */
+  readonly listener: string
+  /** controller.quorum.request.timeout.ms */
+  readonly requestTimeoutMs: number
+}
+
+type FetchAsked = RequestOf<typeof Fetch>
+type FetchDraft = ResponseDraft<typeof Fetch>
+type FetchPartition = FetchAsked['topics'][number]['partitions'][number]
+
+/** `release` is called when the reply's bytes have left. */
+export type AnswerFetch = (reply: FetchDraft, release?: () => void) => void
+
+export class RaftServer {
+  readonly #options: RaftServerOptions
+  /** A node may stop while it still leads: nobody waits again then. */
+  #isStopped = false
+  /** Who votes, as far as this node leads. */
+  readonly changes: VoterChanges
+
+  constructor(options: RaftServerOptions) {
+    this.#options = options
+    this.changes = new VoterChanges(options)
+  }
+
+  /** The node's state in the quorum and its copy of the log, for who watches them. */
+  get driver(): RaftDriver {
+    return this.#options.driver
+  }
+
+  kraftVersion(): number {
+    return this.#options.driver.voters.now().kraftVersion
+  }
+
+  /** Fetches that wait are answered now. */
+  stop(): void {
+    this.#isStopped = true
+    this.changes.close()
+    this.#options.driver.wake()
+  }
+
+  vote(request: RequestOf<typeof Vote>): ResponseDraft<typeof Vote> {
+    const asked = onlyPartition(request.topics)
+    const refused = this.#refusal(request.clusterId, asked !== undefined)
+    if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
+    const { driver } = this.#options
+    const { replicaEpoch: epoch, lastOffset: offset, lastOffsetEpoch, preVote } = asked
+    const logEnd = { epoch: lastOffsetEpoch, offset }
+    let errorCode: number = errors.NONE
+    let voteGranted = false
+    // A candidate is in a new epoch, a node that only asks for an opinion may still be in its last.
+    const isTooNew = preVote ? lastOffsetEpoch > epoch : lastOffsetEpoch >= epoch
+    if (offset < 0 || lastOffsetEpoch < 0 || isTooNew) errorCode = errors.INVALID_REQUEST
+    else if (epoch < driver.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
+    else if (!this.#isMeant(request.voterId, asked.voterDirectoryId)) {
+      driver.heard({ leaderEpoch: epoch, leaderId: -1 })
+      errorCode = errors.INVALID_VOTER_KEY
+    } else {
+      let isGranted = false
+      const isWritten = driver.step((quorum, moment) => {
+        const candidateDirectoryId = driver.rules.directories && asked.replicaDirectoryId
+        const candidate = { candidateId: asked.replicaId, candidateDirectoryId }
+        const vote = { ...candidate, epoch, logEnd, isPreVote: preVote }
+        const result = rules.voteAsked(driver.rules, quorum, vote, moment)
+        isGranted = result.isGranted
+        return result.quorum
+      })
+      voteGranted = isGranted && isWritten
+    }
+    const partition = { partitionIndex: 0, errorCode, ...this.#leader(), voteGranted }
+    const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }]
+    return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }
+  }
+
+  beginEpoch(request: RequestOf<typeof BeginQuorumEpoch>): ResponseDraft<typeof BeginQuorumEpoch> {
+    return this.#noted(request, (asked) => {
+      this.#options.driver.heard(asked)
+      const isMeant = this.#isMeant(request.voterId, asked.voterDirectoryId)
+      return isMeant ? errors.NONE : errors.INVALID_VOTER_KEY
+    })
+  }
+
+  endEpoch(request: RequestOf<typeof EndQuorumEpoch>): ResponseDraft<typeof EndQuorumEpoch> {
+    return this.#noted(request, (asked) => {
+      const { leaderId, leaderEpoch: epoch, preferredSuccessors, preferredCandidates } = asked
+      const named = preferredCandidates.map(({ candidateId }) => candidateId)
+      const successors = named.length > 0 ? named : preferredSuccessors
+      const { driver } = this.#options
+      driver.step((quorum, moment) =>
+        rules.leaderEnded(driver.rules, quorum, { epoch, leaderId, successors }, moment),
+      )
+      return errors.NONE
+    })
+  }
+
+  updateVoter(
+    request: RequestOf<typeof UpdateRaftVoter>,
+  ): Pick<ResponseOf<typeof UpdateRaftVoter>, 'errorCode' | 'currentLeader'> {
+    const errorCode = this.changes.update(request)
+    const [{ host, port } = { host: '', port: 0 }] = this.#endpoints()
+    return { errorCode, currentLeader: { ...this.#leader(), host, port } }
+  }
+
+  /** Waits for news where there are none, as long as the request allows. */
+  fetch(request: FetchAsked, answer: AnswerFetch): void {
+    const topic = request.topics[0]
+    const isMetadata = topic?.topicId === ONE_UUID || topic?.topic === METADATA_TOPIC
+    const asked = onlyPartition(request.topics, isMetadata)
+    const refused = this.#refusal(request.clusterId, asked !== undefined)
+    if (asked === undefined || refused !== errors.NONE) {
+      return answer({ errorCode: refused, responses: [] })
+    }
+    const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = asked
+    const isWrong =
+      request.maxWaitMs < 0 ||
+      fetchOffset < 0 ||
+      lastFetchedEpoch < 0 ||
+      lastFetchedEpoch > currentLeaderEpoch
+    if (isWrong) return answer(this.#fetched({ errorCode: errors.INVALID_REQUEST }))
+    const { clock } = this.#options
+    this.#serve(request, asked, { answer, until: clock.monotonic() + request.maxWaitMs })
+  }
+
+  fetchSnapshot(request: RequestOf<typeof FetchSnapshot>): ResponseDraft<typeof FetchSnapshot> {
+    const asked = request.topics[0]?.partitions[0]
+    const refused = this.#refusal(request.clusterId, asked !== undefined)
+    if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
+    const { driver } = this.#options
+    const { position, snapshotId } = asked
+    const { name } = request.topics[0]!
+    const errorCode =
+      name === METADATA_TOPIC && asked.partition === 0
+        ? this.#leaderError(asked.currentLeaderEpoch)
+        : errors.UNKNOWN_TOPIC_OR_PARTITION
+    const bytes = errorCode === errors.NONE ? driver.copy.readSnapshot(snapshotId) : undefined
+    const isInside = bytes !== undefined && position >= 0 && position < bytes.length
+    if (isInside) {
+      const directoryId = orUnknown(asked.replicaDirectoryId)
+      const by = { nodeId: request.replicaId, directoryId, offset: 0 }
+      driver.step((quorum, moment) => rules.fetchAsked(driver.rules, quorum, by, moment))
+    }
+    const missing = bytes === undefined ? errors.SNAPSHOT_NOT_FOUND : errors.POSITION_OUT_OF_RANGE
+    const partition = {
+      index: asked.partition,
+      errorCode: errorCode !== errors.NONE ? errorCode : isInside ? errors.NONE : missing,
+      snapshotId,
+      currentLeader: this.#leader(),
+      size: bytes?.length ?? 0,
+      position,
+      unalignedRecords: isInside
+        ? bytes.subarray(position, position + request.maxBytes)
+        : Buffer.alloc(0),
+    }
+    const topics = [{ name, partitions: [partition] }]
+    return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }
+  }
+
+  #serve(
+    request: FetchAsked,
+    asked: FetchPartition,
+    wait: { readonly answer: AnswerFetch; readonly until: number },
+  ): void {
+    const { driver, clock } = this.#options
+    const errorCode = this.#leaderError(asked.currentLeaderEpoch)
+    if (errorCode !== errors.NONE) return wait.answer(this.#fetched({ errorCode }))
+    const { fetchOffset: offset, lastFetchedEpoch: epoch } = asked
+    const comparison = driver.copy.compare({ epoch, offset })
+    if (comparison.kind === 'diverging') {
+      const { kind: _kind, ...divergingEpoch } = comparison
+      return wait.answer(this.#fetched({ divergingEpoch }))
+    }
+    if (comparison.kind === 'snapshot') {
+      return wait.answer(this.#fetched({ snapshotId: comparison.id }))
+    }
+    const { replicaId: nodeId } = request.replicaState
+    const by = { nodeId, directoryId: orUnknown(asked.replicaDirectoryId), offset }
+    driver.step((quorum, moment) => rules.fetchAsked(driver.rules, quorum, by, moment))
+    const slice = driver.copy.read(offset, request.maxBytes)
+    const { highWatermark } = driver.quorum
+    const isNews = slice.byteLength > 0 || highWatermark > asked.highWatermark
+    if (isNews || this.#isStopped || clock.monotonic() >= wait.until) {
+      return wait.answer(this.#fetched({ slice }), () => slice.release())
+    }
+    slice.release()
+    this.#wait(wait.until, () => this.#serve(request, asked, wait))
+  }
+
+  #wait(until: number, again: () => void): void {
+    const { driver, deadlines } = this.#options
+    const wake = (): void => {
+      deadlines.cancel(deadline)
+      driver.forget(wake)
+      again()
+    }
+    const deadline = deadlines.set(until, wake)
+    driver.whenMoved(wake)
+  }
+
+  #fetched(found: {
+    readonly errorCode?: number
+    readonly slice?: LogSlice
+    readonly divergingEpoch?: { readonly epoch: number; readonly endOffset: number }
+    readonly snapshotId?: { readonly epoch: number; readonly endOffset: number }
+  }): FetchDraft {
+    const { errorCode = errors.NONE, slice } = found
+    const partition = {
+      partitionIndex: 0,
+      errorCode,
+      highWatermark: this.#options.driver.quorum.highWatermark,
+      logStartOffset: this.#options.driver.copy.startOffset,
+      divergingEpoch: found.divergingEpoch ?? NOWHERE,
+      snapshotId: found.snapshotId ?? NOWHERE,
+      currentLeader: this.#leader(),
+      abortedTransactions: null,
+      records: slice === undefined ? null : { kind: 'parts' as const, ...partsOf(slice) },
+    }
+    return {
+      errorCode: errors.NONE,
+      responses: [{ topic: METADATA_TOPIC, topicId: ONE_UUID, partitions: [partition] }],
+      nodeEndpoints: this.#endpoints(),
+    }
+  }
+
+  #noted<Asked extends Indexed & { readonly leaderId: number; readonly leaderEpoch: number }>(
+    request: {
+      readonly clusterId: string | null
+      readonly topics: readonly {
+        readonly topicName: string
+        readonly partitions: readonly Asked[]
+      }[]
+      readonly leaderEndpoints: readonly VoterEndpoint[]
+    },
+    /** Returns an error code. */
+    take: (asked: Asked) => number,
+  ) {
+    const asked = onlyPartition(request.topics)
+    const refused = this.#refusal(request.clusterId, asked !== undefined)
+    if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
+    const { driver } = this.#options
+    const isPast = asked.leaderEpoch < driver.quorum.epoch
+    if (!isPast) driver.learn(asked.leaderId, request.leaderEndpoints)
+    const errorCode = isPast ? errors.FENCED_LEADER_EPOCH : take(asked)
+    const partitions = [{ partitionIndex: 0, errorCode, ...this.#leader() }]
+    const topics = [{ topicName: METADATA_TOPIC, partitions }]
+    return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }
+  }
+
+  /** The request names this node and its directory, or does not say whom it is for. */
+  #isMeant(voterId: number, directoryId: Uuid): boolean {
+    const { rules: own } = this.#options.driver
+    if (voterId < 0) return true
+    return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId
+  }
+
+  #refusal(clusterId: string | null, isOfMetadata: boolean): number {
+    if (clusterId !== null && clusterId !== this.#options.clusterId) {
+      return errors.INCONSISTENT_CLUSTER_ID
+    }
+    return isOfMetadata ? errors.NONE : errors.INVALID_REQUEST
+  }
+
+  /** Why this node does not answer as the leader of that epoch. */
+  #leaderError(epoch: number): number {
+    const { quorum, copy } = this.#options.driver
+    if (!copy.isOpen) return errors.BROKER_NOT_AVAILABLE
+    if (epoch < quorum.epoch) return errors.FENCED_LEADER_EPOCH
+    if (epoch > quorum.epoch) return errors.UNKNOWN_LEADER_EPOCH
+    return quorum.role.name === 'leader' ? errors.NONE : errors.NOT_LEADER_OR_FOLLOWER
+  }
+
+  /** A leader that has resigned names none: whoever asks would come back to it. */
+  #leader(): { readonly leaderId: number; readonly leaderEpoch: number } {
+    const { leaderId, epoch: leaderEpoch, role } = this.#options.driver.quorum
+    return { leaderId: role.name === 'resigned' ? -1 : leaderId, leaderEpoch }
+  }
+
+  #endpoints() {
+    const { leaderId: nodeId } = this.#options.driver.quorum
+    const endpoint = nodeId < 0 ? undefined : this.#options.endpointOf(nodeId)
+    if (endpoint === undefined) return []
+    const { host, port } = endpoint
+    return [{ nodeId, host, port, rack: null }]
+  }
+}
+
+function partsOf({ parts, byteLength }: LogSlice) {
+  return { parts, byteLength }
+}
+
+const NOWHERE = { epoch: -1, endOffset: -1 }
+
+/** A request of the quorum is about one partition, 0 of the metadata. */
+function onlyPartition<Partition extends Indexed>(
+  topics: readonly { readonly topicName?: string; readonly partitions: readonly Partition[] }[],
+  isMetadata = topics[0]?.topicName === METADATA_TOPIC,
+): Partition | undefined {
+  if (topics.length !== 1 || !isMetadata || topics[0]!.partitions.length !== 1) return undefined
+  const only = topics[0]!.partitions[0]!
+  return (only.partitionIndex ?? only.partition) === 0 ? only : undefined
+}
+
+/** Requests have one name or the other for it. */
+interface Indexed {
+  readonly partitionIndex?: number
+  readonly partition?: number
+}

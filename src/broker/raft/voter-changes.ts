@@ -1,0 +1,359 @@
+// The leader's side of AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (KIP-853): checks what is
+// asked in Apache Kafka's order and with its texts, appends the new set of voters, and answers when
+// it is committed. When voters may change is reconfiguration.ts's rule.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { Vote } from '../../../protocol/api/52-vote.ts'
+import type { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
+import type { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
+import type { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import {
+  kraftVersionRecord,
+  type Voter,
+  type VoterEndpoint,
+  votersRecord,
+} from './control-records.ts'
+import type { RaftDriver } from './driver.ts'
+import type { Replica } from './quorum-rules.ts'
+import { isCaughtUp, obstacleTo } from './reconfiguration.ts'
+import {
+  endpointOn,
+  orUnknown,
+  replicaText,
+  voterAt,
+  voterOf,
+  type VoterSet,
+  votersText,
+  withoutVoter,
+  withVoter,
+} from './voter-set.ts'
+
+export interface VoterChangesOptions {
+  readonly driver: RaftDriver
+  readonly clusterId: string
+  /** Where the controller of that node listens. */
+  endpointOf(nodeId: number): VoterEndpoint | undefined
+  /** Of controllers among themselves. */
+  readonly listener: string
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  /** controller.quorum.request.timeout.ms */
+  readonly requestTimeoutMs: number
+}
+
+export interface ChangeReply {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+type Versions = Voter['kRaftVersionFeature']
+type FeatureRange = ResponseOf<typeof ApiVersions>['supportedFeatures'][number]
+
+/** One at a time, from its request until it is committed, refused or late. */
+interface Change {
+  answer(reply: ChangeReply): void
+  readonly deadline: Deadline
+  readonly epoch: number
+  /** Of the record with the new voters; undefined before it is appended. */
+  offset: number | undefined
+}
+
+const DONE: ChangeReply = { errorCode: errors.NONE, errorMessage: null }
+const FEATURE = 'kraft.version'
+const SOFTWARE = { clientSoftwareName: 'samsa', clientSoftwareVersion: '0.1.0' }
+
+export class VoterChanges {
+  readonly #options: VoterChangesOptions
+  #open: Change | undefined
+  /** What fixed voters say of themselves, until a record names them. */
+  readonly #stated = new Map<number, Voter>()
+
+  constructor(options: VoterChangesOptions) {
+    this.#options = options
+  }
+
+  addRaftVoter(
+    request: RequestOf<typeof AddRaftVoter>,
+    answer: (reply: ChangeReply) => void,
+  ): void {
+    const { driver, listener } = this.#options
+    const refusal = this.#refusal(request.clusterId)
+    if (refusal !== undefined) return answer(refusal)
+    const replica = replicaOf(request)
+    if (replica === undefined)
+      return answer(invalid("Add voter request didn't include a valid voter"))
+    if (endpointOn(request.listeners, listener) === undefined) {
+      return answer(invalid(noEndpoint(request.listeners, listener)))
+    }
+    const changeable = this.#changeable('adding')
+    if ('errorCode' in changeable) return answer(changeable)
+    const { voters } = changeable
+    if (voters.some(({ voterId }) => voterId === replica.nodeId)) {
+      const known = `already part of the set of voters ${votersText(voters)}`
+      const errorMessage = `The voter id for ${replicaText(replica)} is ${known}.`
+      return answer({ errorCode: errors.DUPLICATE_VOTER, errorMessage })
+    }
+    if (!driver.hasOthers()) {
+      return answer(late(`New voter ${replicaText(replica)} is not ready to receive requests`))
+    }
+    const change = this.#begin(answer)
+    driver.learn(replica.nodeId, request.listeners)
+    const draft = () => SOFTWARE
+    driver
+      .linkTo(replica.nodeId, 'votes')
+      .call({ api: ApiVersions, draft, isKept: true }, (result) => {
+        if (this.#open !== change) return
+        const reply = 'reply' in result ? result.reply : undefined
+        const errorCode = reply?.errorCode ?? errors.BROKER_NOT_AVAILABLE
+        if (reply === undefined || errorCode !== errors.NONE) {
+          const why = `API_VERSIONS returned an error ${errorName(errorCode)}`
+          return this.#end(late(`Aborted add voter operation for since ${why}`))
+        }
+        // A node that is no controller never votes, whatever else it supports.
+        const isController = reply.apiKeys.some(({ apiKey }) => apiKey === Vote.key)
+        const range = reply.supportedFeatures.find(({ name }) => name === FEATURE)
+        this.#join({ replica, ...request }, isController ? range : undefined)
+      })
+  }
+
+  removeRaftVoter(
+    request: RequestOf<typeof RemoveRaftVoter>,
+    answer: (reply: ChangeReply) => void,
+  ): void {
+    const refusal = this.#refusal(request.clusterId)
+    if (refusal !== undefined) return answer(refusal)
+    const replica = replicaOf(request)
+    if (replica === undefined) {
+      return answer(invalid("Remove voter request didn't include a valid voter"))
+    }
+    const changeable = this.#changeable('removing')
+    if ('errorCode' in changeable) return answer(changeable)
+    const { voters } = changeable
+    const others = withoutVoter(voters, replica)
+    if (others === undefined) {
+      const errorMessage = `Cannot remove voter ${replicaText(replica)} from the set of voters ${votersText(voters)}`
+      return answer({ errorCode: errors.VOTER_NOT_FOUND, errorMessage })
+    }
+    this.#begin(answer)
+    this.#append(others)
+  }
+
+  /** Returns an error code. A voter says so itself, when it listens elsewhere or knows more. */
+  update(request: RequestOf<typeof UpdateRaftVoter>): number {
+    const { driver, clusterId, listener } = this.#options
+    if (request.clusterId !== null && request.clusterId !== clusterId) {
+      return errors.INCONSISTENT_CLUSTER_ID
+    }
+    const refused = this.#leaderError(request.currentLeaderEpoch)
+    if (refused !== errors.NONE) return refused
+    const replica = replicaOf(request)
+    const { kRaftVersionFeature: versions, listeners } = request
+    const { minSupportedVersion: min, maxSupportedVersion: max } = versions
+    const isWhole = replica !== undefined && endpointOn(listeners, listener) !== undefined
+    if (!isWhole || min < 0 || max < min) return errors.INVALID_REQUEST
+    const obstacle = obstacleTo(driver.rules, driver.quorum)
+    if (this.#open !== undefined || obstacle === 'epoch not committed') {
+      return errors.REQUEST_TIMED_OUT
+    }
+    if (obstacle !== undefined) return errors.REQUEST_TIMED_OUT
+    const { kraftVersion, voters } = driver.voters.now()
+    if (!isInside(kraftVersion, versions)) return errors.INVALID_REQUEST
+    const { nodeId, directoryId } = replica
+    const voter = voterOf(nodeId, directoryId!, listeners, versions)
+    if (kraftVersion === 0 || voters === undefined) {
+      if (!driver.rules.voters.includes(nodeId)) return errors.VOTER_NOT_FOUND
+      this.#stated.set(nodeId, voter)
+      return errors.NONE
+    }
+    if (voterAt(voters, replica) === undefined) return errors.VOTER_NOT_FOUND
+    const offset = this.#write(withVoter(voters, voter))
+    return offset === undefined ? errors.KAFKA_STORAGE_ERROR : errors.NONE
+  }
+
+  /** The log can name the voters of the configuration: this leader knows all of them. */
+  mayNameVoters(): boolean {
+    const { driver } = this.#options
+    return driver.isLeader() && this.#staticVoters().length === driver.rules.voters.length
+  }
+
+  /** kraft.version 1: the log names the voters from now on, and they can change. */
+  nameVoters(): void {
+    const { driver, clock } = this.#options
+    if (!this.mayNameVoters() || driver.voters.now().kraftVersion > 0) return
+    driver.appendControls([kraftVersionRecord(1), votersRecord(this.#staticVoters())])
+    clock.endOfTurn(() => driver.flush())
+  }
+
+  /** Those that this leader knows with their directories: they have fetched from it. */
+  #staticVoters(): VoterSet {
+    const { driver } = this.#options
+    const { peers } = driver.status()
+    return driver.rules.voters.flatMap((nodeId) => {
+      if (nodeId === driver.rules.nodeId) return driver.voters.own() ?? []
+      const directoryId = peers.get(nodeId)?.directoryId
+      const stated = this.#stated.get(nodeId)
+      if (stated !== undefined && stated.voterDirectoryId === directoryId) return stated
+      const endpoint = this.#options.endpointOf(nodeId)
+      if (directoryId === undefined || endpoint === undefined) return []
+      return voterOf(nodeId, directoryId, [endpoint])
+    })
+  }
+
+  /** This node stops. */
+  close(): void {
+    this.#end({ errorCode: errors.NOT_LEADER_OR_FOLLOWER, errorMessage: null })
+  }
+
+  #join(
+    asked: RequestOf<typeof AddRaftVoter> & { readonly replica: Replica },
+    range: FeatureRange | undefined,
+  ): void {
+    const { driver, clock } = this.#options
+    const { replica, listeners, ackWhenCommitted } = asked
+    const { kraftVersion, voters = [] } = driver.voters.now()
+    const { minVersion = 0, maxVersion = 0 } = range ?? {}
+    const versions = { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion }
+    const aborted = `Aborted add voter operation for ${replicaText(replica)} since`
+    if (range === undefined || !isInside(kraftVersion, versions)) {
+      const known =
+        range === undefined ? '(min: 0, max: 0)' : `(min: ${minVersion}, max: ${maxVersion}`
+      const why = `the ${FEATURE} range ${known} doesn't support the finalized version ${kraftVersion}`
+      return this.#end(invalid(`${aborted} ${why}`))
+    }
+    if (!isCaughtUp(driver.rules, driver.quorum, replica, clock.monotonic())) {
+      return this.#end(late(`${aborted} it is lagging behind`))
+    }
+    const { nodeId, directoryId } = replica
+    const isAppended = this.#append(
+      withVoter(voters, voterOf(nodeId, directoryId!, listeners, versions)),
+    )
+    if (!ackWhenCommitted && isAppended) this.#open?.answer(DONE)
+  }
+
+  /** The voters, where they may change now; else why not. */
+  #changeable(what: 'adding' | 'removing'): { readonly voters: VoterSet } | ChangeReply {
+    const { driver } = this.#options
+    const timedOut = 'Request timed out waiting for'
+    if (this.#open !== undefined) {
+      return late(`${timedOut} leader to handle previous voter change request`)
+    }
+    const obstacle = obstacleTo(driver.rules, driver.quorum)
+    if (obstacle === 'epoch not committed') {
+      return late(`${timedOut} leader to establish HWM and fence previous voter changes`)
+    }
+    const { kraftVersion, voters, offset } = driver.voters.now()
+    if (kraftVersion === 0 || voters === undefined) {
+      const why = `because the ${FEATURE} feature is ${kraftVersion}`
+      const errorMessage = `Cluster doesn't support ${what} voter ${why}`
+      return { errorCode: errors.UNSUPPORTED_VERSION, errorMessage }
+    }
+    if (obstacle === undefined) return { voters }
+    const at = `at Optional[${offset}] with HWM ${driver.highWatermark()}`
+    return late(`${timedOut} voters to commit the latest voter change ${at}`)
+  }
+
+  #begin(answer: (reply: ChangeReply) => void): Change {
+    const { driver, clock, deadlines, requestTimeoutMs } = this.#options
+    const until = clock.monotonic() + requestTimeoutMs
+    const deadline = deadlines.set(until, () => this.#end(late(null)))
+    let isAnswered = false
+    const once = (reply: ChangeReply): void => {
+      if (!isAnswered) answer(reply)
+      isAnswered = true
+    }
+    const change = { answer: once, deadline, epoch: driver.quorum.epoch, offset: undefined }
+    this.#open = change
+    this.#watch(change)
+    return change
+  }
+
+  #end(reply: ChangeReply): void {
+    const change = this.#open
+    if (change === undefined) return
+    this.#open = undefined
+    this.#options.deadlines.cancel(change.deadline)
+    change.answer(reply)
+  }
+
+  /** The new set counts from here on; whoever asked is told when it is committed. */
+  #append(voters: VoterSet): boolean {
+    const offset = this.#write(voters)
+    if (offset === undefined) {
+      this.#end({ errorCode: errors.KAFKA_STORAGE_ERROR, errorMessage: null })
+      return false
+    }
+    if (this.#open !== undefined) this.#open.offset = offset
+    return true
+  }
+
+  #write(voters: VoterSet): number | undefined {
+    const { driver, clock } = this.#options
+    const offset = driver.appendControls([votersRecord(voters)])
+    clock.endOfTurn(() => driver.flush())
+    return offset
+  }
+
+  /** Until it is committed, or somebody else leads. */
+  #watch(change: Change): void {
+    const { driver } = this.#options
+    driver.whenMoved(() => {
+      if (this.#open !== change) return
+      // The leader of its own removal resigns only after this.
+      if (driver.highWatermark() > (change.offset ?? Infinity)) return this.#end(DONE)
+      if (driver.isLeader() && driver.quorum.epoch === change.epoch) this.#watch(change)
+      else this.close()
+    })
+  }
+
+  #refusal(clusterId: string | null): ChangeReply | undefined {
+    const { clusterId: own, driver } = this.#options
+    if (clusterId !== null && clusterId !== own) {
+      const errorMessage = `The given id "${clusterId}" doesn't match the cluster id "${own}"`
+      return { errorCode: errors.INCONSISTENT_CLUSTER_ID, errorMessage }
+    }
+    const errorCode = this.#leaderError(driver.quorum.epoch)
+    return errorCode === errors.NONE ? undefined : { errorCode, errorMessage: null }
+  }
+
+  #leaderError(epoch: number): number {
+    const { driver } = this.#options
+    const { quorum } = driver
+    if (epoch < quorum.epoch) return errors.FENCED_LEADER_EPOCH
+    if (epoch > quorum.epoch) return errors.UNKNOWN_LEADER_EPOCH
+    if (!driver.isLeader()) return errors.NOT_LEADER_OR_FOLLOWER
+    return driver.copy.isOpen ? errors.NONE : errors.BROKER_NOT_AVAILABLE
+  }
+}
+
+/** undefined where the request names no whole voter. */
+function replicaOf(request: {
+  readonly voterId: number
+  readonly voterDirectoryId: string
+}): Replica | undefined {
+  const directoryId = orUnknown(request.voterDirectoryId)
+  if (request.voterId < 0 || directoryId === undefined) return undefined
+  return { nodeId: request.voterId, directoryId }
+}
+
+function isInside(level: number, versions: Versions): boolean {
+  return versions.minSupportedVersion <= level && level <= versions.maxSupportedVersion
+}
+
+function noEndpoint(endpoints: readonly VoterEndpoint[], listener: string): string {
+  const each = endpoints.map(({ name, host, port }) => {
+    return `ListenerName(${name.toUpperCase()})=${host}/<unresolved>:${port}`
+  })
+  const named = `Endpoints(endpoints={${each.join(', ')}})`
+  return `Add voter request didn't include the endpoint (${named}) for the default listener ListenerName(${listener})`
+}
+
+function late(errorMessage: string | null): ChangeReply {
+  return { errorCode: errors.REQUEST_TIMED_OUT, errorMessage }
+}
+
+function invalid(errorMessage: string): ChangeReply {
+  return { errorCode: errors.INVALID_REQUEST, errorMessage }
+}

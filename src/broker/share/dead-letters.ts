@@ -1,0 +1,123 @@
+// Records of the dead letter topic of a share group (KIP-1191): one for each record that was given
+// up, with headers that say where it came from and why. Key and value are copied from the original
+// if the group's settings ask for it.
+import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
+import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { decodeRecords } from '../../../protocol/records/decode.ts'
+import type { Partition } from '../partition/partition.ts'
+import { copyRead } from '../partition/shard-log.ts'
+import type { DeadLetters, GivenUpFor } from './share-partition.ts'
+
+export interface LetterSource extends DeadLetters {
+  readonly groupId: string
+  readonly topic: string
+  readonly partition: number
+}
+
+/** What the keys of broker, group and topic say of a dead letter topic. */
+export interface DeadLetterTopic {
+  readonly name: string
+  readonly prefix: string
+  readonly exists: boolean
+  /** `errors.deadletterqueue.group.enable` of the topic. */
+  readonly isEnabled: boolean
+  readonly isCreated: boolean
+}
+
+/** Why it cannot be used, as a sentence; undefined when it can. */
+export function topicFault(groupId: string, topic: DeadLetterTopic): string | undefined {
+  const { name, prefix } = topic
+  const of = `the dead letter topic '${name}' of share group '${groupId}'`
+  if (name === '') return `share group '${groupId}' has no dead letter topic any more`
+  if (name.startsWith('__')) return `${of} must not start with __`
+  if (topic.exists && !topic.isEnabled) {
+    return `${of} is not one: set errors.deadletterqueue.group.enable=true on the topic`
+  }
+  if (!topic.exists && !topic.isCreated) {
+    return (
+      `${of} does not exist: create it, ` +
+      'or let the broker do so with errors.deadletterqueue.auto.create.topics.enable=true'
+    )
+  }
+  if (!name.startsWith(prefix)) {
+    return `${of} must start with '${prefix}' (errors.deadletterqueue.topic.name.prefix)`
+  }
+  return undefined
+}
+
+export type Original = Pick<NewRecord, 'key' | 'value'>
+
+const CAUSES: { readonly [Cause in GivenUpFor]: string } = {
+  rejected: 'Offset rejected by client.',
+  'delivered too often': 'Offset delivery count exceeded the threshold.',
+}
+
+/** Of a record beside key, value and headers, at most. */
+const RECORD_FRAME_BYTES = 64
+
+/** One batch of at most `maxBytes`, for offsets from `from` on; `next` is the first behind it. */
+export function letterBatch(
+  source: LetterSource,
+  from: number,
+  originals: ReadonlyMap<number, Original>,
+  limits: { readonly maxBytes: number; readonly now: number },
+): { readonly bytes: Buffer; readonly next: number } {
+  const records: NewRecord[] = []
+  let size = RECORD_BATCH_OVERHEAD
+  let next = from
+  for (; next <= source.lastOffset; next++) {
+    const headers = headersOf(source, next)
+    const bare = RECORD_FRAME_BYTES + headers.reduce((sum, one) => sum + one.bytes, 0)
+    const original = originals.get(next) ?? NOTHING
+    const copied = (original.key?.length ?? 0) + (original.value?.length ?? 0)
+    // With its headers it may be larger than the topic allows.
+    const fits = RECORD_BATCH_OVERHEAD + bare + copied <= limits.maxBytes
+    const bytes = fits ? bare + copied : bare
+    if (records.length > 0 && size + bytes > limits.maxBytes) break
+    records.push({ ...(fits ? original : NOTHING), timestamp: limits.now, headers })
+    size += bytes
+  }
+  return { bytes: buildBatch(records), next }
+}
+
+const NOTHING: Original = { key: null, value: null }
+
+function headersOf(
+  { topic, partition, groupId, deliveryCount, cause }: LetterSource,
+  offset: number,
+): { readonly key: string; readonly value: Buffer; readonly bytes: number }[] {
+  const headers = {
+    '__dlq.errors.topic': topic,
+    '__dlq.errors.partition': String(partition),
+    '__dlq.errors.offset': String(offset),
+    '__dlq.errors.group': groupId,
+    '__dlq.errors.delivery.count': String(deliveryCount),
+    '__dlq.errors.message': CAUSES[cause],
+  }
+  return Object.entries(headers).map(([key, text]) => {
+    const value = Buffer.from(text)
+    return { key, value, bytes: key.length + value.length + 10 }
+  })
+}
+
+/** Key and value of the records of one batch, that of `offset`, as far as they can be read. */
+export function originalsAt(partition: Partition, offset: number): ReadonlyMap<number, Original> {
+  const found = new Map<number, Original>()
+  const { codecs, settings } = partition
+  const bytes = partition.reading<Uint8Array>(
+    () => {
+      const { records } = partition.read({ ...ONE_BATCH, offset })
+      return records === null ? EMPTY : copyRead(records)
+    },
+    () => EMPTY,
+  )
+  const size = nextBatch(bytes, 0, bytes.length)
+  if (size === 0 || new BatchView(bytes, 0).isControl) return found
+  const records = decodeRecords(bytes.subarray(0, size), codecs, settings.decompressedMaxBytes)
+  if (!Array.isArray(records)) return found
+  for (const { offset: at, key, value } of records) found.set(at, { key, value })
+  return found
+}
+
+const EMPTY = new Uint8Array(0)
+const ONE_BATCH = { maxBytes: 1, minOneMessage: true, isolation: 'read_uncommitted' } as const

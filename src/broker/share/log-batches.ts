@@ -1,0 +1,109 @@
+// The batches of a read of a log, by their headers alone: the leader of a share partition has to
+// know where batches begin and end, and sends them without looking at their records.
+import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import type { Part, RecordParts } from '../../../protocol/wire/part.ts'
+import type { LogSlice } from '../../../storage/log/log-slice.ts'
+import { FileRegion } from '../../../storage/segment/file-region.ts'
+import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
+import type { LoggedBatch } from './acquisition.ts'
+
+export interface SentBatch extends LoggedBatch {
+  readonly part: number
+  /** In that part. */
+  readonly position: number
+  readonly bytes: number
+}
+
+/** Whole batches from the start of `records`, as far as the one that holds `lastOffset`. */
+export function batchesIn(
+  records: LogSlice,
+  lastOffset: number,
+  aborted: readonly AbortedTxn[],
+): SentBatch[] {
+  const batches: SentBatch[] = []
+  for (const [part, source] of records.parts.entries()) {
+    const headers = new Headers(source)
+    for (let position = 0; ;) {
+      const batch = headers.at(position)
+      if (batch === undefined) break
+      const bytes = batch.sizeInBytes
+      const { baseOffset } = batch
+      const found = {
+        baseOffset,
+        lastOffset: batch.lastOffset,
+        isAborted: isAborted(batch, aborted),
+      }
+      batches.push({ ...found, part, position, bytes })
+      if (batch.lastOffset >= lastOffset) return batches
+      position += bytes
+    }
+  }
+  return batches
+}
+
+/** The bytes from batch `first` to batch `last`. */
+export function partsBetween(records: LogSlice, first: SentBatch, last: SentBatch): RecordParts {
+  const parts: Part[] = []
+  let byteLength = 0
+  for (let i = first.part; i <= last.part; i++) {
+    const part = records.parts[i]!
+    const from = i === first.part ? first.position : 0
+    const to = i === last.part ? last.position + last.bytes : part.byteLength
+    parts.push(section(part, from, to))
+    byteLength += to - from
+  }
+  return { kind: 'parts', byteLength, parts }
+}
+
+function section(part: Part, from: number, to: number): Part {
+  if (from === 0 && to === part.byteLength) return part
+  return part instanceof FileRegion
+    ? part.section(from, to)
+    : (part as Uint8Array).subarray(from, to)
+}
+
+function isAborted(batch: BatchView, aborted: readonly AbortedTxn[]): boolean {
+  if (aborted.length === 0 || !batch.isTransactional || batch.isControl) return false
+  const { producerId, baseOffset } = batch
+  return aborted.some(
+    (txn) =>
+      txn.producerId === producerId && txn.firstOffset <= baseOffset && baseOffset < txn.lastOffset,
+  )
+}
+
+const WINDOW_BYTES = 8 * 1024
+
+/** Headers of one part, read from its file in windows where it is not in memory. */
+class Headers {
+  readonly #part: Part
+  readonly #view = new BatchView(new Uint8Array(0))
+  #window = new Uint8Array(0)
+  #windowStart = 0
+
+  constructor(part: Part) {
+    this.#part = part
+  }
+
+  /** undefined where no whole batch begins at `position`. */
+  at(position: number): BatchView | undefined {
+    const { byteLength } = this.#part
+    if (byteLength - position < RECORD_BATCH_OVERHEAD) return undefined
+    if (this.#part instanceof Uint8Array) {
+      if (nextBatch(this.#part, position, byteLength) === 0) return undefined
+      return this.#view.at(this.#part, position)
+    }
+    const inWindow = position - this.#windowStart
+    const isHeld = inWindow >= 0 && inWindow + RECORD_BATCH_OVERHEAD <= this.#window.length
+    if (!isHeld) this.#read(position)
+    const batch = this.#view.at(this.#window, position - this.#windowStart)
+    return position + batch.sizeInBytes > byteLength ? undefined : batch
+  }
+
+  #read(position: number): void {
+    const region = this.#part as FileRegion
+    const length = Math.min(WINDOW_BYTES, region.byteLength - position)
+    this.#window = new Uint8Array(length)
+    this.#windowStart = position
+    region.readInto(this.#window, 0, position, length)
+  }
+}

@@ -1,0 +1,182 @@
+// Share sessions: which partitions a member of a share group fetches from this broker, so that it
+// names them once (KIP-932). A session ends with its connection; the records that the member had
+// acquired go to others then.
+import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+
+export const FIRST_EPOCH = 0
+export const FINAL_EPOCH = -1
+
+export interface SessionPartition {
+  readonly topicId: Uuid
+  readonly index: number
+  /** The next answer has to name it, also without records. */
+  isDue: boolean
+}
+
+export interface ShareSession {
+  readonly groupId: string
+  readonly memberId: string
+  epoch: number
+  /** In the order in which they are read. */
+  readonly partitions: Map<string, SessionPartition>
+}
+
+interface OpenSession extends ShareSession {
+  readonly ofConnection: Set<ShareSession>
+}
+
+export interface ShareSessionRequest {
+  readonly groupId: string
+  readonly memberId: string
+  readonly epoch: number
+  readonly partitions: readonly Pick<SessionPartition, 'topicId' | 'index'>[]
+  readonly forgotten: readonly Pick<SessionPartition, 'topicId' | 'index'>[]
+}
+
+/** The connection of a session. */
+export interface SessionConnection {
+  readonly id: number
+  whenClosed(run: () => void): void
+}
+
+export interface ShareSessionLimits {
+  readonly sessions: number
+  /** Of all sessions together. */
+  readonly partitions: number
+}
+
+export interface SessionEvents {
+  memberLeft(groupId: string, memberId: string): void
+  /** No session of the group is left on this broker. */
+  groupLeft(groupId: string): void
+}
+
+export class ShareSessions {
+  readonly #limits: () => ShareSessionLimits
+  readonly #events: SessionEvents
+  readonly #sessions = new Map<string, OpenSession>()
+  readonly #byConnection = new Map<number, Set<ShareSession>>()
+  readonly #membersOf = new Map<string, number>()
+  /** Listed by all sessions. */
+  #partitions = 0
+
+  constructor(limits: () => ShareSessionLimits, events: SessionEvents) {
+    this.#limits = limits
+    this.#events = events
+  }
+
+  get size(): number {
+    return this.#sessions.size
+  }
+
+  /** The session, or why there is none. Not for the final epoch. */
+  begin(request: ShareSessionRequest, connection: SessionConnection): ShareSession | number {
+    const known = this.#sessions.get(keyOf(request))
+    if (request.epoch === FIRST_EPOCH) {
+      if (known !== undefined) this.#remove(known)
+      return this.#create(request, connection)
+    }
+    const refusal = this.#advance(known, request.epoch)
+    if (known === undefined || refusal !== errors.NONE) return refusal
+    for (const { topicId, index } of request.partitions) {
+      const key = partitionKey(topicId, index)
+      if (known.partitions.has(key)) continue
+      known.partitions.set(key, { topicId, index, isDue: true })
+      this.#partitions++
+    }
+    for (const { topicId, index } of request.forgotten) {
+      if (known.partitions.delete(partitionKey(topicId, index))) this.#partitions--
+    }
+    if (this.#partitions <= this.#limits().partitions) return known
+    this.end(request)
+    return errors.SHARE_SESSION_LIMIT_REACHED
+  }
+
+  /** For a request that acknowledges, and fetches nothing. */
+  acknowledge(request: Pick<ShareSessionRequest, 'groupId' | 'memberId' | 'epoch'>): number {
+    if (request.epoch === FIRST_EPOCH) return errors.INVALID_SHARE_SESSION_EPOCH
+    const known = this.#sessions.get(keyOf(request))
+    if (request.epoch !== FINAL_EPOCH) return this.#advance(known, request.epoch)
+    return known === undefined ? errors.SHARE_SESSION_NOT_FOUND : errors.NONE
+  }
+
+  /** The member says good-bye. */
+  end(of: Pick<ShareSessionRequest, 'groupId' | 'memberId'>): void {
+    const session = this.#sessions.get(keyOf(of))
+    if (session === undefined) return
+    this.#remove(session)
+    this.#events.memberLeft(of.groupId, of.memberId)
+    this.#closeEmpty(of.groupId)
+  }
+
+  #advance(session: ShareSession | undefined, epoch: number): number {
+    if (session === undefined) return errors.SHARE_SESSION_NOT_FOUND
+    if (session.epoch !== epoch) return errors.INVALID_SHARE_SESSION_EPOCH
+    session.epoch = nextEpoch(epoch)
+    return errors.NONE
+  }
+
+  #create(request: ShareSessionRequest, connection: SessionConnection): ShareSession | number {
+    const limits = this.#limits()
+    const { groupId, memberId, partitions } = request
+    const isFull =
+      this.#sessions.size >= limits.sessions ||
+      this.#partitions + partitions.length > limits.partitions
+    if (isFull) {
+      this.#closeEmpty(groupId)
+      return errors.SHARE_SESSION_LIMIT_REACHED
+    }
+    const listed = partitions.map(
+      ({ topicId, index }) =>
+        [partitionKey(topicId, index), { topicId, index, isDue: false }] as const,
+    )
+    const epoch = nextEpoch(FIRST_EPOCH)
+    const ofConnection = this.#ofConnection(connection)
+    const session = { groupId, memberId, epoch, partitions: new Map(listed), ofConnection }
+    this.#sessions.set(keyOf(request), session)
+    this.#partitions += session.partitions.size
+    this.#membersOf.set(groupId, (this.#membersOf.get(groupId) ?? 0) + 1)
+    ofConnection.add(session)
+    return session
+  }
+
+  #ofConnection(connection: SessionConnection): Set<ShareSession> {
+    const { id } = connection
+    const known = this.#byConnection.get(id)
+    if (known !== undefined) return known
+    const sessions = new Set<ShareSession>()
+    this.#byConnection.set(id, sessions)
+    connection.whenClosed(() => {
+      this.#byConnection.delete(id)
+      for (const session of sessions) this.end(session)
+    })
+    return sessions
+  }
+
+  #remove(session: OpenSession): void {
+    this.#sessions.delete(keyOf(session))
+    this.#partitions -= session.partitions.size
+    this.#membersOf.set(session.groupId, this.#membersOf.get(session.groupId)! - 1)
+    session.ofConnection.delete(session)
+  }
+
+  #closeEmpty(groupId: string): void {
+    if (this.#membersOf.get(groupId) !== 0) return
+    this.#membersOf.delete(groupId)
+    this.#events.groupLeft(groupId)
+  }
+}
+
+export function partitionKey(topicId: Uuid, index: number): string {
+  return `${index}:${topicId}`
+}
+
+function keyOf({ groupId, memberId }: Pick<ShareSessionRequest, 'groupId' | 'memberId'>): string {
+  // A member id has at most 36 characters, and no group's name can be taken for a part of it.
+  return `${memberId.length}:${memberId}${groupId}`
+}
+
+function nextEpoch(epoch: number): number {
+  return epoch === 0x7fffffff ? 1 : epoch + 1
+}

@@ -1,7 +1,0 @@
-// WriteShareGroupState: the leader of a partition keeps what members did with its records
-// (KIP-932).
-import { WriteShareGroupState } from '../../protocol/api/85-write-share-group-state.ts'
-import { handle } from './handler.ts'
-import { askShareStates } from './share-states.ts'
-
-export const writeShareGroupState = handle(WriteShareGroupState, '0-1', askShareStates('write'))

@@ -1,0 +1,174 @@
+// From an MQTT message to a Kafka record: finds the route, makes key and value, and says when Kafka
+// has the record. A message that cannot become one goes to the dead-letter topic with the reason.
+// Counts what came, went and was refused, and how much is on its way.
+import type { Clock } from '../../base/clock.ts'
+import type { RecordHeader } from '../../protocol/records/index.ts'
+import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
+import { Destinations, NO_ROUTE, QOS_0, readPayload } from './destinations.ts'
+import { MAX_WAITING_BYTES } from './limits.ts'
+import type { Route } from './routes.ts'
+
+const RETAIN_HEADER = 'mqtt.retain'
+const ERROR_HEADER = 'mqtt.error'
+
+export interface MqttMessage {
+  readonly topic: string
+  /** Borrowed during the call. */
+  readonly payload: Uint8Array
+  readonly qos: 0 | 1 | 2
+  readonly retain: boolean
+  /** Whether its Kafka topic may be created for it; without this it may. */
+  readonly mayCreate?: ProducerRecord['mayCreate']
+}
+
+/** Its payload is the receiver's. */
+export interface KeptMessage extends MqttMessage {
+  readonly payload: Buffer
+}
+
+export interface ForwarderOptions {
+  readonly clock: Clock
+  readonly producer: Producer
+  readonly routes: readonly Route[]
+  readonly deadLetterTopic: string
+  /** Told of each message that goes to the dead-letter topic. */
+  readonly refused: (topic: string, reason: string) => void
+  /** Told of the topic of each message that no route matches. */
+  readonly unrouted?: (topic: string) => void
+  /** Keeps a retained message for later subscribers. */
+  readonly retain?: (message: KeptMessage, done: () => void) => void
+  /** Told of the Kafka topic of each message that is in it. */
+  readonly written?: (topic: string) => void
+}
+
+export interface Traffic {
+  readonly received: number
+  readonly delivered: number
+  readonly refused: number
+  /** Received, and neither in Kafka nor given up. */
+  readonly waiting: number
+}
+
+const RETAINED = { key: RETAIN_HEADER, value: Buffer.from('1') }
+const DEAD_LETTER_RETRY_MS = 1000
+const KEPT_OF_LARGE_BYTES = 500
+
+export class Forwarder {
+  readonly #options: ForwarderOptions
+  readonly #destinations: Destinations
+  #received = 0
+  #delivered = 0
+  #refused = 0
+  #waitingBytes = 0
+  /** Who reads again when there is room. */
+  #whenRoom: (() => void)[] = []
+
+  constructor(options: ForwarderOptions) {
+    this.#options = options
+    this.#destinations = new Destinations(options.routes, options.deadLetterTopic)
+  }
+
+  traffic(): Traffic {
+    const [received, delivered, refused] = [this.#received, this.#delivered, this.#refused]
+    return { received, delivered, refused, waiting: received - delivered - refused }
+  }
+
+  /** The Kafka topic that takes the messages of an MQTT topic. */
+  topicOf(mqttTopic: string): string {
+    return this.#destinations.of(mqttTopic).topic ?? this.#options.deadLetterTopic
+  }
+
+  isOfDeadLetters(topic: string): boolean {
+    return topic === this.#options.deadLetterTopic
+  }
+
+  /** False: nothing more may be read until `whenRoom` calls. */
+  hasRoom(): boolean {
+    return this.#waitingBytes < MAX_WAITING_BYTES
+  }
+
+  whenRoom(run: () => void): void {
+    this.#whenRoom.push(run)
+  }
+
+  /** `done` is called once Kafka has the message, in its topic or as a dead letter. */
+  forward(message: MqttMessage, done: () => void): void {
+    this.#received++
+    const payload = Buffer.from(message.payload)
+    this.#waitingBytes += payload.length
+    const { retain } = this.#options
+    const isKept = message.retain && retain !== undefined
+    let left = isKept ? 2 : 1
+    const finish = (): void => {
+      if (--left > 0) return
+      this.#waitingBytes -= payload.length
+      done()
+      if (this.#whenRoom.length > 0 && this.#waitingBytes <= MAX_WAITING_BYTES / 2) {
+        for (const run of this.#whenRoom.splice(0)) run()
+      }
+    }
+    if (isKept) retain({ ...message, payload }, finish)
+    const destination = this.#destinations.of(message.topic)
+    const { topic } = destination
+    let { headers } = destination
+    if (message.retain) headers = [...headers, RETAINED]
+    if (message.qos === 0) headers = [...headers, QOS_0]
+    const record = readPayload(payload, destination)
+    if (topic === null || typeof record === 'string') {
+      const reason = typeof record === 'string' ? record : destination.reason
+      if (reason === NO_ROUTE) this.#options.unrouted?.(message.topic)
+      this.#bury({ topic: message.topic, payload, headers }, reason, finish)
+      return
+    }
+    const timestamp = this.#options.clock.now()
+    const { mayCreate } = message
+    this.#options.producer.send(topic, { timestamp, ...record, headers, mayCreate }, (error) => {
+      if (error === null) {
+        this.#delivered++
+        this.#options.written?.(topic)
+        finish()
+      } else if (!isClosed(error)) {
+        this.#bury({ topic: message.topic, payload, headers }, error.message, finish)
+      }
+    })
+  }
+
+  /** The dead-letter topic takes everything: a message is acknowledged only when it is
+   * somewhere. */
+  #bury(
+    from: { topic: string; payload: Buffer; headers: readonly RecordHeader[] },
+    reason: string,
+    finish: () => void,
+  ): void {
+    const { producer, deadLetterTopic, refused, clock } = this.#options
+    const { topic, payload, headers } = from
+    refused(topic, reason)
+    const key = Buffer.from(topic)
+    const send = (value: Buffer, why: string): void => {
+      const error = { key: ERROR_HEADER, value: Buffer.from(why) }
+      const record = { timestamp: clock.now(), key, value, headers: [...headers, error] }
+      producer.send(deadLetterTopic, record, (error) => {
+        if (error === null) {
+          this.#refused++
+          finish()
+        } else if (isTooLarge(error) && value.length > KEPT_OF_LARGE_BYTES) {
+          // It could be sent again for ever: its beginning and its length are worth more.
+          const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
+          send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
+        } else if (!isClosed(error)) {
+          refused(topic, `${deadLetterTopic} does not take it either: ${error.message}`)
+          clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, () => send(value, why))
+        }
+      })
+    }
+    send(payload, reason)
+  }
+}
+
+function isTooLarge(error: Error): boolean {
+  return error instanceof KafkaError && error.code.endsWith('_TOO_LARGE')
+}
+
+function isClosed(error: Error): boolean {
+  return error instanceof ClientError && error.code === 'CLOSED'
+}

@@ -1,0 +1,182 @@
+// One MQTT connection as packets, of either side: cuts and parses what arrives, sends once a turn.
+// What the packets mean is its owner's affair.
+import type { Alarm, Clock } from '../../base/clock.ts'
+import type { Socket, SocketEvents } from '../net/network.ts'
+import { MalformedPacket, type Packet, PacketCutter, type PacketFormat } from './packets.ts'
+
+export interface PacketLinkOptions {
+  readonly clock: Clock
+  readonly format: PacketFormat
+  readonly maxPacketBytes: number
+  /** A packet and its bytes; they and the payload are borrowed during the call. */
+  readonly received: (packet: Packet, bytes: Buffer) => void
+  /** Told once. `reason` says what went wrong, if anything did. */
+  readonly closed: (reason: string | null) => void
+  /** The system has taken everything that was sent: more can follow. */
+  readonly drained?: () => void
+}
+
+/** After end() a peer that takes nothing any more is cut off. */
+const LINGER_MS = 5000
+const PEER_ENDED = 'the other side closed the connection'
+const NOTHING = Buffer.alloc(0)
+const PUBACK = 0x40
+const PUBREC = 0x50
+
+export class PacketLink implements SocketEvents {
+  readonly #options: PacketLinkOptions
+  readonly #cutter: PacketCutter
+  #socket: Socket | null = null
+  #outgoing: Buffer[] = []
+  #outgoingBytes = 0
+  #isFlushing = false
+  #isClosed = false
+  #reason: string | null = null
+  #isTold = false
+  #isSilent = true
+  #hasPeerEnded = false
+  #linger: Alarm | null = null
+  /** Packets that were received, for keep-alives. */
+  receivedCount = 0
+
+  constructor(options: PacketLinkOptions) {
+    this.#options = options
+    this.#cutter = new PacketCutter(options.maxPacketBytes)
+  }
+
+  attach(socket: Socket): void {
+    this.#socket = socket
+    if (this.#isClosed) socket.destroy()
+    else this.#flushLater()
+  }
+
+  isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** The peer has closed or reset the connection without sending a byte. */
+  hasLeftSilently(): boolean {
+    return this.#isSilent && (this.#reason === null || this.#reason === PEER_ENDED)
+  }
+
+  /** Bytes that the peer has not taken yet. */
+  unsent(): number {
+    return this.#outgoingBytes + (this.#socket?.unsent ?? 0)
+  }
+
+  send(packet: Packet): void {
+    this.sendBytes(this.#options.format.generate(packet))
+  }
+
+  /** Sends what mqtt-packet does not make. */
+  sendBytes(bytes: Buffer): void {
+    if (this.#isClosed) return
+    this.#outgoing.push(bytes)
+    this.#outgoingBytes += bytes.length
+    this.#flushLater()
+  }
+
+  /** The answer to a PUBLISH, the packet that is sent most. */
+  acknowledge(messageId: number, qos: 1 | 2): void {
+    this.sendBytes(Buffer.of(qos === 1 ? PUBACK : PUBREC, 2, messageId >>> 8, messageId & 0xff))
+  }
+
+  pause(): void {
+    this.#socket?.pause()
+  }
+
+  resume(): void {
+    if (!this.#isClosed) this.#socket?.resume()
+  }
+
+  /** Packets that have arrived are not told for now, and neither is the end behind them. The
+   * caller pauses the link, which bounds them. */
+  hold(): void {
+    this.#cutter.isHolding = true
+  }
+
+  /** Tells what was held, before it returns. */
+  release(): void {
+    this.#cutter.isHolding = false
+    this.bytes(NOTHING)
+    if (this.#hasPeerEnded) this.ended()
+  }
+
+  /** Sends what is left, then closes. */
+  end(): void {
+    if (this.#isClosed) return
+    this.#flush()
+    this.#isClosed = true
+    const { clock } = this.#options
+    this.#linger = clock.at(clock.monotonic() + LINGER_MS, () => this.#socket?.destroy())
+    this.#socket?.end()
+  }
+
+  /** Closes at once. */
+  destroy(reason: string | null): void {
+    if (this.#isClosed) return
+    this.#reason = reason
+    this.#isClosed = true
+    this.#cutter.drop()
+    if (this.#socket === null) this.#options.clock.endOfTurn(() => this.closed(null))
+    else this.#socket.destroy()
+  }
+
+  // Events of the socket.
+
+  bytes(chunk: Buffer): void {
+    if (this.#isClosed) return
+    this.#isSilent = false
+    try {
+      this.#cutter.offer(chunk, (bytes) => {
+        this.receivedCount++
+        this.#options.received(this.#options.format.parse(bytes), bytes)
+        return !this.isClosed()
+      })
+    } catch (error) {
+      if (!(error instanceof MalformedPacket)) throw error
+      if (error.answer === null) this.destroy(error.message)
+      else {
+        this.#reason = error.message
+        this.sendBytes(error.answer)
+        this.end()
+      }
+    }
+  }
+
+  drained(): void {
+    if (!this.#isClosed) this.#options.drained?.()
+  }
+
+  ended(): void {
+    this.#hasPeerEnded = true
+    if (!this.#cutter.isHolding) this.destroy(PEER_ENDED)
+  }
+
+  closed(error: Error | null): void {
+    if (this.#isTold) return
+    this.#isTold = true
+    this.#linger?.cancel()
+    this.#isClosed = true
+    this.#cutter.drop()
+    this.#outgoing = []
+    this.#options.closed(this.#reason ?? error?.message ?? null)
+  }
+
+  #flushLater(): void {
+    if (this.#isFlushing || this.#socket === null || this.#outgoing.length === 0) return
+    this.#isFlushing = true
+    this.#options.clock.endOfTurn(() => this.#flush())
+  }
+
+  #flush(): void {
+    this.#isFlushing = false
+    if (this.#isClosed || this.#socket === null || this.#outgoing.length === 0) return
+    const parts = this.#outgoing
+    this.#outgoing = []
+    this.#outgoingBytes = 0
+    this.#socket.send(parts)
+    // The socket tells only of what had to wait.
+    if (this.#socket.unsent === 0) this.drained()
+  }
+}

@@ -1,0 +1,116 @@
+import { beforeEach, expect, test } from 'vitest'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { ShareStateCalls } from '../../../src/broker/assembly/share-state-calls.ts'
+import type { ShareCoordinator } from '../../../src/broker/coordinator/share-states.ts'
+import { refusal } from '../../../src/broker/coordinator/share/messages.ts'
+import type { Node } from '../../../src/broker/handlers/node.ts'
+
+const of = { groupId: 'g', topicId: 'lbeLeQJlTu6wH1f_lJbMNw', partition: 0 }
+const batch = { firstOffset: 0, lastOffset: 4, deliveryState: 2, deliveryCount: 1 }
+const write = { ...of, stateEpoch: 1, leaderEpoch: 2, startOffset: 0, deliveryCompleteCount: 5 }
+
+interface Asked {
+  readonly isRemote: boolean
+  readonly request: unknown
+  answer(errorCode: number): void
+}
+
+let clock: VirtualClock
+let leader: number
+let asked: Asked[]
+let calls: ShareStateCalls
+
+beforeEach(() => {
+  clock = new VirtualClock()
+  leader = 1
+  asked = []
+  const ask: ShareCoordinator['ask'] = (kind, _of, request, answered) => {
+    const answer = (errorCode: number): void =>
+      answered(refusal(kind, 0, { errorCode, errorMessage: null }))
+    asked.push({ isRemote: false, request, answer })
+  }
+  const call = (_to: unknown, _call: unknown, done: (result: object) => void): void => {
+    const answer = (errorCode: number): void => {
+      const partitions = [{ partition: 0, errorCode, errorMessage: null }]
+      done({ reply: { results: [{ topicId: of.topicId, partitions }] } })
+    }
+    asked.push({ isRemote: true, request: undefined, answer })
+  }
+  const image = () => ({
+    topicsByName: new Map([['__share_group_state', { partitions: [{ leader }] }]]),
+    topicsById: new Map([[of.topicId, { partitions: [{ leader }] }]]),
+  })
+  const node = {
+    id: 1,
+    clock,
+    deadlines: new Deadlines(clock),
+    metadata: { image },
+    shareStates: { partitionOf: () => 0, ask },
+    brokers: { call },
+  }
+  calls = new ShareStateCalls(node as unknown as Node)
+})
+
+test('writes of a partition that wait for the one before go as one', () => {
+  const done: string[] = []
+  for (const name of ['a', 'b', 'c']) {
+    const startOffset = name === 'c' ? 3 : 0
+    calls.write({ ...write, startOffset, batches: [batch] }, (refused) => {
+      done.push(`${name} ${refused?.errorCode ?? 'well'}`)
+    })
+  }
+  expect(asked).toHaveLength(1)
+  asked[0]!.answer(errors.NONE)
+  expect(done).toEqual(['a well'])
+  expect(asked[1]!.request).toMatchObject({ startOffset: 3, stateBatches: [batch, batch] })
+  asked[1]!.answer(errors.FENCED_STATE_EPOCH)
+  expect(done).toEqual(['a well', 'b 124', 'c 124'])
+})
+
+test('a write of another leader does not go with those before it', () => {
+  calls.write({ ...write, batches: [] }, () => undefined)
+  calls.write({ ...write, batches: [] }, () => undefined)
+  calls.write({ ...write, leaderEpoch: 3, batches: [] }, () => undefined)
+  asked[0]!.answer(errors.NONE)
+  asked[1]!.answer(errors.NONE)
+  expect(asked.map(({ request }) => request)).toMatchObject([
+    { leaderEpoch: 2 },
+    { leaderEpoch: 2 },
+    { leaderEpoch: 3 },
+  ])
+})
+
+test('while the coordinator moves, the call goes to where it is then', () => {
+  let outcome: unknown = 'open'
+  calls.write({ ...write, batches: [] }, (refused) => (outcome = refused))
+  leader = 2
+  asked[0]!.answer(errors.NOT_COORDINATOR)
+  expect(asked).toHaveLength(1)
+  clock.advance(100)
+  expect(asked[1]!.isRemote).toBe(true)
+  asked[1]!.answer(errors.NONE)
+  expect(outcome).toBeNull()
+})
+
+test('after half a minute the last error is final', () => {
+  let outcome: unknown
+  calls.read({ ...of, leaderEpoch: 0 }, (result) => (outcome = result))
+  const refuse = (): void => asked.at(-1)!.answer(errors.COORDINATOR_LOAD_IN_PROGRESS)
+  refuse()
+  clock.advance(20_000)
+  refuse()
+  expect(outcome).toBeUndefined()
+  clock.advance(20_000)
+  refuse()
+  expect(outcome).toMatchObject({ errorCode: errors.COORDINATOR_LOAD_IN_PROGRESS })
+})
+
+test('a stop answers those who wait', () => {
+  let outcome: unknown
+  calls.read({ ...of, leaderEpoch: 0 }, (result) => (outcome = result))
+  asked[0]!.answer(errors.NOT_COORDINATOR)
+  calls.stop()
+  expect(outcome).toMatchObject({ errorCode: errors.COORDINATOR_NOT_AVAILABLE })
+})

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import {
+  BoundListeners,
+  type ListenerSurroundings,
+} from '../../../src/broker/assembly/bound-listeners.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+
+/** Binds `listeners` where `taken` is in use. */
+async function bind(listeners: string, taken: number): Promise<void> {
+  const config = loadConfig({
+    set: [`listeners=${listeners}`, 'controller.listener.names=CONTROLLER'],
+  })
+  const network = {
+    listen({ port }: { port: number }) {
+      const error = Object.assign(new Error('in use'), { code: 'EADDRINUSE' })
+      return port === taken ? Promise.reject(error) : Promise.resolve({})
+    },
+  }
+  await new BoundListeners(undefined as never).bind(config.listeners, {
+    network,
+    doors: new Map(),
+    count: { watch: () => undefined },
+  } as unknown as ListenerSurroundings)
+}
+
+const BOTH = 'CONTROLLER://:9093,PLAINTEXT://:9092'
+
+test('--port is advised for the listener that it moves', async () => {
+  await expect(bind(BOTH, 9092)).rejects.toThrow(
+    'Port 9092 is taken, so listener PLAINTEXT cannot listen on *:9092: stop what listens there, ' +
+      'or start with --port 0, which takes a free one.',
+  )
+  await expect(bind(BOTH, 9093)).rejects.toThrow('or change its port in `listeners`.')
+})

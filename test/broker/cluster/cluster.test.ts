@@ -1,0 +1,215 @@
+import { describe, expect, test } from 'vitest'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { batchOf } from '../../support/batches.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { produced, produceDraft } from '../../support/requests.ts'
+
+function topicNamed(name: string, replicationFactor = 3, numPartitions = 3) {
+  const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] }
+  return { topics: [topic], timeoutMs: 30_000, validateOnly: false }
+}
+
+describe('three nodes', () => {
+  test('elect a controller, and each creates topics that all of them know', async () => {
+    const bench = await ClusterBench.start()
+    for (const id of [1, 2, 3]) {
+      const created = bench.link(id).send(CreateTopics, 7, topicNamed(`by-${id}`))
+      await bench.until(() => created.reply !== undefined)
+      expect(created.reply!.topics).toMatchObject([{ name: `by-${id}`, errorCode: 0 }])
+    }
+    for (const id of [1, 2, 3]) {
+      const asked = bench.link(id).send(Metadata, 12, { topics: null })
+      await bench.until(() => asked.reply !== undefined)
+      expect(asked.reply!.brokers.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3])
+      expect(new Set(asked.reply!.topics.map(({ name }) => name))).toEqual(
+        new Set(['by-1', 'by-2', 'by-3']),
+      )
+    }
+    expect(bench.failures).toEqual([])
+  })
+
+  test('take requests of older versions, whichever of them is the controller', async () => {
+    const bench = await ClusterBench.start()
+    for (const id of [1, 2, 3]) {
+      await bench.createTopic('t', [1])
+      const deleted = bench.link(id).send(DeleteTopics, 5, { topicNames: ['t'], timeoutMs: 1000 })
+      await bench.until(() => deleted.reply !== undefined)
+      expect(deleted.reply!.responses).toMatchObject([{ name: 't', errorCode: errors.NONE }])
+      for (const version of [0, 1]) {
+        const feature = { feature: 'metadata.version', maxVersionLevel: 33, allowDowngrade: true }
+        const draft = {
+          featureUpdates: [version === 0 ? feature : { ...feature, allowDowngrade: false }],
+        }
+        const updated = bench.link(id).send(UpdateFeatures, version, draft)
+        await bench.until(() => updated.reply !== undefined)
+        expect(updated.reply!.results).toMatchObject([{ feature: 'metadata.version' }])
+      }
+    }
+    expect(bench.failures).toEqual([])
+  })
+
+  test('decide what a controller without a majority was asked, if there is another in time', async () => {
+    const bench = await ClusterBench.start()
+    const { leaderId } = bench.node(1)!.parts!.quorum.driver.quorum
+    const others = [1, 2, 3].filter((id) => id !== leaderId)
+    const create = (name: string, timeoutMs: number) =>
+      bench.link(leaderId).send(CreateTopics, 7, { ...topicNamed(name, 1), timeoutMs })
+    for (const id of others) bench.pause(id)
+    const patient = create('patient', 20_000)
+    const hasty = create('hasty', 5000)
+    await bench.until(() => hasty.reply !== undefined, 5500)
+    expect(hasty.reply!.topics).toMatchObject([{ errorCode: errors.REQUEST_TIMED_OUT }])
+    expect(patient.reply).toBe(undefined)
+    for (const id of others) bench.resume(id)
+    await bench.until(() => patient.reply !== undefined, 10_000)
+    // As with Apache Kafka: the log of the first attempt was the longest, so it counts after all.
+    expect(patient.reply!.topics).toMatchObject([{ errorCode: errors.TOPIC_ALREADY_EXISTS }])
+    expect(bench.failures).toEqual([])
+  })
+
+  test('go on when one after the other is killed and comes back', async () => {
+    const bench = await ClusterBench.start()
+    for (const id of [1, 2, 3]) {
+      await bench.kill(id)
+      const other = (id % 3) + 1
+      const created = bench.link(other).send(CreateTopics, 7, topicNamed(`without-${id}`, 2))
+      await bench.until(() => created.reply !== undefined, 5000)
+      expect(created.reply!.topics).toMatchObject([{ errorCode: 0 }])
+      bench.boot(id)
+      await bench.running(id)
+    }
+    expect(bench.failures).toEqual([])
+  })
+
+  test('stop one after the other, the last one without a majority', async () => {
+    const bench = await ClusterBench.start()
+    for (const id of [2, 1, 3]) {
+      const before = bench.clock.monotonic()
+      await bench.stop(id)
+      expect(bench.clock.monotonic() - before).toBeLessThan(5000)
+    }
+    expect(bench.failures).toEqual([])
+  })
+})
+
+describe('three replicas', () => {
+  async function coordinatorOf(bench: ClusterBench, ask: number): Promise<number> {
+    let found = -1
+    await bench.until(() => {
+      const reply = bench.link(ask).ask(FindCoordinator, 3, { key: 'g', keyType: 0 })
+      found = reply.errorCode === 0 ? reply.nodeId : -1
+      return found >= 0
+    })
+    return found
+  }
+
+  async function leaderOf(bench: ClusterBench, ask: number, topic: string): Promise<number> {
+    let leader = -1
+    await bench.until(() => {
+      const { topics } = bench.link(ask).ask(Metadata, 12, { topics: [{ name: topic }] })
+      leader = topics[0]!.partitions[0]!.leaderId
+      return leader >= 0
+    })
+    return leader
+  }
+
+  async function write(bench: ClusterBench, to: number, value: string): Promise<number> {
+    const draft = produceDraft('t', batchOf([value]), { acks: -1, timeoutMs: 20_000 })
+    const sent = bench.link(to).send(Produce, 9, draft)
+    await bench.until(() => sent.reply !== undefined)
+    return produced(sent.reply).errorCode
+  }
+
+  test('lose nothing that was acknowledged when their leader is killed, and agree afterwards', async () => {
+    const bench = await ClusterBench.start({ set: ['min.insync.replicas=2'] })
+    const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
+    await bench.until(() => created.reply !== undefined)
+    const first = await leaderOf(bench, 1, 't')
+    for (const value of ['a', 'b', 'c']) expect(await write(bench, first, value)).toBe(0)
+    await bench.kill(first)
+    const other = (first % 3) + 1
+    let second = first
+    await bench.until(() => {
+      const { topics } = bench.link(other).ask(Metadata, 12, { topics: [{ name: 't' }] })
+      second = topics[0]!.partitions[0]!.leaderId
+      return second !== first && second >= 0
+    }, 5000)
+    for (const value of ['d', 'e']) expect(await write(bench, second, value)).toBe(0)
+    bench.boot(first)
+    await bench.running(first)
+    await bench.until(() => {
+      const { topics } = bench.link(other).ask(Metadata, 12, { topics: [{ name: 't' }] })
+      return topics[0]!.partitions[0]!.isrNodes.length === 3
+    })
+    expect(await write(bench, second, 'f')).toBe(0)
+    for (const id of [1, 2, 3]) await bench.stop(id)
+    for (const id of [1, 2, 3]) {
+      expect([id, bench.valuesOnDisk(id, 't-0')]).toEqual([id, ['a', 'b', 'c', 'd', 'e', 'f']])
+    }
+    expect(bench.failures).toEqual([])
+  })
+
+  test('committed offsets are there when the group has another coordinator', async () => {
+    const bench = await ClusterBench.start()
+    const created = bench.link(1).send(CreateTopics, 7, topicNamed('t', 3, 1))
+    await bench.until(() => created.reply !== undefined)
+    const first = await coordinatorOf(bench, 1)
+    const partitions = [{ partitionIndex: 0, committedOffset: 42, committedMetadata: null }]
+    // The shard may still be loading.
+    for (let errorCode = -1, tries = 0; errorCode !== 0; tries++) {
+      expect([tries, errorCode]).not.toEqual([20, errorCode])
+      bench.clock.advance(100)
+      const draft = { groupId: 'g', topics: [{ name: 't', partitions }] }
+      const sent = bench.link(first).send(OffsetCommit, 7, draft)
+      await bench.until(() => sent.reply !== undefined)
+      errorCode = sent.reply!.topics[0]!.partitions[0]!.errorCode
+    }
+    await bench.kill(first)
+    const other = (first % 3) + 1
+    let found: number | undefined
+    await bench.until(() => {
+      const reply = bench.link(other).ask(FindCoordinator, 3, { key: 'g', keyType: 0 })
+      if (reply.errorCode !== 0 || reply.nodeId === first) return false
+      const draft = { groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }
+      const sent = bench.link(reply.nodeId).send(OffsetFetch, 7, draft)
+      bench.clock.settle()
+      if (sent.reply?.errorCode !== 0) return false
+      found = sent.reply.topics[0]!.partitions[0]!.committedOffset
+      return true
+    }, 5000)
+    expect(found).toBe(42)
+    expect(bench.failures).toEqual([])
+  })
+  test('a commit that a follower does not take is refused after offsets.commit.timeout.ms', async () => {
+    const bench = await ClusterBench.start({ set: ['offsets.topic.num.partitions=1'] })
+    await bench.createTopic('t', [1])
+    const coordinator = await coordinatorOf(bench, 1)
+    const commit = () => {
+      const partitions = [{ partitionIndex: 0, committedOffset: 42, committedMetadata: null }]
+      const draft = { groupId: 'g', topics: [{ name: 't', partitions }] }
+      return bench.link(coordinator).send(OffsetCommit, 7, draft)
+    }
+    const codeOf = ({ reply }: ReturnType<typeof commit>) =>
+      reply?.topics[0]!.partitions[0]!.errorCode
+    await bench.until(() => {
+      const first = commit()
+      bench.clock.advance(100)
+      return codeOf(first) === errors.NONE
+    })
+    // A controller that stands still would leave the ISR as soon as there is a new one.
+    const controller = bench.node(coordinator)!.parts!.quorum.driver.quorum.leaderId
+    bench.pause([1, 2, 3].find((id) => id !== coordinator && id !== controller)!)
+    const late = commit()
+    await bench.until(() => late.reply !== undefined, 5500)
+    expect(codeOf(late)).toBe(errors.COORDINATOR_NOT_AVAILABLE)
+    expect(bench.failures).toEqual([])
+  })
+})

@@ -1,0 +1,93 @@
+// What replicas promise after elections and restarts, on two brokers beside three controllers.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
+import { batchOf } from '../../support/batches.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { produced, produceDraft } from '../../support/requests.ts'
+
+/** A partition with replicas on brokers 4 and 5. */
+async function twoReplicas(set: readonly string[] = []) {
+  const bench = await ClusterBench.start({ nodes: 5, voters: 3, set })
+  await bench.createTopic('t', [4, 5])
+  return {
+    bench,
+    partition() {
+      const { topics } = bench.link(1).ask(Metadata, 12, { topics: [{ name: 't' }] })
+      return topics[0]!.partitions[0]!
+    },
+    async write(to: number, value: string): Promise<void> {
+      const draft = produceDraft('t', batchOf([value]), { acks: -1, timeoutMs: 20_000 })
+      const sent = bench.link(to).send(Produce, 9, draft)
+      await bench.until(() => sent.reply !== undefined)
+      expect(produced(sent.reply).errorCode).toBe(0)
+    },
+    /** The high watermarks are on the disks. */
+    async checkpointed(): Promise<void> {
+      const { clock } = bench
+      const noted = clock.monotonic() + 6000
+      await bench.until(() => clock.monotonic() > noted)
+    },
+    /** The end of the partition as a consumer may know it. */
+    latestOf(id: number) {
+      const asked = { name: 't', partitions: [{ partitionIndex: 0, timestamp: -1 }] }
+      const draft = { replicaId: -1, isolationLevel: 0, topics: [asked] }
+      return bench.link(id).ask(ListOffsets, 5, draft).topics[0]!.partitions[0]!
+    },
+  }
+}
+
+test('a leader that came back alone serves what was replicated before', async () => {
+  // From 4.1 on the partition waits for broker 5, which is eligible to lead.
+  const { bench, partition, write, checkpointed, latestOf } = await twoReplicas([
+    'min.insync.replicas=2',
+    'samsa.release.version=4.0',
+  ])
+  await write(4, 'a')
+  await checkpointed()
+  await bench.kill(5)
+  await bench.until(() => partition().isrNodes.length === 1)
+  await bench.kill(4)
+  bench.boot(4)
+  await bench.running(4)
+  await bench.until(() => partition().leaderId === 4)
+  expect(partition().isrNodes).toEqual([4])
+  expect(latestOf(4)).toMatchObject({ errorCode: 0, offset: 1 })
+  expect(bench.failures).toEqual([])
+})
+
+test('an unclean election brings a partition back without its last records, and logs agree', async () => {
+  const { bench, partition, write, checkpointed, latestOf } = await twoReplicas()
+  await write(4, 'a')
+  await bench.kill(5)
+  await bench.until(() => partition().isrNodes.length === 1)
+  for (const value of ['only', '4', 'has', 'these']) await write(4, value)
+  await checkpointed()
+  await bench.kill(4)
+  await bench.until(() => partition().leaderId === -1)
+  bench.boot(5)
+  await bench.running(5)
+  expect(partition().leaderId).toBe(-1)
+  const topicPartitions = [{ topic: 't', partitions: [0] }]
+  const draft = { electionType: 1, topicPartitions, timeoutMs: 1000 }
+  const elected = bench.link(2).send(ElectLeaders, 2, draft)
+  await bench.until(() => elected.reply !== undefined)
+  expect(elected.reply!.replicaElectionResults[0]!.partitionResult[0]!.errorCode).toBe(0)
+  await bench.until(() => partition().leaderId === 5)
+  await write(5, 'b')
+  bench.boot(4)
+  await bench.running(4)
+  await bench.until(() => partition().isrNodes.length === 2)
+  await write(5, 'c')
+  // What 4 knew to be replicated is not: as the leader it must not promise those offsets again.
+  const preferred = bench.link(2).send(ElectLeaders, 2, { ...draft, electionType: 0 })
+  await bench.until(() => preferred.reply !== undefined && partition().leaderId === 4)
+  expect(latestOf(4)).toMatchObject({ errorCode: 0, offset: 3 })
+  for (const id of [4, 5]) {
+    await bench.stop(id)
+    expect(bench.valuesOnDisk(id, 't-0')).toEqual(['a', 'b', 'c'])
+  }
+  expect(bench.failures).toEqual([])
+})

@@ -1,0 +1,91 @@
+// How long writes with acks=all wait when the process that leads a partition is killed, and who is taken for
+// dead with it.
+import { expect, test } from 'vitest'
+import { SimulatedClient } from '../../../src/lab/client.ts'
+import { SimulatedProducer } from '../../../src/lab/producer.ts'
+import { seededRandom } from '../../../base/random.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+
+const NODES = [1, 2, 3]
+const PARTITIONS = 6
+
+/** Milliseconds until all partitions take writes again, for each node that is killed, maybe soon
+ * after the controller has moved. */
+async function pauses(seed: number, isControllerNew = false): Promise<number[]> {
+  const bench = await ClusterBench.start({ seed, set: ['min.insync.replicas=2'] })
+  const topic = { name: 't', numPartitions: PARTITIONS, replicationFactor: 3 }
+  const topics = [{ ...topic, assignments: [], configs: [] }]
+  const created = bench.link(1).send(CreateTopics, 7, { topics, timeoutMs: 9000 })
+  await bench.until(() => created.reply !== undefined)
+  const waited: number[] = []
+  const restart = async (id: number): Promise<void> => {
+    bench.boot(id)
+    await bench.running(id)
+    await bench.until(() => {
+      const found = bench.link(id).ask(Metadata, 12, { topics: [{ name: 't' }] }).topics[0]!
+      return found.partitions.every(({ isrNodes }) => isrNodes.length === 3)
+    })
+  }
+  for (const id of NODES) {
+    const client = new SimulatedClient(bench, 100 + id, 't', NODES)
+    const stored = new Set<number>()
+    const events = {
+      stored: (partition: number) => void stored.add(partition),
+      broken: (what: string) => expect(what).toBe(''),
+    }
+    const options = { partitions: PARTITIONS, random: seededRandom(seed), events }
+    const producer = new SimulatedProducer(client, options)
+    const writeAll = async (): Promise<void> => {
+      stored.clear()
+      for (let i = 0; i < PARTITIONS; i++) producer.produceTo(i)
+      await bench.until(() => stored.size === PARTITIONS)
+    }
+    await writeAll()
+    if (isControllerNew) {
+      const controller = controllerOf(bench)
+      await bench.stop(controller)
+      await restart(controller)
+    }
+    const before = bench.clock.monotonic()
+    await bench.kill(id)
+    await writeAll()
+    waited.push(Math.round(bench.clock.monotonic() - before))
+    await restart(id)
+  }
+  expect(bench.failures).toEqual([])
+  return waited
+}
+
+function controllerOf(bench: ClusterBench): number {
+  return NODES.find((id) => bench.node(id)!.parts!.quorum.driver.isLeader())!
+}
+
+test('writes go on within a second of virtual time, whichever node is killed', async () => {
+  expect(Math.max(...(await pauses(1)))).toBeLessThan(1000)
+})
+
+test('so they do when the controller has just moved', async () => {
+  expect(Math.max(...(await pauses(1, true)))).toBeLessThan(1000)
+})
+
+test('the brokers of a controller that stands still serve on under the next one', async () => {
+  const bench = await ClusterBench.start({ nodes: 4, voters: 3 })
+  await bench.createTopic('t', [1, 2, 3], [2, 3, 4])
+  const controller = controllerOf(bench)
+  const others = [1, 2, 3, 4].filter((id) => id !== controller)
+  const fenced = new Set<number>()
+  bench.pause(controller)
+  const end = bench.clock.monotonic() + 10_000
+  await bench.until(() => {
+    for (const id of others) {
+      for (const broker of bench.node(id)!.parts!.metadata.image().brokers.values()) {
+        if (broker.fenced) fenced.add(broker.id)
+      }
+    }
+    return bench.clock.monotonic() > end
+  })
+  expect([...fenced]).toEqual([controller])
+  expect(bench.failures).toEqual([])
+})

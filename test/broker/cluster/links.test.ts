@@ -1,0 +1,23 @@
+// Links between nodes that are cut and heal, and connections that end long after they died.
+import { expect, test } from 'vitest'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+
+test('a broker whose link has healed is not fenced when its old connection ends', async () => {
+  const bench = await ClusterBench.start()
+  const { leaderId: controller } = bench.node(1)!.parts!.quorum.driver.quorum
+  const follower = (controller % 3) + 1
+  const isFenced = () =>
+    bench.node(controller)!.parts!.metadata.image().brokers.get(follower)!.fenced
+  const between = [
+    [controller, follower],
+    [follower, controller],
+  ] as const
+  for (const [from, to] of between) bench.wires.cut(from, to)
+  await bench.until(isFenced, 15_000)
+  for (const [from, to] of between) bench.wires.mend(from, to)
+  await bench.until(() => !isFenced(), 5000)
+  const healedAt = bench.clock.monotonic()
+  await bench.until(() => isFenced() || bench.clock.monotonic() > healedAt + 20_000)
+  expect(isFenced()).toBe(false)
+  expect(bench.failures).toEqual([])
+})

@@ -1,0 +1,51 @@
+// Nodes that log in at each other, for metadata, replicas and heartbeats.
+import { expect, test } from 'vitest'
+import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+
+const SCRAMBLED = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+
+function sasl(password) {
+  const module = `${SCRAMBLED} username="node" password="${password}" user_node="secret";`
+  return [
+    'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
+    'inter.broker.listener.name=PLAINTEXT',
+    'sasl.enabled.mechanisms=PLAIN',
+    'sasl.mechanism.controller.protocol=PLAIN',
+    'sasl.mechanism.inter.broker.protocol=PLAIN',
+    `listener.name.plaintext.plain.sasl.jaas.config=${module}`,
+    `listener.name.controller.plain.sasl.jaas.config=${module}`,
+  ]
+}
+
+const security = () => Promise.resolve(listenerSecurity)
+
+test('three nodes with SASL on all listeners replicate', async () => {
+  const bench = await ClusterBench.start({
+    security,
+    set: [...sasl('secret'), 'transaction.state.log.num.partitions=1'],
+  })
+  expect(bench.metadata.brokers.size).toBe(3)
+  expect([...bench.metadata.brokers.values()].every(({ fenced }) => !fenced)).toBe(true)
+})
+
+test('a node with a wrong password does not become one of them', async () => {
+  const bench = new ClusterBench({
+    security,
+    nodes: 3,
+    set: sasl('secret'),
+    setOf: (id) => (id === 3 ? sasl('wrong') : []),
+    findsClusterId: false,
+  })
+  for (const id of [1, 2, 3]) bench.boot(id)
+  await bench.running(1)
+  await bench.running(2)
+  await bench.pass(20_000)
+  expect(bench.node(3).state).toBe('starting')
+  expect(bench.lines.join('\n')).toContain('its login failed')
+})
+
+test('new nodes that nobody has formatted find each other, though none answers a login yet', async () => {
+  const bench = await ClusterBench.start({ security, set: sasl('secret'), findsClusterId: true })
+  expect(bench.metadata.brokers.size).toBe(3)
+})

@@ -1,0 +1,101 @@
+// Clients fail on an answer that names no broker, so the one that answers names itself where the
+// metadata has no live one.
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
+import { clientPort, controllerPort } from '../../../src/lab/cluster.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+
+const BROKERS = { endpointType: 1, includeClusterAuthorizedOperations: false }
+
+const SEPARATE = {
+  nodes: 2,
+  voters: 1,
+  setOf: (id) =>
+    id === 1 ? ['process.roles=controller', 'listeners=CONTROLLER://127.0.0.1:9501'] : [],
+}
+
+/** Asks each node at every step, over connections that it opens as soon as there is a port. */
+function watch(bench: ClusterBench, ids: readonly number[]) {
+  const links = new Map()
+  const sent: { id: number; asked: { reply } }[] = []
+  const linkOf = (key, open) => {
+    if (links.get(key)?.state() !== 'open') links.set(key, open())
+    return links.get(key)
+  }
+  return {
+    ask(): void {
+      for (const id of ids) {
+        const link = linkOf(id, () => bench.link(id))
+        sent.push({ id, asked: link.send(Metadata, 12, { topics: [] }) })
+        sent.push({ id, asked: link.send(DescribeCluster, 1, BROKERS) })
+      }
+    },
+    replies: () => sent.flatMap(({ id, asked }) => (asked.reply ? [{ id, ...asked.reply }] : [])),
+  }
+}
+
+function useless(replies) {
+  return replies.filter(
+    ({ brokers, controllerId }) =>
+      !brokers.some(({ nodeId, brokerId }) => (nodeId ?? brokerId) === controllerId),
+  )
+}
+
+test.each([
+  ['three nodes with both roles', {}, [1, 2, 3], [1, 2, 3]],
+  ['a controller and a broker', SEPARATE, [1, 2], [2]],
+])(
+  'every answer names a broker while %s stop and start again',
+  async (_, options, all, brokers) => {
+    const bench = await ClusterBench.start(options)
+    // Where connections differ in their delay, a node hears that it is unfenced before its image says so.
+    const random = seededRandom(1)
+    bench.wires.delayMs = () => random.uint32() % 60
+    const clients = watch(bench, brokers)
+    const until = (isTrue) =>
+      bench.until(() => {
+        clients.ask()
+        return isTrue()
+      })
+    for (const id of all.toReversed()) {
+      bench.stopLater(id)
+      await until(() => bench.node(id) === undefined)
+    }
+    for (const id of all) bench.boot(id)
+    await until(() => all.every((id) => bench.node(id)!.state === 'running'))
+    await bench.pass(200)
+    expect(new Set(clients.replies().map(({ id }) => id))).toEqual(new Set(brokers))
+    expect(useless(clients.replies())).toEqual([])
+  },
+)
+
+test('the last broker names itself when the metadata has lost it', async () => {
+  const bench = await ClusterBench.start(SEPARATE)
+  const link = bench.link(2)
+  bench.controllerLink(1).send(UnregisterBroker, 0, { brokerId: 2 })
+  await bench.until(() => bench.node(2)!.parts!.metadata.image().brokers.size === 0)
+  const address = { host: '127.0.0.1', port: clientPort(2) }
+  expect(link.ask(Metadata, 12, { topics: [] })).toMatchObject({
+    brokers: [{ nodeId: 2, ...address }],
+    controllerId: 2,
+  })
+  for (const includeFencedBrokers of [false, true]) {
+    expect(link.ask(DescribeCluster, 2, { ...BROKERS, includeFencedBrokers })).toMatchObject({
+      brokers: [{ brokerId: 2, ...address }],
+      controllerId: 2,
+    })
+  }
+})
+
+test('a controller names itself before any is registered', async () => {
+  const bench = new ClusterBench({})
+  bench.boot(1)
+  await bench.pass(100)
+  const { brokers } = bench
+    .controllerLink(1)
+    .ask(DescribeCluster, 1, { ...BROKERS, endpointType: 2 })
+  expect(brokers).toMatchObject([{ brokerId: 1, host: '127.0.0.1', port: controllerPort(1) }])
+})

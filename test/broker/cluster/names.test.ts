@@ -1,0 +1,30 @@
+// Topics that are deleted and created again at once, as test runs do: the new one has nothing of the
+// old one but its name.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { batchOf } from '../../support/batches.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { produced, produceDraft } from '../../support/requests.ts'
+
+test('a broker that hears of both at once follows every partition of the new topic', async () => {
+  const bench = await ClusterBench.start()
+  const { leaderId: controller } = bench.node(1)!.parts!.quorum.driver.quorum
+  const late = controller === 3 ? 2 : 3
+  const partitions = Array.from({ length: 12 }, () => [1, late])
+  await bench.createTopic('t', ...partitions)
+  await bench.until(() => bench.node(late)!.parts!.partitions.held('t', 11) !== undefined)
+  bench.pause(late)
+  const draft = { topicNames: ['t'], timeoutMs: 1000 }
+  const deleted = bench.link(1).send(DeleteTopics, 5, draft)
+  await bench.until(() => deleted.reply !== undefined)
+  await bench.createTopic('t', ...partitions)
+  bench.resume(late)
+  const writes = partitions.map((_, partition) => {
+    const records = produceDraft('t', batchOf(['a']), { partition, acks: -1, timeoutMs: 20_000 })
+    return bench.link(1).send(Produce, 9, records)
+  })
+  await bench.until(() => writes.every(({ reply }) => reply !== undefined), 5000)
+  expect(writes.map(({ reply }) => produced(reply).errorCode)).toEqual(writes.map(() => 0))
+  expect(bench.failures).toEqual([])
+})

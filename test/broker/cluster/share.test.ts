@@ -1,0 +1,133 @@
+// A share group whose partition gets another leader: what was accepted stays so, the rest comes again.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
+import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
+import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
+import { batchOf } from '../../support/batches.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { produceDraft } from '../../support/requests.ts'
+import { sharedIn } from '../../support/share-member.ts'
+
+const GROUP = 'g'
+const [TOPIC, GROUPS] = [2, 32]
+const { accept, release, reject } = ACKNOWLEDGE
+
+/** Asks a node again and again until the reply is as wanted. */
+async function ask(bench, id, [api, version], draft, isWanted = (reply) => reply !== undefined) {
+  for (let attempt = 0; attempt < 50; attempt++) {
+    const sent = bench.link(id).send(api, version, draft)
+    await bench.until(() => sent.reply !== undefined)
+    if (isWanted(sent.reply)) return sent.reply
+    await bench.pass(200)
+  }
+  throw new Error(`${api.name}: never as wanted`)
+}
+
+async function beginGroup(bench, topicId) {
+  const coordinatorKeys = [`${GROUP}:${topicId}:0`]
+  const found = await ask(
+    bench,
+    1,
+    [FindCoordinator, 6],
+    { keyType: 2, coordinatorKeys },
+    (reply) => reply.coordinators[0].errorCode === 0,
+  )
+  const partitions = [{ partition: 0, stateEpoch: 0, startOffset: 0 }]
+  const state = { groupId: GROUP, topics: [{ topicId, partitions }] }
+  const { nodeId } = found.coordinators[0]
+  await ask(
+    bench,
+    nodeId,
+    [InitializeShareGroupState, 0],
+    state,
+    (reply) => reply.results[0].partitions[0].errorCode === 0,
+  )
+}
+
+const session = (memberId, shareSessionEpoch) => ({ groupId: GROUP, memberId, shareSessionEpoch })
+
+function fetchDraft(topicId, memberId) {
+  const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }]
+  const limits = {
+    maxWaitMs: 30_000,
+    minBytes: 1,
+    maxBytes: 1 << 20,
+    maxRecords: 100,
+    batchSize: 100,
+  }
+  return { ...session(memberId, 0), ...limits, topics, forgottenTopicsData: [] }
+}
+
+async function setUp() {
+  const bench = await ClusterBench.start()
+  const feature = { feature: 'share.version', maxVersionLevel: 2, upgradeType: 1 }
+  await ask(bench, 1, [UpdateFeatures, 1], { timeoutMs: 1000, featureUpdates: [feature] })
+  await bench.createTopic('t', [1, 2, 3])
+  const topicId = imageOf(bench).topicsByName.get('t').id
+  await beginGroup(bench, topicId)
+  const values = ['one', 'two', 'three', 'four']
+  const draft = produceDraft('t', batchOf(values), { acks: -1, timeoutMs: 30_000 })
+  await ask(bench, 1, [Produce, 9], draft)
+  const member = bench.link(1)
+  const first = member.send(ShareFetch, 2, fetchDraft(topicId, 'a'))
+  await bench.until(() => first.reply !== undefined)
+  expect(sharedIn(first.reply).acquired).toEqual(['0-3 x1'])
+  const acknowledge = async (...acknowledgeTypes) => {
+    const said = [{ firstOffset: 0, lastOffset: acknowledgeTypes.length - 1, acknowledgeTypes }]
+    const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: said }] }]
+    const answer = member.send(ShareAcknowledge, 2, { ...session('a', 1), topics })
+    await bench.until(() => answer.reply !== undefined)
+    expect(errorName(answer.reply.responses[0].partitions[0].errorCode)).toBe('NONE')
+  }
+  return { bench, topicId, acknowledge }
+}
+
+const imageOf = (bench) => bench.node(2).parts.metadata.image()
+
+test('the next leader gives out what nobody has accepted', async () => {
+  const { bench, topicId, acknowledge } = await setUp()
+  await acknowledge(accept, release, accept)
+  await bench.kill(1)
+  const leader = () => imageOf(bench).topicsByName.get('t').partitions[0].leader
+  await bench.until(() => leader() > 1)
+  const isServed = (reply) => sharedIn(reply).acquired?.length > 0
+  const second = await ask(bench, leader(), [ShareFetch, 2], fetchDraft(topicId, 'b'), isServed)
+  expect(sharedIn(second).acquired).toEqual(['1-1 x2', '3-3 x1'])
+})
+
+test('dead letters go to the leader of their topic', async () => {
+  const { bench, acknowledge } = await setUp()
+  await bench.createTopic('dlq.t', [3])
+  const set = (resourceType, resourceName, values) => {
+    const configs = Object.entries(values).map(([name, value]) => ({
+      name,
+      configOperation: 0,
+      value,
+    }))
+    return { resourceType, resourceName, configs }
+  }
+  const resources = [
+    set(TOPIC, 'dlq.t', { 'errors.deadletterqueue.group.enable': 'true' }),
+    set(GROUPS, GROUP, {
+      'errors.deadletterqueue.topic.name': 'dlq.t',
+      'errors.deadletterqueue.copy.record.enable': 'true',
+    }),
+  ]
+  const altered = await ask(bench, 1, [IncrementalAlterConfigs, 1], {
+    resources,
+    validateOnly: false,
+  })
+  expect(altered.responses.map(({ errorCode }) => errorCode)).toEqual([0, 0])
+  await bench.pass(1000)
+  await acknowledge(accept, reject)
+  // A partition that was never written has no directory.
+  await bench.until(() => bench.disk(3).readdir('/data').includes('dlq.t-0'))
+  await bench.pass(1000)
+  expect(bench.valuesOnDisk(3, 'dlq.t-0')).toEqual(['two'])
+})

@@ -1,0 +1,211 @@
+// Who may do what: the rules one by one, and random ACLs against a reading of the rules that looks at
+// each ACL.
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import {
+  Authorizer,
+  OPERATIONS,
+  RESOURCE_TYPES,
+} from '../../../src/broker/controller/authorizer.ts'
+import { javaAddress } from '../../../src/net/java-address.ts'
+import { seedsOf } from '../../support/seeds.ts'
+
+const ALL = 2
+const LITERAL = 3
+const PREFIXED = 4
+const DENY = 2
+const ALLOW = 3
+
+const ALICE = { type: 'User', name: 'alice' }
+const HOME = '127.0.0.1'
+
+const acl = (changes = {}) => ({
+  resourceType: RESOURCE_TYPES.TOPIC,
+  resourceName: 'orders',
+  patternType: LITERAL,
+  principal: 'User:alice',
+  host: '*',
+  operation: OPERATIONS.READ,
+  permissionType: ALLOW,
+  ...changes,
+})
+
+function authorizer(acls, { superUsers = [], allowsUnlisted = false, offset = 1 } = {}) {
+  const image = { offset, acls: new Map() }
+  for (const each of acls) image.acls.set(String(image.acls.size), each)
+  return new Authorizer({ superUsers: new Set(superUsers), allowsUnlisted, image: () => image })
+}
+
+const alice = (acls, options = {}) => authorizer(acls, options).rightsOf(ALICE, HOME)
+
+test.each([
+  ['nothing is allowed without an ACL', [], 'READ', false],
+  ['an ACL allows its operation', [{}], 'READ', true],
+  ['an ACL allows no other operation', [{}], 'WRITE', false],
+  ['READ implies DESCRIBE', [{}], 'DESCRIBE', true],
+  ['CREATE does not imply DESCRIBE', [{ operation: OPERATIONS.CREATE }], 'DESCRIBE', false],
+  [
+    'ALTER_CONFIGS implies DESCRIBE_CONFIGS',
+    [{ operation: OPERATIONS.ALTER_CONFIGS }],
+    'DESCRIBE_CONFIGS',
+    true,
+  ],
+  ['ALL allows everything', [{ operation: ALL }], 'ALTER_CONFIGS', true],
+  ['DENY goes before ALLOW', [{}, { permissionType: DENY }], 'READ', false],
+  [
+    'DENY of READ leaves DESCRIBE',
+    [{ operation: ALL }, { permissionType: DENY }],
+    'DESCRIBE',
+    true,
+  ],
+  [
+    'DENY of a prefix counts for a name',
+    [{}, { resourceName: 'or', patternType: PREFIXED, permissionType: DENY }],
+    'READ',
+    false,
+  ],
+  [
+    'a prefix allows what begins with it',
+    [{ resourceName: 'ord', patternType: PREFIXED }],
+    'READ',
+    true,
+  ],
+  ['a literal name is no prefix', [{ resourceName: 'ord' }], 'READ', false],
+  ['* allows each name', [{ resourceName: '*' }], 'READ', true],
+  ['* is a letter in a prefix', [{ resourceName: '*', patternType: PREFIXED }], 'READ', false],
+  ['User:* is everyone', [{ principal: 'User:*' }], 'READ', true],
+  ['another principal is another one', [{ principal: 'User:bob' }], 'READ', false],
+  ['an ACL counts for its host', [{ host: HOME }], 'READ', true],
+  ['an ACL counts for no other host', [{ host: '10.0.0.1' }], 'READ', false],
+  ['a group is no topic', [{ resourceType: RESOURCE_TYPES.GROUP }], 'READ', false],
+])('%s', (_, changes, operation, isAllowed) => {
+  expect(alice(changes.map((each) => acl(each))).may(operation as 'READ', 'TOPIC', 'orders')).toBe(
+    isAllowed,
+  )
+})
+
+test('a super user may do everything, whatever is denied', () => {
+  const denied = [acl({ operation: ALL, permissionType: DENY })]
+  const rights = alice(denied, { superUsers: ['User:alice'] })
+  expect(rights.may('DELETE', 'TOPIC', 'orders')).toBe(true)
+  expect(rights.mayAny('WRITE', 'TOPIC')).toBe(true)
+})
+
+test('allow.everyone.if.no.acl.found opens what no ACL names', () => {
+  const rights = alice([acl({ principal: 'User:bob' })], { allowsUnlisted: true })
+  expect(rights.may('READ', 'TOPIC', 'orders')).toBe(false)
+  expect(rights.may('READ', 'TOPIC', 'others')).toBe(true)
+})
+
+test('before the first image only super users are served', () => {
+  const options = { allowsUnlisted: true, offset: -1, superUsers: ['User:admin'] }
+  const early = authorizer([], options)
+  expect(early.rightsOf(ALICE, HOME).may('READ', 'TOPIC', 'a')).toBe(false)
+  expect(early.rightsOf({ type: 'User', name: 'admin' }, HOME).may('READ', 'TOPIC', 'a')).toBe(true)
+})
+
+test('rights follow the newest image', () => {
+  let image = { offset: 1, acls: new Map() }
+  const options = { superUsers: new Set<string>(), allowsUnlisted: false, image: () => image }
+  const rights = new Authorizer(options).rightsOf(ALICE, HOME)
+  expect(rights.may('READ', 'TOPIC', 'orders')).toBe(false)
+  image = { offset: 2, acls: new Map([['1', acl()]]) }
+  expect(rights.may('READ', 'TOPIC', 'orders')).toBe(true)
+})
+
+test.each([
+  ['one name', [{}], true],
+  ['none', [], false],
+  ['one name that is denied', [{}, { permissionType: DENY }], false],
+  ['one name of two', [{}, { resourceName: 'a' }, { permissionType: DENY }], true],
+  [
+    'a prefix below a denied one',
+    [
+      { patternType: PREFIXED },
+      { patternType: PREFIXED, resourceName: 'ord', permissionType: DENY },
+    ],
+    false,
+  ],
+  [
+    'a prefix above a denied one',
+    [
+      { patternType: PREFIXED, resourceName: 'ord' },
+      { patternType: PREFIXED, permissionType: DENY },
+    ],
+    true,
+  ],
+  ['all names but one', [{ resourceName: '*' }, { permissionType: DENY }], true],
+  ['one name, while all are denied', [{}, { resourceName: '*', permissionType: DENY }], false],
+])('some topic may be read with %s', (_, changes, isAllowed) => {
+  expect(alice(changes.map((each) => acl(each))).mayAny('READ', 'TOPIC')).toBe(isAllowed)
+})
+
+/** Kafka's rules as they are told: each ACL is looked at. */
+function naively(acls, allowsUnlisted, asked) {
+  const [principal, host, operation, name] = asked
+  const fitting = acls.filter(({ resourceType, patternType, resourceName }) => {
+    if (resourceType !== RESOURCE_TYPES.TOPIC) return false
+    if (patternType === PREFIXED) return name.startsWith(resourceName)
+    return resourceName === name || resourceName === '*'
+  })
+  if (fitting.length === 0) return allowsUnlisted
+  const own = fitting.filter(
+    (each) =>
+      [`User:${principal}`, 'User:*'].includes(each.principal) && ['*', host].includes(each.host),
+  )
+  const isNamed = (each) => each.operation === ALL || each.operation === OPERATIONS[operation]
+  if (own.some((each) => each.permissionType === DENY && isNamed(each))) return false
+  const implied = { DESCRIBE: [3, 4, 6, 7], DESCRIBE_CONFIGS: [11] }[operation] ?? []
+  return own.some(
+    (each) => each.permissionType === ALLOW && (isNamed(each) || implied.includes(each.operation)),
+  )
+}
+
+test.each(seedsOf(1, 20))('random ACLs decide as the rules say (seed %i)', (seed) => {
+  const random = seededRandom(seed)
+  const pick = (list) => list[random.uint32() % list.length]
+  const names = ['a', 'ab', 'abc', 'b', 'ba', '*']
+  const operations = Object.keys(OPERATIONS)
+  const acls = Array.from({ length: random.uint32() % 25 }, () =>
+    acl({
+      resourceType: pick([2, 2, 2, 3]),
+      resourceName: pick(names),
+      patternType: pick([LITERAL, PREFIXED]),
+      principal: pick(['User:alice', 'User:bob', 'User:*']),
+      host: pick(['*', '*', HOME, '10.0.0.1']),
+      operation: pick([ALL, ...Object.values(OPERATIONS)]),
+      permissionType: pick([ALLOW, ALLOW, DENY]),
+    }),
+  )
+  const allowsUnlisted = pick([true, false])
+  const decider = authorizer(acls, { allowsUnlisted })
+  for (let i = 0; i < 300; i++) {
+    const asked = [
+      pick(['alice', 'bob', 'eve']),
+      pick([HOME, '::1']),
+      pick(operations),
+      pick(names),
+    ]
+    const [name, host, operation, topic] = asked
+    const rights = decider.rightsOf({ type: 'User', name }, host)
+    const expected = naively(acls, allowsUnlisted, asked)
+    expect([asked, rights.may(operation, 'TOPIC', topic)]).toEqual([asked, expected])
+  }
+})
+
+test.each([
+  ['10.0.0.0/8', '10.255.0.1', true],
+  ['10.0.0.0/8', '11.0.0.1', false],
+  ['192.168.4.0/22', '192.168.7.255', true],
+  ['192.168.4.0/22', '192.168.8.0', false],
+  ['192.168.4.17/32', '192.168.4.17', true],
+  ['0.0.0.0/0', '8.8.8.8', true],
+  ['0.0.0.0/0', '::1', false],
+  ['fe80::/10', 'febf::1', true],
+  ['fe80::/10', 'fec0::1', false],
+  ['::1/128', '::1', true],
+  ['::/0', '127.0.0.1', false],
+])('an ACL for %s holds for a client from %s: %s', (host, from, isAllowed) => {
+  const rights = authorizer([acl({ host })]).rightsOf(ALICE, javaAddress(from))
+  expect(rights.may('READ', 'TOPIC', 'orders')).toBe(isAllowed)
+})

@@ -1,0 +1,45 @@
+// A broker registers at its controller, whatever that says first.
+import { expect, test } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerLifecycle } from '../../../src/broker/controller/broker-lifecycle.ts'
+import { ManualClock } from '../machine/manual-clock.ts'
+
+function registered(replies: number[]) {
+  const clock = new ManualClock()
+  const left = [...replies]
+  const outcomes: number[] = []
+  const lifecycle = new BrokerLifecycle({
+    clock,
+    deadlines: new Deadlines(clock),
+    register: (answer) => answer({ throttleTimeMs: 0, errorCode: left.shift()!, brokerEpoch: 7 }),
+    heartbeat: () => undefined,
+    brokerId: 1,
+    appliedOffset: () => 0,
+    cordoned: () => [],
+    heartbeatMs: 1000,
+    isFit: () => true,
+    registrationMs: 60_000,
+    replaced: () => undefined,
+  })
+  lifecycle.register((errorCode) => outcomes.push(errorCode))
+  clock.advance(10_000)
+  return { outcomes, left }
+}
+
+test.each([
+  errors.NOT_CONTROLLER,
+  errors.DUPLICATE_BROKER_REGISTRATION,
+  errors.KAFKA_STORAGE_ERROR,
+])('error %i of a registration passes', (errorCode) => {
+  const replies = [errorCode, errorCode, errors.NONE]
+  expect(registered(replies)).toEqual({ outcomes: [errors.NONE], left: [] })
+})
+
+test('another error ends the start', () => {
+  const replies = [errors.INVALID_REGISTRATION, errors.NONE]
+  expect(registered(replies)).toEqual({
+    outcomes: [errors.INVALID_REGISTRATION],
+    left: [errors.NONE],
+  })
+})

@@ -1,0 +1,316 @@
+// Eligible leader replicas (KIP-966): what the records say of them, and who becomes one.
+import { beforeEach, describe, expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
+import { explain } from './explained.ts'
+import { goldenRecords } from './golden-records.ts'
+import { ControllerUnderTest, heartbeat, registration } from './harness.ts'
+
+const TOPIC_ID = 'xtSHvXVP-7_CZqwgaj6yiA'
+const OTHER_ID = 'hl9TDVcpSVCcOlnyJeZDFA'
+const MIN = 'min.insync.replicas'
+const ELR = 'eligible.leader.replicas.version'
+const ELR_ON = [
+  newRecord('FeatureLevelRecord', 0, { name: 'metadata.version', featureLevel: 23 }),
+  newRecord('FeatureLevelRecord', 0, { name: ELR, featureLevel: 1 }),
+  newRecord('ConfigRecord', 0, { resourceType: 4, resourceName: '', name: MIN, value: '1' }),
+]
+
+describe('the records', () => {
+  function partition(topicId: string, eligibleLeaderReplicas: number[] | null): MetadataRecord {
+    return newRecord('PartitionRecord', 2, {
+      partitionId: 0,
+      topicId,
+      replicas: [1, 2, 3],
+      isr: [],
+      removingReplicas: [],
+      addingReplicas: [],
+      leader: -1,
+      leaderRecoveryState: 0,
+      leaderEpoch: 5,
+      partitionEpoch: 9,
+      directories: [],
+      eligibleLeaderReplicas,
+      lastKnownElr: eligibleLeaderReplicas === null ? null : [3],
+    })
+  }
+  const TOPICS = [
+    newRecord('TopicRecord', 0, { name: 'a', topicId: TOPIC_ID }),
+    newRecord('TopicRecord', 0, { name: 'b', topicId: OTHER_ID }),
+    partition(TOPIC_ID, [1, 2]),
+    partition(OTHER_ID, [2]),
+  ]
+
+  function after(...records: MetadataRecord[]): string[] {
+    const publisher = new ImagePublisher('c')
+    for (const [offset, record] of [...TOPICS, ...records].entries()) {
+      publisher.replay(record, offset, 1)
+    }
+    const { topicsByName } = publisher.publish()!.image
+    return Array.from(topicsByName.values(), ({ name, partitions }) => {
+      const { eligibleLeaderReplicas, lastKnownElr, partitionEpoch } = partitions[0]!
+      return `${name}: ${eligibleLeaderReplicas} last ${lastKnownElr} in ${partitionEpoch}`
+    })
+  }
+
+  test('of a partition name them', () => {
+    expect(after()).toEqual(['a: 1,2 last 3 in 9', 'b: 2 last 3 in 9'])
+  })
+
+  test('of a change replace those that they name', () => {
+    const change = newRecord('PartitionChangeRecord', 2, {
+      partitionId: 0,
+      topicId: TOPIC_ID,
+      isr: null,
+      leader: -2,
+      replicas: null,
+      removingReplicas: null,
+      addingReplicas: null,
+      leaderRecoveryState: -1,
+      directories: null,
+      eligibleLeaderReplicas: [2],
+      lastKnownElr: null,
+    })
+    expect(after(change)).toEqual(['a: 2 last 3 in 10', 'b: 2 last 3 in 9'])
+  })
+
+  test('that clear them do so for one topic, or for all', () => {
+    const clear = (topicName: string) => newRecord('ClearElrRecord', 0, { topicName })
+    expect(after(clear('b'))).toEqual(['a: 1,2 last 3 in 9', 'b:  last  in 10'])
+    expect(after(clear(''))).toEqual(['a:  last  in 10', 'b:  last  in 10'])
+    // Nothing is left to clear, so nothing changes.
+    expect(after(clear('b'), clear(''))).toEqual(['a:  last  in 10', 'b:  last  in 10'])
+  })
+})
+
+describe('with the feature on', () => {
+  let controller: ControllerUnderTest
+  let epochs: number[]
+
+  beforeEach(() => {
+    controller = new ControllerUnderTest(ELR_ON)
+    epochs = [-1, ...[1, 2, 3].map((id) => controller.startBroker(id))]
+    controller.createAssigned('t', [1, 2, 3])
+    setMinimum(2)
+  })
+
+  function setMinimum(value: number | null, name = ''): string {
+    const config = { name: MIN, value: String(value), configOperation: value === null ? 1 : 0 }
+    const resource = { resourceType: 4, resourceName: name, configs: [config] }
+    const request = { resources: [resource], validateOnly: false }
+    const { errorCode, errorMessage } = controller.call('incrementalAlterConfigs', request)
+      .responses[0]!
+    return `${errorCode} ${errorMessage}`
+  }
+
+  /** ISR, eligible leaders, the leader and, where there is none, the last one. */
+  function partition(): string {
+    const { isr, eligibleLeaderReplicas, lastKnownElr, leader, leaderRecoveryState } = controller
+      .image()
+      .topicsByName.get('t')!.partitions[0]!
+    const led = leader < 0 ? `led by none after ${lastKnownElr}` : `led by ${leader}`
+    const how = leaderRecoveryState === 0 ? '' : ' uncleanly'
+    return `in sync ${isr}; eligible ${eligibleLeaderReplicas}; ${led}${how}`
+  }
+
+  function fence(...ids: number[]): void {
+    for (const id of ids) {
+      const asked = { ...heartbeat(id, epochs[id]!, epochs[id]!), wantFence: true }
+      controller.call('brokerHeartbeat', asked)
+    }
+  }
+
+  function unfence(id: number): void {
+    controller.call('brokerHeartbeat', heartbeat(id, epochs[id]!, epochs[id]!))
+  }
+
+  /** As the leader asks. */
+  function alterIsr(...ids: number[]): void {
+    const image = controller.image().topicsByName.get('t')!.partitions[0]!
+    const { topicId, leader, leaderEpoch, partitionEpoch } = image
+    const isr = ids.map((brokerId) => ({ brokerId, brokerEpoch: -1 }))
+    const asked = { partitionIndex: 0, leaderEpoch, newIsr: [], newIsrWithEpochs: isr }
+    const partitions = [{ ...asked, leaderRecoveryState: 0, partitionEpoch }]
+    const topics = [{ topicId, partitions }]
+    const request = { brokerId: leader, brokerEpoch: epochs[leader]!, topics }
+    expect(controller.call('alterPartition', request).topics[0]!.partitions[0]!.errorCode).toBe(0)
+  }
+
+  /** A new process of a broker that was fenced. */
+  function restart(id: number, { isClean }: { isClean: boolean }): void {
+    const previousBrokerEpoch = isClean ? epochs[id]! : -1
+    const reply = controller.call('registerBroker', { ...registration(id), previousBrokerEpoch })
+    epochs[id] = reply.brokerEpoch
+  }
+
+  test('who leaves an ISR that is too small stays eligible, until it is large enough again', () => {
+    fence(3)
+    expect(partition()).toBe('in sync 1,2; eligible ; led by 1')
+    fence(2)
+    expect(partition()).toBe('in sync 1; eligible 2; led by 1')
+    unfence(3)
+    expect(partition()).toBe('in sync 1; eligible 2; led by 1')
+    alterIsr(1, 3)
+    expect(partition()).toBe('in sync 1,3; eligible ; led by 1')
+  })
+
+  test('the last one in sync leaves, too, and an eligible one leads', () => {
+    fence(3, 2, 1)
+    expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
+    unfence(3)
+    expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
+    unfence(2)
+    expect(partition()).toBe('in sync 2; eligible 1; led by 2')
+  })
+
+  test('a clean restart keeps a broker eligible, another one does not', () => {
+    fence(3, 2, 1)
+    restart(2, { isClean: true })
+    expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
+    restart(2, { isClean: false })
+    expect(partition()).toBe('in sync ; eligible 1; led by none after 1')
+    unfence(2)
+    expect(partition()).toBe('in sync ; eligible 1; led by none after 1')
+  })
+
+  test('when nobody is eligible the last leader leads, and is known to recover', () => {
+    fence(3, 2, 1)
+    for (const id of [1, 2, 3]) restart(id, { isClean: false })
+    unfence(2)
+    unfence(3)
+    expect(partition()).toBe('in sync ; eligible ; led by none after 1')
+    unfence(1)
+    expect(partition()).toBe('in sync 1; eligible ; led by 1 uncleanly')
+  })
+
+  test('a replica that begins anew in another directory is not eligible', () => {
+    fence(3, 2)
+    const [directory, previousBrokerEpoch] = ['a0new0disk0of0broker02', epochs[2]!]
+    const asked = { ...registration(2), logDirs: [directory], previousBrokerEpoch }
+    const { brokerEpoch } = controller.call('registerBroker', asked)
+    expect(partition()).toBe('in sync 1; eligible 2; led by 1')
+    const { topicId } = controller.image().topicsByName.get('t')!.partitions[0]!
+    const topics = [{ topicId, partitions: [{ partitionIndex: 0 }] }]
+    const directories = [{ id: directory, topics }]
+    controller.call('assignReplicasToDirs', { brokerId: 2, brokerEpoch, directories })
+    expect(partition()).toBe('in sync 1; eligible ; led by 1')
+  })
+
+  test('after an unclean election nobody is eligible', () => {
+    fence(3, 2, 1)
+    unfence(3)
+    expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
+    const request = { electionType: 1, topicPartitions: null, timeoutMs: 1000 }
+    expect(controller.call('electLeaders', request).errorCode).toBe(0)
+    expect(partition()).toBe('in sync 3; eligible ; led by 3 uncleanly')
+  })
+
+  test('a broker whose process died while it led is no eligible leader when it comes back', () => {
+    fence(3, 2)
+    restart(1, { isClean: false })
+    expect(partition()).toBe('in sync ; eligible 2; led by none after 1')
+  })
+
+  test('a broker that was unregistered comes back as one that stopped uncleanly', () => {
+    fence(3, 2, 1)
+    expect(controller.call('unregisterBroker', { brokerId: 2 }).errorCode).toBe(0)
+    expect(partition()).toBe('in sync ; eligible 1,2; led by none after 1')
+    restart(2, { isClean: true })
+    unfence(2)
+    // Nobody knows any more with which epoch it stopped.
+    expect(partition()).toBe('in sync ; eligible 1; led by none after 1')
+  })
+
+  test('another minimum clears who is eligible', () => {
+    fence(3, 2)
+    const before = controller.records.length
+    expect(setMinimum(3)).toBe('0 null')
+    expect(controller.records.slice(before)).toMatchObject([
+      { name: 'ConfigRecord', value: { resourceName: '', value: '3' } },
+      { name: 'ClearElrRecord', value: { topicName: '' } },
+    ])
+    expect(partition()).toBe('in sync 1; eligible ; led by 1')
+  })
+
+  test('the minimum is one for all brokers, and stays', () => {
+    expect(setMinimum(null)).toBe(
+      '40 Cluster-level min.insync.replicas cannot be removed while ELR is enabled.',
+    )
+    expect(setMinimum(1, '2')).toBe(
+      '40 Broker-level min.insync.replicas cannot be altered while ELR is enabled.',
+    )
+  })
+
+  test('who may not alter it is told of that first', () => {
+    const configs = [{ name: 'log.retention.ms', value: '7' }]
+    const resources = [{ resourceType: 4, resourceName: '', configs }]
+    const request = { resources, validateOnly: false }
+    const codeOf = (reply: { responses: readonly { errorCode: number }[] }): number =>
+      reply.responses[0]!.errorCode
+    expect(codeOf(controller.call('alterConfigs', request))).toBe(errors.INVALID_CONFIG)
+    const rights = { may: () => false, has: () => false }
+    const refused = codeOf(controller.call('alterConfigs', request, rights))
+    expect(refused).toBe(errors.CLUSTER_AUTHORIZATION_FAILED)
+  })
+
+  test('a replica that is taken back is not eligible: it may come again, and be empty', () => {
+    const reassign = (replicas: number[] | null): void => {
+      const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas }] }]
+      const request = { timeoutMs: 1000, allowReplicationFactorChange: true, topics }
+      const reply = controller.call('alterPartitionReassignments', request)
+      expect(reply.responses[0]!.partitions[0]!.errorCode).toBe(0)
+    }
+    reassign([1, 2])
+    fence(2)
+    expect(partition()).toBe('in sync 1; eligible 2; led by 1')
+    reassign([1, 2, 3])
+    alterIsr(1, 3)
+    expect(partition()).toBe('in sync 1,3; eligible ; led by 1')
+    reassign(null)
+    expect(partition()).toBe('in sync 1; eligible ; led by 1')
+  })
+})
+
+test('the feature begins with one minimum for the cluster, and none for single brokers', () => {
+  const minimum = (resourceName: string, value: string | null) =>
+    newRecord('ConfigRecord', 0, { resourceType: 4, resourceName, name: MIN, value })
+  const [level] = ELR_ON
+  const controller = new ControllerUnderTest([level!, minimum('2', '3')])
+  const before = controller.records.length
+  const update = { feature: ELR, maxVersionLevel: 1, allowDowngrade: false, upgradeType: 1 }
+  const request = { timeoutMs: 1000, featureUpdates: [update], validateOnly: true }
+  expect(controller.call('updateFeatures', request).errorCode).toBe(0)
+  expect(controller.records.length).toBe(before)
+  controller.call('updateFeatures', { ...request, validateOnly: false })
+  expect(controller.records.slice(before)).toEqual([
+    minimum('', '1'),
+    minimum('2', null),
+    newRecord('FeatureLevelRecord', 0, { name: ELR, featureLevel: 1 }),
+  ])
+})
+
+test('a partition that lost its leader before is led by the last one that was in sync', () => {
+  const [level] = ELR_ON
+  const controller = new ControllerUnderTest([level!])
+  const epochs = new Map([1, 2].map((id) => [id, controller.startBroker(id)]))
+  controller.createAssigned('t', [1, 2])
+  for (const [id, epoch] of epochs) {
+    controller.call('brokerHeartbeat', { ...heartbeat(id, epoch, epoch), wantFence: true })
+  }
+  const partition = () => controller.image().topicsByName.get('t')!.partitions[0]!
+  expect(partition()).toMatchObject({ leader: -1, isr: [2] })
+  const update = { feature: ELR, maxVersionLevel: 1, allowDowngrade: false, upgradeType: 1 }
+  const request = { timeoutMs: 1000, featureUpdates: [update], validateOnly: false }
+  expect(controller.call('updateFeatures', request).errorCode).toBe(0)
+  controller.startBroker(1)
+  expect(partition()).toMatchObject({ leader: -1, isr: [2] })
+  controller.startBroker(2)
+  expect(partition()).toMatchObject({ leader: 2, isr: [2], leaderRecoveryState: 1 })
+})
+
+test('Apache Kafka 4.4 has written what we write for the same events', () => {
+  const { compared, unexplained } = explain(goldenRecords())
+  expect(unexplained).toEqual([])
+  expect(compared).toBeGreaterThan(20)
+})

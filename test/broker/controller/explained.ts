@@ -1,0 +1,85 @@
+// A metadata log of Apache Kafka, read again: each change of a partition in it has to be what our controller
+// writes for the event that the records around it tell of, or for the leader's word on who is in sync.
+import { fenceSilent } from '../../../src/broker/controller/brokers.ts'
+import { keepsEligibleLeaders } from '../../../src/broker/controller/features.ts'
+import {
+  afterUncleanStop,
+  partitionChange,
+  withBroker,
+  withoutBroker,
+} from '../../../src/broker/controller/partition-change.ts'
+import type { MetadataRecord } from '../../../src/broker/controller/records.ts'
+import { emptyState, type MetadataState, replay } from '../../../src/broker/controller/state.ts'
+import { validators } from './harness.ts'
+
+type Change = Extract<MetadataRecord, { readonly name: 'PartitionChangeRecord' }>
+
+/** From when eligible leader replicas are kept: the changes that were compared, and those that nothing
+ * explains, with what we would have written instead. */
+export function explain(records: readonly MetadataRecord[]): {
+  readonly compared: number
+  readonly unexplained: readonly string[]
+} {
+  const state = emptyState(() => new Map(), undefined)
+  const unexplained: string[] = []
+  let compared = 0
+  for (const [i, record] of records.entries()) {
+    if (record.name === 'PartitionChangeRecord' && keepsEligibleLeaders(state)) {
+      compared++
+      const ours = decisions(state, record, records, i).map(textOf)
+      const theirs = textOf(record)
+      if (!ours.includes(theirs)) unexplained.push(`${theirs}, not ${ours.join(' or ')}`)
+    }
+    replay(state, record, i)
+  }
+  return { compared, unexplained }
+}
+
+function decisions(
+  state: MetadataState,
+  change: Change,
+  records: readonly MetadataRecord[],
+  at: number,
+): Change[] {
+  const isOther = ({ name }: MetadataRecord): boolean => name !== 'PartitionChangeRecord'
+  const before = records.slice(0, at).findLast(isOther)
+  const after = records.slice(at).find(isOther)
+  const { topicId, partitionId, isr } = change.value
+  const ofBrokers = [...afterwards(state, before), ...beforehand(state, after)].filter(
+    (each): each is Change =>
+      each.name === 'PartitionChangeRecord' &&
+      each.value.topicId === topicId &&
+      each.value.partitionId === partitionId,
+  )
+  const partition = state.topicsById.get(topicId)!.partitions[partitionId]!
+  const asked = isr ?? partition.isr
+  const byLeader = asked.includes(partition.leader)
+    ? partitionChange(state, partition, { isr: asked, election: 'online', leaderRecoveryState: 0 })
+    : undefined
+  return byLeader === undefined ? ofBrokers : [...ofBrokers, byLeader]
+}
+
+/** Partitions change after a broker was unfenced, or has begun to stop. */
+function afterwards(state: MetadataState, record: MetadataRecord | undefined) {
+  if (record?.name !== 'BrokerRegistrationChangeRecord') return []
+  const { brokerId, fenced, inControlledShutdown } = record.value
+  if (fenced < 0) return withBroker(state, brokerId, validators)
+  return inControlledShutdown === 0 ? [] : withoutBroker(state, brokerId, validators)
+}
+
+/** And before one is fenced, or comes back as a new process. */
+function beforehand(state: MetadataState, record: MetadataRecord | undefined) {
+  if (record?.name === 'RegisterBrokerRecord') {
+    const { brokerId } = record.value
+    const clean = withoutBroker(state, brokerId, validators)
+    return [...clean, ...afterUncleanStop(state, brokerId, validators)]
+  }
+  if (record?.name !== 'BrokerRegistrationChangeRecord' || record.value.fenced <= 0) return []
+  return fenceSilent(state, record.value.brokerId, validators)
+}
+
+/** Without the directories, where Apache Kafka also writes those that stay as they are. */
+function textOf({ version, value }: Change): string {
+  const { isr, leader, leaderRecoveryState, eligibleLeaderReplicas: elr, lastKnownElr } = value
+  return `v${version} ${JSON.stringify({ isr, leader, leaderRecoveryState, elr, lastKnownElr })}`
+}

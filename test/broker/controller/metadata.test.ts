@@ -1,0 +1,458 @@
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { describe, expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { readCleanShutdown, writeCleanShutdown } from '../../../storage/directory/identity.ts'
+import { readQuorumState } from '../../../src/broker/raft/quorum-state.ts'
+import { scanMetadataLog } from '../../../src/broker/raft/scan.ts'
+import { loadDirectory } from '../../../src/broker/controller/load.ts'
+import { openIdentity } from '../../../src/broker/controller/format.ts'
+import { ALL_RIGHTS } from '../../../src/broker/controller/active-controller.ts'
+import type { MetadataOptions } from '../../../src/broker/controller/metadata.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { newRecord } from '../../../src/broker/controller/records.ts'
+import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
+import { LIMITS } from '../../storage/log/log-kit.ts'
+import { createRequest, heartbeat, newTopic, registration } from './harness.ts'
+import { DATA, essence, MetadataKit } from './metadata-kit.ts'
+
+const LOG = join(DATA, '__cluster_metadata-0')
+
+describe('a node of one', () => {
+  test('a first start serves topics, and a second one finds them in higher epochs', () => {
+    const kit = new MetadataKit()
+    const first = kit.start()
+    expect(kit.createTopic('orders', 3)).toBe(0)
+    const before = first.image()
+    expect(before.topicsByName.get('orders')!.partitions[0]!.leader).toBe(1)
+    expect(first.close()).toBeUndefined()
+    writeCleanShutdown(kit.fs, DATA, first.brokerEpoch())
+    const second = kit.start()
+    const after = second.image()
+    expect(essence(after)).toEqual(essence(before))
+    expect(after.clusterId).toBe(before.clusterId)
+    expect(after.epoch).toBe(before.epoch + 1)
+    expect(after.brokers.get(1)!.epoch).toBeGreaterThan(before.brokers.get(1)!.epoch)
+    const [was, is] = [before, after].map(
+      ({ topicsByName }) => topicsByName.get('orders')!.partitions[0]!.leaderEpoch,
+    )
+    expect(is).toBeGreaterThan(was!)
+  })
+
+  test('quorum-state is what Apache Kafka writes for static voters', () => {
+    const kit = new MetadataKit()
+    kit.start()
+    expect(readFile(kit.fs, join(LOG, 'quorum-state'))!.toString()).toBe(
+      '{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,' +
+        '"currentVoters":[{"voterId":1}],"data_version":0}',
+    )
+    expect(readFile(kit.fs, join(LOG, 'partition.metadata'))!.toString()).toBe(
+      'version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ',
+    )
+  })
+
+  test('after a power loss quorum-state knows each epoch in which something was answered', () => {
+    const kit = new MetadataKit()
+    for (const leaderEpoch of [1, 2, 3]) {
+      kit.start()
+      kit.crash('synced')
+      expect(readQuorumState(kit.fs, LOG)).toMatchObject({ leaderId: 1, leaderEpoch })
+    }
+  })
+
+  test('all that a start after a kill decides is synced once', () => {
+    const kit = new MetadataKit()
+    kit.start()
+    kit.crash('written')
+    const faulty = new FaultyFileSystem(kit.memory)
+    kit.fs = faulty
+    kit.start()
+    const syncs = faulty.operations.filter(({ kind }) => kind.startsWith('sync'))
+    expect(syncs.map(({ path }) => path)).toEqual([
+      join(LOG, 'quorum-state.tmp'),
+      join(LOG, '00000000000000000000.log'),
+      join(LOG, 'leader-epoch-checkpoint'),
+      join(LOG, 'partition.metadata'),
+      LOG,
+      DATA,
+    ])
+  })
+
+  test('nothing is answered before it is synced, and an image comes before its answer', () => {
+    const kit = new MetadataKit()
+    const metadata = kit.start()
+    const said: string[] = []
+    metadata.onImage((image) => said.push(`image with ${image.topicsByName.size}`))
+    const topic = {
+      name: 't',
+      numPartitions: 1,
+      replicationFactor: 1,
+      assignments: [],
+      configs: [],
+    }
+    const request = { topics: [topic], timeoutMs: 1000, validateOnly: false }
+    metadata.controller.submit('createTopics', request, ALL_RIGHTS, () => said.push('answer'))
+    expect(said).toEqual([])
+    expect(metadata.image().topicsByName.size).toBe(0)
+    kit.clock.settle()
+    expect(said).toEqual(['image with 1', 'answer'])
+  })
+
+  test('a delta names what was created, changed and deleted', () => {
+    const kit = new MetadataKit()
+    kit.start()
+    kit.createTopic('a')
+    const created = kit.deltas.at(-1)!
+    expect(created.topics).toMatchObject([{ name: 'a', before: undefined }])
+    const topics = [{ name: 'a', count: 2, assignments: null }]
+    kit.call('createPartitions', { topics, timeoutMs: 1, validateOnly: false })
+    const [grown] = kit.deltas.at(-1)!.topics
+    expect(grown!.after!.partitions[0]).toBe(grown!.before!.partitions[0])
+    expect(grown!.after!.partitions.length).toBe(2)
+    kit.call('deleteTopics', { topicNames: ['a'], topics: [], timeoutMs: 1 })
+    expect(kit.deltas.at(-1)!.topics).toMatchObject([{ name: 'a', after: undefined }])
+  })
+
+  test('an unwritable log stops the controller; requests are refused with NOT_CONTROLLER', () => {
+    const { kit, asks, faulty } = asked()
+    faulty.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'EIO' } : undefined))
+    expect([asks('t'), asks('u')]).toEqual([{ refused: 41 }, { refused: 41 }])
+    expect([kit.failures.length, kit.starved.length]).toEqual([1, 0])
+  })
+
+  test('a log without room refuses with KAFKA_STORAGE_ERROR, and goes on when told of some', () => {
+    const { kit, asks, faulty } = asked()
+    faulty.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
+    expect([asks('t'), asks('u')]).toEqual([{ refused: 56 }, { refused: 56 }])
+    expect([kit.failures.length, kit.starved.length]).toEqual([0, 1])
+    const [starved] = kit.starved
+    faulty.decide(() => undefined)
+    expect([starved!.isWaiting(), starved!.resume()]).toEqual([true, undefined])
+    expect(starved!.isWaiting()).toBe(false)
+    expect(asks('t')).toMatchObject({ topics: [{ name: 't', errorCode: 0 }] })
+    expect(asks('t')).toMatchObject({ topics: [{ name: 't', errorCode: 36 }] })
+    expect([...kit.metadata.image().topicsByName.keys()]).toEqual(['t'])
+  })
+
+  test('controlled shutdown fences the broker', () => {
+    const kit = new MetadataKit()
+    const metadata = kit.start()
+    kit.createTopic('t')
+    const codes: number[] = []
+    metadata.self.leave((code) => codes.push(code))
+    kit.clock.settle()
+    expect(codes).toEqual([0])
+    expect(metadata.image().brokers.get(1)!.fenced).toBe(true)
+  })
+
+  test('the marker of a clean stop is read and then removed', () => {
+    const kit = new MetadataKit()
+    kit.start()
+    const epoch = kit.metadata.brokerEpoch()
+    kit.metadata.close()
+    writeCleanShutdown(kit.fs, DATA, epoch)
+    kit.start()
+    expect(kit.identity!.cleanShutdownEpoch).toBe(epoch)
+    expect(readCleanShutdown(kit.fs, DATA)).toBeUndefined()
+  })
+
+  test('describes its quorum', () => {
+    const kit = new MetadataKit()
+    const metadata = kit.start()
+    const ask = (topicName: string, partitionIndex: number) =>
+      metadata.describeQuorum({ topics: [{ topicName, partitions: [{ partitionIndex }] }] })
+    const [topic] = ask('__cluster_metadata', 0).topics
+    expect(topic!.partitions[0]).toMatchObject({ errorCode: 0, leaderId: 1, leaderEpoch: 1 })
+    expect(topic!.partitions[0]!.highWatermark).toBe(metadata.image().offset + 1)
+    expect(ask('__cluster_metadata', 1).topics[0]!.partitions[0]!.errorCode).toBe(3)
+    expect(ask('other', 0).topics[0]!.partitions[0]!.errorCode).toBe(3)
+  })
+})
+
+describe('snapshots', () => {
+  function busy(kit: MetadataKit, topics: number): void {
+    for (let i = 0; i < topics; i++) kit.createTopic(`topic-${i}`, 2)
+  }
+
+  test('after enough bytes one is written, the log is cut behind it, and it loads', () => {
+    const kit = new MetadataKit()
+    const metadata = kit.start({ snapshotBytes: 2000 })
+    busy(kit, 30)
+    const checkpoints = kit.fs.readdir(LOG).filter((name) => name.endsWith('.checkpoint'))
+    expect(checkpoints.length).toBe(1)
+    const scanned = scanMetadataLog(kit.fs, LOG)
+    expect(scanned.snapshot!.endOffset).toBeGreaterThan(50)
+    const before = [...snapshotRecords(metadata.image())]
+    metadata.close()
+    const publisher = new ImagePublisher(kit.identity!.clusterId)
+    for (const { record, offset, epoch } of loadDirectory(kit.fs, DATA, kit.identity!).records) {
+      publisher.replay(record, offset, epoch)
+    }
+    publisher.publish()
+    expect(publisher.image().topicsById.size).toBe(30)
+    const kept = [...snapshotRecords(publisher.image())]
+    const withoutController = (records: typeof before) =>
+      records.filter(({ name }) => name !== 'RegisterControllerRecord')
+    expect(withoutController(kept)).toEqual(withoutController(before))
+  })
+
+  test('whole segments behind a snapshot are deleted, and the rest loads', () => {
+    const kit = new MetadataKit()
+    const change = { snapshotBytes: 2000, limits: { ...LIMITS, segmentBytes: 1500 } }
+    kit.start(change)
+    busy(kit, 40)
+    kit.clock.advance(LIMITS.fileDeleteDelayMs)
+    const segments = kit.fs.readdir(LOG).filter((name) => name.endsWith('.log'))
+    expect(segments.length).toBeLessThan(6)
+    expect(segments).not.toContain('00000000000000000000.log')
+    kit.crash()
+    expect(kit.start(change).image().topicsById.size).toBe(40)
+  })
+
+  test('an interval of 0 makes none: only the size counts', () => {
+    const kit = new MetadataKit()
+    kit.start({ snapshotIntervalMs: 0 })
+    kit.createTopic('t')
+    kit.clock.advance(10_000)
+    expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeUndefined()
+  })
+
+  test('a start that had much to replay writes one a second later, for the next', () => {
+    const kit = new MetadataKit()
+    const checkpoints = () => kit.fs.readdir(LOG).filter((name) => name.endsWith('.checkpoint'))
+    kit.start()
+    expect(kit.createTopic('wide', 600)).toBe(0)
+    kit.clock.advance(10_000)
+    kit.crash()
+    kit.start()
+    kit.clock.advance(999)
+    expect(checkpoints()).toEqual([])
+    kit.clock.advance(1)
+    expect(checkpoints()).toHaveLength(1)
+    const { snapshot, endOffset, bytesBehindSnapshot } = scanMetadataLog(kit.fs, LOG)
+    expect(endOffset - snapshot!.endOffset).toBeLessThan(10)
+    // What is in the same file before it does not count.
+    expect(bytesBehindSnapshot).toBeLessThan(2000)
+    kit.crash('synced')
+    const { partitions } = kit.start().image().topicsByName.get('wide')!
+    expect(partitions).toHaveLength(600)
+  })
+
+  test('none is written while a start would need what it forgets: which topics were deleted', () => {
+    const kit = new MetadataKit()
+    const needed = { isNeeded: true }
+    kit.start({ snapshotBytes: 1, mayForget: () => !needed.isNeeded })
+    kit.createTopic('t')
+    const { id } = kit.metadata.image().topicsByName.get('t')!
+    kit.call('deleteTopics', { topicNames: ['t'], topics: [], timeoutMs: 1000 })
+    expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeUndefined()
+    kit.crash()
+    const again = kit.start({ snapshotBytes: 1, mayForget: () => !needed.isNeeded })
+    expect(again.wasDeleted(id)).toBe(true)
+    needed.isNeeded = false
+    kit.createTopic('u')
+    expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeDefined()
+    kit.crash()
+    const later = kit.start()
+    expect(['t', 'u'].map((name) => later.image().topicsByName.has(name))).toEqual([false, true])
+    expect(later.wasDeleted(id)).toBe(false)
+  })
+
+  test('time alone makes one, if anything was written', () => {
+    const kit = new MetadataKit()
+    kit.start()
+    kit.clock.advance(3_600_000)
+    kit.createTopic('t')
+    expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeDefined()
+  })
+
+  test('a crash at any operation of a snapshot loses nothing', () => {
+    for (let at = 0; ; at++) {
+      const kit = new MetadataKit()
+      kit.start()
+      busy(kit, 5)
+      kit.metadata.close()
+      const faulty = new FaultyFileSystem(kit.memory)
+      kit.fs = faulty
+      kit.start({ snapshotBytes: 1 })
+      const first = faulty.operations.length
+      faulty.decide(({ index }) => (index === first + at ? { kind: 'die', bytes: 7 } : undefined))
+      let acknowledged = false
+      try {
+        acknowledged = kit.createTopic('last') === 0
+      } catch {
+        acknowledged = false
+      }
+      const died = faulty.operations.length > first + at
+      kit.crash(at % 2 === 0 ? 'synced' : 'torn')
+      const image = kit.start().image()
+      expect(image.topicsByName.size).toBeGreaterThanOrEqual(acknowledged ? 6 : 5)
+      if (!died) break
+      expect(at).toBeLessThan(200)
+    }
+  })
+})
+
+describe('a crash at every file operation', () => {
+  test('of the first start: the next start formats or continues', () => {
+    for (const survives of ['written', 'synced', 'torn'] as const) {
+      for (let at = 0; ; at++) {
+        const kit = new MetadataKit()
+        const faulty = new FaultyFileSystem(kit.memory, ({ index }) =>
+          index === at ? { kind: 'die', bytes: 5 } : undefined,
+        )
+        kit.fs = faulty
+        try {
+          kit.start()
+        } catch {
+          // The process dies here; what counts is what the next one finds.
+        }
+        const died = faulty.operations.length > at
+        kit.crash(survives)
+        kit.start()
+        expect(kit.createTopic('t'), `died at operation ${at}, ${survives}`).toBe(0)
+        if (!died) break
+        expect(at).toBeLessThan(500)
+      }
+    }
+  })
+
+  test('of a creation: acknowledged topics are there, the others whole or not at all', () => {
+    for (const survives of ['written', 'synced', 'torn'] as const) {
+      for (let at = 0; ; at++) {
+        const kit = new MetadataKit()
+        kit.start()
+        kit.createTopic('before', 2)
+        kit.metadata.close()
+        const faulty = new FaultyFileSystem(kit.memory)
+        kit.fs = faulty
+        kit.start()
+        const first = faulty.operations.length
+        faulty.decide(({ index }) =>
+          index === first + at ? { kind: 'die', bytes: 70 } : undefined,
+        )
+        let acknowledged = false
+        try {
+          acknowledged = kit.createTopic('new', 3) === 0
+        } catch {
+          acknowledged = false
+        }
+        const died = faulty.operations.length > first + at
+        kit.crash(survives)
+        const { topicsByName } = kit.start().image()
+        expect(topicsByName.get('before')!.partitions.length).toBe(2)
+        const partitions = topicsByName.get('new')?.partitions.length
+        if (acknowledged) expect(partitions).toBe(3)
+        else expect([undefined, 3]).toContain(partitions)
+        if (!died) break
+        expect(at).toBeLessThan(100)
+      }
+    }
+  })
+})
+
+/** A node on a file system that may fail, and what it answers to the creation of a topic. */
+function asked() {
+  const kit = new MetadataKit()
+  const faulty = new FaultyFileSystem(kit.memory)
+  kit.fs = faulty
+  const metadata = kit.start()
+  const asks = (name: string): unknown => {
+    let answer: unknown
+    const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
+    const request = { topics: [topic], timeoutMs: 1, validateOnly: false }
+    metadata.controller.submit('createTopics', request, ALL_RIGHTS, (reply) => {
+      answer = reply
+    })
+    kit.clock.settle()
+    return answer
+  }
+  return { kit, faulty, asks }
+}
+
+test('a controller is registered when the metadata level is raised to one that has room for it', () => {
+  const kit = new MetadataKit()
+  const { fs, clock } = kit
+  const identity = openIdentity({
+    fs,
+    clock,
+    random: seededRandom(1),
+    directory: DATA,
+    clusterId: undefined,
+    nodeId: undefined,
+    warn: () => undefined,
+  })
+  const level = { name: 'metadata.version', featureLevel: 14 }
+  const bootstrapRecords = [newRecord('FeatureLevelRecord', 0, level)]
+  kit.start({ loaded: { ...loadDirectory(fs, DATA, identity, {}), bootstrapRecords } })
+  expect([...kit.metadata.image().controllers.keys()]).toEqual([])
+  const feature = { feature: 'metadata.version', maxVersionLevel: 21 }
+  const featureUpdates = [{ ...feature, allowDowngrade: false, upgradeType: 1 }]
+  const request = { timeoutMs: 1000, featureUpdates, validateOnly: false }
+  expect(kit.call('updateFeatures', request).errorCode).toBe(0)
+  clock.settle()
+  expect([...kit.metadata.image().controllers.keys()]).toEqual([identity.nodeId])
+})
+
+test('the records that a start has read are let go', async () => {
+  const kit = new MetadataKit()
+  kit.start()
+  for (let i = 0; i < 20; i++) kit.createTopic(`t${i}`)
+  kit.crash()
+  const read = (): WeakRef<object>[] => {
+    const loaded = loadDirectory(kit.fs, DATA, kit.identity!)
+    kit.start({ loaded })
+    return loaded.records.map((logged) => new WeakRef(logged))
+  }
+  const records = read()
+  expect(records.length).toBeGreaterThan(20)
+  await new Promise(setImmediate)
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc')()
+  expect(records.filter((record) => record.deref() !== undefined)).toEqual([])
+  expect(kit.metadata.image().topicsByName.size).toBe(20)
+})
+
+test('a broker that waits for an answer is not fenced for the time in which nothing is committed', () => {
+  const kit = new MetadataKit()
+  const times = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
+  const cluster = {
+    rules: { ...times, nodeId: 1, voters: [1] },
+    network: { retryBackoffMs: 20, isKnown: () => true, linkTo: () => undefined },
+    endpointOf: () => undefined,
+    requestTimeoutMs: 1000,
+    sessions: { sessionMs: 3000, reconnectMs: 500, ownBroker: 1 },
+    elections: { balanceMs: Infinity, uncleanMs: Infinity },
+  } as unknown as MetadataOptions['cluster']
+  const metadata = kit.start({ cluster })
+  const isFenced = () => metadata.image().brokers.get(2)!.fenced
+  const { brokerEpoch } = kit.call('registerBroker', {
+    ...registration(2, null),
+    clusterId: metadata.image().clusterId,
+  })
+  kit.call('brokerHeartbeat', heartbeat(2, brokerEpoch, brokerEpoch))
+  expect(isFenced()).toBe(false)
+  const syncs: (() => void)[] = []
+  kit.defer = (run) => void syncs.push(run)
+  metadata.controller.submit(
+    'createTopics',
+    createRequest(newTopic('t', 1, 1)),
+    ALL_RIGHTS,
+    () => undefined,
+  )
+  let isAnswered = false
+  metadata.controller.submit('brokerHeartbeat', heartbeat(2, brokerEpoch, 999), ALL_RIGHTS, () => {
+    isAnswered = true
+  })
+  kit.clock.advance(20_000)
+  expect(isAnswered).toBe(false)
+  kit.defer = (run) => kit.clock.endOfTurn(run)
+  for (const run of syncs) run()
+  kit.clock.advance(2900)
+  expect([isAnswered, isFenced()]).toEqual([true, false])
+  kit.clock.advance(200)
+  expect(isFenced()).toBe(true)
+})

@@ -1,0 +1,199 @@
+// What the controller writes while a partition moves to other brokers.
+import { beforeEach, expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
+import { ControllerUnderTest, heartbeat } from './harness.ts'
+
+let controller: ControllerUnderTest
+let epochs: number[]
+
+beforeEach(() => {
+  controller = new ControllerUnderTest()
+  epochs = [-1, ...[1, 2, 3, 4, 5].map((id) => controller.startBroker(id))]
+})
+
+function reassign(
+  name: string,
+  replicas: number[] | null,
+  { partitionIndex = 0, allowReplicationFactorChange = true } = {},
+): string {
+  const partitions = [{ partitionIndex, replicas }]
+  const topics = [{ name, partitions }]
+  const request = { timeoutMs: 1000, allowReplicationFactorChange, topics }
+  const reply = controller.call('alterPartitionReassignments', request)
+  const { errorCode, errorMessage } = reply.responses[0]!.partitions[0]!
+  return `${errorCode} ${errorMessage}`
+}
+
+/** One line: replicas, those on their way in and out, ISR, leader and its epoch. */
+function partition(name: string, index = 0): string {
+  const found = controller.image().topicsByName.get(name)!.partitions[index]!
+  const { replicas, addingReplicas, removingReplicas, isr, leader, leaderEpoch } = found
+  const moving = [
+    ...addingReplicas.map((id) => `+${id}`),
+    ...removingReplicas.map((id) => `-${id}`),
+  ]
+  const way = moving.length === 0 ? '' : ` (${moving.join(' ')})`
+  return `${replicas.join(' ')}${way}, in sync ${isr.join(' ')}, led by ${leader} in ${leaderEpoch}`
+}
+
+/** The leader says who is in sync. */
+function inSync(name: string, ...isr: number[]): number {
+  const { topicId, index, leader, leaderEpoch, partitionEpoch } = controller
+    .image()
+    .topicsByName.get(name)!.partitions[0]!
+  const asked = {
+    partitionIndex: index,
+    leaderEpoch,
+    newIsr: [],
+    newIsrWithEpochs: isr.map((id) => ({ brokerId: id, brokerEpoch: epochs[id]! })),
+    leaderRecoveryState: 0,
+    partitionEpoch,
+  }
+  const reply = controller.call('alterPartition', {
+    brokerId: leader,
+    brokerEpoch: epochs[leader]!,
+    topics: [{ topicId, partitions: [asked] }],
+  })
+  return reply.topics[0]!.partitions[0]!.errorCode
+}
+
+function moving(topics: { name: string; partitionIndexes: number[] }[] | null = null): string[] {
+  const reply = controller.call('listPartitionReassignments', { timeoutMs: 1000, topics })
+  return reply.topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => {
+      return `${name}-${partitionIndex}: ${replicas} +${addingReplicas} -${removingReplicas}`
+    }),
+  )
+}
+
+test('a partition moves when all its new replicas are in sync, and the old leader is told', () => {
+  controller.createAssigned('t', [1, 2])
+  expect(reassign('t', [3, 4])).toBe('0 null')
+  expect(partition('t')).toBe('3 4 1 2 (+3 +4 -1 -2), in sync 1 2, led by 1 in 0')
+  expect(moving()).toEqual(['t-0: 3,4,1,2 +3,4 -1,2'])
+  expect(inSync('t', 1, 2, 3)).toBe(errors.NONE)
+  expect(partition('t')).toBe('3 4 1 2 (+3 +4 -1 -2), in sync 1 2 3, led by 1 in 0')
+  expect(inSync('t', 1, 2, 3, 4)).toBe(errors.NEW_LEADER_ELECTED)
+  expect(partition('t')).toBe('3 4, in sync 3 4, led by 3 in 1')
+  expect(moving()).toEqual([])
+})
+
+test('a partition of one replica grows to three, and keeps its leader and its epoch', () => {
+  controller.createAssigned('t', [1])
+  reassign('t', [1, 2, 3])
+  expect(partition('t')).toBe('1 2 3 (+2 +3), in sync 1, led by 1 in 0')
+  expect(inSync('t', 1, 2, 3)).toBe(errors.NONE)
+  expect(partition('t')).toBe('1 2 3, in sync 1 2 3, led by 1 in 0')
+})
+
+test('replicas that only go, or change places, need nobody to catch up', () => {
+  controller.createAssigned('t', [1, 2, 3])
+  reassign('t', [2, 1, 3])
+  expect(partition('t')).toBe('2 1 3, in sync 1 2 3, led by 1 in 0')
+  reassign('t', [2])
+  expect(partition('t')).toBe('2, in sync 2, led by 2 in 1')
+})
+
+test('the directories of the replicas change with them', () => {
+  controller.createAssigned('t', [1, 2])
+  reassign('t', [3, 2])
+  const image = controller.image()
+  const ofBroker = (id: number) => image.brokers.get(id)!.directories[0]
+  expect(image.topicsByName.get('t')!.partitions[0]!.directories).toEqual([3, 2, 1].map(ofBroker))
+})
+
+test('a reassignment is taken back, and replaced by another', () => {
+  controller.createAssigned('t', [1, 2])
+  reassign('t', [3, 4])
+  inSync('t', 1, 2, 3)
+  expect(reassign('t', null)).toBe('0 null')
+  expect(partition('t')).toBe('1 2, in sync 1 2, led by 1 in 1')
+  expect(reassign('t', null)).toBe('85 null')
+  reassign('t', [3, 4])
+  reassign('t', [5, 1])
+  expect(partition('t')).toBe('5 1 2 3 4 (+5 -2 -3 -4), in sync 1 2, led by 1 in 1')
+  expect(inSync('t', 1, 2, 5)).toBe(errors.NONE)
+  expect(partition('t')).toBe('5 1, in sync 1 5, led by 1 in 2')
+})
+
+test('who asks for all replicas of a reassignment in progress gets all of them', () => {
+  controller.createAssigned('t', [1, 2])
+  reassign('t', [3, 4])
+  reassign('t', [1, 2, 3, 4])
+  expect(partition('t')).toBe('1 2 3 4 (+3 +4), in sync 1 2, led by 1 in 0')
+  inSync('t', 1, 2, 3, 4)
+  expect(partition('t')).toBe('1 2 3 4, in sync 1 2 3 4, led by 1 in 0')
+})
+
+test('taking back what only new replicas have is an unclean election, which a topic may refuse', () => {
+  controller.createAssigned('t', [1])
+  reassign('t', [2, 3])
+  inSync('t', 1, 2)
+  const wish = { ...heartbeat(1, epochs[1]!, 99), wantFence: true }
+  controller.call('brokerHeartbeat', wish)
+  expect(partition('t')).toBe('2 3 1 (+2 +3 -1), in sync 2, led by 2 in 1')
+  expect(reassign('t', null)).toBe(
+    '39 Unable to revert partition assignment for t:0 because it would require an unclean leader ' +
+      'election.',
+  )
+})
+
+test('a move ends also when the last replica that was missing is taken out of it', () => {
+  controller.createAssigned('t', [1, 2])
+  reassign('t', [1, 3])
+  reassign('t', [1])
+  expect(partition('t')).toBe('1, in sync 1, led by 1 in 1')
+})
+
+test.each([
+  ['of nobody', [], '39 The manual partition assignment includes an empty replica list.'],
+  [
+    'of a stranger',
+    [1, 9],
+    '39 The manual partition assignment includes broker 9, but no such broker is registered.',
+  ],
+  [
+    'that names one twice',
+    [1, 1],
+    '39 The manual partition assignment includes the broker 1 more than once.',
+  ],
+])('an assignment %s is refused', (_what, replicas, answer) => {
+  controller.createAssigned('t', [1, 2])
+  const before = controller.records.length
+  expect(reassign('t', replicas)).toBe(answer)
+  expect(controller.records.length).toBe(before)
+})
+
+test('what is not there is not moved, and a changed replication factor may be ruled out', () => {
+  controller.createAssigned('t', [1, 2])
+  expect(reassign('u', [1])).toBe('3 Unable to find a topic named u.')
+  expect(reassign('t', [1], { partitionIndex: 7 })).toBe('3 Unable to find partition t:7.')
+  const allowReplicationFactorChange = false
+  const refusal = '38 The replication factor is changed from 2 to 1'
+  expect(reassign('t', [1], { allowReplicationFactorChange })).toBe(refusal)
+  expect(reassign('t', [3, 4], { allowReplicationFactorChange })).toBe('0 null')
+  expect(reassign('t', [5], { allowReplicationFactorChange })).toBe(refusal)
+})
+
+test('only what is asked for is listed', () => {
+  controller.createAssigned('t', [1], [1])
+  controller.createAssigned('u', [1])
+  reassign('t', [2], { partitionIndex: 1 })
+  reassign('u', [2])
+  expect(moving([{ name: 't', partitionIndexes: [0, 1, 7] }])).toEqual(['t-1: 2,1 +2 -1'])
+  expect(moving([{ name: 'u', partitionIndexes: [] }])).toEqual([])
+  expect(moving([{ name: 'nowhere', partitionIndexes: [0] }])).toEqual([])
+})
+
+test('an unclean election takes an old replica before one that has nothing yet', () => {
+  controller.createAssigned('t', [1, 2])
+  const beat = (id: number, wantFence: boolean) =>
+    controller.call('brokerHeartbeat', { ...heartbeat(id, epochs[id]!, 999), wantFence })
+  for (const id of [2, 1]) beat(id, true)
+  reassign('t', [3, 4])
+  beat(2, false)
+  expect(partition('t')).toBe('3 4 1 2 (+3 +4 -1 -2), in sync 1, led by -1 in 1')
+  const t = [{ topic: 't', partitions: [0] }]
+  controller.call('electLeaders', { electionType: 1, topicPartitions: t, timeoutMs: 1000 })
+  expect(partition('t')).toBe('3 4 1 2 (+3 +4 -1 -2), in sync 2, led by 2 in 2')
+})

@@ -1,0 +1,197 @@
+// A consumer of the classic protocol as the Java client is one. `eager` gives up everything before it
+// joins again; the cooperative one gives up what it is not to have, and then joins once more.
+import { errors } from '../../../../../protocol/errors.ts'
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from '../../../../../protocol/state/blobs.ts'
+import { decodeForward, encodeVersioned } from '../../../../../protocol/state/prefixed.ts'
+import type {
+  JoinGroupResponse,
+  SyncGroupResponse,
+} from '../../../../../src/broker/coordinator/group/messages.ts'
+import type { ShardBench } from '../shard-bench.ts'
+import { topicId } from './topics.ts'
+
+type Owned = Map<string, number[]>
+
+interface Options {
+  readonly isEager?: boolean
+  readonly instanceId?: string
+  /** Its JoinGroup has version 0, which lacks the rebalance timeout. */
+  readonly isOldest?: boolean
+  /** Sent for its second protocol in place of a subscription. */
+  readonly secondMetadata?: Buffer
+  /** As a leader it gives these partitions, which the topic has not, to the first member. */
+  readonly invented?: readonly number[]
+}
+
+export class ClassicClient {
+  memberId = ''
+  generation = -1
+  connection = 1
+  state: 'out' | 'joining' | 'joined' | 'in' = 'out'
+  /** As a ConsumerClient has them. */
+  readonly owned = new Set<string>()
+  #assignments: { memberId: string; assignment: Buffer }[] = []
+  #life = 0
+  readonly #bench: ShardBench
+  readonly #options: Options
+
+  constructor(bench: ShardBench, options: Options = {}) {
+    this.#bench = bench
+    this.#options = options
+  }
+
+  /** The next request of its protocol. */
+  step(): void {
+    if (this.state === 'out') this.#join()
+    else if (this.state === 'joined') this.#sync()
+    else if (this.state === 'in') this.#heartbeat()
+  }
+
+  #join(): void {
+    if (this.#options.isEager === true) this.owned.clear()
+    this.state = 'joining'
+    const life = ++this.#life
+    const metadata = encodeVersioned(ConsumerProtocolSubscription, 1, {
+      topics: ['orders'],
+      ownedPartitions: [{ topic: 'orders', partitions: this.#partitions() }],
+    })
+    const name = this.#options.isEager === true ? 'range' : 'cooperative-sticky'
+    const { isOldest = false, secondMetadata = metadata } = this.#options
+    const caller = { ...this.#caller(), ...(isOldest && { apiVersion: 0 }) }
+    this.#bench.ask(
+      'join',
+      {
+        groupId: 'g',
+        sessionTimeoutMs: 10_000,
+        rebalanceTimeoutMs: isOldest ? -1 : 20_000,
+        memberId: this.memberId,
+        groupInstanceId: this.#options.instanceId ?? null,
+        protocolType: 'consumer',
+        protocols: [
+          { name, metadata },
+          { name: 'shared', metadata: secondMetadata },
+        ],
+        reason: null,
+      },
+      { caller, answered: (reply) => life === this.#life && this.#joined(reply) },
+    )
+  }
+
+  #joined(reply: JoinGroupResponse): void {
+    if (reply.errorCode === errors.MEMBER_ID_REQUIRED) {
+      this.memberId = reply.memberId
+      return this.#join()
+    }
+    if (reply.errorCode !== errors.NONE) return this.#failed(reply.errorCode)
+    this.memberId = reply.memberId
+    this.generation = reply.generationId
+    this.#assignments = reply.leader === this.memberId ? share(reply, this.#options) : []
+    this.state = 'joined'
+  }
+
+  #sync(): void {
+    const life = ++this.#life
+    this.state = 'joining'
+    this.#bench.ask(
+      'sync',
+      {
+        ...this.#self(),
+        generationId: this.generation,
+        protocolType: 'consumer',
+        protocolName: null,
+        assignments: this.#assignments,
+      },
+      { caller: this.#caller(), answered: (reply) => life === this.#life && this.#synced(reply) },
+    )
+  }
+
+  #synced({ errorCode, assignment }: SyncGroupResponse): void {
+    if (errorCode !== errors.NONE) return this.#failed(errorCode)
+    const wanted = new Set(partitionsIn(assignment).map((partition) => `${ORDERS}:${partition}`))
+    const dropped = [...this.owned].filter((one) => !wanted.has(one))
+    for (const one of dropped) this.owned.delete(one)
+    for (const one of wanted) this.owned.add(one)
+    this.state = dropped.length > 0 && this.#options.isEager !== true ? 'out' : 'in'
+  }
+
+  #heartbeat(): void {
+    const request = { ...this.#self(), generationId: this.generation }
+    const { errorCode } = this.#bench.now('heartbeat', request, this.#caller())
+    if (errorCode !== errors.NONE) this.#failed(errorCode)
+  }
+
+  #failed(errorCode: number): void {
+    this.state = 'out'
+    if (errorCode === errors.REBALANCE_IN_PROGRESS) return
+    if (errorCode !== errors.ILLEGAL_GENERATION) this.memberId = ''
+    this.owned.clear()
+  }
+
+  leave(): void {
+    const member = { memberId: this.memberId, groupInstanceId: null, reason: null }
+    if (this.memberId !== '') this.#bench.now('leave', { groupId: 'g', members: [member] })
+    this.forget()
+  }
+
+  /** Its process is gone, and the next one knows nothing. */
+  forget(): void {
+    this.#life++
+    this.memberId = ''
+    this.state = 'out'
+    this.owned.clear()
+  }
+
+  #caller() {
+    return { connection: this.connection }
+  }
+
+  #self() {
+    const groupInstanceId = this.#options.instanceId ?? null
+    return { groupId: 'g', memberId: this.memberId, groupInstanceId }
+  }
+
+  #partitions(): number[] {
+    return Array.from(this.owned, (one) => Number(one.split(':')[1]))
+  }
+}
+
+const ORDERS = topicId('orders')
+
+function partitionsIn(assignment: Uint8Array): number[] {
+  if (assignment.length === 0) return []
+  const { assignedPartitions } = decodeForward(ConsumerProtocolAssignment, assignment)
+  return assignedPartitions.flatMap(({ partitions }) => partitions)
+}
+
+/** Partitions of the topic that each leader shares out. */
+export const CLASSIC_PARTITIONS = 6
+
+/** What a member has goes to nobody else before it has given it up. */
+function share(
+  reply: JoinGroupResponse,
+  { invented = [] }: Options,
+): { memberId: string; assignment: Buffer }[] {
+  const owned: Owned = new Map(
+    reply.members.map(({ memberId, metadata }) => {
+      const { ownedPartitions } = decodeForward(ConsumerProtocolSubscription, metadata)
+      return [memberId, ownedPartitions.flatMap(({ partitions }) => partitions)]
+    }),
+  )
+  const ids = [...owned.keys()].sort()
+  return ids.map((memberId, i) => {
+    const partitions = Array.from({ length: CLASSIC_PARTITIONS }, (_, p) => p)
+      .filter((partition) => partition % ids.length === i)
+      .filter((partition) =>
+        ids.every((other) => other === memberId || !owned.get(other)!.includes(partition)),
+      )
+    if (i === 0) partitions.unshift(...invented)
+    const assignedPartitions = [{ topic: 'orders', partitions }]
+    return {
+      memberId,
+      assignment: encodeVersioned(ConsumerProtocolAssignment, 1, { assignedPartitions }),
+    }
+  })
+}

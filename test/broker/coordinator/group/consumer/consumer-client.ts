@@ -1,0 +1,153 @@
+// A consumer of the new protocol as the Java client is one: it gives up partitions that it is not to
+// have, says so with its next heartbeat, and starts over when it is fenced.
+import { errors } from '../../../../../protocol/errors.ts'
+import type { ConsumerHeartbeatResponse } from '../../../../../src/broker/coordinator/group/messages.ts'
+import type { ShardBench } from '../shard-bench.ts'
+
+export interface ConsumerOptions {
+  readonly topics?: readonly string[]
+  readonly pattern?: string
+  readonly instanceId?: string
+  readonly assignor?: string
+  readonly groupId?: string
+  readonly rebalanceTimeoutMs?: number
+  /** false: keeps revoked partitions until `giveUp` is called. */
+  readonly isPrompt?: boolean
+}
+
+export class ConsumerClient {
+  memberId: string
+  epoch = 0
+  connection = 1
+  /** Such as `dG9waWM:3`: what it reads now. */
+  readonly owned = new Set<string>()
+  #wanted: ReadonlySet<string> = new Set()
+  /** What the last heartbeat that arrived told. */
+  #reported: string | null = null
+  #topics: readonly string[] | null
+  #hasNewTopics = false
+  readonly #bench: ShardBench
+  readonly #options: ConsumerOptions
+
+  constructor(bench: ShardBench, memberId: string, options: ConsumerOptions = {}) {
+    this.#bench = bench
+    this.memberId = memberId
+    this.#options = options
+    this.#topics = options.pattern === undefined ? (options.topics ?? ['orders']) : null
+  }
+
+  subscribe(topics: readonly string[]): void {
+    this.#topics = topics
+    this.#hasNewTopics = true
+  }
+
+  /** The answer, or undefined when it got lost on the way. */
+  heartbeat(isLost = false): ConsumerHeartbeatResponse | undefined {
+    const { instanceId, assignor, pattern, rebalanceTimeoutMs = 60_000 } = this.#options
+    const isJoining = this.epoch === 0
+    const owned = [...this.owned].sort().join(' ')
+    const isWhole = isJoining || this.#reported === null
+    const reply = this.#bench.now(
+      'consumer-heartbeat',
+      {
+        groupId: this.#options.groupId ?? 'g',
+        memberId: this.memberId,
+        memberEpoch: this.epoch,
+        instanceId: instanceId ?? null,
+        rackId: null,
+        rebalanceTimeoutMs: isWhole ? rebalanceTimeoutMs : -1,
+        subscribedTopicNames: isWhole || this.#hasNewTopics ? [...(this.#topics ?? [])] : null,
+        subscribedTopicRegex: isWhole && pattern !== undefined ? pattern : null,
+        serverAssignor: isWhole ? (assignor ?? null) : null,
+        topicPartitions: isWhole || owned !== this.#reported ? listed(this.owned) : null,
+        mayDescribe: () => true,
+      },
+      { clientId: this.memberId, connection: this.connection },
+    )
+    if (isLost) {
+      this.#reported = null
+      return undefined
+    }
+    this.#hasNewTopics = false
+    this.#take(reply, owned)
+    return reply
+  }
+
+  #take(reply: ConsumerHeartbeatResponse, reported: string): void {
+    if (reply.errorCode !== errors.NONE) {
+      const isOut =
+        reply.errorCode === errors.FENCED_MEMBER_EPOCH ||
+        reply.errorCode === errors.UNKNOWN_MEMBER_ID ||
+        reply.errorCode === errors.GROUP_ID_NOT_FOUND
+      if (isOut) this.forget()
+      return
+    }
+    this.epoch = reply.memberEpoch
+    this.#reported = reported
+    if (reply.assignment === null) return
+    this.#wanted = new Set(
+      reply.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
+        partitions.map((partition) => `${topicId}:${partition}`),
+      ),
+    )
+    if (this.#options.isPrompt !== false) this.giveUp()
+    if ([...this.owned].every((one) => this.#wanted.has(one))) this.#start()
+  }
+
+  /** Stops reading what it is not to have, and starts with the rest. */
+  giveUp(): void {
+    for (const one of this.owned) if (!this.#wanted.has(one)) this.owned.delete(one)
+    this.#start()
+  }
+
+  #start(): void {
+    for (const one of this.#wanted) this.owned.add(one)
+  }
+
+  leave(memberEpoch = -1): ConsumerHeartbeatResponse {
+    const reply = this.#bench.now('consumer-heartbeat', {
+      ...LEAVING,
+      groupId: this.#options.groupId ?? 'g',
+      memberId: this.memberId,
+      memberEpoch,
+      instanceId: this.#options.instanceId ?? null,
+    })
+    this.forget()
+    return reply
+  }
+
+  /** It reads nothing, and its next heartbeat joins. */
+  forget(): void {
+    this.epoch = 0
+    this.owned.clear()
+    this.#wanted = new Set()
+    this.#reported = null
+  }
+}
+
+const LEAVING = {
+  rackId: null,
+  rebalanceTimeoutMs: -1,
+  subscribedTopicNames: null,
+  subscribedTopicRegex: null,
+  serverAssignor: null,
+  topicPartitions: null,
+  mayDescribe: () => true,
+}
+
+function listed(owned: ReadonlySet<string>): { topicId: string; partitions: number[] }[] {
+  const topics = new Map<string, number[]>()
+  for (const one of owned) {
+    const [id = '', partition] = one.split(':')
+    topics.set(id, [...(topics.get(id) ?? []), Number(partition)])
+  }
+  return Array.from(topics, ([id, partitions]) => ({ topicId: id, partitions }))
+}
+
+/** Heartbeats of all, a second apart, until nobody hears news any more. */
+export function settle(bench: ShardBench, consumers: readonly ConsumerClient[]): void {
+  for (let round = 0; round < 20; round++) {
+    for (const consumer of consumers) consumer.heartbeat()
+    bench.clock.advance(1_000)
+  }
+}

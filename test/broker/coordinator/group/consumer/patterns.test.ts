@@ -1,0 +1,80 @@
+import { beforeEach, expect, test } from 'vitest'
+import { errors } from '../../../../../protocol/errors.ts'
+import {
+  InvalidPattern,
+  topicPattern,
+} from '../../../../../src/broker/coordinator/group/consumer/topic-pattern.ts'
+import { ShardBench } from '../shard-bench.ts'
+import { ConsumerClient, settle } from './consumer-client.ts'
+import { clusterOf, topicId } from './topics.ts'
+
+let bench: ShardBench
+
+beforeEach(() => {
+  bench = new ShardBench()
+  bench.cluster = clusterOf({ orders: 2, 'orders-eu': 1, payments: 1 })
+})
+
+function topicsOf(consumer: ConsumerClient): string[] {
+  const names = [...bench.cluster.topicsByName.keys()]
+  return names.filter((name) => consumer.owned.has(`${topicId(name)}:0`))
+}
+
+test('a pattern stands for the topics whose whole name it matches', () => {
+  const alone = new ConsumerClient(bench, 'a', { pattern: 'orders.*' })
+  expect(alone.heartbeat()).toMatchObject({ errorCode: errors.NONE, memberEpoch: 1 })
+  settle(bench, [alone])
+  expect(topicsOf(alone)).toEqual(['orders', 'orders-eu'])
+})
+
+test('a new topic is found when ten seconds have passed since the last look', () => {
+  const alone = new ConsumerClient(bench, 'a', { pattern: 'orders.*' })
+  alone.heartbeat()
+  bench.clock.advance(1_000)
+  alone.heartbeat()
+  bench.cluster = clusterOf({ orders: 2, 'orders-us': 1 }, 2)
+  bench.clock.advance(2_000)
+  alone.heartbeat()
+  expect(topicsOf(alone)).toEqual(['orders'])
+  settle(bench, [alone])
+  expect(topicsOf(alone)).toEqual(['orders', 'orders-us'])
+})
+
+test('a pattern that nobody uses any more is forgotten', () => {
+  const [first, second] = [
+    new ConsumerClient(bench, 'a', { pattern: 'orders.*' }),
+    new ConsumerClient(bench, 'b', { topics: ['payments'] }),
+  ]
+  settle(bench, [first, second])
+  first.leave()
+  settle(bench, [second])
+  const [described] = bench.now('consumer-describe', { groups: ['g'] })
+  expect(described!.members.map(({ memberId }) => memberId)).toEqual(['b'])
+  const records = bench.records.filter(
+    (record) => record.kind === 'protocol' && record.name === 'ConsumerGroupRegularExpression',
+  )
+  expect(records.at(-1)).toMatchObject({ value: null })
+})
+
+test('a malformed pattern is refused with a sentence', () => {
+  const alone = new ConsumerClient(bench, 'a', { pattern: 'orders(' })
+  expect(alone.heartbeat()).toMatchObject({
+    errorCode: errors.INVALID_REGULAR_EXPRESSION,
+    errorMessage: expect.stringContaining('orders('),
+  })
+  expect(bench.records).toEqual([])
+})
+
+test('no pattern takes more than a known number of steps', () => {
+  expect(topicPattern('(x+x+)+y').matches('x'.repeat(249))).toBe(false)
+  expect(topicPattern('a{1000}').matches('a')).toBe(false)
+  const large = [
+    'a{1000}'.repeat(20),
+    '(abc){1000}'.repeat(1000),
+    'a?'.repeat(2040),
+    '\\pL'.repeat(99),
+  ]
+  for (const text of [...large, '(a{100}){100}', 'a(?=b)']) {
+    expect(() => topicPattern(text)).toThrow(InvalidPattern)
+  }
+})

@@ -1,0 +1,29 @@
+// Topics as a group shard sees them.
+import type { Uuid } from '../../../../../base/uuid.ts'
+import type {
+  BrokerImage,
+  PartitionImage,
+  TopicImage,
+} from '../../../../../src/broker/controller/image.ts'
+import type { ClusterView } from '../../../../../src/broker/coordinator/group/shard-state.ts'
+import { NO_TOPICS } from '../shard-bench.ts'
+
+/** The same for each topic of that name. */
+export function topicId(name: string): Uuid {
+  return Buffer.from(name.padEnd(16, '.')).toString('base64url')
+}
+
+/** Topics by name with their numbers of partitions, in an image at `offset`. */
+export function clusterOf(topics: Record<string, number>, offset = 1, rack = 'a'): ClusterView {
+  const images = Object.entries(topics).map(([name, count]): TopicImage => {
+    const partitions = Array.from({ length: count }, (_, index) => ({ index, replicas: [1] }))
+    return { name, id: topicId(name), partitions: partitions as unknown as PartitionImage[] }
+  })
+  return {
+    ...NO_TOPICS,
+    offset,
+    brokers: new Map([[1, { rack } as BrokerImage]]),
+    topicsByName: new Map(images.map((topic) => [topic.name, topic])),
+    topicsById: new Map(images.map((topic) => [topic.id, topic])),
+  }
+}

@@ -1,0 +1,136 @@
+import { beforeEach, expect, test } from 'vitest'
+import { errors } from '../../../../../protocol/errors.ts'
+import type { StatesToMake } from '../../../../../src/broker/coordinator/group/share/messages.ts'
+import { clusterOf, topicId } from '../consumer/topics.ts'
+import { ShardBench } from '../shard-bench.ts'
+
+const ORDERS = topicId('orders')
+let bench: ShardBench
+
+beforeEach(() => {
+  bench = new ShardBench()
+  bench.cluster = clusterOf({ orders: 4, payments: 2 })
+})
+
+function beat(memberId: string, memberEpoch: number, topics: string[] | null = null) {
+  const subscribedTopicNames = memberEpoch === 0 ? (topics ?? ['orders']) : topics
+  const request = { groupId: 'g', memberId, memberEpoch, rackId: null, subscribedTopicNames }
+  return bench.now('share-heartbeat', request)
+}
+
+/** As the share coordinator does it. */
+function make(toMake: StatesToMake): void {
+  const made = toMake.map(({ topicId: id, partitions }) => {
+    return { topicId: id, partitions: partitions.map(({ partition }) => partition) }
+  })
+  bench.now('share-states-made', { groupId: 'g', made, failed: [] })
+}
+
+function describe() {
+  return bench.now('share-describe', { groupId: 'g' })
+}
+
+test('partitions are assigned when they have a state', () => {
+  const first = beat('a', 0)
+  expect(first.response).toMatchObject({ errorCode: 0, memberEpoch: 2, heartbeatIntervalMs: 5000 })
+  expect(first.response.assignment).toEqual({ topicPartitions: [] })
+  expect(first.toMake).toEqual([
+    {
+      topicId: ORDERS,
+      partitions: [0, 1, 2, 3].map((partition) => {
+        return { partition, stateEpoch: 2, startOffset: -1 }
+      }),
+    },
+  ])
+  // Nobody makes them a second time meanwhile.
+  expect(beat('a', 2).toMake).toEqual([])
+  make(first.toMake)
+  bench.clock.advance(1_000)
+  const { response } = beat('a', 2)
+  expect(response).toMatchObject({
+    memberEpoch: 3,
+    assignment: { topicPartitions: [{ topicId: ORDERS, partitions: [0, 1, 2, 3] }] },
+  })
+  expect(beat('a', 3).response).toMatchObject({ memberEpoch: 3, assignment: null })
+  expect(describe()).toMatchObject({ groupState: 'Stable', groupEpoch: 3, assignorName: 'simple' })
+})
+
+test('states that were not made are made again: at once after an error, else after a while', () => {
+  const { toMake } = beat('a', 0)
+  const failed = [{ topicId: ORDERS, partitions: [0, 1, 2, 3] }]
+  bench.now('share-states-made', { groupId: 'g', made: [], failed })
+  expect(beat('a', 2).toMake).toEqual(toMake)
+  expect(beat('a', 2).toMake).toEqual([])
+  bench.clock.advance(31_000)
+  expect(beat('a', 2).toMake).toEqual(toMake)
+})
+
+test('who reads a topic misses nothing of its new partitions', () => {
+  make(beat('a', 0).toMake)
+  bench.cluster = clusterOf({ orders: 5 }, 2)
+  const { toMake } = beat('a', 2)
+  expect(toMake[0]!.partitions).toEqual([{ partition: 4, stateEpoch: 3, startOffset: 0 }])
+})
+
+test('a member that says nothing for too long is out of the group', () => {
+  make(beat('a', 0).toMake)
+  bench.clock.advance(30_000)
+  beat('b', 0)
+  bench.clock.advance(15_500)
+  expect(describe().members.map(({ memberId }) => memberId)).toEqual(['b'])
+  expect(beat('a', 2).response.errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
+})
+
+test('the last one who leaves leaves an empty group', () => {
+  make(beat('a', 0).toMake)
+  expect(beat('a', -1).response).toMatchObject({ errorCode: 0, memberId: 'a', memberEpoch: -1 })
+  expect(describe()).toMatchObject({ groupState: 'Empty', groupEpoch: 3, assignmentEpoch: 3 })
+  const [listed] = bench.now('list', { statesFilter: [], typesFilter: ['share'] })
+  expect(listed).toMatchObject({ groupId: 'g', groupType: 'share', groupState: 'Empty' })
+})
+
+test('a member of an earlier life has to join again', () => {
+  beat('a', 0)
+  expect(beat('a', 7).response.errorCode).toBe(errors.FENCED_MEMBER_EPOCH)
+  expect(beat('x', 2).response.errorCode).toBe(errors.UNKNOWN_MEMBER_ID)
+})
+
+test('the group is the same after a restart', () => {
+  make(beat('a', 0).toMake)
+  bench.clock.advance(1_000)
+  beat('a', 2)
+  const before = describe()
+  bench.restart()
+  expect(describe()).toEqual(before)
+  expect(beat('a', 3).response).toMatchObject({ errorCode: 0, memberEpoch: 3, assignment: null })
+})
+
+test('offsets are altered and deleted in an empty group only', () => {
+  make(beat('a', 0).toMake)
+  const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 7 }] }]
+  const alter = () => bench.now('share-offsets-alter', { groupId: 'g', topics })
+  const remove = () => {
+    return bench.now('share-offsets-delete', { groupId: 'g', topics: [{ topicName: 'orders' }] })
+  }
+  expect(alter().response.errorCode).toBe(errors.NON_EMPTY_GROUP)
+  expect(remove().response.errorCode).toBe(errors.NON_EMPTY_GROUP)
+  beat('a', -1)
+  expect(alter().toMake).toEqual([
+    { topicId: ORDERS, partitions: [{ partition: 0, stateEpoch: 3, startOffset: 7 }] },
+  ])
+  expect(remove().toDelete).toEqual([{ topicId: ORDERS, partitions: [0, 1, 2, 3] }])
+  bench.now('share-states-deleted', { groupId: 'g', topicIds: [ORDERS] })
+  expect(remove().response.responses[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
+})
+
+test('nothing is left of a deleted group, also not after a restart', () => {
+  make(beat('a', 0).toMake)
+  expect(bench.now('share-group-delete', { groupId: 'g' }).errorCode).toBe(errors.NON_EMPTY_GROUP)
+  beat('a', -1)
+  const { toDelete } = bench.now('share-group-delete', { groupId: 'g' })
+  expect(toDelete).toEqual([{ topicId: ORDERS, partitions: [0, 1, 2, 3] }])
+  expect(bench.now('delete', { groups: ['g'] })[0]!.errorCode).toBe(errors.NONE)
+  expect(describe().errorCode).toBe(errors.GROUP_ID_NOT_FOUND)
+  bench.restart()
+  expect(describe().errorCode).toBe(errors.GROUP_ID_NOT_FOUND)
+})

@@ -1,0 +1,104 @@
+import { expect, test } from 'vitest'
+import { errors } from '../../../../../protocol/errors.ts'
+import { configureTopology } from '../../../../../src/broker/coordinator/group/streams/internal-topics.ts'
+import { STATUS } from '../../../../../src/broker/coordinator/group/streams/status.ts'
+import type { Topology } from '../../../../../src/broker/coordinator/group/streams/topology.ts'
+import { clusterOf } from '../consumer/topics.ts'
+import { internal, subtopology, topologyOf, WORD_COUNT } from './topologies.ts'
+
+function configure(topology: Topology, topics: Record<string, number>) {
+  const found = configureTopology(topology, clusterOf(topics))
+  if ('errorCode' in found) return found
+  const { fault, missingTopics, subtopologies } = found
+  return {
+    status: fault?.statusCode ?? null,
+    missing: Object.fromEntries(missingTopics.map((one) => [one.name, one.numPartitions])),
+    tasks: Array.from(subtopologies ?? [], ([id, { tasks }]) => `${id}:${tasks}`).join(' '),
+  }
+}
+
+test('internal topics have as many partitions as the largest topic that is read before them', () => {
+  const missing = { words: 6, counts: 6 }
+  const status = STATUS.MISSING_INTERNAL_TOPICS
+  expect(configure(WORD_COUNT, { lines: 6 })).toEqual({ status, missing, tasks: '0:6 1:6' })
+  const all = { lines: 6, ...missing }
+  expect(configure(WORD_COUNT, all)).toEqual({ status: null, missing: {}, tasks: '0:6 1:6' })
+})
+
+test('a topic is made with the settings of the application', () => {
+  const changelog = {
+    ...internal('counts'),
+    replicationFactor: 3,
+    topicConfigs: [{ key: 'cleanup.policy', value: 'compact' }],
+  }
+  const one = subtopology('0', { sourceTopics: ['lines'], stateChangelogTopics: [changelog] })
+  expect(configureTopology(topologyOf(one), clusterOf({ lines: 2 }))).toMatchObject({
+    missingTopics: [
+      {
+        name: 'counts',
+        numPartitions: 2,
+        replicationFactor: 3,
+        configs: [{ name: 'cleanup.policy', value: 'compact' }],
+      },
+    ],
+  })
+})
+
+test('without its source topics a group has no tasks, and makes no topics', () => {
+  const status = STATUS.MISSING_SOURCE_TOPICS
+  expect(configure(WORD_COUNT, { words: 6 })).toEqual({ status, missing: {}, tasks: '' })
+})
+
+test('an internal topic of another size is not used', () => {
+  const status = STATUS.INCORRECTLY_PARTITIONED_TOPICS
+  expect(configure(WORD_COUNT, { lines: 6, counts: 5 })).toMatchObject({ status, missing: {} })
+})
+
+const JOIN = { sourceTopics: [0], sourceTopicRegex: [], repartitionSourceTopics: [0] }
+
+function joined(partitions: number): Topology {
+  return topologyOf(
+    subtopology('0', { sourceTopics: ['lines'], repartitionSinkTopics: ['words'] }),
+    subtopology('1', {
+      sourceTopics: ['users'],
+      repartitionSourceTopics: [internal('words', partitions)],
+      copartitionGroups: [JOIN],
+    }),
+  )
+}
+
+test('a repartition topic follows the topic that it is joined with', () => {
+  expect(configure(joined(0), { lines: 6, users: 4 })).toMatchObject({ missing: { words: 4 } })
+  expect(configure(joined(4), { lines: 6, users: 4 })).toMatchObject({ missing: { words: 4 } })
+  const status = STATUS.INCORRECTLY_PARTITIONED_TOPICS
+  expect(configure(joined(5), { lines: 6, users: 4 })).toMatchObject({ status, missing: {} })
+})
+
+test('source topics that are joined are of one size', () => {
+  const both = subtopology('0', {
+    sourceTopics: ['lines', 'users'],
+    copartitionGroups: [{ ...JOIN, sourceTopics: [0, 1], repartitionSourceTopics: [] }],
+  })
+  const status = STATUS.INCORRECTLY_PARTITIONED_TOPICS
+  expect(configure(topologyOf(both), { lines: 6, users: 4 })).toMatchObject({ status })
+  expect(configure(topologyOf(both), { lines: 4, users: 4 })).toMatchObject({ status: null })
+})
+
+test.each([
+  ['reads nothing', subtopology('0')],
+  ['reads what nobody writes', subtopology('0', { repartitionSourceTopics: [internal('words')] })],
+  [
+    'writes what it reads',
+    subtopology('0', {
+      repartitionSourceTopics: [internal('words')],
+      repartitionSinkTopics: ['words'],
+    }),
+  ],
+  [
+    'joins what it has not',
+    subtopology('0', { sourceTopics: ['lines'], copartitionGroups: [JOIN] }),
+  ],
+])('a subtopology that %s is refused', (_, one) => {
+  const refusal = { errorCode: errors.STREAMS_INVALID_TOPOLOGY }
+  expect(configure(topologyOf(one), { lines: 1 })).toMatchObject(refusal)
+})

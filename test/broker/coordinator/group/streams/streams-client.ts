@@ -1,0 +1,160 @@
+// One thread of a Kafka Streams application: it stops tasks that it is not to have, says so with
+// its next heartbeat, and starts over when it is fenced.
+import { errors } from '../../../../../protocol/errors.ts'
+import type {
+  StreamsHeartbeatReply,
+  StreamsHeartbeatRequest,
+} from '../../../../../src/broker/coordinator/group/messages.ts'
+import { taskIdsOf, taskSetOf } from '../../../../../src/broker/coordinator/group/streams/tasks.ts'
+import type { Topology } from '../../../../../src/broker/coordinator/group/streams/topology.ts'
+import type { ShardBench } from '../shard-bench.ts'
+import { WORD_COUNT } from './topologies.ts'
+
+export interface StreamsOptions {
+  readonly processId?: string
+  readonly instanceId?: string
+  readonly topology?: Topology
+  readonly groupId?: string
+  readonly rebalanceTimeoutMs?: number
+  readonly endpoint?: { readonly host: string; readonly port: number }
+}
+
+const ROLES = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const
+type Role = (typeof ROLES)[number]
+
+export class StreamsClient {
+  memberId: string
+  epoch = 0
+  endpointEpoch = -1
+  /** Such as 0_1: what it works on now. */
+  readonly owned: { readonly [Name in Role]: Set<string> } = {
+    activeTasks: new Set(),
+    standbyTasks: new Set(),
+    warmupTasks: new Set(),
+  }
+  #reported: string | null = null
+  readonly #bench: ShardBench
+  readonly #options: StreamsOptions
+
+  constructor(bench: ShardBench, memberId: string, options: StreamsOptions = {}) {
+    this.#bench = bench
+    this.memberId = memberId
+    this.#options = options
+  }
+
+  get active(): string[] {
+    return [...this.owned.activeTasks].sort()
+  }
+
+  get standby(): string[] {
+    return [...this.owned.standbyTasks].sort()
+  }
+
+  get processId(): string {
+    return this.#options.processId ?? this.memberId
+  }
+
+  /** `isLost`: the answer does not arrive. */
+  heartbeat(
+    extra: Partial<StreamsHeartbeatRequest> = {},
+    { isLost = false } = {},
+  ): StreamsHeartbeatReply {
+    const isJoining = this.epoch === 0
+    const owned = JSON.stringify(ROLES.map((role) => [...this.owned[role]].sort()))
+    const isWhole = isJoining || this.#reported === null
+    const tasks = (role: Role) =>
+      isWhole || owned !== this.#reported ? taskIdsOf(this.owned[role]) : null
+    const reply = this.#ask({
+      memberEpoch: this.epoch,
+      endpointInformationEpoch: this.endpointEpoch,
+      rebalanceTimeoutMs: isWhole ? (this.#options.rebalanceTimeoutMs ?? 60_000) : -1,
+      topology: isJoining ? (this.#options.topology ?? WORD_COUNT) : null,
+      activeTasks: tasks('activeTasks'),
+      standbyTasks: tasks('standbyTasks'),
+      warmupTasks: tasks('warmupTasks'),
+      processId: isWhole ? this.processId : null,
+      userEndpoint: isWhole ? (this.#options.endpoint ?? null) : null,
+      clientTags: isWhole ? [] : null,
+      ...extra,
+    })
+    if (isLost) this.#reported = null
+    else this.#take(reply.response, owned)
+    return reply
+  }
+
+  #take(response: StreamsHeartbeatReply['response'], reported: string): void {
+    const { errorCode = errors.NONE } = response
+    if (errorCode !== errors.NONE) {
+      if (OUT.has(errorCode)) this.forget()
+      return
+    }
+    this.epoch = response.memberEpoch!
+    this.endpointEpoch = response.endpointInformationEpoch!
+    this.#reported = reported
+    if (response.activeTasks === undefined) return
+    for (const role of ROLES) {
+      const wanted = taskSetOf(response[role]!)
+      this.owned[role].clear()
+      for (const task of wanted) this.owned[role].add(task)
+    }
+  }
+
+  leave(memberEpoch = -1): StreamsHeartbeatReply {
+    const reply = this.#ask({ memberEpoch })
+    this.forget()
+    return reply
+  }
+
+  /** It has no tasks, and its next heartbeat joins. */
+  forget(): void {
+    this.epoch = 0
+    this.endpointEpoch = -1
+    for (const role of ROLES) this.owned[role].clear()
+    this.#reported = null
+  }
+
+  #ask(fields: Partial<StreamsHeartbeatRequest>): StreamsHeartbeatReply {
+    const request = {
+      ...BLANK_HEARTBEAT,
+      groupId: this.#options.groupId ?? 'g',
+      memberId: this.memberId,
+      instanceId: this.#options.instanceId ?? null,
+      ...fields,
+    }
+    return this.#bench.now('streams-heartbeat', request, { clientId: 'app', apiVersion: 1 })
+  }
+}
+
+const OUT = new Set<number>([
+  errors.FENCED_MEMBER_EPOCH,
+  errors.UNKNOWN_MEMBER_ID,
+  errors.GROUP_ID_NOT_FOUND,
+])
+
+export const BLANK_HEARTBEAT: StreamsHeartbeatRequest = {
+  groupId: 'g',
+  memberId: '',
+  memberEpoch: 0,
+  endpointInformationEpoch: -1,
+  instanceId: null,
+  rackId: null,
+  rebalanceTimeoutMs: -1,
+  topology: null,
+  activeTasks: null,
+  standbyTasks: null,
+  warmupTasks: null,
+  processId: null,
+  userEndpoint: null,
+  clientTags: null,
+  taskOffsets: null,
+  taskEndOffsets: null,
+  shutdownApplication: false,
+}
+
+/** Heartbeats of all, a second apart, until nobody hears news any more. */
+export function settle(bench: ShardBench, clients: readonly StreamsClient[]): void {
+  for (let round = 0; round < 20; round++) {
+    for (const client of clients) client.heartbeat()
+    bench.clock.advance(1_000)
+  }
+}

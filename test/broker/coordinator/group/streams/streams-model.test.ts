@@ -1,0 +1,112 @@
+// Threads of a streams application on a random schedule: heartbeats and answers get lost, threads
+// crash, leave and come back, topics come late, the coordinator starts over. No active task ever
+// has two owners, no process has a task twice, the log gives the state back, and once all is quiet
+// every task is done by somebody.
+import { expect, test } from 'vitest'
+import { type Random, below, seededRandom } from '../../../../../base/random.ts'
+import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
+import type { StreamsGroup } from '../../../../../src/broker/coordinator/group/streams/streams-group.ts'
+import { seedsOf } from '../../../../support/seeds.ts'
+import { clusterOf } from '../consumer/topics.ts'
+import { groupDefaults, ShardBench } from '../shard-bench.ts'
+import { StreamsClient, type StreamsOptions } from './streams-client.ts'
+
+const SESSION_MS = 45_000
+const TASKS = 4
+
+/** One thread after the other under the same name. */
+class Seat {
+  client: StreamsClient
+  heardAt = 0
+  #lives = 0
+  readonly #bench: ShardBench
+  readonly #name: string
+  readonly #options: StreamsOptions
+
+  constructor(bench: ShardBench, name: string, options: StreamsOptions) {
+    this.#bench = bench
+    this.#name = name
+    this.#options = options
+    this.client = new StreamsClient(bench, name, options)
+  }
+
+  beat(isLost: boolean): void {
+    this.heardAt = this.#bench.clock.monotonic()
+    this.client.heartbeat({}, { isLost })
+  }
+
+  restart(): void {
+    this.client.forget()
+    this.client = new StreamsClient(this.#bench, `${this.#name}-${++this.#lives}`, this.#options)
+  }
+
+  leave(random: Random): void {
+    const mayComeBack = this.#options.instanceId !== undefined && below(random, 3) > 0
+    if (this.client.epoch > 0) this.client.leave(mayComeBack ? -2 : -1)
+    this.restart()
+  }
+
+  /** A thread that hears nothing for so long stops by itself. */
+  tire(): void {
+    if (this.#bench.clock.monotonic() - this.heardAt >= SESSION_MS) this.client.forget()
+  }
+}
+
+function seatsOf(bench: ShardBench, random: Random): Seat[] {
+  const options: [string, StreamsOptions][] = [
+    ['static', { processId: 'p1', instanceId: 'one' }],
+    ['a', { processId: 'p1' }],
+    ['b', { processId: 'p2', endpoint: { host: 'b', port: 1 } }],
+    ['c', { processId: 'p2' }],
+    ['d', { processId: 'p3' }],
+  ]
+  return options.slice(0, 2 + below(random, 4)).map(([name, one]) => new Seat(bench, name, one))
+}
+
+function checkOwners(seats: readonly Seat[]): void {
+  const running = seats.flatMap(({ client }) => client.active)
+  expect(new Set(running).size, 'an active task has one owner').toBe(running.length)
+  const copies = seats.flatMap(({ client }) =>
+    [...client.active, ...client.standby].map((task) => `${client.processId} ${task}`),
+  )
+  expect(new Set(copies).size, 'a process has a task once').toBe(copies.length)
+}
+
+for (const seed of seedsOf(1, 20)) {
+  test(`an active task has one owner, and each finds one (seed ${seed})`, () => {
+    const random = seededRandom(seed)
+    const bench = new ShardBench({}, seed)
+    const replicas = below(random, 3)
+    bench.configOf = () => ({ ...groupDefaults(), 'streams.num.standby.replicas': replicas })
+    bench.cluster = clusterOf({ lines: TASKS, words: TASKS, counts: TASKS })
+    const seats = seatsOf(bench, random)
+    for (let step = 0; step < 400; step++) {
+      const seat = seats[below(random, seats.length)]!
+      const dice = below(random, 100)
+      if (dice < 88) seat.beat(dice < 8)
+      else if (dice < 92) seat.leave(random)
+      else if (dice < 95) seat.restart()
+      else if (dice < 97) {
+        const counts = below(random, 3) === 0 ? {} : { counts: TASKS }
+        bench.cluster = clusterOf({ lines: TASKS, words: TASKS, ...counts })
+      } else if (dice < 98) bench.restart()
+      bench.clock.advance(below(random, dice === 99 ? 20_000 : 1_500))
+      for (const one of seats) one.tire()
+      checkOwners(seats)
+    }
+    bench.cluster = clusterOf({ lines: TASKS, words: TASKS, counts: TASKS })
+    for (let round = 0; round < 100; round++) {
+      for (const seat of seats) {
+        seat.beat(false)
+        checkOwners(seats)
+      }
+      bench.clock.advance(1_000)
+    }
+    expect(seats.flatMap(({ client }) => client.active)).toHaveLength(2 * TASKS)
+    const replayed = groupMachine.create()
+    bench.records.forEach((record, offset) => groupMachine.apply(replayed, record, offset))
+    expect(bench.state().hard).toEqual(replayed.hard)
+    const group = replayed.hard.others.get('g') as StreamsGroup
+    expect(group.epoch).toBe(group.assignmentEpoch)
+  })
+}

@@ -1,0 +1,67 @@
+// The transaction shard keeps the machine contract: random requests under failing appends, lagging
+// commits and lost tails.
+import { below, type Random } from '../../../../base/random.ts'
+import type { TxnRequest } from '../../../../src/broker/coordinator/txn/messages.ts'
+import type { TxnState } from '../../../../src/broker/coordinator/txn/shard-state.ts'
+import {
+  type TxnInput,
+  txnMachine,
+  type TxnTypes,
+} from '../../../../src/broker/coordinator/txn/shard.ts'
+import { conformanceSuite } from '../../machine/conformance.ts'
+import { IMAGE } from './shard-script.ts'
+
+for (const transactionVersion of [0, 2]) {
+  conformanceSuite<TxnTypes>(
+    `the transaction shard with transaction.version ${transactionVersion}`,
+    {
+      machine: () => txnMachine,
+      image: () => ({
+        ...IMAGE,
+        transactionVersion,
+        timeoutCheckIntervalMs: 100,
+        expirationMs: 500,
+      }),
+      token: (serial) => serial + 1,
+      input: (random, token, state) => randomInput(random, token, { state, transactionVersion }),
+      hard: (state) => state.hard,
+    },
+    20,
+  )
+}
+
+function randomInput(
+  random: Random,
+  token: number,
+  { state, transactionVersion }: { state: TxnState; transactionVersion: number },
+): { input: TxnInput; token?: number } {
+  const transactionalId = `t${below(random, 3)}`
+  const known = state.hard.transactions.get(transactionalId)
+  const producerId = known?.producerId ?? 1
+  const producerEpoch = (known?.producerEpoch ?? 0) - (below(random, 6) === 0 ? 1 : 0)
+  const producer = { transactionalId, producerId, producerEpoch, clientVersion: transactionVersion }
+  const partitions = [{ topic: 't', partitions: [below(random, 3)] }]
+  const isCommit = below(random, 2) === 0
+  const freshProducerId = below(random, 1000)
+  const asks = (request: Omit<TxnRequest, 'token'>) => ({
+    input: { ...request, token } as TxnInput,
+    token,
+  })
+  switch (below(random, 6)) {
+    case 0: {
+      const expected = below(random, 2) === 0 ? null : { producerId, producerEpoch }
+      const timeoutMs = 1 + below(random, 300)
+      const request = { transactionalId, timeoutMs, expected, freshProducerId }
+      return asks({ kind: 'init', request })
+    }
+    case 1:
+    case 2:
+      return asks({ kind: 'add', request: { ...producer, partitions } })
+    case 3:
+      return asks({ kind: 'end', request: { ...producer, isCommit, freshProducerId } })
+    case 4:
+      return asks({ kind: 'verify', request: { ...producer, partitions } })
+    default:
+      return { input: { kind: 'marked', ended: { ...producer, partitions, isCommit } } }
+  }
+}

@@ -1,0 +1,201 @@
+// Plays a text of commands against a transaction shard and writes down what it answers, logs and has
+// written elsewhere. Producer ids count from 100; each command about a producer speaks with the id
+// and epoch that this producer was last given, unless it names others.
+import { Deadlines } from '../../../../base/deadlines.ts'
+import { seededRandom } from '../../../../base/random.ts'
+import { errorName } from '../../../../protocol/errors.ts'
+import type {
+  EndedTransaction,
+  ProducerReply,
+  TxnReply,
+  TxnRequest,
+} from '../../../../src/broker/coordinator/txn/messages.ts'
+import type { TxnRecord } from '../../../../src/broker/coordinator/txn/record-codec.ts'
+import type { TxnImage } from '../../../../src/broker/coordinator/txn/shard-state.ts'
+import { txnMachine, type TxnTypes } from '../../../../src/broker/coordinator/txn/shard.ts'
+import type { TopicPartitions } from '../../../../src/broker/coordinator/txn/transaction.ts'
+import { MachineHost, type MachineLog } from '../../../../src/broker/machine/host.ts'
+import { ManualClock } from '../../machine/manual-clock.ts'
+
+type Arguments = ReadonlyMap<string, string>
+
+export const IMAGE: TxnImage = {
+  transactionVersion: 0,
+  timeoutCheckIntervalMs: 10_000,
+  expirationMs: 7 * 24 * 3600 * 1000,
+  expirationCheckIntervalMs: 3_600_000,
+  maxBatchBytes: 1_048_588,
+}
+
+/** The commands with what came of each, ready to be compared with the file that they came from. */
+export function playScript(text: string): string {
+  const script = new Script()
+  const lines: string[] = []
+  for (const line of text.split('\n')) {
+    if (line.startsWith('#')) lines.push(line)
+    if (!line.startsWith('> ')) continue
+    lines.push(line, ...script.play(line.slice(2)), '')
+  }
+  return lines.join('\n')
+}
+
+class Script {
+  readonly #clock = new ManualClock()
+  readonly #records: TxnRecord[] = []
+  readonly #host: MachineHost<TxnTypes>
+  readonly #producers = new Map<string, { producerId: number; producerEpoch: number }>()
+  #image = IMAGE
+  #sent: EndedTransaction[] = []
+  #lines: string[] = []
+  #nextProducerId = 100
+  #nextToken = 1
+  #reply: TxnReply | undefined
+
+  constructor() {
+    const records = this.#records
+    const log: MachineLog<TxnRecord> = {
+      append: (batch) => {
+        const firstOffset = records.length
+        records.push(...batch)
+        for (const record of batch) this.#lines.push(`  log ${recordText(record)}`)
+        return { firstOffset, lastOffset: records.length - 1 }
+      },
+      highWatermark: () => records.length,
+      leaderEpoch: () => 1,
+      replay(visit, done) {
+        records.forEach((record, offset) => visit(record, offset))
+        done(records.length)
+      },
+    }
+    const thrown = (error: unknown): void => {
+      throw error
+    }
+    this.#host = new MachineHost({
+      machine: txnMachine,
+      log,
+      clock: this.#clock,
+      deadlines: new Deadlines(this.#clock),
+      random: seededRandom(1),
+      image: () => this.#image,
+      answer: (_, reply) => (this.#reply = reply),
+      send: (ended: EndedTransaction) => {
+        this.#sent.push(ended)
+        const { transactionalId, producerEpoch, isCommit, partitions } = ended
+        const outcome = isCommit ? 'commit' : 'abort'
+        this.#lines.push(
+          `  markers ${outcome} ${transactionalId} epoch ${producerEpoch} to ${placesText(partitions)}`,
+        )
+      },
+      refuse: (_, why) => thrown(new Error(why)),
+      unexpected: thrown,
+      broken: thrown,
+      maxOpenRequests: 10,
+    })
+    this.#host.lead()
+  }
+
+  play(command: string): string[] {
+    this.#lines = []
+    const [verb = '', who = '', ...rest] = command.split(' ')
+    const given = new Map(rest.map((one) => one.split('=') as [string, string]))
+    if (verb === 'advance') this.#clock.advance(Number(who))
+    else if (verb === 'restart') this.#host.lead()
+    else if (verb === 'marked') {
+      for (const ended of this.#sent.splice(0)) this.#host.submit({ kind: 'marked', ended })
+    } else if (verb === 'set') this.#setEpoch(who, Number(given.get('epoch')))
+    else if (verb === 'version') this.#image = { ...IMAGE, transactionVersion: Number(who) }
+    else if (verb === 'limit') this.#image = { ...this.#image, maxBatchBytes: Number(who) }
+    else this.#ask(verb, who, given)
+    return this.#lines
+  }
+
+  /** As if the producer had come that far before this shard was loaded. */
+  #setEpoch(transactionalId: string, producerEpoch: number): void {
+    const last = this.#records.findLast((record) => record.transactionalId === transactionalId)!
+    this.#records.push({ ...last, value: { ...last.value!, producerEpoch } })
+    this.#producers.set(transactionalId, {
+      ...this.#producers.get(transactionalId)!,
+      producerEpoch,
+    })
+    this.#host.lead()
+  }
+
+  #ask(verb: string, transactionalId: string, given: Arguments): void {
+    const known = this.#producers.get(transactionalId)
+    const producerId = Number(given.get('id') ?? known?.producerId ?? -1)
+    const producerEpoch = Number(given.get('epoch') ?? known?.producerEpoch ?? -1)
+    const clientVersion = this.#image.transactionVersion
+    const partitions = placesIn(given.get('to') ?? '')
+    const common = { transactionalId, producerId, producerEpoch, clientVersion }
+    switch (verb) {
+      case 'init': {
+        const timeoutMs = Number(given.get('timeout') ?? 60_000)
+        const expected = given.has('again') ? { producerId, producerEpoch } : null
+        return this.#produces('init', { transactionalId, timeoutMs, expected })
+      }
+      case 'commit':
+      case 'abort':
+        return this.#produces('end', { ...common, isCommit: verb === 'commit' })
+      case 'add': {
+        const reply = this.#submit({ kind: 'add', request: { ...common, partitions } })
+        return void this.#lines.push(`  ${errorName(reply as number)}`)
+      }
+      case 'verify': {
+        const reply = this.#submit({ kind: 'verify', request: { ...common, partitions } })
+        const codeOf = reply as (topic: string, partition: number) => number
+        for (const {
+          topic,
+          partitions: [index],
+        } of partitions) {
+          this.#lines.push(`  ${topic}-${index} ${errorName(codeOf(topic, index!))}`)
+        }
+        return
+      }
+      default:
+        throw new Error(`there is no command ${verb}`)
+    }
+  }
+
+  #produces(kind: 'init' | 'end', request: object): void {
+    const ask = (freshProducerId: number | undefined): TxnReply =>
+      this.#submit({ kind, request: { ...request, freshProducerId } } as never)
+    let reply = ask(undefined)
+    if (reply === 'needs a producer id') reply = ask(this.#nextProducerId++)
+    const { errorCode, ...producer } = reply as ProducerReply
+    const text = `${producer.producerId} epoch ${producer.producerEpoch}`
+    this.#lines.push(`  ${errorCode === 0 ? text : errorName(errorCode)}`)
+    const { transactionalId } = request as { transactionalId: string }
+    if (errorCode === 0) this.#producers.set(transactionalId, producer)
+  }
+
+  #submit(request: Omit<TxnRequest, 'token'>): TxnReply {
+    const token = this.#nextToken++
+    this.#reply = undefined
+    this.#host.submit({ ...request, token } as TxnRequest, token)
+    if (this.#reply === undefined) throw new Error(`${request.kind} was not answered`)
+    return this.#reply
+  }
+}
+
+function placesIn(text: string): TopicPartitions[] {
+  return text
+    .split(',')
+    .filter((one) => one !== '')
+    .map((one) => {
+      const at = one.lastIndexOf('-')
+      return { topic: one.slice(0, at), partitions: [Number(one.slice(at + 1))] }
+    })
+}
+
+function placesText(partitions: readonly TopicPartitions[]): string {
+  const places = partitions.flatMap((one) => one.partitions.map((index) => `${one.topic}-${index}`))
+  return places.length === 0 ? 'nobody' : places.join(',')
+}
+
+function recordText({ transactionalId, value }: TxnRecord): string {
+  if (value === null) return `${transactionalId} deleted`
+  const { state, producerId, producerEpoch, nextProducerId, partitions } = value
+  const places = partitions.length === 0 ? '' : ` with ${placesText(partitions)}`
+  const next = nextProducerId === -1 ? '' : ` then ${nextProducerId}`
+  return `${transactionalId} ${state} ${producerId} epoch ${producerEpoch}${next}${places}`
+}

@@ -1,0 +1,84 @@
+import { beforeEach, expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { findCoordinator } from '../../../src/broker/handlers/10-find-coordinator.ts'
+import { AclBench } from '../../support/acl-bench.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+const TRANSACTION = 1
+const SHARE = 2
+
+let bench: BrokerBench
+let link: RawLink
+
+beforeEach(async () => {
+  bench = await BrokerBench.start()
+  link = bench.link()
+})
+
+function ask(version: number, key: string, keyType = 0) {
+  const type = version === 0 ? {} : { keyType }
+  const keys = version < 4 ? { key } : { coordinatorKeys: [key] }
+  const reply = link.ask(FindCoordinator, version, { ...type, ...keys })
+  return version < 4 ? reply : reply.coordinators[0]!
+}
+
+test.each(versionsOf(findCoordinator))('version %i finds the coordinator of a group', (version) => {
+  expect(ask(version, 'g')).toMatchObject({ errorCode: 0, nodeId: 1, port: 9092 })
+})
+
+test('the first to ask makes __consumer_offsets, as a compacted topic', () => {
+  const topics = [{ name: '__consumer_offsets' }]
+  const before = link.ask(Metadata, 12, { topics, allowAutoTopicCreation: false })
+  expect(before.topics[0]!.errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
+  ask(4, 'g')
+  const after = link.ask(Metadata, 12, { topics, allowAutoTopicCreation: false })
+  expect(after.topics[0]!.partitions).toHaveLength(3)
+})
+
+test('who asks while it is being made is told to ask again, and no line speaks of that', () => {
+  const others = [link, bench.link()]
+  const asked = others.map((one) => one.send(FindCoordinator, 4, { coordinatorKeys: ['g'] }))
+  bench.clock.settle()
+  expect(asked.map(({ reply }) => reply!.coordinators.length)).toEqual([1, 1])
+  expect(ask(4, 'g').errorCode).toBe(0)
+  expect(bench.lines.filter((line) => line.includes('__consumer_offsets'))).toEqual([])
+})
+
+test('several groups are found at once', () => {
+  const coordinatorKeys = ['a', 'b', 'a']
+  const { coordinators } = link.ask(FindCoordinator, 4, { coordinatorKeys })
+  expect(coordinators.map(({ key, errorCode }) => [key, errorCode])).toEqual([
+    ['a', 0],
+    ['b', 0],
+    ['a', 0],
+  ])
+})
+
+test.each([1, 4, 6])('version %i finds the coordinator of a transactional id', (version) => {
+  const found = ask(version, 'txn', TRANSACTION)
+  expect(found).toMatchObject({ errorCode: errors.NONE, nodeId: 1, port: 9092 })
+})
+
+test('the state of a share partition has a coordinator, from version 6 on', () => {
+  const key = `g:${ZERO_UUID}:0`
+  expect(ask(6, key, SHARE)).toMatchObject({ errorCode: errors.NONE, nodeId: 1, port: 9092 })
+  expect(ask(5, key, SHARE).errorCode).toBe(errors.INVALID_REQUEST)
+  expect(ask(6, 'g:t:0', SHARE).errorCode).toBe(errors.INVALID_REQUEST)
+})
+
+test('other kinds of coordinators do not exist', () => {
+  expect(ask(4, 'g', 9).errorCode).toBe(errors.INVALID_REQUEST)
+})
+
+test('who may not see a group reads why in the words of Apache Kafka', async () => {
+  const acls = await AclBench.start()
+  const reply = acls.as('alice').ask(FindCoordinator, 2, { key: 'g', keyType: 0 })
+  expect(reply.errorCode).toBe(errors.GROUP_AUTHORIZATION_FAILED)
+  expect(reply.errorMessage).toBe('Group authorization failed.')
+  await acls.stop()
+})

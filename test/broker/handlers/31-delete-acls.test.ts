@@ -1,0 +1,26 @@
+import { beforeEach, expect, test } from 'vitest'
+import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { deleteAcls } from '../../../src/broker/handlers/31-delete-acls.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+test.each(versionsOf(deleteAcls))(
+  'version %i tells each filter that there is no authorizer',
+  (version) => {
+    const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 }
+    const who = { principalFilter: null, hostFilter: null, operation: 1, permissionType: 1 }
+    const filters = [{ ...any, ...who }]
+    const reply = link.ask(DeleteAcls, version, { filters })
+    expect(reply.filterResults).toMatchObject([
+      { errorCode: errors.SECURITY_DISABLED, matchingAcls: [] },
+    ])
+  },
+)

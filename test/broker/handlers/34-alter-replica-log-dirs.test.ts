@@ -1,0 +1,32 @@
+import { beforeEach, expect, test } from 'vitest'
+import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { alterReplicaLogDirs } from '../../../src/broker/handlers/34-alter-replica-log-dirs.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { createTopic } from '../../support/requests.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+  createTopic(link, 'letters', { partitions: 2 })
+})
+
+test.each(versionsOf(alterReplicaLogDirs))(
+  'version %i leaves partitions where they are',
+  (version) => {
+    const topics = [
+      { name: 'letters', partitions: [0, 9] },
+      { name: 'nowhere', partitions: [0] },
+    ]
+    const codes = (path: string) =>
+      link
+        .ask(AlterReplicaLogDirs, version, { dirs: [{ path, topics }] })
+        .results.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
+    const unknown = errors.UNKNOWN_TOPIC_OR_PARTITION
+    expect(codes(DATA)).toEqual([errors.NONE, unknown, unknown])
+    expect(new Set(codes('/elsewhere'))).toEqual(new Set([errors.LOG_DIR_NOT_FOUND]))
+  },
+)

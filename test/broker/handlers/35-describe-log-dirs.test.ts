@@ -1,0 +1,74 @@
+import { beforeEach, expect, test, vi } from 'vitest'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { describeLogDirs } from '../../../src/broker/handlers/35-describe-log-dirs.ts'
+import { Log } from '../../../storage/log/log.ts'
+import { batchOf } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { append, createTopic } from '../../support/requests.ts'
+import { versionsOf } from './group-bench.ts'
+
+let bench: BrokerBench
+let link: RawLink
+
+beforeEach(async () => {
+  bench = await BrokerBench.start()
+  link = bench.link()
+  createTopic(link, 'letters', { partitions: 2 })
+  createTopic(link, 'numbers')
+  append(link, 'letters', ['a', 'b'], 1)
+})
+
+test.each(versionsOf(describeLogDirs))('version %i tells the sizes of partitions', (version) => {
+  const reply = link.ask(DescribeLogDirs, version, { topics: null })
+  expect(reply.errorCode).toBe(0)
+  expect(reply.results).toHaveLength(1)
+  const [directory] = reply.results
+  expect(directory).toMatchObject({ errorCode: 0, logDir: DATA })
+  expect(directory!.totalBytes).toBe(version >= 4 ? 2 ** 40 : -1)
+  const sizes = directory!.topics.flatMap(({ name, partitions }) =>
+    partitions.map((one) => `${name}-${one.partitionIndex}: ${one.partitionSize}`),
+  )
+  expect(sizes.toSorted()).toEqual([
+    'letters-0: 0',
+    `letters-1: ${batchOf(['a', 'b']).length}`,
+    'numbers-0: 0',
+  ])
+  const [first] = directory!.topics[0]!.partitions
+  expect(first).toMatchObject({ offsetLag: 0, isFutureKey: false })
+})
+
+test('of thousands of partitions no turn describes them all', () => {
+  createTopic(link, 'wide', { partitions: 1000 })
+  const { clock } = bench
+  const monotonic = clock.monotonic.bind(clock)
+  let looked = 0
+  // Each look at the clock takes half a millisecond, so that slices come to their end.
+  vi.spyOn(clock, 'monotonic').mockImplementation(() => monotonic() + (looked += 0.5))
+  using described = vi.spyOn(Log.prototype, 'sizeInBytes')
+  const sent = link.send(DescribeLogDirs, 4, { topics: null })
+  let most = 0
+  for (let from = 0, more = true; more; from = described.mock.calls.length) {
+    more = clock.runTurn()
+    most = Math.max(most, described.mock.calls.length - from)
+  }
+  expect(most).toBeLessThan(20)
+  const { topics } = sent.reply!.results[0]!
+  expect(topics.map(({ name, partitions }) => [name, partitions.length])).toEqual([
+    ['letters', 2],
+    ['numbers', 1],
+    ['wide', 1000],
+  ])
+  const wide = topics[2]!.partitions.map(({ partitionIndex }) => partitionIndex)
+  expect(wide).toEqual(Array.from({ length: 1000 }, (_, i) => i))
+})
+
+test('only the partitions that were asked for are told', () => {
+  const ask = (topics: { topic: string; partitions: number[] }[]) =>
+    link.ask(DescribeLogDirs, 4, { topics }).results[0]!.topics
+  expect(ask([{ topic: 'letters', partitions: [1, 7] }])).toMatchObject([
+    { name: 'letters', partitions: [{ partitionIndex: 1 }] },
+  ])
+  expect(ask([])).toEqual([])
+  expect(ask([{ topic: 'nowhere', partitions: [0] }])).toEqual([])
+})

@@ -1,0 +1,24 @@
+import { beforeEach, expect, test } from 'vitest'
+import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { createDelegationToken } from '../../../src/broker/handlers/38-create-delegation-token.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+test.each(versionsOf(createDelegationToken))('version %i gives nobody a token', (version) => {
+  const reply = link.ask(CreateDelegationToken, version, {
+    ...(version < 3 ? {} : { ownerPrincipalType: null, ownerPrincipalName: null }),
+    renewers: [],
+    maxLifetimeMs: 1000,
+  })
+  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+  expect(reply).toMatchObject({ errorCode, principalName: 'ANONYMOUS', tokenId: '' })
+  expect(reply.tokenRequesterPrincipalName).toBe(version < 3 ? '' : 'ANONYMOUS')
+})

@@ -1,0 +1,22 @@
+import { beforeEach, expect, test } from 'vitest'
+import { RenewDelegationToken } from '../../../protocol/api/39-renew-delegation-token.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { renewDelegationToken } from '../../../src/broker/handlers/39-renew-delegation-token.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+test.each(versionsOf(renewDelegationToken))('version %i is refused', (version) => {
+  const reply = link.ask(RenewDelegationToken, version, {
+    hmac: Buffer.from('x'),
+    renewPeriodMs: 1000,
+  })
+  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+  expect(reply).toMatchObject({ errorCode, expiryTimestampMs: -1 })
+})

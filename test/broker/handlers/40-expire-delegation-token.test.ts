@@ -1,0 +1,22 @@
+import { beforeEach, expect, test } from 'vitest'
+import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { expireDelegationToken } from '../../../src/broker/handlers/40-expire-delegation-token.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+test.each(versionsOf(expireDelegationToken))('version %i is refused', (version) => {
+  const reply = link.ask(ExpireDelegationToken, version, {
+    hmac: Buffer.from('x'),
+    expiryTimePeriodMs: 1000,
+  })
+  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+  expect(reply).toMatchObject({ errorCode, expiryTimestampMs: -1 })
+})

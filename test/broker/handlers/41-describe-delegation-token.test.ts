@@ -1,0 +1,19 @@
+import { beforeEach, expect, test } from 'vitest'
+import { DescribeDelegationToken } from '../../../protocol/api/41-describe-delegation-token.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { describeDelegationToken } from '../../../src/broker/handlers/41-describe-delegation-token.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+test.each(versionsOf(describeDelegationToken))('version %i is refused', (version) => {
+  const reply = link.ask(DescribeDelegationToken, version, { owners: null })
+  const errorCode = errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+  expect(reply).toMatchObject({ errorCode, tokens: [] })
+})

@@ -1,0 +1,70 @@
+import { beforeEach, expect, test } from 'vitest'
+import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { alterClientQuotas } from '../../../src/broker/handlers/49-alter-client-quotas.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { versionsOf } from './group-bench.ts'
+
+let link: RawLink
+
+beforeEach(async () => {
+  link = (await BrokerBench.start()).link()
+})
+
+type Entity = Readonly<Record<string, string | null>>
+type Change = readonly [key: string, value: number | null]
+
+function entry(entity: Entity, changes: readonly Change[]) {
+  return {
+    entity: Object.entries(entity).map(([entityType, entityName]) => ({ entityType, entityName })),
+    ops: changes.map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
+  }
+}
+
+function alter(entries: readonly ReturnType<typeof entry>[], version = 1, validateOnly = false) {
+  const reply = link.ask(AlterClientQuotas, version, { entries, validateOnly })
+  return reply.entries.map(({ errorCode }) => errorCode)
+}
+
+function quotas(): [string, number][] {
+  const { entries } = link.ask(DescribeClientQuotas, 1, { components: [], strict: false })
+  return entries!.flatMap(({ entity, values }) =>
+    values.map(({ key, value }): [string, number] => [`${entity[0]!.entityName} ${key}`, value]),
+  )
+}
+
+test.each(versionsOf(alterClientQuotas))('version %i keeps, changes and removes', (version) => {
+  const rate = (value: number | null) => [
+    entry({ 'client-id': 'a' }, [['producer_byte_rate', value]]),
+  ]
+  expect(alter(rate(1000), version)).toEqual([errors.NONE])
+  expect(alter(rate(5), version, true)).toEqual([errors.NONE])
+  expect(quotas()).toEqual([['a producer_byte_rate', 1000]])
+  expect(alter(rate(2000), version)).toEqual([errors.NONE])
+  expect(quotas()).toEqual([['a producer_byte_rate', 2000]])
+  expect(alter(rate(null), version)).toEqual([errors.NONE])
+  expect(quotas()).toEqual([])
+})
+
+test.each([
+  [{}, 'producer_byte_rate', 1],
+  [{ planet: 'x' }, 'producer_byte_rate', 1],
+  [{ 'client-id': '' }, 'producer_byte_rate', 1],
+  [{ 'client-id': 'a' }, 'no_such_rate', 1],
+  [{ 'client-id': 'a' }, 'producer_byte_rate', 1.5],
+  [{ user: null }, 'request_percentage', -1],
+  [{ ip: null }, 'producer_byte_rate', 5],
+  [{ ip: 'no host' }, 'connection_creation_rate', 5],
+  [{ ip: '1.2.3.4', user: 'x' }, 'connection_creation_rate', 5],
+] as [Entity, string, number][])('%j may not have %s=%d', (entity, key, value) => {
+  expect(alter([entry(entity, [[key, value]])])).toEqual([errors.INVALID_REQUEST])
+  expect(quotas()).toEqual([])
+})
+
+test('an entity that comes twice is refused, and its first change stays', () => {
+  const change = (value: number) => entry({ user: 'a' }, [['consumer_byte_rate', value]])
+  expect(alter([change(1), change(2)])).toEqual([errors.INVALID_REQUEST])
+  expect(quotas()).toEqual([['a consumer_byte_rate', 1]])
+})

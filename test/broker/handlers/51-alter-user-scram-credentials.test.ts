@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest'
+import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
+import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
+import { alterUserScramCredentials } from '../../../src/broker/handlers/51-alter-user-scram-credentials.ts'
+import { ANONYMOUS } from '../../../src/net/session.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+
+test('credentials that were set are described, also after a restart', async () => {
+  const bench = await BrokerBench.start()
+  const secrets = { salt: Buffer.from('salt'), saltedPassword: Buffer.from('salted') }
+  const upsertions = [{ name: 'ann', mechanism: 2, iterations: 8192, ...secrets }]
+  const reply = bench.link().ask(AlterUserScramCredentials, 0, { deletions: [], upsertions })
+  expect(reply.results).toEqual([{ user: 'ann', errorCode: 0, errorMessage: null }])
+  await bench.stop()
+  await bench.start()
+  const { results } = bench.link().ask(DescribeUserScramCredentials, 0, { users: null })
+  const credentialInfos = [{ mechanism: 2, iterations: 8192 }]
+  expect(results).toEqual([{ user: 'ann', errorCode: 0, errorMessage: '', credentialInfos }])
+})
+
+test('a controller that is found later gets the bytes that were sent', () => {
+  const frame = Buffer.from('saltsalted')
+  const upsertions = [
+    {
+      name: 'ann',
+      mechanism: 1,
+      iterations: 4096,
+      salt: frame.subarray(0, 4),
+      saltedPassword: frame.subarray(4),
+    },
+  ]
+  let asked
+  const metadata = { call: (_kind, request) => (asked = request), isActive: () => false }
+  const node = { metadata, authorizer: null, isControllerListener: () => false }
+  const asker = { connection: {}, client: { principal: ANONYMOUS }, rights: null }
+  const context = { node, ...asker, version: 0, later: () => ({}) }
+  alterUserScramCredentials.serve(context as never, { deletions: [], upsertions })
+  frame.fill(0)
+  expect(asked.upsertions).toMatchObject([
+    { salt: Buffer.from('salt'), saltedPassword: Buffer.from('salted') },
+  ])
+})

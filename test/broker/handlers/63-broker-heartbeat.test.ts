@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { brokerHeartbeat } from '../../../src/broker/handlers/63-broker-heartbeat.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+
+test('what a broker wished over a connection that it has left comes too late', async () => {
+  const bench = await ClusterBench.start()
+  const { leaderId } = bench.node(1)!.parts!.quorum.driver.quorum
+  const brokerId = (leaderId % 3) + 1
+  const { epoch: brokerEpoch } = bench.metadata!.brokers.get(brokerId)!
+  const [old, young] = [bench.controllerLink(leaderId), bench.controllerLink(leaderId)]
+  const say = async (link, wantFence) => {
+    const currentMetadataOffset = bench.metadata!.offset
+    const draft = { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown: false }
+    const said = link.send(BrokerHeartbeat, 1, draft)
+    await bench.until(() => said.reply !== undefined)
+    return said.reply
+  }
+  expect(await say(young, false)).toMatchObject({ errorCode: errors.NONE, isFenced: false })
+  expect((await say(old, true)).errorCode).toBe(errors.REQUEST_TIMED_OUT)
+  expect(bench.metadata!.brokers.get(brokerId)!.fenced).toBe(false)
+  expect((await say(young, true)).errorCode).toBe(errors.NONE)
+  await bench.until(() => bench.metadata!.brokers.get(brokerId)!.fenced)
+})
+
+test('who may not speak for a broker takes no place from it', () => {
+  const heard: number[] = []
+  const context = {
+    rights: { may: () => false },
+    client: { principal: 'alice' },
+    node: { notices: { once: () => undefined } },
+    connection: { heartbeatFrom: (id) => heard.push(id) > 0 },
+  }
+  const answer = brokerHeartbeat.serve(context as never, { brokerId: 1 } as never)
+  expect(answer).toMatchObject({ errorCode: errors.CLUSTER_AUTHORIZATION_FAILED })
+  expect(heard).toEqual([])
+})

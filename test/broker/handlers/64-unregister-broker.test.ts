@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
+import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { append, createTopic, readAll } from '../../support/requests.ts'
+
+test('a broker that is gone for good is forgotten, and one that never was is unknown', async () => {
+  const bench = await ClusterBench.start()
+  await bench.kill(3)
+  const unregister = async (brokerId: number): Promise<number> => {
+    const sent = bench.link(2).send(UnregisterBroker, 0, { brokerId })
+    await bench.until(() => sent.reply !== undefined)
+    return sent.reply!.errorCode
+  }
+  const registered = (): number[] => {
+    const draft = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true }
+    const reply = bench.link(1).ask(DescribeCluster, 2, draft)
+    return reply.brokers.map(({ brokerId }) => brokerId)
+  }
+  expect(registered()).toEqual([1, 2, 3])
+  expect(await unregister(3)).toBe(errors.NONE)
+  expect(registered()).toEqual([1, 2])
+  expect(await unregister(3)).toBe(errors.BROKER_ID_NOT_REGISTERED)
+})
+
+test('the only broker is there again at once, with what it leads', async () => {
+  const bench = await BrokerBench.start()
+  const link = bench.link()
+  createTopic(link, 'letters')
+  append(link, 'letters', ['a'])
+  expect(link.ask(UnregisterBroker, 0, { brokerId: 1 }).errorCode).toBe(errors.NONE)
+  bench.advance(1)
+  expect(readAll(link, 'letters')).toEqual(['a'])
+})

@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest'
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { consumerGroupHeartbeat } from '../../../src/broker/handlers/68-consumer-group-heartbeat.ts'
+import { consumerGroupDescribe } from '../../../src/broker/handlers/69-consumer-group-describe.ts'
+import { GroupBench, ORDERS_ID, versionsOf } from './group-bench.ts'
+
+const JOIN = {
+  groupId: 'g',
+  memberId: 'm',
+  memberEpoch: 0,
+  rebalanceTimeoutMs: 60_000,
+  subscribedTopicNames: ['orders'],
+  topicPartitions: [],
+}
+
+test.each(versionsOf(consumerGroupHeartbeat))('version %i joins and leaves', (version) => {
+  const bench = new GroupBench()
+  const ask = (body: Partial<typeof JOIN>) =>
+    bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, version, { ...JOIN, ...body })
+  expect(ask({})).toMatchObject({
+    errorCode: errors.NONE,
+    memberId: 'm',
+    assignment: { topicPartitions: [{ topicId: ORDERS_ID, partitions: [0, 1] }] },
+  })
+  expect(ask({ memberEpoch: -1 })).toMatchObject({ errorCode: errors.NONE, memberEpoch: -1 })
+})
+
+test('version 0 gives a member id to whoever has none', () => {
+  const bench = new GroupBench()
+  const body = { ...JOIN, memberId: '' }
+  const ask = (version: number) =>
+    bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, version, body)
+  expect(ask(0).memberId).toMatch(/^[\w-]{22}$/)
+  expect(ask(1)).toMatchObject({ errorCode: errors.INVALID_REQUEST, memberId: null })
+})
+
+test.each([
+  [{ groupId: ' ' }, errors.INVALID_REQUEST, "GroupId can't be empty."],
+  [{ instanceId: '' }, errors.INVALID_REQUEST, "InstanceId can't be empty."],
+  [{ rackId: '' }, errors.INVALID_REQUEST, "RackId can't be empty."],
+  [{ rebalanceTimeoutMs: -1 }, errors.INVALID_REQUEST, /^RebalanceTimeoutMs/],
+  [{ topicPartitions: null }, errors.INVALID_REQUEST, /^TopicPartitions/],
+  [{ subscribedTopicNames: null }, errors.INVALID_REQUEST, /^Either/],
+  [{ memberEpoch: -2 }, errors.INVALID_REQUEST, "InstanceId can't be null."],
+  [{ memberEpoch: -3 }, errors.INVALID_REQUEST, 'MemberEpoch is invalid.'],
+  [{ serverAssignor: 'mine' }, errors.UNSUPPORTED_ASSIGNOR, /uniform, range/],
+])('%o is refused with a sentence', (body, errorCode, message) => {
+  const bench = new GroupBench()
+  const request = { ...JOIN, ...body }
+  expect(bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, request)).toMatchObject({
+    errorCode,
+    errorMessage: expect.stringMatching(message),
+  })
+})
+
+test.each(versionsOf(consumerGroupDescribe))('version %i describes a group', (version) => {
+  const bench = new GroupBench()
+  bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
+  const body = { groupIds: ['g', 'other'], includeAuthorizedOperations: false }
+  const { groups } = bench.now(consumerGroupDescribe, ConsumerGroupDescribe, version, body)
+  const assignment = { topicPartitions: [{ topicName: 'orders', partitions: [0, 1] }] }
+  expect(groups).toMatchObject([
+    {
+      groupId: 'g',
+      groupState: 'Stable',
+      assignorName: 'uniform',
+      members: [{ memberId: 'm', clientId: 'app', assignment, targetAssignment: assignment }],
+    },
+    { groupId: 'other', errorCode: errors.GROUP_ID_NOT_FOUND, members: [] },
+  ])
+})
+
+test('another broker does not know the group', () => {
+  const bench = new GroupBench({}, false)
+  const reply = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
+  expect(reply.errorCode).toBe(errors.NOT_COORDINATOR)
+})

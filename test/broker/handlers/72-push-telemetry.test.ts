@@ -1,0 +1,93 @@
+import { beforeEach, expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
+import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { RESOURCE_CLIENT_METRICS } from '../../../src/broker/controller/image.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+
+let bench: BrokerBench
+let link: RawLink
+
+beforeEach(async () => {
+  bench = await BrokerBench.start({ isWatched: true })
+  link = bench.link({ clientId: 'app-1' })
+})
+
+function subscribe(name: string, settings: Record<string, string>) {
+  const configs = Object.entries(settings).map(([key, value]) => {
+    return { name: key, configOperation: 0, value }
+  })
+  const resources = [{ resourceType: RESOURCE_CLIENT_METRICS, resourceName: name, configs }]
+  const { responses } = link.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+  expect(responses).toMatchObject([{ errorCode: errors.NONE }])
+}
+
+function asked(clientInstanceId = ZERO_UUID) {
+  return link.ask(GetTelemetrySubscriptions, 0, { clientInstanceId })
+}
+
+function push(more = {}) {
+  const { clientInstanceId, subscriptionId } = asked()
+  return link.ask(PushTelemetry, 0, {
+    clientInstanceId,
+    subscriptionId,
+    terminating: false,
+    compressionType: 0,
+    metrics: Buffer.from('figures'),
+    ...more,
+  }).errorCode
+}
+
+async function kept() {
+  const report = await bench.settled(bench.broker().report({ about: 'clients' }))
+  return report.pushed.map(({ clientId, metrics }) => {
+    return [clientId, Buffer.from(metrics, 'base64').toString()]
+  })
+}
+
+test('a client is asked for all its metrics, and the newest are kept', async () => {
+  expect(asked()).toMatchObject({ errorCode: 0, requestedMetrics: ['*'], deltaTemporality: false })
+  expect(push()).toBe(errors.NONE)
+  expect(await kept()).toEqual([['app-1', 'figures']])
+})
+
+test('subscriptions say which clients push what, and how often', () => {
+  subscribe('queues', { metrics: 'a.b,c', match: 'client_id=app-.*', 'interval.ms': '5000' })
+  subscribe('others', { metrics: '*', match: 'client_id=app' })
+  expect(asked()).toMatchObject({ requestedMetrics: ['a.b', 'c'], pushIntervalMs: 5000 })
+  subscribe('all', { metrics: '*' })
+  expect(asked().requestedMetrics).toEqual(['*'])
+})
+
+test('a push that does not fit its subscription is refused', () => {
+  const { clientInstanceId, subscriptionId } = asked()
+  expect(asked(clientInstanceId).subscriptionId).toBe(subscriptionId)
+  expect(push({ clientInstanceId: ZERO_UUID })).toBe(errors.INVALID_REQUEST)
+  expect(push({ subscriptionId: 5 })).toBe(errors.UNKNOWN_SUBSCRIPTION_ID)
+  expect(push({ compressionType: 9 })).toBe(errors.UNSUPPORTED_COMPRESSION_TYPE)
+  expect(push({ metrics: Buffer.alloc(1_048_577) })).toBe(errors.TELEMETRY_TOO_LARGE)
+})
+
+test('a client that ends is forgotten', async () => {
+  const { clientInstanceId, subscriptionId } = asked()
+  expect(push({ clientInstanceId, subscriptionId })).toBe(errors.NONE)
+  expect(push({ clientInstanceId, subscriptionId, terminating: true })).toBe(errors.NONE)
+  expect(await kept()).toEqual([])
+})
+
+test.each([{ isWatched: false }, { isWatched: true, set: ['samsa.profile=kafka'] }])(
+  'as in Apache Kafka without a plug-in there is no such request (%j)',
+  async (options) => {
+    bench = await BrokerBench.start(options)
+    const keys = bench
+      .link()
+      .ask(ApiVersions, 0, {})
+      .apiKeys.map(({ apiKey }) => apiKey)
+    expect(keys).not.toContain(71)
+    expect(keys).not.toContain(72)
+  },
+)

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+
+test('the vote of the only controller stays', async () => {
+  const link = (await BrokerBench.start()).link()
+  const voter = { clusterId: null, voterId: 1, voterDirectoryId: 'hl9TDVcpSVCcOlnyJeZDFA' }
+  expect(link.ask(RemoveRaftVoter, 0, voter)).toEqual({
+    throttleTimeMs: 0,
+    errorCode: errors.UNSUPPORTED_VERSION,
+    errorMessage: "Cluster doesn't support removing voter because the kraft.version feature is 0",
+  })
+  const unnamed = { ...voter, voterDirectoryId: ZERO_UUID }
+  expect(link.ask(RemoveRaftVoter, 0, unnamed)).toMatchObject({
+    errorCode: errors.INVALID_REQUEST,
+    errorMessage: "Remove voter request didn't include a valid voter",
+  })
+})

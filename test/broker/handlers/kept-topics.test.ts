@@ -1,0 +1,110 @@
+import { expect, test, vi } from 'vitest'
+import { seededRandom, below } from '../../../base/random.ts'
+import { MetadataTopic } from '../../../protocol/api/03-metadata.ts'
+import { encode } from '../../../protocol/schema/codec.ts'
+import { EncodedItems } from '../../../protocol/wire/part.ts'
+import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
+import { KeptTopics, type TopicDraft } from '../../../src/broker/handlers/kept-topics.ts'
+
+const VERSION = 9
+
+function topic(name: string, id = name): TopicImage {
+  return { name, id: id.padEnd(22, 'A'), partitions: [] }
+}
+
+function imageOf(topics: readonly TopicImage[]): MetadataImage {
+  const topicsByName = new Map(topics.map((one) => [one.name, one]))
+  // Nothing else is looked at.
+  return { topicsByName } as unknown as MetadataImage
+}
+
+function draftOf(suffix: string) {
+  return ({ name }: TopicImage): TopicDraft => ({
+    errorCode: 0,
+    name: name + suffix,
+    partitions: [],
+  })
+}
+
+function asked(image: MetadataImage, describe = draftOf(''), surroundings = 'one') {
+  return { image, version: VERSION, surroundings, describe }
+}
+
+function bytesOf(items: EncodedItems): Buffer {
+  return Buffer.concat(items.parts.parts.filter((part) => part instanceof Uint8Array))
+}
+
+/** Each topic encoded by itself. */
+function expected(topics: readonly TopicImage[], describe = draftOf('')): Buffer {
+  return Buffer.concat(topics.map((one) => encode(MetadataTopic, VERSION, describe(one))))
+}
+
+test('an image that was asked for before gives the same items', () => {
+  const kept = new KeptTopics()
+  const image = imageOf([topic('a'), topic('b')])
+  const first = kept.of(asked(image))
+  expect(first.count).toBe(2)
+  expect(bytesOf(first)).toEqual(expected([topic('a'), topic('b')]))
+  expect(kept.of(asked(image))).toBe(first)
+})
+
+test('a new image costs the description of what changed', () => {
+  const kept = new KeptTopics()
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => topic(name))
+  kept.of(asked(imageOf([a!, b!, c!])))
+  const describe = vi.fn(draftOf(''))
+  const changed = topic('b')
+  const items = kept.of(asked(imageOf([a!, changed, d!]), describe))
+  expect(describe.mock.calls.map(([{ name }]) => name)).toEqual(['b', 'd'])
+  expect(bytesOf(items)).toEqual(expected([a!, changed, d!]))
+})
+
+test('surroundings that changed make everything anew', () => {
+  const kept = new KeptTopics()
+  const image = imageOf([topic('a')])
+  kept.of(asked(image))
+  const other = draftOf(' elsewhere')
+  expect(bytesOf(kept.of(asked(image, other, 'two')))).toEqual(expected([topic('a')], other))
+  expect(bytesOf(kept.of(asked(image)))).toEqual(expected([topic('a')]))
+})
+
+test('of many ways to ask only the last four are kept', () => {
+  const kept = new KeptTopics()
+  const image = imageOf([topic('a')])
+  const first = kept.of(asked(image))
+  for (const way of ['b', 'c', 'd']) kept.of(asked(image, draftOf(''), way))
+  expect(kept.of(asked(image))).toBe(first)
+  kept.of(asked(image, draftOf(''), 'e'))
+  expect(kept.of(asked(image))).not.toBe(first)
+})
+
+test('whatever comes, goes, changes or moves, the bytes are those of each topic by itself', () => {
+  const random = seededRandom(20_261_121)
+  const kept = new KeptTopics()
+  let topics: TopicImage[] = []
+  for (let step = 0; step < 2000; step++) {
+    const at = below(random, topics.length + 1)
+    const what = below(random, 5)
+    if (what <= 1) topics = [...topics, topic(`t${step}`)]
+    else if (what === 2) topics = topics.toSpliced(at, 1)
+    else if (what === 3) topics = topics.map((one, i) => (i === at ? topic(one.name, one.id) : one))
+    else if (at % 7 === 0) topics = topics.toReversed()
+    const items = kept.of(asked(imageOf(topics)))
+    expect(items.count).toBe(topics.length)
+    expect(bytesOf(items).equals(expected(topics))).toBe(true)
+  }
+})
+
+test('hidden topics are left out, and all others are the same bytes', () => {
+  const kept = new KeptTopics()
+  const all = ['a', 'b', 'c', 'd', 'e'].map((name) => topic(name))
+  const image = imageOf(all)
+  const whole = kept.of(asked(image))
+  for (const hidden of ['', 'a', 'e', 'bd', 'ace', 'abcde']) {
+    const visible = all.filter(({ name }) => !hidden.includes(name))
+    const items = kept.visible(asked(image), ({ name }) => !hidden.includes(name))
+    expect(items.count).toBe(visible.length)
+    expect(bytesOf(items)).toEqual(expected(visible))
+  }
+  expect(kept.of(asked(image))).toBe(whole)
+})

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import { Verifications } from '../../../src/broker/handlers/verifications.ts'
+import type { Partition } from '../../../src/broker/partition/partition.ts'
+
+const partition = { name: 't-0' } as Partition
+const write = (producerId, epoch = 0) => ({ producerId, epoch, supportsEpochBump: true })
+
+test('checks that wait are all kept, and of the failed ones the newest 10,000', () => {
+  const verifications = new Verifications()
+  const writes = Array.from({ length: 10_001 }, (_, id) => ({ ...write(id), fenced() {} }))
+  const checks = writes.map((one) => verifications.begin(partition, one, 0))
+  expect(checks.filter((check) => !verifications.holds(check))).toEqual([])
+  for (const [i, check] of checks.entries()) verifications.release(check, writes[i])
+  expect(checks.filter((check) => !verifications.holds(check))).toEqual([checks[0]])
+})
+
+test('a later batch does not overtake one whose check failed, whatever an older epoch sends', () => {
+  const verifications = new Verifications()
+  const ask = (epoch, baseSequence) => {
+    const one = { ...write(1, epoch), fenced() {} }
+    const check = verifications.begin(partition, one, baseSequence)
+    verifications.release(check, one)
+    return check.lowestSequence
+  }
+  expect([ask(1, 5), ask(2, 0), ask(1, 6), ask(2, 1)]).toEqual([5, 0, 6, 0])
+})

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest'
+import { decode, encode } from '../../../protocol/schema/codec.ts'
+import { handlersWithMetrics } from '../../../src/broker/handlers/index.ts'
+import { wholeRefusal } from '../../../src/broker/handlers/whole-refusal.ts'
+import { goldenCases } from '../../protocol/golden.ts'
+
+const WHY = { errorCode: 34, errorMessage: 'no' }
+
+test.each(handlersWithMetrics.map((handler) => [handler.api.name, handler] as const))(
+  '%s can be refused in each version, and its reply holds the error',
+  (name, { api, min, max }) => {
+    const cases = goldenCases(`${name}Request`).filter(({ version }) => {
+      return version >= min && version <= max
+    })
+    expect(cases).not.toEqual([])
+    for (const { version, bytes, case: kind } of cases) {
+      const refusal = wholeRefusal(api, version, decode(api.request, version, bytes), WHY)
+      const reply = decode(api.response, version, encode(api.response, version, refusal as never))
+      if (kind === 'typical') expect(JSON.stringify(reply)).toMatch(/rrorCode":34\b/)
+    }
+  },
+)
+
+test('lists of names and numbers are answered one by one', () => {
+  const refused = (name, version, request) => {
+    const { api } = handlersWithMetrics.find((handler) => handler.api.name === name)!
+    return wholeRefusal(api, version, request, WHY)
+  }
+  const topics = [{ name: 't', partitionIndexes: [3] }]
+  expect(refused('OffsetFetch', 1, { groupId: 'g', topics })).toMatchObject({
+    topics: [
+      { name: 't', partitions: [{ partitionIndex: 3, committedOffset: -1, errorCode: 34 }] },
+    ],
+  })
+  expect(refused('OffsetFetch', 2, { groupId: 'g', topics })).toMatchObject({
+    topics: [],
+    errorCode: 34,
+  })
+  expect(refused('FindCoordinator', 4, { coordinatorKeys: ['g'] })).toMatchObject({
+    coordinators: [{ key: 'g', nodeId: -1, port: -1, errorCode: 34 }],
+  })
+})

@@ -1,0 +1,101 @@
+// Limits of addresses on a whole broker: they hold however the address is spelled, and for names.
+// Every client here comes from 127.0.0.1.
+import { describe, expect, test } from 'vitest'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+
+const SPELLINGS = ['localhost', 'Office.example', '127.1', '127.000.0.001', '::FFFF:7f00:1']
+
+async function start(set: string[] = []) {
+  const names = new Map([['office.example', ['10.0.0.1', '127.0.0.1']]])
+  const bench = await BrokerBench.start({ set, names })
+  const admin = bench.link()
+  const limit = (...rates) => {
+    const entries = rates.map(([entityName, value]) => ({
+      entity: [{ entityType: 'ip', entityName }],
+      ops: [{ key: 'connection_creation_rate', value: value ?? 0, remove: value === null }],
+    }))
+    const reply = admin.ask(AlterClientQuotas, 1, { entries, validateOnly: false })
+    return Object.fromEntries(
+      reply.entries.map((one) => [one.entity[0]!.entityName, one.errorCode]),
+    )
+  }
+  /** How many of so many new connections stay. */
+  const staying = (count) => {
+    const links = Array.from({ length: count }, () => bench.link())
+    bench.advance(1010)
+    return links.filter((link) => link.state() === 'open').length
+  }
+  return { bench, names, limit, staying }
+}
+
+describe('max.connections.per.ip.overrides', () => {
+  test.each(SPELLINGS)('holds for %s', async (host) => {
+    const { staying } = await start([`max.connections.per.ip.overrides=${host}:4`])
+    expect(staying(6)).toBe(3)
+  })
+
+  test('an address counts before a name, and those of others do not count', async () => {
+    const { staying } = await start(['max.connections.per.ip.overrides=127.1:3,localhost:5,::1:1'])
+    expect(staying(6)).toBe(2)
+  })
+
+  test('a name without an address is said once, and holds when it has got one', async () => {
+    const { bench, names, staying } = await start([
+      'max.connections.per.ip.overrides=new.example:4',
+    ])
+    bench.advance(60_000)
+    expect(staying(4)).toBe(4)
+    expect(bench.lines.filter((line) => line.includes('new.example has no address'))).toHaveLength(
+      1,
+    )
+    names.set('new.example', ['127.0.0.1'])
+    bench.advance(60_000)
+    // The first one makes the broker ask again.
+    staying(1)
+    expect(staying(2)).toBe(0)
+    // It keeps its addresses while no name server answers.
+    names.clear()
+    bench.advance(60_000)
+    expect([staying(1), staying(1)]).toEqual([0, 0])
+  })
+})
+
+describe('connection_creation_rate', () => {
+  test.each(SPELLINGS)('holds for %s, before the default', async (host) => {
+    const { limit, staying } = await start()
+    limit([host, 1], [null, 1000])
+    expect(staying(12)).toBe(10)
+    limit([host, null])
+    expect(staying(12)).toBe(12)
+  })
+
+  test('holds for a name from the first connection after a restart', async () => {
+    const { bench, limit, staying } = await start()
+    limit(['office.example', 1])
+    await bench.stop()
+    await bench.start()
+    expect(staying(12)).toBe(10)
+  })
+
+  test('is refused for what has no address, and can be removed from it', async () => {
+    const { limit, names } = await start()
+    expect(limit(['nowhere.example', 1], ['office.example', 1], ['1:::2', 1])).toEqual({
+      'nowhere.example': errors.INVALID_REQUEST,
+      'office.example': errors.NONE,
+      '1:::2': errors.INVALID_REQUEST,
+    })
+    names.clear()
+    expect(limit(['office.example', null])).toEqual({ 'office.example': errors.NONE })
+  })
+})
+
+test('connections that a creation rate would hold up for minutes are refused', async () => {
+  const { bench, staying } = await start(['max.connection.creation.rate=1'])
+  expect(staying(100)).toBeLessThan(50)
+  expect(bench.lines.join()).toContain('max.connection.creation.rate is 1, and too many wait')
+  bench.advance(45_000)
+  const link = bench.link()
+  expect(link.ask(AlterClientQuotas, 1, { entries: [], validateOnly: true }).entries).toEqual([])
+})

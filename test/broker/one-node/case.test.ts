@@ -1,0 +1,69 @@
+// A data directory whose file system takes 'Orders' and 'orders' for one name, as on macOS.
+import { expect, test } from 'vitest'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { append, createTopic, deleteTopic, newTopic, read } from '../../support/requests.ts'
+
+const WHY = '(the file system of the data directory ignores case)'
+
+test('a topic whose name differs from another by case alone is refused, and harms it not', async () => {
+  const bench = await BrokerBench.start({ ignoresCase: true })
+  let link = bench.link()
+  createTopic(link, 'orders')
+  append(link, 'orders', ['first'])
+  const topics = [newTopic('Orders', 1), newTopic('a', 1), newTopic('A', 1)]
+  const made = link.ask(CreateTopics, 7, { topics, timeoutMs: 1000 }).topics
+  expect(made.map(({ errorCode, errorMessage }) => [errorCode, errorMessage])).toEqual([
+    [errors.INVALID_TOPIC_EXCEPTION, `Topic 'Orders' collides with existing topic: orders ${WHY}`],
+    [errors.NONE, null],
+    [errors.INVALID_TOPIC_EXCEPTION, `Topic 'A' collides with existing topic: a ${WHY}`],
+  ])
+  await bench.stop()
+  await bench.start()
+  link = bench.link()
+  append(link, 'orders', ['second'])
+  expect(read(link, 'orders')).toEqual(['first', 'second'])
+})
+
+test('a producer is told at once that its topic cannot be made, and the log says why', async () => {
+  const bench = await BrokerBench.start({ ignoresCase: true })
+  const link = bench.link()
+  createTopic(link, 'orders')
+  const asked = { topics: [{ name: 'Orders' }, { name: '__Cluster_Metadata' }] }
+  const { topics } = link.ask(Metadata, 9, { ...asked, allowAutoTopicCreation: true })
+  expect(topics.map(({ errorCode }) => errorCode)).toEqual([
+    errors.INVALID_TOPIC_EXCEPTION,
+    errors.INVALID_TOPIC_EXCEPTION,
+  ])
+  expect(bench.lines.join('\n')).toContain(
+    `topic Orders was not created: Topic 'Orders' collides with existing topic: orders ${WHY}`,
+  )
+})
+
+test('the other spelling is free when the topic is deleted, also through a restart', async () => {
+  const bench = await BrokerBench.start({ ignoresCase: true })
+  let link = bench.link()
+  createTopic(link, 'orders')
+  append(link, 'orders', ['old'])
+  deleteTopic(link, 'orders')
+  createTopic(link, 'Orders')
+  append(link, 'Orders', ['new'])
+  expect(read(link, 'Orders')).toEqual(['new'])
+  bench.crash()
+  await bench.start()
+  link = bench.link()
+  expect(read(link, 'Orders')).toEqual(['new'])
+})
+
+test('where case counts, both topics are made', async () => {
+  const bench = await BrokerBench.start()
+  const link = bench.link()
+  for (const name of ['orders', 'Orders']) {
+    createTopic(link, name)
+    append(link, name, [name])
+  }
+  expect(read(link, 'orders')).toEqual(['orders'])
+  expect(read(link, 'Orders')).toEqual(['Orders'])
+})

@@ -1,0 +1,503 @@
+// A whole broker on a disk that is full, or out of descriptors, and has room again: nothing that was
+// acknowledged is lost, nothing comes twice, and nobody has to start it anew.
+import { beforeEach, describe, expect, test } from 'vitest'
+import { below, seededRandom } from '../../../base/random.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { batchOf } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { append, createTopic, fetched, newTopic, produceDraft } from '../../support/requests.ts'
+import { produced, read, readAll, sendFetch } from '../../support/requests.ts'
+import { seedsOf } from '../../support/seeds.ts'
+
+let bench: BrokerBench
+let link: RawLink
+
+beforeEach(async () => {
+  bench = await BrokerBench.start()
+  link = bench.link()
+  createTopic(link, 'letters', { partitions: 2 })
+  append(link, 'letters', ['a'])
+})
+
+/** From now on nothing finds room, or no more than `spare` bytes. */
+function fill(spare = 0): void {
+  const plenty = 2 ** 40
+  bench.files.limit(DATA, plenty)
+  const used = plenty - bench.files.space(DATA).usableBytes
+  bench.files.limit(DATA, used + spare)
+}
+
+/** As fill, and what was put by for the metadata is used up too. */
+function fillAll(): void {
+  fill()
+  expect(create('never')).toBe(errors.KAFKA_STORAGE_ERROR)
+  fill()
+}
+
+function makeRoom(): void {
+  bench.files.limit(DATA, Infinity)
+}
+
+function write(value: string, partition = 0): number {
+  const draft = produceDraft('letters', batchOf([value]), { partition, acks: -1 })
+  return produced(link.ask(Produce, 9, draft)).errorCode
+}
+
+function commit(offset: number): number {
+  const partition = { partitionIndex: 0, committedOffset: offset, committedMetadata: '' }
+  const topics = [{ name: 'letters', partitions: [partition] }]
+  const reply = link.ask(OffsetCommit, 8, { groupId: 'g', memberId: '', topics })
+  return reply.topics[0]!.partitions[0]!.errorCode
+}
+
+function committed(): number {
+  const groups = [{ groupId: 'g', topics: [{ name: 'letters', partitionIndexes: [0] }] }]
+  const { groups: found } = link.ask(OffsetFetch, 8, { groups, requireStable: false })
+  return found[0]!.topics[0]!.partitions[0]!.committedOffset
+}
+
+function create(name: string): number | undefined {
+  const draft = { topics: [newTopic(name, 1)], timeoutMs: 1000 }
+  return link.ask(CreateTopics, 7, draft).topics[0]!.errorCode
+}
+
+function topicNames(): string[] {
+  const { topics } = link.ask(Metadata, 12, { topics: null })
+  return topics.map(({ name }) => name!).toSorted()
+}
+
+function sendFetchAndSettle(topic: string, offset: number) {
+  const sent = sendFetch(link, topic, { offset })
+  bench.settle()
+  return sent
+}
+
+function linesWith(text: string): string[] {
+  return bench.lines.filter((line) => line.includes(text))
+}
+
+describe('records', () => {
+  test('are refused while there is no room and taken when there is some, without a start', () => {
+    fill()
+    expect([write('b'), write('c', 1)]).toEqual([56, 56])
+    bench.advance(60_000)
+    expect(write('d')).toBe(errors.KAFKA_STORAGE_ERROR)
+    makeRoom()
+    bench.advance(1000)
+    expect([write('e'), write('f', 1)]).toEqual([errors.NONE, errors.NONE])
+    expect([readAll(link, 'letters'), readAll(link, 'letters', 1)]).toEqual([['a', 'e'], ['f']])
+    expect(bench.failures).toEqual([])
+  })
+
+  test('that were acknowledged are read from the same connection and session as before', () => {
+    const poll = sendFetch(bench.link(), 'letters', { offset: 1, maxWaitMs: 60_000 })
+    fill()
+    write('b')
+    expect(fetched(poll.reply).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
+    makeRoom()
+    bench.advance(1000)
+    const again = sendFetch(bench.link(), 'letters', { offset: 1, maxWaitMs: 60_000 })
+    bench.settle()
+    write('c')
+    expect(fetched(again.reply).errorCode).toBe(errors.NONE)
+    expect(read(link, 'letters')).toEqual(['a', 'c'])
+  })
+
+  test('are taken again when topics were deleted to make room', () => {
+    createTopic(link, 'ballast')
+    append(link, 'ballast', ['x'.repeat(1_000_000)])
+    append(link, 'ballast', ['x'.repeat(1_000_000)])
+    fill(2000)
+    expect(write('y'.repeat(3000))).toBe(errors.KAFKA_STORAGE_ERROR)
+    const gone = link.ask(DeleteTopics, 5, { topicNames: ['ballast'], timeoutMs: 1000 })
+    expect(gone.responses[0]!.errorCode).toBe(errors.NONE)
+    bench.advance(1000)
+    expect(write('b')).toBe(errors.NONE)
+    expect(readAll(link, 'letters')).toEqual(['a', 'b'])
+  })
+
+  test('are taken again when retention made room, in the fenced partition itself too', async () => {
+    const configs = {
+      'internal.segment.bytes': '300000',
+      'retention.bytes': '1000',
+      'file.delete.delay.ms': '0',
+    }
+    createTopic(link, 'old', { configs })
+    for (let i = 0; i < 8; i++) append(link, 'old', [`${i}`.repeat(200_000)])
+    const more = (): number =>
+      produced(link.ask(Produce, 9, produceDraft('old', batchOf(['x'.repeat(5000)])))).errorCode
+    fill()
+    expect(more()).toBe(errors.KAFKA_STORAGE_ERROR)
+    const round = await bench.settled(bench.broker().logs.retain('old'))
+    expect(round.segments).toBeGreaterThan(5)
+    bench.advance(2000)
+    expect(more()).toBe(errors.NONE)
+    expect(bench.failures).toEqual([])
+  })
+
+  test('make room when all have had their time, though the active segment cannot be ended', async () => {
+    const configs = {
+      'internal.segment.bytes': '300000',
+      'retention.ms': '1000',
+      'file.delete.delay.ms': '0',
+    }
+    createTopic(link, 'old', { configs })
+    for (let i = 0; i < 8; i++) append(link, 'old', [`${i}`.repeat(200_000)])
+    bench.advance(5000)
+    fill()
+    await bench.settled(bench.broker().logs.retain('old'))
+    bench.advance(100)
+    expect(bench.files.space(DATA).usableBytes).toBeGreaterThan(1_000_000)
+    await bench.settled(bench.broker().logs.retain('old'))
+    expect(readAll(link, 'letters')).toEqual(['a'])
+    const found = fetched(sendFetchAndSettle('old', 8).reply)
+    expect([found.errorCode, found.logStartOffset]).toEqual([errors.NONE, 8])
+    expect([linesWith('is fenced'), bench.failures]).toEqual([[], []])
+  })
+
+  test('survive a kill while the disk is full, and the next start goes on', async () => {
+    fill()
+    write('b')
+    bench.crash()
+    await bench.start()
+    link = bench.link()
+    expect(readAll(link, 'letters')).toEqual(['a'])
+    expect(write('c')).toBe(errors.NONE)
+  })
+
+  test('go on when the process may open files again', () => {
+    bench.files.decide(({ kind, path }) =>
+      kind === 'open' && (path.includes('letters-1/') || path.includes('probe'))
+        ? { kind: 'fail', code: 'EMFILE' }
+        : undefined,
+    )
+    expect([write('b', 1), write('b')]).toEqual([errors.KAFKA_STORAGE_ERROR, errors.NONE])
+    bench.advance(5000)
+    expect(write('c', 1)).toBe(errors.KAFKA_STORAGE_ERROR)
+    expect(linesWith('ulimit -n')).toHaveLength(1)
+    bench.files.decide(() => undefined)
+    bench.advance(1000)
+    expect(write('d', 1)).toBe(errors.NONE)
+    expect(readAll(link, 'letters', 1)).toEqual(['d'])
+  })
+
+  test('of a topic that was deleted while it was fenced do not come back with its name', () => {
+    fill()
+    write('b')
+    makeRoom()
+    link.ask(DeleteTopics, 5, { topicNames: ['letters'], timeoutMs: 1000 })
+    createTopic(link, 'letters', { partitions: 2 })
+    bench.advance(2000)
+    expect(readAll(link, 'letters')).toEqual([])
+    expect(write('c')).toBe(errors.NONE)
+    expect(linesWith('can be written again')).toEqual([])
+  })
+})
+
+test('the log says once that the disk is full, where and what to do, and once that it goes on', () => {
+  fill()
+  write('b')
+  write('c', 1)
+  bench.advance(30_000)
+  const told = linesWith('the disk of')
+  expect(told).toHaveLength(1)
+  expect(told[0]).toMatch(/^ERROR.*\/data is full, \d+ bytes are left: free some space, delete/)
+  expect(linesWith('is fenced')).toHaveLength(2)
+  expect(linesWith('checkpoints were not written').length).toBeLessThanOrEqual(1)
+  makeRoom()
+  bench.advance(6000)
+  expect(linesWith('there is room again')).toEqual([
+    'INFO  there is room again: letters-0, letters-1 can be written again',
+  ])
+  const after = bench.lines.length
+  bench.advance(120_000)
+  expect(bench.lines.slice(after)).toEqual([])
+})
+
+test('a disk that is full again at once is looked at less and less often', () => {
+  const looks = (): number =>
+    bench.files.operations.filter(({ kind, path }) => kind === 'unlink' && path.includes('probe'))
+      .length
+  for (let round = 0; round < 8; round++) {
+    fill()
+    write('b')
+    makeRoom()
+    bench.advance(1)
+    while (write('c') !== errors.NONE) bench.advance(100)
+  }
+  const before = looks()
+  fill()
+  write('b')
+  bench.advance(120_000)
+  expect(looks() - before).toBeLessThanOrEqual(4)
+})
+
+describe('committed offsets', () => {
+  beforeEach(() => {
+    link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
+    expect(commit(1)).toBe(errors.NONE)
+  })
+
+  test('are refused on a full disk, and the coordinator goes on from its log', () => {
+    fill()
+    expect([commit(2), commit(3)]).toEqual([errors.NOT_COORDINATOR, errors.NOT_COORDINATOR])
+    makeRoom()
+    bench.advance(1000)
+    expect(committed()).toBe(1)
+    expect(commit(4)).toBe(errors.NONE)
+    expect(committed()).toBe(4)
+  })
+})
+
+describe('metadata', () => {
+  test('cannot be changed on a full disk: every change is refused, reads go on', () => {
+    fillAll()
+    expect([create('x'), create('y')]).toEqual([56, 56])
+    const more = { topics: [{ name: 'letters', count: 5, assignments: null }], timeoutMs: 1000 }
+    const grown = link.ask(CreatePartitions, 3, { ...more, validateOnly: false })
+    expect(grown.results[0]).toMatchObject({ name: 'letters', errorCode: 56 })
+    const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }]
+    const resources = [{ resourceType: 2, resourceName: 'letters', configs }]
+    const altered = link.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+    expect(altered.responses[0]).toMatchObject({ resourceName: 'letters', errorCode: 56 })
+    const gone = link.ask(DeleteTopics, 6, {
+      topics: [{ name: 'letters', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }],
+      timeoutMs: 1000,
+    })
+    expect(gone.responses[0]).toMatchObject({ name: 'letters', errorCode: 56 })
+    expect(gone.responses[0]!.errorMessage).toContain('free some space')
+    expect(topicNames()).toEqual(['letters'])
+    expect(read(link, 'letters')).toEqual(['a'])
+    expect(bench.failures).toEqual([])
+  })
+
+  test('can be deleted on a full disk, out of a reserve that is put by again', () => {
+    createTopic(link, 'ballast')
+    append(link, 'ballast', ['x'.repeat(1_000_000)])
+    append(link, 'ballast', ['x'.repeat(1_000_000)])
+    fill()
+    expect([write('b'), create('x')]).toEqual([56, 56])
+    const gone = link.ask(DeleteTopics, 5, { topicNames: ['ballast'], timeoutMs: 1000 })
+    expect(gone.responses[0]!.errorCode).toBe(errors.NONE)
+    bench.advance(1000)
+    expect([write('c'), create('x')]).toEqual([errors.NONE, errors.NONE])
+    expect(bench.memory.stat(`${DATA}/.samsa-reserve`)?.size).toBe(65_536)
+    expect(bench.failures).toEqual([])
+  })
+
+  test('can be changed again when there is room, without a start and after one', async () => {
+    fillAll()
+    create('lost')
+    makeRoom()
+    bench.advance(1000)
+    expect(topicNames()).toEqual(['letters'])
+    expect([create('found'), create('lost')]).toEqual([errors.NONE, errors.NONE])
+    expect(topicNames()).toEqual(['found', 'letters', 'lost'])
+    append(link, 'found', ['b'])
+    await bench.stop()
+    await bench.start()
+    link = bench.link()
+    expect(topicNames()).toEqual(['found', 'letters', 'lost'])
+    expect(read(link, 'found')).toEqual(['b'])
+  })
+
+  test('keeps what was written before the disk was full, though its answer was an error', () => {
+    const other = bench.link()
+    const first = other.send(CreateTopics, 7, { topics: [newTopic('x', 1)], timeoutMs: 1000 })
+    bench.clock.runTurn()
+    fill()
+    bench.settle()
+    makeRoom()
+    bench.advance(1000)
+    const isThere = topicNames().includes('x')
+    if (first.reply?.topics[0]!.errorCode === errors.NONE) expect(isThere).toBe(true)
+    expect(create('x')).toBe(isThere ? errors.TOPIC_ALREADY_EXISTS : errors.NONE)
+    append(link, 'x', ['b'])
+  })
+
+  test('is as the log says wherever in a change the disk fills', async () => {
+    let wasReached = true
+    for (let after = 0; wasReached; after++) {
+      bench = await BrokerBench.start()
+      link = bench.link()
+      createTopic(link, 'letters')
+      const from = bench.files.operations.length + after
+      bench.files.decide(({ index, kind }) =>
+        index >= from && (kind === 'write' || kind === 'mkdir')
+          ? { kind: 'fail', code: 'ENOSPC' }
+          : undefined,
+      )
+      const made = [create('x'), create('y')]
+      wasReached = bench.files.operations.length > from
+      bench.files.decide(() => undefined)
+      bench.advance(2000)
+      const names = topicNames()
+      for (const [i, name] of ['x', 'y'].entries()) {
+        if (made[i] === errors.NONE) expect(names).toContain(name)
+        const wanted = names.includes(name) ? errors.TOPIC_ALREADY_EXISTS : errors.NONE
+        expect([after, create(name)]).toEqual([after, wanted])
+        append(link, name, [name])
+      }
+      expect(bench.failures).toEqual([])
+      bench.crash()
+      await bench.start()
+      link = bench.link()
+      expect(topicNames()).toEqual(['letters', 'x', 'y'])
+      expect([read(link, 'x'), read(link, 'y')]).toEqual([['x'], ['y']])
+    }
+  })
+})
+
+test('a snapshot of the metadata that finds no room is written later', async () => {
+  bench = await BrokerBench.start({ set: ['metadata.log.max.record.bytes.between.snapshots=2000'] })
+  link = bench.link()
+  const snapshots = (): string[] =>
+    bench.memory.readdir(`${DATA}/__cluster_metadata-0`).filter((name) => /checkpoint/.test(name))
+  const before = snapshots()
+  bench.files.decide(({ kind, path }) =>
+    kind === 'write' && path.endsWith('.part') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+  )
+  for (let i = 0; i < 12; i++) createTopic(link, `t${i}`)
+  expect(snapshots()).toEqual(before)
+  expect(linesWith('snapshot not written')).toHaveLength(1)
+  bench.files.decide(() => undefined)
+  bench.advance(15_000)
+  createTopic(link, 'more')
+  expect(snapshots().length).toBeGreaterThan(before.length)
+  expect(bench.failures).toEqual([])
+})
+
+describe('a stop and a start', () => {
+  test('on a full disk a stop ends, unclean, and nothing is lost', async () => {
+    fill()
+    write('b')
+    create('x')
+    await bench.stop()
+    expect(bench.files.openPaths()).toEqual([])
+    makeRoom()
+    await bench.start()
+    link = bench.link()
+    expect([readAll(link, 'letters'), topicNames()]).toEqual([['a'], ['letters']])
+  })
+
+  test('a start on a full disk goes on with what was put by, and serves what is there', async () => {
+    fill()
+    write('b')
+    bench.crash()
+    fill()
+    await bench.start()
+    link = bench.link()
+    expect(readAll(link, 'letters')).toEqual(['a'])
+    expect(write('c'.repeat(70_000))).toBe(errors.KAFKA_STORAGE_ERROR)
+    makeRoom()
+    bench.advance(1000)
+    expect(write('d')).toBe(errors.NONE)
+    expect(readAll(link, 'letters')).toEqual(['a', 'd'])
+  })
+
+  test('a start that finds no room says so in a sentence, at every operation', async () => {
+    let wasReached = true
+    for (let after = 0; wasReached; after++) {
+      bench = await BrokerBench.start()
+      link = bench.link()
+      createTopic(link, 'letters')
+      append(link, 'letters', ['a'])
+      bench.crash()
+      const from = bench.files.operations.length + after
+      bench.files.decide(({ index, kind }) =>
+        index >= from && kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+      )
+      const [outcome] = await Promise.allSettled([bench.start()])
+      wasReached = bench.files.operations.length > from
+      if (outcome.status === 'rejected') {
+        expect(outcome.reason).toHaveProperty('sentence')
+        expect(String(outcome.reason)).toMatch(/\/data.* (is )?full/)
+      } else await bench.stop()
+      expect(bench.files.openPaths()).toEqual([])
+      bench.files.decide(() => undefined)
+      await bench.start()
+      expect(readAll(bench.link(), 'letters')).toEqual(['a'])
+    }
+  })
+})
+
+/** What a producer knows of one partition. */
+interface Ledger {
+  readonly acknowledged: string[]
+  /** The batch that is on its way; it is sent again until it is acknowledged. */
+  open: { readonly value: string; readonly sequence: number } | undefined
+  sent: number
+}
+
+test.each(seedsOf(1, 6))(
+  'seed %i: with room that comes and goes every acknowledged record is there exactly once',
+  async (seed) => {
+    const random = seededRandom(seed)
+    bench = await BrokerBench.start({ seed })
+    link = bench.link()
+    const configs = { 'internal.segment.bytes': '900' }
+    createTopic(link, 'letters')
+    createTopic(link, 'ledger', { partitions: 3, configs })
+    link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
+    const init = { transactionalId: null, transactionTimeoutMs: 1000 }
+    const { producerId } = link.ask(InitProducerId, 4, init)
+    const ledgers = [0, 1, 2].map((): Ledger => ({ acknowledged: [], open: undefined, sent: 0 }))
+    let refused = 0
+    let offset = 0
+    const produce = (partition: number): void => {
+      const ledger = ledgers[partition]!
+      if (ledger.open === undefined) {
+        const padding = 'x'.repeat(below(random, 400))
+        ledger.open = { value: `${partition}:${ledger.sent}${padding}`, sequence: ledger.sent++ }
+      }
+      const { value, sequence } = ledger.open
+      const batch = batchOf([value], { producerId, producerEpoch: 0, baseSequence: sequence })
+      const draft = produceDraft('ledger', batch, { partition, acks: below(random, 2) * 2 - 1 })
+      const reply = produced(link.ask(Produce, 9, draft))
+      if (reply.errorCode === errors.KAFKA_STORAGE_ERROR) refused++
+      else {
+        expect([seed, reply.errorCode, reply.baseOffset]).toEqual([seed, errors.NONE, sequence])
+        ledger.acknowledged.push(value)
+        ledger.open = undefined
+      }
+    }
+    for (let step = 0; step < 300; step++) {
+      const dice = below(random, 12)
+      if (dice < 8) produce(below(random, 3))
+      else if (dice === 8) {
+        const code = commit(offset + 1)
+        if (code === errors.NONE) offset++
+        else expect(code).toBe(errors.NOT_COORDINATOR)
+      } else if (dice === 9) {
+        fill(below(random, 1500))
+      } else if (dice === 10) makeRoom()
+      else bench.advance(below(random, 8000))
+    }
+    makeRoom()
+    bench.advance(60_000)
+    for (const [partition, ledger] of ledgers.entries()) {
+      if (ledger.open !== undefined) produce(partition)
+      expect(readAll(link, 'ledger', partition)).toEqual(ledger.acknowledged)
+    }
+    expect(committed()).toBeGreaterThanOrEqual(offset)
+    expect(refused).toBeGreaterThan(5)
+    expect(bench.failures).toEqual([])
+    bench.crash()
+    await bench.start()
+    link = bench.link()
+    for (const [partition, ledger] of ledgers.entries()) {
+      expect(readAll(link, 'ledger', partition)).toEqual(ledger.acknowledged)
+    }
+  },
+)

@@ -1,0 +1,54 @@
+// Large batches through a whole broker, over real sockets and files: one consumer is up to date and reads
+// from memory, another one starts late and reads from the files.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { below, seededRandom } from '../../../base/random.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { connectClient, consume, produce } from '../../../src/client/index.ts'
+import { startBroker } from '../../../src/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+
+const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-large-'))
+afterAll(() => rmSync(dataDir, { recursive: true, force: true }))
+
+const ROUNDS = 40
+const codecs = new Codecs()
+
+test('what was received in one piece reaches early and late consumers unchanged', async () => {
+  const config = { 'samsa.tail.cache.bytes': '3000000', 'log.segment.bytes': '6000000' }
+  const broker = await startBroker({ port: 0, dataDir, config })
+  const connect = () =>
+    connectClient({
+      network: tcpNetwork(),
+      clock: systemClock(),
+      bootstrap: [{ host: '127.0.0.1', port: broker.listeners[0]!.port }],
+    })
+  const [producer, early, late] = await Promise.all([connect(), connect(), connect()])
+  const random = seededRandom(3)
+  const noise = Buffer.from(random.bytes(1_000_000))
+  const sent: Buffer[] = []
+  const read = async (client: typeof early, isEarly: boolean): Promise<void> => {
+    let next = 0
+    for await (const records of consume(client, 'large', { codecs, follow: isEarly })) {
+      for (const { value } of records) expect(sent[next++]!.equals(value!)).toBe(true)
+      if (next === ROUNDS) return
+    }
+    expect(next).toBe(ROUNDS)
+  }
+  let reading: Promise<void> | undefined
+  for (let round = 0; round < ROUNDS; round++) {
+    const length = below(random, 4) === 0 ? below(random, 5000) : 60_000 + below(random, 700_000)
+    const value = noise.subarray(0, length)
+    sent.push(value)
+    const compression = below(random, 3) === 0 ? 'lz4' : 'none'
+    await produce(producer, 'large', [{ key: null, value }], { compression, codecs })
+    reading ??= read(early, true)
+  }
+  await reading
+  await read(late, false)
+  await Promise.all([producer, early, late].map((client) => client.close()))
+  await broker.stop()
+})

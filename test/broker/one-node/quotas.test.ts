@@ -1,0 +1,208 @@
+// Quotas of a whole broker, on virtual time: what a client is told, and when its next request is
+// served.
+import { beforeEach, expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { batchOf } from '../../support/batches.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { append, createTopic, fetchDraft, newTopic, produceDraft } from '../../support/requests.ts'
+
+let bench
+let admin
+
+beforeEach(async () => {
+  bench = await BrokerBench.start()
+  admin = bench.link({ clientId: 'admin' })
+})
+
+function limit(values, entity: object = { 'client-id': 'shop' }) {
+  const ops = Object.entries(values).map(([key, value]) => ({
+    key,
+    value: value ?? 0,
+    remove: value === null,
+  }))
+  const parts = Object.entries(entity).map(([entityType, entityName]) => ({
+    entityType,
+    entityName,
+  }))
+  const request = { entries: [{ entity: parts, ops }], validateOnly: false }
+  expect(admin.ask(AlterClientQuotas, 1, request).entries[0].errorCode).toBe(errors.NONE)
+}
+
+const versions = { clientSoftwareName: 'shop', clientSoftwareVersion: '1' }
+const kilobytes = (count) => batchOf(['x'.repeat(count * 1000)])
+
+test('who produces too much is answered, and then held up', () => {
+  createTopic(admin, 'orders')
+  limit({ producer_byte_rate: 1000 })
+  const shop = bench.link({ clientId: 'shop' })
+  const within = shop.ask(Produce, 9, produceDraft('orders', kilobytes(9)))
+  expect(within.throttleTimeMs).toBe(0)
+  const beyond = shop.ask(Produce, 9, produceDraft('orders', kilobytes(5)))
+  expect(beyond.responses[0].partitionResponses[0]).toMatchObject({ errorCode: 0, baseOffset: 1 })
+  // 14 KB and their frames at 1 KB a second, of which 10 seconds have passed without any.
+  expect(beyond.throttleTimeMs).toBeGreaterThan(4000)
+  expect(beyond.throttleTimeMs).toBeLessThan(4500)
+
+  const next = shop.send(ApiVersions, 3, versions)
+  bench.advance(beyond.throttleTimeMs - 20)
+  expect(next.reply).toBeUndefined()
+  expect(admin.ask(ApiVersions, 3, versions).errorCode).toBe(errors.NONE)
+  bench.advance(40)
+  expect(next.reply.errorCode).toBe(errors.NONE)
+})
+
+test('produce requests that are sent at once are served one after the other', () => {
+  createTopic(admin, 'orders')
+  limit({ producer_byte_rate: 1000 })
+  const shop = bench.link({ clientId: 'shop' })
+  const sent = [12, 1, 1].map((size) =>
+    shop.send(Produce, 9, produceDraft('orders', kilobytes(size))),
+  )
+  const answered = () => sent.filter(({ reply }) => reply !== undefined).length
+  bench.settle()
+  expect(answered()).toBe(1)
+  bench.advance(sent[0].reply.throttleTimeMs + 10)
+  expect(answered()).toBe(2)
+  // No request is lost, whatever the client does meanwhile.
+  bench.advance(60_000)
+  expect(answered()).toBe(3)
+})
+
+test('who wants no answer is held up too', () => {
+  createTopic(admin, 'orders')
+  limit({ producer_byte_rate: 1000 })
+  const shop = bench.link({ clientId: 'shop' })
+  shop.sendOnly(Produce, 9, produceDraft('orders', kilobytes(15), { acks: 0 }))
+  const next = shop.send(ApiVersions, 3, versions)
+  bench.advance(4900)
+  expect(next.reply).toBeUndefined()
+  bench.advance(300)
+  expect(next.reply.errorCode).toBe(errors.NONE)
+})
+
+test('who reads too much gets nothing, and asks again later', () => {
+  createTopic(admin, 'orders')
+  for (let i = 0; i < 4; i++) append(admin, 'orders', ['x'.repeat(5000)])
+  limit({ consumer_byte_rate: 1000 })
+  const shop = bench.link({ clientId: 'shop' })
+  const ask = (offset, session = {}) =>
+    shop.ask(Fetch, 12, { ...fetchDraft('orders', { offset }), ...session })
+  // Of 20 KB no more than fits into an empty window.
+  const first = ask(0, { sessionEpoch: 0 })
+  expect(first.throttleTimeMs).toBe(0)
+  expect(first.responses[0].partitions[0].records).toHaveLength(10_000)
+  bench.advance(1000)
+
+  const { sessionId } = first
+  const second = ask(1, { sessionId, sessionEpoch: 1 })
+  expect(second).toMatchObject({ errorCode: errors.NONE, sessionId, responses: [] })
+  // 20 KB where 10 seconds had room for 10.
+  expect(second.throttleTimeMs).toBe(10_000)
+  bench.advance(second.throttleTimeMs + 10)
+  const third = ask(1, { sessionId, sessionEpoch: 2 })
+  expect(third.responses[0].partitions[0].records.length).toBeGreaterThan(5000)
+})
+
+test('a quota counts from its next request on, and ends as soon', () => {
+  createTopic(admin, 'orders')
+  const shop = bench.link({ clientId: 'shop' })
+  const produce = () => shop.ask(Produce, 9, produceDraft('orders', kilobytes(20))).throttleTimeMs
+  expect(produce()).toBe(0)
+  limit({ producer_byte_rate: 1000 }, { user: null })
+  const throttleTimeMs = produce()
+  expect(throttleTimeMs).toBeGreaterThan(9000)
+  bench.advance(throttleTimeMs + 10)
+  limit({ producer_byte_rate: null }, { user: null })
+  expect(produce()).toBe(0)
+})
+
+test('topics that are created by their first use count too', () => {
+  limit({ controller_mutation_rate: 1 }, { user: 'ANONYMOUS', 'client-id': 'shop' })
+  const shop = bench.link({ clientId: 'shop' })
+  const exists = (allowAutoTopicCreation) => {
+    const topics = [{ name: 'used', topicId: ZERO_UUID }]
+    return shop.ask(Metadata, 12, { topics, allowAutoTopicCreation }).topics[0].errorCode === 0
+  }
+  shop.ask(CreateTopics, 7, { topics: [newTopic('a', 13)], timeoutMs: 1000 })
+  exists(true)
+  expect(exists(false)).toBe(false)
+  bench.advance(2010)
+  exists(true)
+  expect(exists(false)).toBe(true)
+})
+
+test('topics that are created or deleted too quickly', () => {
+  limit({ controller_mutation_rate: 1 }, { user: 'ANONYMOUS', 'client-id': 'shop' })
+  const shop = bench.link({ clientId: 'shop' })
+  const create = (name, partitions, version = 7) => {
+    const request = { topics: [newTopic(name, partitions)], timeoutMs: 1000 }
+    const { throttleTimeMs, topics } = shop.ask(CreateTopics, version, request)
+    return [topics[0].errorCode, throttleTimeMs]
+  }
+  // 11 may come at once. More are not refused either: the next ones wait for them.
+  expect(create('a', 13)).toEqual([errors.NONE, 0])
+  expect(create('b', 1)).toEqual([errors.THROTTLING_QUOTA_EXCEEDED, 2000])
+  bench.advance(2010)
+  expect(create('b', 1)).toEqual([errors.NONE, 0])
+  const names = { topicNames: ['a'], timeoutMs: 1000 }
+  expect(shop.ask(DeleteTopics, 5, names)).toMatchObject({
+    responses: [{ name: 'a', errorCode: errors.THROTTLING_QUOTA_EXCEEDED }],
+  })
+  bench.advance(2000)
+  const more = {
+    topics: [{ name: 'b', count: 3, assignments: null }],
+    timeoutMs: 1000,
+    validateOnly: false,
+  }
+  expect(shop.ask(CreatePartitions, 3, more).results[0].errorCode).toBe(errors.NONE)
+  expect(shop.ask(CreatePartitions, 3, more)).toMatchObject({ results: [{ errorCode: 37 }] })
+  // Older clients do not know the error, and only wait.
+  const [errorCode, throttleTimeMs] = create('c', 5, 5)
+  expect(errorCode).toBe(errors.NONE)
+  expect(throttleTimeMs).toBeGreaterThan(5000)
+})
+
+test('an address that connects too often is not served', () => {
+  const connect = () => {
+    const link = bench.link({ clientId: 'shop' })
+    const asked = link.send(ApiVersions, 3, versions)
+    bench.settle()
+    return { link, asked }
+  }
+  limit({ connection_creation_rate: 1 }, { ip: null })
+  const made = Array.from({ length: 12 }, connect)
+  expect(made.filter(({ asked }) => asked.reply !== undefined)).toHaveLength(10)
+  bench.advance(1010)
+  expect(made.map(({ link }) => link.state())).toEqual([
+    ...Array.from({ length: 10 }, () => 'open'),
+    'closed',
+    'closed',
+  ])
+  expect(bench.lines.join('\n')).toContain('connection_creation_rate is 1 for')
+  limit({ connection_creation_rate: null }, { ip: null })
+  expect(connect().asked.reply.errorCode).toBe(errors.NONE)
+})
+
+test('new connections of a busy broker are served one after the other', async () => {
+  await bench.stop()
+  bench = await BrokerBench.start({ set: ['max.connection.creation.rate=2'] })
+  const sent = Array.from({ length: 24 }, () =>
+    bench.link({ clientId: 'shop' }).send(ApiVersions, 3, versions),
+  )
+  const served = () => sent.filter(({ reply }) => reply !== undefined).length
+  bench.settle()
+  const atOnce = served()
+  expect(atOnce).toBeGreaterThan(15)
+  expect(atOnce).toBeLessThan(24)
+  bench.advance(3000)
+  expect(served()).toBe(24)
+})

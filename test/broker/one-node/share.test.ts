@@ -1,0 +1,359 @@
+// Share groups through a whole broker: who gets which records, when, and what is left after a crash.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
+import { AclBench } from '../../support/acl-bench.ts'
+import { batchOf, recordsIn } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { changeConfig } from '../../support/configs.ts'
+import { append, createTopic, produced, produceDraft } from '../../support/requests.ts'
+import {
+  enableShareGroups,
+  findShareCoordinator,
+  initializeGroup,
+  ShareMember,
+  sharedIn,
+} from '../../support/share-member.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
+
+const { accept, release, reject, renew } = ACKNOWLEDGE
+const LOCK_MS = 30_000
+const GROUP = 32
+
+async function setUp({
+  set = [],
+  group = {},
+  startOffset = 0,
+}: { set?: string[]; group?: Record<string, string>; startOffset?: number } = {}) {
+  const bench = await BrokerBench.start({
+    set: [
+      'share.coordinator.state.topic.num.partitions=2',
+      'transaction.state.log.num.partitions=2',
+      ...set,
+    ],
+  })
+  const link = bench.link()
+  enableShareGroups(link)
+  const topicId = createTopic(link, 't', { configs: { 'message.timestamp.type': 'LogAppendTime' } })
+  for (const [key, text] of Object.entries(group)) {
+    expect(changeConfig(link, 'g', key, { type: GROUP, text })).toBe(0)
+  }
+  findShareCoordinator(link, 'g', topicId)
+  bench.advance(1000)
+  expect(initializeGroup(link, 'g', topicId, { startOffset })).toEqual(['NONE'])
+  const member = (memberId = 'a', of = bench.link()) => new ShareMember(of, topicId, { memberId })
+  return { bench, link, topicId, member }
+}
+
+test('each record goes to one member, and to another one when it is given back', async () => {
+  const { link, member } = await setUp()
+  append(link, 't', ['one', 'two'])
+  append(link, 't', ['three'])
+  const [a, b] = [member('a'), member('b')]
+  expect(a.fetch({ maxRecords: 2 })).toEqual({ acquired: ['0-1 x1'], values: ['one', 'two'] })
+  expect(b.fetch()).toEqual({ acquired: ['2-2 x1'], values: ['three'] })
+  expect(a.acknowledge(0, 1, [accept, release])).toBe('NONE')
+  expect(b.fetch().acquired).toEqual(['1-1 x2'])
+  expect(a.acknowledge(1, 1)).toBe('INVALID_RECORD_STATE')
+  expect(b.acknowledge(1, 2)).toBe('NONE')
+  expect(a.fetch()).toEqual({ acquired: [], values: [] })
+})
+
+test('a fetch waits for records, given back or new', async () => {
+  const { bench, link, member } = await setUp()
+  const [a, b] = [member('a'), member('b')]
+  const first = a.send({ maxWaitMs: 5000 })
+  bench.settle()
+  expect(first.reply).toBe(undefined)
+  append(link, 't', ['one'])
+  expect(sharedIn(first.reply).acquired).toEqual(['0-0 x1'])
+  const second = b.send({ maxWaitMs: 60_000 })
+  bench.advance(LOCK_MS - 100)
+  expect(second.reply).toBe(undefined)
+  bench.advance(200)
+  expect(sharedIn(second.reply)).toEqual({ acquired: ['0-0 x2'], values: ['one'] })
+  const third = a.send({ maxWaitMs: 500 })
+  bench.advance(600)
+  expect(sharedIn(third.reply)).toEqual({ acquired: [], values: [] })
+})
+
+test('the first fetch of a session names partitions without records, later ones do not', async () => {
+  const { topicId, member } = await setUp()
+  const a = member()
+  const [{ topicId: named, partitions }] = a.ask().responses
+  expect(named).toBe(topicId)
+  expect(partitions).toMatchObject([{ partitionIndex: 0, errorCode: 0, acquiredRecords: [] }])
+  expect(a.ask().responses).toEqual([])
+})
+
+test('acknowledgements travel with the next fetch', async () => {
+  const { link, member } = await setUp()
+  append(link, 't', ['one', 'two', 'three'])
+  const a = member()
+  expect(a.fetch({ maxRecords: 1, shareAcquireMode: 1 }).acquired).toEqual(['0-0 x1'])
+  const said = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [accept] }]
+  const { responses } = a.ask({ said })
+  expect(responses[0].partitions[0]).toMatchObject({
+    acknowledgeErrorCode: 0,
+    acquiredRecords: [{ firstOffset: 1 }],
+  })
+  expect(a.acknowledge(0, 0)).toBe('NONE')
+  expect(a.acknowledge(1, 1, renew)).toBe('NONE')
+})
+
+test('a connection that closes gives back what its member had acquired', async () => {
+  const { bench, link, member } = await setUp()
+  append(link, 't', ['one'])
+  const own = bench.link()
+  expect(member('a', own).fetch().acquired).toEqual(['0-0 x1'])
+  const b = member('b')
+  expect(b.fetch().acquired).toEqual([])
+  const waiting = b.send({ maxWaitMs: 5000 })
+  own.close()
+  expect(sharedIn(waiting.reply).acquired).toEqual(['0-0 x2'])
+})
+
+test('the last request of a session says what became of its records, and gives the rest back', async () => {
+  const { link, member } = await setUp()
+  append(link, 't', ['one', 'two'])
+  const a = member()
+  expect(a.fetch().acquired).toEqual(['0-1 x1'])
+  expect(a.acknowledge(0, 0, accept, { shareSessionEpoch: -1 })).toBe('NONE')
+  expect(a.fetch().error).toBe('SHARE_SESSION_NOT_FOUND')
+  expect(member('b').fetch()).toEqual({ acquired: ['1-1 x2'], values: ['one', 'two'] })
+})
+
+test('sessions count their requests, and there are not too many', async () => {
+  const { bench, member } = await setUp({
+    set: ['group.share.max.share.sessions=1', 'group.share.max.size=1'],
+  })
+  const a = member()
+  expect(a.acknowledge(0, 0)).toBe('INVALID_SHARE_SESSION_EPOCH')
+  expect(a.fetch({ shareSessionEpoch: 1 }).error).toBe('SHARE_SESSION_NOT_FOUND')
+  expect(a.fetch().values).toEqual([])
+  expect(a.fetch({ shareSessionEpoch: 5 }).error).toBe('INVALID_SHARE_SESSION_EPOCH')
+  const second = member('b').send({ maxWaitMs: 500 })
+  bench.advance(400)
+  expect(second.reply).toBe(undefined)
+  bench.advance(200)
+  expect(sharedIn(second.reply).error).toBe('SHARE_SESSION_LIMIT_REACHED')
+})
+
+test('a group of which the coordinator knows nothing is told so', async () => {
+  const { bench, link, topicId } = await setUp()
+  append(link, 't', ['one'])
+  const stranger = new ShareMember(bench.link(), topicId, { groupId: 'other' })
+  const asked = stranger.send({ maxWaitMs: 60_000 })
+  bench.settle()
+  expect(sharedIn(asked.reply).error).toBe('UNKNOWN_SERVER_ERROR')
+})
+
+test('accepted records stay so after a crash, and the others come again', async () => {
+  const { bench, link, topicId, member } = await setUp()
+  append(link, 't', ['one', 'two', 'three'])
+  append(link, 't', ['four'])
+  const a = member()
+  a.fetch()
+  expect(a.acknowledge(0, 1, [accept, release])).toBe('NONE')
+  bench.crash()
+  await bench.start()
+  const b = new ShareMember(bench.link(), topicId, { memberId: 'b' })
+  const waiting = b.send({ maxWaitMs: 60_000, maxRecords: 1 })
+  bench.advance(10_000)
+  // From the file now, and only the batches that hold what was acquired.
+  expect(sharedIn(waiting.reply)).toEqual({ acquired: ['1-1 x2'], values: ['one', 'two', 'three'] })
+  expect(b.fetch()).toEqual({
+    acquired: ['2-3 x1'],
+    values: ['one', 'two', 'three', 'four'],
+  })
+})
+
+test('a new group begins where its settings say', async () => {
+  const start = async (reset) => {
+    const { bench, link, member } = await setUp({
+      group: { 'share.auto.offset.reset': reset },
+      startOffset: -1,
+    })
+    append(link, 't', ['old'])
+    // Connections do not idle for so long.
+    bench.advance(3_600_000)
+    const later = bench.link()
+    append(later, 't', ['newer'])
+    const a = member()
+    const before = a.fetch().values
+    append(later, 't', ['newest'])
+    return [...before, ...a.fetch().values]
+  }
+  expect(await start('latest')).toEqual(['newest'])
+  expect(await start('earliest')).toEqual(['old', 'newer', 'newest'])
+  expect(await start('by_duration:PT30M')).toEqual(['newer', 'newest'])
+})
+
+test('a group that reads committed records gets none of open or aborted transactions', async () => {
+  const { link, member } = await setUp({ group: { 'share.isolation.level': 'read_committed' } })
+  const producer = new TxnProducer(link, 'p')
+  producer.findCoordinator()
+  producer.init()
+  producer.run('t', ['lost'], false)
+  producer.run('t', ['kept'], true)
+  producer.add('t')
+  producer.produce('t', ['open'])
+  const shared = member().fetch()
+  expect(shared.acquired).toEqual(['1-3 x1'])
+  expect(shared.values).toContain('kept')
+})
+
+test('records that are given up go to the dead letter topic, with where they came from', async () => {
+  const { bench, link, member } = await setUp({
+    set: ['errors.deadletterqueue.auto.create.topics.enable=true'],
+    group: {
+      'errors.deadletterqueue.topic.name': 'dlq.t',
+      'errors.deadletterqueue.copy.record.enable': 'true',
+      'share.delivery.count.limit': '2',
+    },
+  })
+  append(link, 't', ['good', 'bad', 'worse'])
+  const a = member()
+  a.fetch()
+  expect(a.acknowledge(0, 2, [accept, reject, release])).toBe('NONE')
+  expect(a.fetch().acquired).toEqual(['2-2 x2'])
+  bench.advance(LOCK_MS + 5000)
+  const letters = [0, 1].flatMap((partition) => lettersIn(link, partition))
+  expect(letters).toEqual([
+    {
+      value: 'bad',
+      '__dlq.errors.topic': 't',
+      '__dlq.errors.partition': '0',
+      '__dlq.errors.offset': '1',
+      '__dlq.errors.group': 'g',
+      '__dlq.errors.delivery.count': '1',
+      '__dlq.errors.message': 'Offset rejected by client.',
+    },
+    expect.objectContaining({
+      value: 'worse',
+      '__dlq.errors.delivery.count': '2',
+      '__dlq.errors.message': 'Offset delivery count exceeded the threshold.',
+    }),
+  ])
+  expect(a.fetch().acquired).toEqual([])
+})
+
+function lettersIn(link, partition) {
+  const partitions = [{ partition, fetchOffset: 0, partitionMaxBytes: 1 << 20 }]
+  const reply = link.ask(Fetch, 12, {
+    maxWaitMs: 0,
+    minBytes: 0,
+    topics: [{ topic: 'dlq.t', partitions }],
+  })
+  return recordsIn(reply.responses[0].partitions[0].records).map(({ value, headers }) => ({
+    value: String(value),
+    ...Object.fromEntries(headers.map((one) => [one.key, String(one.value)])),
+  }))
+}
+
+test('a client that has used up its quota gets its records later, and that costs no delivery', async () => {
+  const { bench, link, topicId } = await setUp()
+  const entity = [{ entityType: 'client-id', entityName: 'shop' }]
+  const ops = [{ key: 'consumer_byte_rate', value: 1000, remove: false }]
+  link.ask(AlterClientQuotas, 1, { entries: [{ entity, ops }], validateOnly: false })
+  for (let i = 0; i < 3; i++) append(link, 't', ['x'.repeat(4000)])
+  const shop = new ShareMember(bench.link({ clientId: 'shop' }), topicId)
+  expect(shop.fetch({ maxRecords: 1 }).acquired).toEqual(['0-0 x1'])
+  expect(shop.fetch({ maxRecords: 1 }).acquired).toEqual(['1-1 x1'])
+  const throttled = shop.ask({ maxRecords: 1 })
+  expect([throttled.throttleTimeMs > 0, throttled.responses]).toEqual([true, []])
+  bench.advance(15_000)
+  expect(shop.fetch({ maxRecords: 1 }).acquired).toEqual(['2-2 x1'])
+})
+
+test('members need READ on the group and on the topic', async () => {
+  const bench = await AclBench.start(['share.coordinator.state.topic.num.partitions=2'])
+  const admin = bench.broker.link()
+  enableShareGroups(admin)
+  const topicId = createTopic(admin, 't')
+  findShareCoordinator(admin, 'g', topicId)
+  bench.broker.advance(1000)
+  initializeGroup(admin, 'g', topicId)
+  append(admin, 't', ['one'])
+  const alice = new ShareMember(bench.as('alice'), topicId)
+  expect(alice.fetch().error).toBe('GROUP_AUTHORIZATION_FAILED')
+  expect(alice.acknowledge(0, 0)).toBe('GROUP_AUTHORIZATION_FAILED')
+  bench.allow('alice', ['READ', 'GROUP', 'g'])
+  expect(alice.fetch().error).toBe('TOPIC_AUTHORIZATION_FAILED')
+  expect(alice.acknowledge(0, 0)).toBe('TOPIC_AUTHORIZATION_FAILED')
+  bench.allow('alice', ['READ', 'TOPIC', 't'])
+  const shared = alice.send({ maxWaitMs: 100 })
+  bench.broker.advance(200)
+  expect(sharedIn(shared.reply).acquired).toEqual(['0-0 x1'])
+  await bench.stop()
+})
+
+test('a topic that is cleared begins anew for the group', async () => {
+  const { bench, link, member } = await setUp()
+  append(link, 't', ['one', 'two'])
+  const a = member()
+  a.fetch()
+  expect(a.acknowledge(0, 0)).toBe('NONE')
+  const waiting = a.send({ maxWaitMs: 5000 })
+  await bench.settled(bench.broker().logs.clear('t'))
+  append(link, 't', ['three'])
+  expect(sharedIn(waiting.reply)).toEqual({ acquired: ['0-0 x1'], values: ['three'] })
+  // Also for a leader that reads what the group has written.
+  expect(a.acknowledge(0, 0, release, { shareSessionEpoch: -1 })).toBe('NONE')
+  append(link, 't', ['four'])
+  const { acquired, values } = member('b').fetch()
+  expect({ acquired, values }).toEqual({
+    acquired: ['0-0 x2', '1-1 x1'],
+    values: ['three', 'four'],
+  })
+})
+
+test('a group that nobody prepared gets its state from its first member', async () => {
+  const bench = await BrokerBench.start({ set: ['share.coordinator.state.topic.num.partitions=2'] })
+  const link = bench.link()
+  enableShareGroups(link)
+  const topicId = createTopic(link, 't')
+  const reset = { type: GROUP, text: 'earliest' }
+  expect(changeConfig(link, 'g', 'share.auto.offset.reset', reset)).toBe(0)
+  append(link, 't', ['one', 'two'])
+  link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
+  bench.advance(1000)
+  const memberId = 'aaaaaaaaaaaaaaaaaaaaaA'
+  const assigned = []
+  for (let memberEpoch = 0, beats = 0; beats < 5 && assigned.length === 0; beats++) {
+    const subscribedTopicNames = beats === 0 ? ['t'] : null
+    const beat = { groupId: 'g', memberId, memberEpoch, subscribedTopicNames }
+    const reply = link.ask(ShareGroupHeartbeat, 1, beat)
+    memberEpoch = reply.memberEpoch
+    assigned.push(...(reply.assignment?.topicPartitions ?? []))
+    bench.advance(3000)
+  }
+  expect(assigned).toEqual([{ topicId, partitions: [0] }])
+  const a = new ShareMember(bench.link(), topicId, { memberId })
+  expect(a.fetch()).toEqual({ acquired: ['0-1 x1'], values: ['one', 'two'] })
+  expect(a.acknowledge(0, 1)).toBe('NONE')
+})
+
+test('members keep their records while the disk is full', async () => {
+  const { bench, link, member } = await setUp()
+  append(link, 't', ['one', 'two'])
+  const [a, b] = [member('a'), member('b')]
+  expect(a.fetch()).toEqual({ acquired: ['0-1 x1'], values: ['one', 'two'] })
+  const plenty = 2 ** 40
+  bench.files.limit(DATA, plenty)
+  bench.files.limit(DATA, plenty - bench.files.space(DATA).usableBytes)
+  const draft = produceDraft('t', batchOf(['three']), { acks: -1 })
+  expect(errorName(produced(link.ask(Produce, 9, draft)).errorCode)).toBe('KAFKA_STORAGE_ERROR')
+  expect(b.fetch()).toEqual({ error: 'KAFKA_STORAGE_ERROR' })
+  bench.files.limit(DATA, Infinity)
+  bench.advance(10_000)
+  append(link, 't', ['three'])
+  expect(b.fetch()).toEqual({ acquired: ['2-2 x1'], values: ['three'] })
+  expect(a.acknowledge(0, 1)).toBe('NONE')
+  await bench.stop()
+})

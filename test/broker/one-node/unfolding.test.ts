@@ -1,0 +1,105 @@
+// Compressed batches that unfold to much: looked at in slices, while others are served.
+import { beforeEach, expect, test, vi } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { batchesIn, batchOf } from '../../support/batches.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { createTopic, fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
+
+const MB = 1024 * 1024
+const COMPRESSING = [1, 2, 3, 4]
+const CAP = 24 * MB
+
+let bench: BrokerBench
+let link: RawLink
+
+beforeEach(async () => {
+  const set = [`samsa.decompressed.max.bytes=${CAP}`, 'message.max.bytes=4000000']
+  bench = await BrokerBench.start({ set })
+  link = bench.link()
+  createTopic(link, 'large')
+  createTopic(link, 'small')
+  // Each look at the clock takes half a millisecond, so that slices come to their end.
+  const { clock } = bench
+  const monotonic = clock.monotonic.bind(clock)
+  let looked = 0
+  vi.spyOn(clock, 'monotonic').mockImplementation(() => monotonic() + (looked += 0.5))
+})
+
+/** So many records of 1 MB. */
+function large(count: number, fields: Parameters<typeof batchOf>[1]) {
+  return batchOf(Array(count).fill('text '.repeat(MB / 5)), fields)
+}
+
+function send(records: Uint8Array, topic = 'large') {
+  return produced(link.ask(Produce, 9, produceDraft(topic, records, { acks: -1 })))
+}
+
+test.each(COMPRESSING)('others are served while one is checked (codec %i)', (codec) => {
+  const records = large(20, { codec })
+  const other = bench.link()
+  const sent = link.send(Produce, 9, produceDraft('large', records, { acks: -1 }))
+  const behind = link.send(Produce, 9, produceDraft('large', batchOf(['b']), { acks: -1 }))
+  let served = 0
+  while (sent.reply === undefined) {
+    const small = other.send(Produce, 9, produceDraft('small', batchOf(['a']), { acks: -1 }))
+    for (let turns = 0; small.reply === undefined; turns++) {
+      expect(turns).toBeLessThan(4)
+      bench.clock.runTurn()
+    }
+    served++
+  }
+  // Eight looks at the clock end a slice, and a step is at most 128 KB.
+  expect(served).toBeGreaterThan(5)
+  expect(produced(sent.reply)).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
+  while (behind.reply === undefined) bench.clock.runTurn()
+  expect(produced(behind.reply).baseOffset).toBe(20)
+  const [batch] = batchesIn(fetched(link.ask(Fetch, 12, fetchDraft('large'))).records)
+  expect(batch!.recordCount).toBe(20)
+  expect(
+    Buffer.compare(batch!.buffer.subarray(batch!.start + 61, batch!.end), records.subarray(61)),
+  ).toBe(0)
+})
+
+test.each(COMPRESSING)('one that unfolds to more than the cap is refused (codec %i)', (codec) => {
+  expect(send(large(25, { codec })).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
+  expect(send(large(2, { codec }))).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
+})
+
+test('its records are held to the rules of the topic', () => {
+  createTopic(link, 'compacted', { configs: { 'cleanup.policy': 'compact' } })
+  createTopic(link, 'plain', { configs: { 'compression.type': 'uncompressed' } })
+  createTopic(link, 'packed', { configs: { 'compression.type': 'gzip' } })
+  const records = large(12, { codec: 3 })
+  const keyless = send(records, 'compacted')
+  expect(keyless.errorCode).toBe(errors.INVALID_RECORD)
+  expect(keyless.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual(
+    Array.from({ length: 12 }, (_, i) => i),
+  )
+  expect(send(records, 'plain').errorCode).toBe(errors.MESSAGE_TOO_LARGE)
+  expect(send(records, 'packed')).toMatchObject({ errorCode: errors.NONE, baseOffset: 0 })
+  const damaged = Buffer.from(records)
+  damaged[records.length - 1]! ^= 1
+  expect(send(damaged).errorCode).toBe(errors.CORRUPT_MESSAGE)
+})
+
+test('one in a transaction is admitted when it was looked at', () => {
+  const producer = new TxnProducer(link, 'payments')
+  producer.findCoordinator()
+  producer.init(60_000)
+  producer.add('large')
+  const { producerId, epoch: producerEpoch } = producer
+  const records = large(12, {
+    codec: 1,
+    producerId,
+    producerEpoch,
+    baseSequence: 0,
+    transactional: true,
+  })
+  const draft = { ...produceDraft('large', records, { acks: -1 }), transactionalId: 'payments' }
+  expect(produced(link.ask(Produce, 9, draft))).toMatchObject({ errorCode: errors.NONE })
+  expect(producer.end(true)).toBe('NONE')
+})

@@ -1,0 +1,59 @@
+// The clock of a machine jumps: forward when it wakes from sleep, back when it is corrected. What waits
+// or counts as alive goes by monotonic time, and is not touched.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { verifyLog } from '../../../storage/inspect/verify.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { createTopic, produced, produceDraft, read } from '../../support/requests.ts'
+
+const HOUR_MS = 3_600_000
+
+/** Moves wall time alone. */
+function jump({ clock }: BrokerBench, ms: number): void {
+  const now = clock.now.bind(clock)
+  clock.now = () => now() + ms
+}
+
+test.each([2 * HOUR_MS, -2 * HOUR_MS, 40 * 24 * HOUR_MS])(
+  'members stay and records are taken when the clock jumps by %i ms',
+  async (ms) => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'given', { configs: { 'retention.ms': '-1' } })
+    const configs = { 'message.timestamp.type': 'LogAppendTime', 'retention.ms': '-1' }
+    createTopic(link, 'appended', { configs })
+    link.ask(FindCoordinator, 4, { coordinatorKeys: ['g'] })
+    const join = {
+      groupId: 'g',
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 10_000,
+      protocolType: 'consumer',
+      protocols: [{ name: 'range', metadata: Buffer.alloc(0) }],
+    }
+    const { memberId, generationId } = link.ask(JoinGroup, 3, { ...join, memberId: '' })
+    const alive = { groupId: 'g', memberId, generationId }
+    const append = (topic: string, value: string): void => {
+      const record = { timestamp: bench.clock.now(), key: null, value: Buffer.from(value) }
+      const records = buildBatch([record], {})
+      const reply = link.ask(Produce, 9, produceDraft(topic, records, { acks: -1 }))
+      expect([value, produced(reply).errorCode]).toEqual([value, errors.NONE])
+    }
+    for (const topic of ['given', 'appended']) append(topic, 'before')
+    jump(bench, ms)
+    bench.advance(5000)
+    const { errorCode } = link.ask(Heartbeat, 3, alive)
+    expect([errors.NONE, errors.REBALANCE_IN_PROGRESS]).toContain(errorCode)
+    for (const topic of ['given', 'appended']) {
+      append(topic, 'after')
+      expect(read(link, topic, { offset: 1 })).toEqual(['after'])
+    }
+    await bench.stop()
+    const found = verifyLog(bench.memory, DATA, { isClean: true })
+    expect(found.filter(({ severity }) => severity !== 'note')).toEqual([])
+  },
+)

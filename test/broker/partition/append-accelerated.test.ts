@@ -1,0 +1,112 @@
+// An append with the accelerator and one without it: the same answer and the same bytes in the log, for
+// whole batches of every shape and for damaged ones.
+import { expect, test, vi } from 'vitest'
+import { accelerator } from '../../../base/accelerator.ts'
+import { below, seededRandom } from '../../../base/random.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BatchView, CRC_AT, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { appendBatch } from '../../../src/broker/partition/append.ts'
+import { goldenBatches } from '../../protocol/records/golden.ts'
+import { seedsOf } from '../../support/seeds.ts'
+import { SETTINGS } from './partition-kit.ts'
+
+const NOW = 1_700_000_000_000
+const ROUNDS = 800
+const codecs = new Codecs()
+
+/** Answers the append of a copy of `bytes`, and what went to the log. */
+function appended(bytes, settings) {
+  const taken = []
+  const log = {
+    logStartOffset: 3,
+    logEndOffset: 7,
+    producers: { validate: () => ({ kind: 'new' }) },
+    append: (buffer, start, end) => taken.push(buffer.toString('latin1', start, end)),
+  }
+  const target = { log, leaderEpoch: 5, settings, codecs, now: () => NOW } as never
+  const result = appendBatch(target, { bytes: Buffer.from(bytes), version: 13, origin: 'client' })
+  return { result, taken }
+}
+
+const foreign = goldenBatches()
+  .filter(({ batches }) => batches[0].magic === 2 && [0, 3].includes(batches[0].codec))
+  .map(({ bytes }) => bytes)
+
+/** Bytes of which some compress well, some not at all, and some repeat with a short period. */
+const material = Buffer.concat([
+  seededRandom(9).bytes(8000),
+  ...Array.from({ length: 20 }, (_, i) => Buffer.alloc(400, 'abcdefghijklmnopqrstuv'.slice(i))),
+])
+
+function valueOf(random, size) {
+  const start = below(random, material.length - size)
+  return material.subarray(start, start + size)
+}
+
+function batchOf(random) {
+  if (below(random, 6) === 0) return Buffer.from(foreign[below(random, foreign.length)])
+  const count = 1 + below(random, below(random, 50) === 0 ? 400 : 12)
+  const size = below(random, 20) === 0 ? 3000 : 200
+  const records = Array.from({ length: count }, (_, i) => ({
+    offset: below(random, 200) === 0 ? i + 1 : i,
+    timestamp: below(random, 100) === 0 ? -1 : NOW + below(random, 2000) - 1000,
+    key: below(random, 10) === 0 ? null : valueOf(random, below(random, 20)),
+    value: below(random, 20) === 0 ? null : valueOf(random, below(random, size)),
+    headers: below(random, 5) === 0 ? [{ key: 'h', value: valueOf(random, below(random, 9)) }] : [],
+  }))
+  return buildBatch(records, { codec: below(random, 2) * 3 }, codecs)
+}
+
+/** Some bytes from `from` on become others; the checksum mostly agrees with them. */
+function damage(bytes, random, from) {
+  for (let left = below(random, 3); left >= 0; left--) {
+    bytes[from + below(random, bytes.length - from)] = below(random, 256)
+  }
+  const view = new BatchView(bytes)
+  if (below(random, 8) > 0 && view.end === bytes.length) {
+    bytes.writeUInt32BE(view.computeCrc(), CRC_AT)
+  }
+}
+
+function settingsOf(random) {
+  const one = (values) => values[below(random, values.length)]
+  return {
+    ...SETTINGS,
+    validateRecords: true,
+    compacted: below(random, 4) === 0,
+    logAppendTime: below(random, 5) === 0,
+    timestampBeforeMaxMs: one([Infinity, 2000, 500]),
+    timestampAfterMaxMs: one([3_600_000, 500]),
+    targetCodec: one([-1, -1, -1, 0, 3]),
+    decompressedMaxBytes: one([1 << 20, 1 << 20, 700]),
+    decompressedRecordMaxBytes: one([1 << 20, 150]),
+  }
+}
+
+test.skipIf(!accelerator().isNative).each(seedsOf(1, 4))(
+  'no answer and no byte depends on the accelerator, seed %i',
+  (seed) => {
+    const check = vi.spyOn(accelerator(), 'checkBatch')
+    const random = seededRandom(seed)
+    let fine = 0
+    let taken = 0
+    for (let round = 0; round < ROUNDS; round++) {
+      const bytes = batchOf(random)
+      const kind = below(random, 4)
+      if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
+      if (kind === 2) damage(bytes, random, CRC_AT)
+      const settings = settingsOf(random)
+      check.mockReset()
+      const fast = appended(bytes, settings)
+      if (check.mock.results[0]?.value === true) fine++
+      check.mockReturnValue(false)
+      const slow = appended(bytes, settings)
+      expect(fast, `round ${round}`).toEqual(slow)
+      if (slow.result.errorCode === errors.NONE) taken++
+    }
+    expect(ROUNDS - taken).toBeGreaterThan(taken / 4)
+    expect(fine).toBeGreaterThan(taken / 2)
+  },
+)

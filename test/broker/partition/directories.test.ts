@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { randomUuid } from '../../../base/uuid.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { PartitionDirectories } from '../../../src/broker/partition/directories.ts'
+import { writeMetaProperties, writePartitionMetadata } from '../../../storage/directory/identity.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+
+test('of two topics that one directory would hold, the one whose records it has keeps it', () => {
+  const clock = new VirtualClock()
+  const random = seededRandom(1)
+  const fs = new MemoryFileSystem({
+    defer: (run) => clock.endOfTurn(run),
+    now: () => clock.now(),
+    ignoresCase: true,
+  })
+  const [orders, other] = [randomUuid(random), randomUuid(random)]
+  fs.mkdir('/data/orders-0')
+  writeMetaProperties(fs, '/data', { clusterId: 'c', nodeId: 1, directoryId: undefined })
+  writePartitionMetadata(fs, '/data/orders-0', orders)
+  const directories = new PartitionDirectories({
+    fs,
+    clock,
+    random,
+    directory: '/data',
+    note: (_, line) => expect.fail(line),
+  })
+  expect(() => directories.claim('Orders', 0, other)).toThrow(
+    'orders-0 is the same directory: this file system ignores case',
+  )
+  expect(directories.claim('orders', 0, orders)).toBe('found')
+  directories.release('Orders', 0)
+  directories.removeReleased()
+  clock.settle()
+  expect(fs.readdir('/data')).toEqual(['meta.properties', 'orders-0'])
+})

@@ -1,0 +1,62 @@
+// Which replicas a broker tells the controller about, because the metadata has them elsewhere.
+import { expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import type { RequestTo } from '../../../src/broker/controller/controller.ts'
+import type { PartitionImage } from '../../../src/broker/controller/image.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { DirectoryReports } from '../../../src/broker/partition/directory-reports.ts'
+import { topicOf } from './partition-kit.ts'
+
+const TOPIC = 'AAAAAAAAAAAAAAAAAAAAAg'
+const OWN = 'the0own0directory0000A'
+const FORMER = 'the0former0disk000000A'
+
+/** Broker 1, whose one topic has its partitions in `directories`. */
+function reports(directories: readonly string[], level = 21) {
+  const { partitions, ...topic } = topicOf(TOPIC, directories.length)
+  const placed = partitions.map((one, i): PartitionImage => ({
+    ...one,
+    directories: [directories[i]!],
+  }))
+  const image = {
+    ...new ImagePublisher('cluster').image(),
+    features: new Map([['metadata.version', level]]),
+    topicsById: new Map([[TOPIC, { ...topic, partitions: placed }]]),
+  }
+  const sent: RequestTo<'assignReplicasToDirs'>[] = []
+  const answers: (() => void)[] = []
+  const made = new DirectoryReports({
+    nodeId: 1,
+    directoryId: OWN,
+    brokerEpoch: () => 7,
+    image: () => image,
+    assignReplicas(request, answer) {
+      sent.push(request)
+      answers.push(() => answer({ refused: 41 }))
+    },
+  })
+  for (const partition of placed) made.check(partition)
+  made.send()
+  const indexes = () =>
+    sent.map(({ directories: [named] }) =>
+      named!.topics[0]!.partitions.map((one) => one.partitionIndex),
+    )
+  return { sent, indexes, answer: () => answers.shift()!() }
+}
+
+test('replicas on a former disk, and those of which the directory is not known', () => {
+  const { sent, indexes } = reports([FORMER, OWN, ZERO_UUID])
+  expect(sent).toMatchObject([{ brokerId: 1, brokerEpoch: 7, directories: [{ id: OWN }] }])
+  expect(indexes()).toEqual([[0, 2]])
+})
+
+test('nothing where the metadata level has no directories', () => {
+  expect(reports([FORMER], 16).sent).toEqual([])
+})
+
+test('thousands in one request after the other', () => {
+  const { indexes, answer } = reports(Array.from({ length: 3000 }, () => FORMER))
+  expect(indexes().map(({ length }) => length)).toEqual([2250])
+  answer()
+  expect(indexes().map(({ length }) => length)).toEqual([2250, 750])
+})

@@ -1,0 +1,357 @@
+// The cleaner of a whole broker: when it runs, what it obeys, and what it does on demand.
+import { beforeEach, describe, expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { recordsIn } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { GROUP_METADATA_TOPIC } from '../../../src/broker/handlers/internal-topics.ts'
+import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { changeConfig, SET } from '../../support/configs.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import {
+  createTopic,
+  deleteTopic,
+  fetchDraft,
+  fetched,
+  offsetAt,
+  produceDraft,
+  produced,
+} from '../../support/requests.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+
+const COMPACT = { 'cleanup.policy': 'compact' }
+const CHECKPOINT = `${DATA}/cleaner-offset-checkpoint`
+
+let bench: BrokerBench
+let link: RawLink
+
+async function start(set: readonly string[] = []): Promise<void> {
+  bench = await BrokerBench.start({ set })
+  link = bench.link()
+}
+
+/** Appends `key=value` each in a batch of its own; without `=value` a tombstone. */
+function put(topic: string, pairs: readonly string[], partition = 0): void {
+  for (const pair of pairs) {
+    const [key, value] = pair.split('=')
+    const record = {
+      timestamp: bench.clock.now(),
+      key: Buffer.from(key!),
+      value: value === undefined ? null : Buffer.from(value),
+    }
+    const draft = produceDraft(topic, buildBatch([record]), { acks: -1, partition })
+    expect(produced(link.ask(Produce, 9, draft)).errorCode).toBe(errors.NONE)
+  }
+}
+
+/** Everything so far is in closed segments. */
+async function roll(topic: string): Promise<void> {
+  await bench.settled(bench.broker().logs.roll(topic))
+}
+
+function pairs(topic: string, partition = 0): string[] {
+  const found: string[] = []
+  for (let offset = offsetAt(link, topic, -2, partition).offset; ;) {
+    const reply = fetched(link.ask(Fetch, 12, fetchDraft(topic, { offset, partition })))
+    expect(reply.errorCode).toBe(errors.NONE)
+    const records = recordsIn(reply.records)
+    for (const { key, value } of records) {
+      found.push(value === null ? String(key) : `${String(key)}=${String(value)}`)
+    }
+    if (records.length === 0) return found
+    offset = records.at(-1)!.offset + 1
+  }
+}
+
+function checkpoint(): string {
+  const stat = bench.memory.stat(CHECKPOINT)
+  if (stat === undefined) return ''
+  const handle = bench.memory.open(CHECKPOINT, 'read')
+  const bytes = Buffer.alloc(stat.size)
+  handle.read(bytes, 0, bytes.length, 0)
+  handle.close()
+  return bytes.toString()
+}
+
+test('records of a compacted topic that have had their time go when the cleaner looks', async () => {
+  await start()
+  const configs = { 'cleanup.policy': 'compact,delete', 'retention.ms': '1000' }
+  createTopic(link, 'short', { configs })
+  bench.advance(60_000)
+  put('short', ['a=1'])
+  bench.advance(16_100)
+  expect(pairs('short')).toEqual([])
+  expect(offsetAt(link, 'short', -2).offset).toBe(1)
+})
+
+describe('by itself', () => {
+  beforeEach(() => start(['log.cleaner.backoff.ms=1000']))
+
+  test('it cleans a log whose dirty part is large enough, and says so', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'b=1', 'a=2'])
+    await roll('keys')
+    put('keys', ['c=1'])
+    bench.advance(1100)
+    expect(pairs('keys')).toEqual(['b=1', 'a=2', 'c=1'])
+    expect(bench.lines.filter((line) => line.includes('compacted'))).toEqual([
+      expect.stringMatching(
+        /^INFO +keys-0 is compacted up to offset 3 \(from 0\): 1 of 3 records went; \d+ bytes read, \d+ written$/,
+      ),
+    ])
+    bench.advance(5000)
+    expect(checkpoint()).toBe('0\n1\nkeys 0 3\n')
+  })
+
+  test('it leaves a log alone whose dirty part is small, until the setting changes', async () => {
+    const configs = { ...COMPACT, 'min.cleanable.dirty.ratio': '0.9' }
+    createTopic(link, 'keys', { configs })
+    put('keys', ['a=1', 'b=1', 'c=1'])
+    await roll('keys')
+    bench.advance(1100)
+    put('keys', ['a=2'])
+    await roll('keys')
+    bench.advance(5000)
+    expect(pairs('keys')).toEqual(['a=1', 'b=1', 'c=1', 'a=2'])
+    changeConfig(link, 'keys', 'min.cleanable.dirty.ratio', { operation: SET, text: '0.1' })
+    bench.advance(1100)
+    expect(pairs('keys')).toEqual(['b=1', 'c=1', 'a=2'])
+  })
+
+  test('it waits for min.compaction.lag.ms, and not beyond max.compaction.lag.ms', async () => {
+    const dirty = { ...COMPACT, 'min.cleanable.dirty.ratio': '1' }
+    createTopic(link, 'young', { configs: { ...COMPACT, 'min.compaction.lag.ms': '60000' } })
+    createTopic(link, 'late', { configs: { ...dirty, 'max.compaction.lag.ms': '60000' } })
+    for (const topic of ['young', 'late']) {
+      put(topic, ['a=1', 'a=2'])
+      await roll(topic)
+    }
+    bench.advance(50_000)
+    expect(pairs('young')).toEqual(['a=1', 'a=2'])
+    expect(pairs('late')).toEqual(['a=1', 'a=2'])
+    bench.advance(15_000)
+    expect(pairs('young')).toEqual(['a=2'])
+    expect(pairs('late')).toEqual(['a=2'])
+  })
+
+  test('it cleans no topic without the policy, and none while it is switched off', async () => {
+    createTopic(link, 'plain')
+    put('plain', ['a=1', 'a=2'])
+    await roll('plain')
+    bench.advance(5000)
+    expect(pairs('plain')).toEqual(['a=1', 'a=2'])
+    await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.enable=false'])
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'a=2'])
+    await roll('keys')
+    bench.advance(5000)
+    expect(pairs('keys')).toEqual(['a=1', 'a=2'])
+    await bench.settled(bench.broker().logs.compact('keys'))
+    expect(pairs('keys')).toEqual(['a=2'])
+  })
+
+  test('a log that cannot be cleaned serves on and is tried again later and later', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'a=2'])
+    await roll('keys')
+    bench.files.decide(({ path, kind }) =>
+      kind === 'write' && path.includes('.cleaned') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+    )
+    bench.advance(14_000)
+    put('keys', ['b=1'])
+    const said = () => bench.lines.filter((line) => line.includes('was not compacted'))
+    expect(said()).toEqual([
+      expect.stringMatching(/^WARN +keys-0 was not compacted: .*ENOSPC.*tried again in 15 s$/),
+    ])
+    bench.advance(20_000)
+    expect(said()).toHaveLength(2)
+    expect(pairs('keys')).toEqual(['a=1', 'a=2', 'b=1'])
+    bench.files.decide(() => undefined)
+    bench.advance(32_000)
+    expect(pairs('keys')).toEqual(['a=2', 'b=1'])
+  })
+
+  test('a topic that is deleted takes its entry of the checkpoint with it', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'b=1', 'a=2'])
+    await roll('keys')
+    bench.advance(6000)
+    expect(checkpoint()).toContain('keys 0 3')
+    deleteTopic(link, 'keys')
+    bench.advance(6000)
+    expect(checkpoint()).not.toContain('keys')
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'a=2'])
+    await roll('keys')
+    bench.advance(6000)
+    expect(pairs('keys')).toEqual(['a=2'])
+  })
+
+  test('a restart goes on where the checkpoint says', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'b=1', 'a=2'])
+    await roll('keys')
+    bench.advance(6000)
+    await bench.stop()
+    await bench.start()
+    link = bench.link()
+    bench.lines.length = 0
+    bench.advance(6000)
+    expect(bench.lines.filter((line) => line.includes('compacted'))).toEqual([])
+    expect(pairs('keys')).toEqual(['b=1', 'a=2'])
+    bench.crash()
+    bench.memory.unlink(CHECKPOINT)
+    await bench.start()
+    link = bench.link()
+    bench.lines.length = 0
+    bench.advance(6000)
+    expect(bench.lines.filter((line) => line.includes('is compacted'))).toHaveLength(1)
+    expect(pairs('keys')).toEqual(['b=1', 'a=2'])
+  })
+})
+
+test('the group coordinator reads what compaction left of its topic', async () => {
+  await start()
+  createTopic(link, 'letters')
+  const groups = ['one', 'two', 'three', 'four']
+  const asked = [{ name: 'letters', partitionIndexes: [0] }]
+  const committed = () =>
+    groups.map((groupId) => {
+      const draft = { groups: [{ groupId, topics: asked }], requireStable: false }
+      const reply = link.ask(OffsetFetch, 8, draft).groups[0]!.topics[0]!.partitions[0]!
+      return reply.committedOffset
+    })
+  const commit = (committedOffset: number) => {
+    const partition = { partitionIndex: 0, committedOffset, committedMetadata: '' }
+    const topics = [{ name: 'letters', partitions: [partition] }]
+    for (const groupId of groups) {
+      const reply = link.ask(OffsetCommit, 8, { groupId, memberId: '', topics })
+      expect(reply.topics[0]!.partitions[0]!.errorCode).toBe(errors.NONE)
+    }
+  }
+  link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['one'] })
+  bench.settle()
+  for (let offset = 1; offset <= 20; offset++) {
+    commit(offset)
+    if (offset % 6 === 0) await roll(GROUP_METADATA_TOPIC)
+  }
+  const round = await bench.settled(bench.broker().logs.compact(GROUP_METADATA_TOPIC))
+  expect(round.recordsRemoved).toBe(4 * 17)
+  for (const crashes of [false, true]) {
+    if (crashes) bench.crash()
+    else await bench.stop()
+    await bench.start()
+    link = bench.link()
+    expect(committed()).toEqual([20, 20, 20, 20])
+  }
+})
+
+describe('throttled', () => {
+  test('it reads and writes no more in a second than it may', async () => {
+    await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=65536'])
+    createTopic(link, 'keys', { configs: COMPACT })
+    for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(8000)}`])
+    await roll('keys')
+    const round = bench.broker().logs.compact('keys')
+    const state = { done: false }
+    void round.then(() => {
+      state.done = true
+    })
+    let seconds = 0
+    for (; !state.done && seconds < 100; seconds++) {
+      bench.advance(1000)
+      await Promise.resolve()
+      await Promise.resolve()
+    }
+    const { bytesRead, bytesWritten } = await round
+    expect(bytesRead + bytesWritten).toBeGreaterThan(900_000)
+    const least = (bytesRead + bytesWritten) / 65_536
+    expect(seconds).toBeGreaterThan(least * 0.8)
+    expect(seconds).toBeLessThan(least * 1.3 + 2)
+  })
+
+  test.each([0, 100, 250])('to the point, with timers that are %i ms late', async (lateMs) => {
+    await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=655360'])
+    createTopic(link, 'keys', { configs: COMPACT })
+    for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(80_000)}`])
+    await roll('keys')
+    const at = bench.clock.at.bind(bench.clock)
+    bench.clock.at = (deadline, run) => at(deadline + lateMs, run)
+    const from = bench.clock.monotonic()
+    const round = bench.broker().logs.compact('keys')
+    const state = { isDone: false }
+    void round.then(() => (state.isDone = true))
+    while (!state.isDone && bench.clock.monotonic() - from < 60_000) {
+      bench.advance(50)
+      await Promise.resolve()
+      await Promise.resolve()
+    }
+    const { bytesRead, bytesWritten } = await round
+    const seconds = (bench.clock.monotonic() - from) / 1000
+    const least = (bytesRead + bytesWritten) / 655_360
+    expect(least).toBeGreaterThan(10)
+    expect(seconds).toBeGreaterThan(least - 0.5)
+    expect(seconds).toBeLessThan(least + 0.7)
+  })
+})
+
+describe('on demand', () => {
+  beforeEach(() => start())
+
+  test('it cleans what can be cleaned of a topic, or of one partition', async () => {
+    createTopic(link, 'keys', { partitions: 2, configs: COMPACT })
+    put('keys', ['a=1', 'a=2', 'b=1'], 0)
+    put('keys', ['a=1', 'a=2', 'a=3'], 1)
+    await roll('keys')
+    const { logs } = bench.broker()
+    const one = await bench.settled(logs.compact('keys', 1))
+    expect(one).toMatchObject({ recordsRead: 3, recordsRemoved: 2 })
+    expect(one.bytesRead).toBeGreaterThan(one.bytesWritten)
+    expect(pairs('keys', 0)).toHaveLength(3)
+    expect(pairs('keys', 1)).toEqual(['a=3'])
+    expect(await bench.settled(logs.compact('keys'))).toMatchObject({ recordsRemoved: 1 })
+    expect(pairs('keys', 0)).toEqual(['a=2', 'b=1'])
+    expect(await bench.settled(logs.compact('keys'))).toEqual({
+      bytesRead: 0,
+      bytesWritten: 0,
+      recordsRead: 0,
+      recordsRemoved: 0,
+    })
+  })
+
+  test('it is refused for topics that are not compacted', async () => {
+    createTopic(link, 'plain')
+    const { logs } = bench.broker()
+    await expect(logs.compact('plain')).rejects.toThrow('plain is not compacted')
+    await expect(logs.compact('nowhere')).rejects.toThrow('There is no topic nowhere here.')
+  })
+
+  test('it is answered with what went wrong', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'a=2'])
+    await roll('keys')
+    bench.files.decide(({ path, kind }) =>
+      kind === 'write' && path.includes('.cleaned') ? { kind: 'fail', code: 'EIO' } : undefined,
+    )
+    await expect(bench.settled(bench.broker().logs.compact('keys'))).rejects.toThrow('EIO')
+    bench.files.decide(() => undefined)
+    await bench.settled(bench.broker().logs.compact('keys'))
+    expect(pairs('keys')).toEqual(['a=2'])
+  })
+
+  test('a stop answers it', async () => {
+    createTopic(link, 'keys', { configs: COMPACT })
+    put('keys', ['a=1', 'a=2'])
+    await roll('keys')
+    const round = bench.broker().logs.compact('keys')
+    const refused = expect(round).rejects.toThrow('The broker stops.')
+    await bench.stop()
+    await refused
+    await bench.start()
+    link = bench.link()
+    expect(pairs('keys')).toEqual(['a=1', 'a=2'])
+  })
+})

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest'
+import { Marks } from '../../../src/broker/partition/marks.ts'
+
+function round(marks: Marks, values: readonly number[]): boolean {
+  marks.begin()
+  for (const value of values) marks.note(value)
+  return marks.end()
+}
+
+test('a round has moved when a number is another one, or there are more or fewer', () => {
+  const marks = new Marks()
+  const many = Array.from({ length: 1000 }, (_, i) => i)
+  expect(round(marks, many)).toBe(true)
+  expect(round(marks, many)).toBe(false)
+  expect(round(marks, many.with(999, 0))).toBe(true)
+  expect(round(marks, many.with(999, 0))).toBe(false)
+  expect(round(marks, many.slice(0, 998))).toBe(true)
+  expect(round(marks, many.slice(0, 998))).toBe(false)
+  expect(round(marks, many)).toBe(true)
+})
+
+test('a round without numbers has moved only when there were some before', () => {
+  const marks = new Marks()
+  expect(round(marks, [])).toBe(false)
+  expect(round(marks, [0])).toBe(true)
+  expect(round(marks, [])).toBe(true)
+})

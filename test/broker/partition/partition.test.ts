@@ -1,0 +1,258 @@
+// A partition whose log fails, and those who wait for it.
+import { expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { CONTROL_TYPES } from '../../../protocol/records/control.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { Partition } from '../../../src/broker/partition/partition.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
+import type { LogOptions } from '../../../storage/log/log.ts'
+import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
+import { LogKit, NOW, records, TOPIC_ID } from '../../storage/log/log-kit.ts'
+import { SETTINGS } from './partition-kit.ts'
+
+function opened(kit = new LogKit(), stop: Partial<LogOptions> = {}) {
+  const files = new FaultyFileSystem(kit.memory)
+  kit.fs = files
+  const unexpected: unknown[] = []
+  const partition = new Partition({ topic: 't', topicId: TOPIC_ID, index: 0 }, kit.open(stop), {
+    leaderEpoch: 0,
+    settings: SETTINGS,
+    codecs: new Codecs(),
+    now: () => NOW,
+    unexpected: (error) => unexpected.push(error),
+    fenced: () => undefined,
+  })
+  const append = (): number => {
+    const bytes = records(3, { baseOffset: 0 })
+    return partition.append({ bytes, version: 9, origin: 'client' }).errorCode
+  }
+  const flush = (): void => {
+    partition.log.flushWrites()
+    partition.settle()
+  }
+  return { kit, files, partition, append, flush, unexpected }
+}
+
+test('with flush.messages=1 acknowledgements and readers wait for the sync, followers do not', () => {
+  const { kit, partition, append, flush } = opened(new LogKit({ flushMessages: 1 }))
+  expect(append()).toBe(errors.NONE)
+  const told: string[] = []
+  partition.awaitAppend({ requiredOffset: 3, settled: () => told.push('written') }, false)
+  partition.awaitAppend({ requiredOffset: 3, settled: () => told.push('replicated') }, true)
+  partition.awaitRecords({ readable: () => told.push('readable') })
+  const bytesRead = (isolation: 'read_uncommitted' | 'log_end'): number => {
+    const request = { offset: 0, maxBytes: 1000, minOneMessage: true }
+    return partition.read({ ...request, isolation }).records?.byteLength ?? -1
+  }
+  flush()
+  expect([told, partition.highWatermark, bytesRead('read_uncommitted')]).toEqual([[], 0, 0])
+  expect(bytesRead('log_end')).toBeGreaterThan(0)
+  kit.clock.settle()
+  partition.settle()
+  expect([told, partition.highWatermark]).toEqual([['written', 'replicated', 'readable'], 3])
+  expect(bytesRead('read_uncommitted')).toBe(bytesRead('log_end'))
+})
+
+test('a reader gets no bytes where they would not be one whole batch', () => {
+  const { partition, append, flush } = opened()
+  append()
+  flush()
+  const bytesOf = (maxBytes: number, minOneMessage: boolean): number => {
+    const request = { offset: 0, maxBytes, minOneMessage, isolation: 'log_end' } as const
+    return partition.read(request).records?.byteLength ?? -1
+  }
+  const whole = bytesOf(1, true)
+  expect(whole).toBeGreaterThan(61)
+  expect([whole, whole - 1, 1, 0].map((most) => bytesOf(most, false))).toEqual([whole, 0, 0, 0])
+})
+
+test('a follower that starts knows which transactions were replicated before', () => {
+  const kit = new LogKit()
+  const { log } = kit
+  const producer = { producerId: 7, producerEpoch: 0 }
+  kit.append(2, { ...producer, baseSequence: 0, transactional: true })
+  const marker = { ...producer, coordinatorEpoch: 0, isCommit: true }
+  const bytes = txnMarkerBatch(marker, NOW)
+  const batch = new BatchView(bytes)
+  batch.setBaseOffset(log.logEndOffset)
+  batch.setPartitionLeaderEpoch(0)
+  log.append(bytes, 0, bytes.length, 0)
+  log.close()
+  const assignment = { replicas: [1, 2], isr: [1, 2], leaderEpoch: 0, partitionEpoch: 0 }
+  const follower = new Partition(
+    { topic: 't', topicId: TOPIC_ID, index: 0 },
+    kit.open({ cleanShutdown: false }),
+    {
+      leaderEpoch: 0,
+      role: { ownId: 1, leads: false, assignment, now: 0 },
+      highWatermark: 3,
+      settings: SETTINGS,
+      codecs: new Codecs(),
+      now: () => NOW,
+      unexpected: () => undefined,
+      fenced: () => undefined,
+    },
+  )
+  expect([follower.highWatermark, follower.lastStableOffset]).toEqual([3, 3])
+})
+
+test('nothing is replicated for what the metadata said of an earlier process', () => {
+  const kit = new LogKit()
+  kit.append(1)
+  let isRegistered = false
+  const leader = new Partition({ topic: 't', topicId: TOPIC_ID, index: 0 }, kit.log, {
+    leaderEpoch: 0,
+    role: {
+      ownId: 1,
+      leads: true,
+      assignment: { replicas: [1, 2], isr: [1], leaderEpoch: 0, partitionEpoch: 0 },
+      now: 0,
+    },
+    settings: SETTINGS,
+    codecs: new Codecs(),
+    now: () => NOW,
+    unexpected: () => undefined,
+    fenced: () => undefined,
+    isrLimits: () => (isRegistered ? [{ lagMaxMs: 1, liveEpoch: () => undefined }, 0] : undefined),
+  })
+  kit.log.flushWrites()
+  leader.settle()
+  expect(leader.highWatermark).toBe(0)
+  isRegistered = true
+  leader.settle()
+  expect(leader.highWatermark).toBe(1)
+})
+
+test('a fenced partition serves again over its own log, and over one that was opened anew', () => {
+  const { kit, files, partition, append, flush } = opened()
+  append()
+  flush()
+  files.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
+  append()
+  flush()
+  expect([append(), partition.state]).toEqual([errors.KAFKA_STORAGE_ERROR, 'failed'])
+  files.decide(() => undefined)
+  expect(partition.log.resume()).toBeUndefined()
+  partition.reopened(partition.log)
+  expect(append()).toBe(errors.NONE)
+  flush()
+  expect([partition.highWatermark, partition.log.leaderEpochs.latest()?.epoch]).toEqual([6, 0])
+  partition.fence()
+  partition.log.abandon()
+  partition.reopened(kit.open({ cleanShutdown: false }))
+  expect([append(), partition.highWatermark]).toEqual([errors.NONE, 6])
+  flush()
+  expect(partition.highWatermark).toBe(9)
+})
+
+test('a waiter that throws keeps no other from being told', () => {
+  const { partition, append, flush, unexpected } = opened()
+  expect(append()).toBe(errors.NONE)
+  const told: string[] = []
+  const broken = {
+    requiredOffset: 3,
+    settled: () => {
+      throw new Error('not mine')
+    },
+  }
+  partition.awaitAppend(broken, false)
+  partition.awaitAppend({ requiredOffset: 3, settled: () => told.push('written') }, false)
+  partition.awaitAppend(broken, true)
+  partition.awaitAppend({ requiredOffset: 3, settled: () => told.push('replicated') }, true)
+  partition.awaitRecords({ readable: () => told.push('readable') })
+  flush()
+  expect(told).toEqual(['written', 'replicated', 'readable'])
+  expect(unexpected.map(String)).toEqual(['Error: not mine', 'Error: not mine'])
+})
+
+test('a reader that throws keeps no other from hearing of records, nor of the end', () => {
+  const { partition, append, flush, unexpected } = opened()
+  const told: string[] = []
+  const broken = {
+    readable: () => {
+      throw new Error('not mine')
+    },
+  }
+  partition.awaitRecords(broken)
+  partition.awaitRecords({ readable: () => told.push(partition.state) })
+  append()
+  flush()
+  partition.deleteRecordsBefore(3)
+  partition.fence()
+  expect(told).toEqual(['leader', 'leader', 'failed'])
+  expect(unexpected.map(String)).toEqual(told.map(() => 'Error: not mine'))
+})
+
+test('a sync that failed between two turns makes appends and reads answer a storage error', () => {
+  const { kit, files, partition, append, flush } = opened()
+  expect(append()).toBe(errors.NONE)
+  flush()
+  files.decide(({ kind }) => (kind === 'sync' ? { kind: 'fail', code: 'EIO' } : undefined))
+  partition.log.syncLater(() => undefined)
+  kit.clock.settle()
+  expect(partition.check(-1)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(append()).toBe(errors.KAFKA_STORAGE_ERROR)
+})
+
+test('an append that meets damage is answered with a storage error and fences the partition', () => {
+  const kit = new LogKit({ indexIntervalBytes: 100 })
+  for (let i = 0; i < 5; i++) kit.append(2, { timestamp: NOW + i * 10, text: 'x'.repeat(60) })
+  expect(kit.log.close()).toBeUndefined()
+  const file = '/logs/t-0/00000000000000000000.log'
+  const bytes = Buffer.from(readFile(kit.memory, file)!)
+  // The age of the segment is that of its first batch, which no clean start looks at.
+  replaceFile(kit.memory, file, bytes.fill(0xff, 0, 61))
+  const { partition, append, unexpected } = opened(kit, { cleanShutdown: true, recoveryPoint: 10 })
+  expect([append(), partition.state]).toEqual([errors.KAFKA_STORAGE_ERROR, 'failed'])
+  expect(partition.log.failure?.damage).toMatchObject({ file, position: 0 })
+  expect([append(), unexpected]).toEqual([errors.KAFKA_STORAGE_ERROR, []])
+  expect(readFile(kit.memory, file)).toEqual(bytes)
+})
+
+test('bytes that cannot be read are a storage error and not an exception', () => {
+  const { files, partition, append, flush, unexpected } = opened()
+  expect(append()).toBe(errors.NONE)
+  flush()
+  expect(append()).toBe(errors.NONE)
+  flush()
+  // What is cut leaves the memory.
+  partition.log.truncateTo(3)
+  files.decide(({ kind }) => (kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined))
+  const request = { offset: 0, maxBytes: 1000, minOneMessage: true }
+  const read = partition.read({ ...request, isolation: 'read_uncommitted' })
+  expect(read).toMatchObject({ errorCode: errors.KAFKA_STORAGE_ERROR, records: null })
+  expect(unexpected).toHaveLength(1)
+})
+
+test('after a crash an ended transaction holds no reader of committed records back', () => {
+  const kit = new LogKit()
+  const of = { producerId: 7, producerEpoch: 0, transactional: true, partitionLeaderEpoch: 0 }
+  const batch = records(3, { ...of, baseOffset: 0, baseSequence: 0 })
+  const key = Buffer.from([0, 0, 0, CONTROL_TYPES.abort])
+  const marker = { timestamp: NOW, key, value: Buffer.alloc(6) }
+  const ending = buildBatch([marker], { ...of, baseOffset: 3, control: true })
+  for (const bytes of [batch, ending]) kit.log.append(bytes, 0, bytes.length, 0)
+  kit.log.sync()
+  kit.memory.crash()
+  const { partition } = opened(kit, { cleanShutdown: false })
+  expect([partition.lastStableOffset, partition.highWatermark]).toEqual([4, 4])
+  expect(partition.log.abortedTxns(0, 4)).toMatchObject([{ producerId: 7, firstOffset: 0 }])
+})
+
+test('the last stable offset is not below the start of the log, whatever began before it', () => {
+  const { partition, flush } = opened()
+  const of = { producerId: 7, producerEpoch: 0, transactional: true, baseSequence: 0 }
+  const bytes = records(3, { ...of, baseOffset: 0 })
+  expect(partition.append({ bytes, version: 9, origin: 'client' }).errorCode).toBe(errors.NONE)
+  flush()
+  expect(partition.lastStableOffset).toBe(0)
+  partition.deleteRecordsBefore(2)
+  expect(partition.lastStableOffset).toBe(2)
+  const request = { offset: 2, maxBytes: 1000, minOneMessage: true }
+  const read = partition.read({ ...request, isolation: 'read_committed' })
+  expect(read).toMatchObject({ errorCode: errors.NONE, lastStableOffset: 2, highWatermark: 3 })
+  expect(read.records?.byteLength).toBe(0)
+})

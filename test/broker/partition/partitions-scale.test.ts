@@ -1,0 +1,412 @@
+// Many partitions: what each of them costs in file operations, so that it does not creep back, and
+// that no turn does them all.
+import { expect, test, vi } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import type { Clock } from '../../../base/clock.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { Partitions } from '../../../src/broker/partition/partitions.ts'
+import { Turn } from '../../../src/broker/partition/turn.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { TailCache } from '../../../storage/segment/tail-cache.ts'
+import { LIMITS, records } from '../../storage/log/log-kit.ts'
+import { SETTINGS, topicOf } from './partition-kit.ts'
+
+const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
+const OTHER_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
+const COUNT = 100
+
+/** One broker's partitions on files whose every operation takes a tenth of a millisecond. */
+class Place {
+  readonly virtual = new VirtualClock()
+  /** Milliseconds that each look at the clock takes: so a step of anything in slices costs time. */
+  lookMs = 0
+  #looked = 0
+  readonly clock: Clock = {
+    now: () => this.virtual.now(),
+    monotonic: () => this.fs.operations.length / 10 + (this.#looked += this.lookMs),
+    at: (deadline, run) => this.virtual.at(deadline, run),
+    endOfTurn: (run) => this.virtual.endOfTurn(run),
+  }
+  readonly fs: FaultyFileSystem
+  readonly notes: string[] = []
+  partitions: Partitions
+
+  constructor() {
+    const memory = new MemoryFileSystem({
+      defer: (run) => this.virtual.endOfTurn(run),
+      now: () => this.virtual.now(),
+    })
+    memory.mkdir('/data')
+    this.fs = new FaultyFileSystem(memory)
+    this.partitions = this.open(false)
+  }
+
+  open(cleanShutdown: boolean): Partitions {
+    this.partitions = new Partitions({
+      fs: this.fs,
+      clock: this.clock,
+      deadlines: new Deadlines(this.clock),
+      random: seededRandom(3),
+      codecs: new Codecs(),
+      tail: new TailCache(1_048_576),
+      producerIdExpirationMs: () => 86_400_000,
+      directory: '/data',
+      nodeId: 1,
+      cleanShutdown,
+      settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
+      note: (_, line) => this.notes.push(line),
+      unexpected: (error) => this.notes.push(String(error)),
+      fenced: () => undefined,
+      reopened: () => undefined,
+      settleSoon: () => undefined,
+    })
+    return this.partitions
+  }
+
+  /** How often an operation was done for each partition while `work` ran, the common ones left out. */
+  perPartition(work: () => void): Record<string, number> {
+    const from = this.fs.operations.length
+    work()
+    const counts: Record<string, number> = {}
+    for (const { kind, path } of this.fs.operations.slice(from)) {
+      if (!path.startsWith('/data/t-')) continue
+      counts[kind] = (counts[kind] ?? 0) + 1 / COUNT
+    }
+    return Object.fromEntries(
+      Object.entries(counts).map(([kind, count]) => [kind, Number(count.toFixed(3))]),
+    )
+  }
+
+  /** The most operations in one turn until nobody waits for one, nor for a promise. */
+  async longestTurn(): Promise<number> {
+    let longest = 0
+    for (let idle = 0; idle < 5; idle++) {
+      const from = this.fs.operations.length
+      if (this.virtual.runTurn()) idle = 0
+      longest = Math.max(longest, this.fs.operations.length - from)
+      await Promise.resolve()
+    }
+    return longest
+  }
+}
+
+const IMAGE = new ImagePublisher('cluster').image()
+
+function change(removed: TopicImage[], changed: TopicImage[]) {
+  return { removed, changed, configured: new Set<string>() }
+}
+
+/** A record into each, all in one turn. */
+function appendAll(place: Place, turn: Turn): void {
+  for (const partition of place.partitions.all()) {
+    const bytes = records(1, { baseOffset: 0 })
+    expect(partition.append({ bytes, version: 9, origin: 'client' }).errorCode).toBe(0)
+    turn.dirty(partition)
+  }
+}
+
+function openAll(partitions: Partitions): void {
+  partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
+  expect([...partitions.all()]).toHaveLength(COUNT)
+}
+
+function written(place: Place): Turn {
+  place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
+  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  appendAll(place, turn)
+  place.virtual.settle()
+  return turn
+}
+
+test('a partition that is made costs no file operation, and its first write few', () => {
+  const place = new Place()
+  const create = () => place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
+  expect(place.perPartition(create)).toEqual({})
+  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  appendAll(place, turn)
+  const first = place.perPartition(() => place.virtual.settle())
+  expect(first).toEqual({ mkdir: 1, open: 3, write: 3, truncate: 2, close: 2 })
+  appendAll(place, turn)
+  expect(place.perPartition(() => place.virtual.settle())).toEqual({ write: 1 })
+})
+
+test('a clean stop, a clean start and one after a crash cost few file operations each', () => {
+  const place = new Place()
+  written(place)
+  const stop = place.perPartition(() => expect(place.partitions.close()).toBe(true))
+  expect(stop).toEqual({ open: 5, write: 3, truncate: 3, sync: 3, close: 6, syncDirectory: 1 })
+  const start = () => openAll(place.open(true))
+  const clean = { open: 6, close: 5, size: 5, read: 7, readdir: 1, stat: 1 }
+  expect(place.perPartition(start)).toEqual(clean)
+  expect([...place.partitions.all()].map(({ log }) => log.logEndOffset)).toEqual(
+    Array(COUNT).fill(1),
+  )
+  const crashed = () => openAll(place.open(false))
+  const unclean = { open: 3, close: 2, size: 2, read: 3, readdir: 1, stat: 1, unlink: 1 }
+  expect(place.perPartition(crashed)).toEqual(unclean)
+  expect(place.notes).toEqual([])
+})
+
+test('a stop in slices waits for no sync of a partition, and syncs nothing twice', async () => {
+  const place = new Place()
+  written(place)
+  const waitedFor: string[] = []
+  const syncDirectory = place.fs.syncDirectory.bind(place.fs)
+  vi.spyOn(place.fs, 'syncDirectory').mockImplementation((path) => {
+    waitedFor.push(path)
+    syncDirectory(path)
+  })
+  const from = place.fs.operations.length
+  const stopping = place.partitions.closeInSlices()
+  await place.longestTurn()
+  expect(await stopping).toBe(true)
+  // Each of these is in the pool of threads, several at a time.
+  const synced = place.fs.operations.slice(from).filter(({ kind }) => kind.startsWith('sync'))
+  const ofPartitions = synced.filter(({ path }) => path.startsWith('/data/t-'))
+  expect(ofPartitions).toHaveLength(4 * COUNT)
+  expect(new Set(ofPartitions.map(({ path }) => path)).size).toBe(4 * COUNT)
+  // The checkpoints, those before and the one with the starts of the logs.
+  expect(waitedFor).toEqual(['/data', '/data'])
+})
+
+test('a log that could not be synced ahead of a stop in slices is not taken for clean', async () => {
+  for (const kind of ['sync', 'syncDirectory'] as const) {
+    const place = new Place()
+    written(place)
+    place.fs.decide((one) =>
+      one.kind === kind && one.path.startsWith('/data/t-7')
+        ? { kind: 'fail', code: 'EIO' }
+        : undefined,
+    )
+    const stopping = place.partitions.closeInSlices()
+    await place.longestTurn()
+    expect(await stopping).toBe(false)
+    expect(place.notes.filter((line) => line.startsWith('t-7 did not close'))).toHaveLength(1)
+  }
+})
+
+test('the directory of the partitions is synced once for all that stop together', () => {
+  const place = new Place()
+  written(place)
+  const from = place.fs.operations.length
+  place.partitions.close()
+  const synced = place.fs.operations
+    .slice(from)
+    .filter(({ kind, path }) => kind === 'syncDirectory' && path === '/data')
+  // And once for each of the checkpoints, of the topic ids too.
+  expect(synced.length).toBeLessThanOrEqual(5)
+})
+
+test('no turn of a start, a first write, a deletion or a stop does the work of all partitions', async () => {
+  const place = new Place()
+  place.partitions.publish(IMAGE, change([], [topicOf(ID, COUNT)]))
+  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  appendAll(place, turn)
+  let answered = false
+  turn.afterWrites(() => (answered = true))
+  expect(await place.longestTurn()).toBeLessThan(60)
+  expect(answered).toBe(true)
+  const stopping = place.partitions.closeInSlices()
+  expect(await place.longestTurn()).toBeLessThan(80)
+  expect(await stopping).toBe(true)
+
+  const again = place.open(true)
+  again.publishInSlices(IMAGE, change([], [topicOf(ID, COUNT)]))
+  expect([...again.opened()].length).toBeLessThan(COUNT)
+  const opened = again.settled()
+  expect(await place.longestTurn()).toBeLessThan(80)
+  await opened
+  expect([...again.all()].map(({ log }) => log.logEndOffset)).toEqual(Array(COUNT).fill(1))
+
+  const from = place.fs.operations.length
+  again.publish(IMAGE, change([topicOf(ID, COUNT)], []))
+  expect(place.fs.operations.length - from).toBeLessThan(COUNT + 60)
+  expect(await place.longestTurn()).toBeLessThan(80)
+  expect(place.fs.readdir('/data').filter((name) => name.startsWith('t-'))).toEqual([])
+  expect(place.notes).toEqual([])
+})
+
+test('thousands of partitions that are made or deleted at once are opened and closed in slices', () => {
+  const place = new Place()
+  const { partitions } = place
+  place.lookMs = 0.5
+  const topic = topicOf(ID, 1000)
+  partitions.publish(IMAGE, change([], [topic]))
+  expect([...partitions.opened()].length).toBeLessThan(20)
+  // Whoever asks has it at once.
+  expect(partitions.get('t', 999)?.name).toBe('t-999')
+  expect(partitions.get('t', 1000)).toBeUndefined()
+  expect(partitions.absence('t', 999)).toBe(6)
+  let most = 0
+  for (let before = 0, more = true; more;) {
+    before = [...partitions.opened()].length
+    more = place.virtual.runTurn()
+    most = Math.max(most, [...partitions.opened()].length - before)
+  }
+  expect(most).toBeLessThan(20)
+  expect([...partitions.opened()]).toHaveLength(1000)
+  const all = [...partitions.all()]
+  expect(all.map(({ index }) => index)).toEqual(Array.from({ length: 1000 }, (_, i) => i))
+
+  const deleted = () => all.filter(({ state }) => state === 'deleted').length
+  partitions.publish(IMAGE, change([topic], []))
+  expect(partitions.get('t', 999)).toBeUndefined()
+  expect(deleted()).toBeLessThan(20)
+  most = 0
+  for (let before = 0, more = true; more; most = Math.max(most, deleted() - before)) {
+    before = deleted()
+    more = place.virtual.runTurn()
+  }
+  expect(most).toBeLessThan(20)
+  expect(deleted()).toBe(1000)
+  expect(place.notes).toEqual([])
+})
+
+test('changes reach partitions that are not open yet', () => {
+  const place = new Place()
+  const { partitions } = place
+  place.lookMs = 5
+  partitions.publish(IMAGE, change([], [topicOf(ID, 10)]))
+  const { partitions: images, ...rest } = topicOf(ID, 12)
+  const elected = images.map((image) => ({ ...image, leaderEpoch: 3 }))
+  partitions.publish(IMAGE, change([], [{ ...rest, partitions: elected }]))
+  expect([...partitions.opened()].length).toBeLessThan(5)
+  expect([...partitions.all()].map(({ leaderEpoch }) => leaderEpoch)).toEqual(Array(12).fill(3))
+})
+
+test('a topic that is deleted before its partitions are open leaves nothing behind', () => {
+  const place = new Place()
+  const { partitions } = place
+  place.lookMs = 5
+  partitions.publish(IMAGE, change([], [topicOf(ID, 50)]))
+  partitions.publish(IMAGE, change([topicOf(ID, 50)], []))
+  expect(partitions.get('t', 40)).toBeUndefined()
+  partitions.publish(IMAGE, change([], [topicOf(OTHER_ID, 3)]))
+  place.virtual.settle()
+  const found = [...partitions.all()].map(({ topicId, state }) => [topicId, state])
+  expect(found).toEqual(Array(3).fill([OTHER_ID, 'leader']))
+  expect(place.notes).toEqual([])
+})
+
+test('a name that is used again while its partitions are still let go of begins empty', () => {
+  const place = new Place()
+  written(place)
+  place.lookMs = 5
+  const [first] = place.partitions.all()
+  place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
+  place.partitions.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
+  expect(first!.log.state).toBe('closed')
+  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  place.lookMs = 0
+  appendAll(place, turn)
+  place.virtual.settle()
+  const ends = [...place.partitions.all()].map(({ log }) => log.logEndOffset)
+  expect(ends).toEqual(Array(COUNT).fill(1))
+  expect(place.partitions.close()).toBe(true)
+  openAgain(place)
+  expect(place.notes).toEqual([])
+})
+
+function openAgain(place: Place): void {
+  const again = place.open(true)
+  again.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
+  again.settleDirectories(publisherOf(topicOf(OTHER_ID, COUNT)))
+  place.virtual.settle()
+  const found = [...again.all()].map(({ topicId, log }) => [topicId, log.logEndOffset])
+  expect(found).toEqual(Array(COUNT).fill([OTHER_ID, 1]))
+}
+
+/** As far as directories look at it. */
+function publisherOf(topic: TopicImage): MetadataImage {
+  return { ...IMAGE, topicsByName: new Map([[topic.name, topic]]) }
+}
+
+test('a stop before all partitions are open forgets nothing that the checkpoints say', async () => {
+  const place = new Place()
+  const turn = written(place)
+  appendAll(place, turn)
+  place.virtual.settle()
+  for (const partition of place.partitions.all()) partition.deleteRecordsBefore(1)
+  expect(place.partitions.close()).toBe(true)
+  const again = place.open(true)
+  place.lookMs = 5
+  again.publishInSlices(IMAGE, change([], [topicOf(ID, COUNT)]))
+  expect([...again.opened()].length).toBeLessThan(5)
+  again.close()
+  place.lookMs = 0
+  openAll(place.open(false))
+  const starts = [...place.partitions.all()].map(({ log }) => log.logStartOffset)
+  expect(starts).toEqual(Array(COUNT).fill(1))
+})
+
+test('a name that is used again while its directories wait for their removal begins empty', () => {
+  const place = new Place()
+  written(place)
+  place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
+  const waiting = place.fs.readdir('/data').filter((name) => /^t-\d+$/.test(name))
+  expect(waiting.length).toBeGreaterThan(0)
+  place.partitions.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
+  const turn = new Turn(place.clock, (error) => place.notes.push(String(error)))
+  appendAll(place, turn)
+  place.virtual.settle()
+  expect([...place.partitions.all()].map(({ log }) => log.logEndOffset)).toEqual(
+    Array(COUNT).fill(1),
+  )
+  expect(place.partitions.close()).toBe(true)
+  const again = place.open(true)
+  again.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
+  expect([...again.all()].map(({ log }) => log.logEndOffset)).toEqual(Array(COUNT).fill(1))
+  expect(place.notes).toEqual([])
+})
+
+test('directories that wait for their removal at a stop are no strays at the next start', () => {
+  const place = new Place()
+  written(place)
+  place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
+  expect(place.partitions.close()).toBe(true)
+  place.open(true).settleDirectories(IMAGE)
+  place.virtual.settle()
+  expect(place.fs.readdir('/data').filter((name) => name.startsWith('t-'))).toEqual([])
+  expect(place.notes).toEqual([])
+})
+
+test('the offset checkpoints are written when something has moved, and not looked at otherwise', () => {
+  const place = new Place()
+  const turn = written(place)
+  const checkpoint = vi.spyOn(place.partitions.checkpoints, 'writeLater')
+  const rounds = (): number => {
+    place.partitions.checkpoints.writeIfMoved()
+    place.virtual.settle()
+    return checkpoint.mock.calls.length
+  }
+  expect(rounds()).toBe(1)
+  expect(rounds()).toBe(1)
+  appendAll(place, turn)
+  place.virtual.settle()
+  expect(rounds()).toBe(2)
+  expect(rounds()).toBe(2)
+  place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
+  expect(rounds()).toBe(3)
+  expect(rounds()).toBe(3)
+  expect(place.fs.readdir('/data')).toContain('recovery-point-offset-checkpoint')
+})
+
+test('checkpoints that could not be written are tried again although nothing has moved', () => {
+  const place = new Place()
+  written(place)
+  place.fs.decide(({ kind, path }) =>
+    kind === 'open' && path.includes('recovery-point') ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  place.partitions.checkpoints.writeIfMoved()
+  place.virtual.settle()
+  place.fs.decide(() => undefined)
+  expect(place.fs.readdir('/data')).not.toContain('recovery-point-offset-checkpoint')
+  place.partitions.checkpoints.writeIfMoved()
+  place.virtual.settle()
+  expect(place.fs.readdir('/data')).toContain('recovery-point-offset-checkpoint')
+})

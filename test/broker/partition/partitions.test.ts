@@ -1,0 +1,469 @@
+// The partitions of one directory on a crashable file system: names that are used again,
+// directories that belong to nobody, and files that fail.
+import { describe, expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import type { Clock } from '../../../base/clock.ts'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import { type Partition } from '../../../src/broker/partition/partition.ts'
+import { Partitions, type PartitionsOptions } from '../../../src/broker/partition/partitions.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
+import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
+import { TailCache } from '../../../storage/segment/tail-cache.ts'
+import { LIMITS, records } from '../../storage/log/log-kit.ts'
+import { SETTINGS, topicOf } from './partition-kit.ts'
+
+const OLD_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
+const NEW_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
+
+const clock = new VirtualClock()
+const nobody: MetadataImage = new ImagePublisher('cluster').image()
+
+function files(): { memory: MemoryFileSystem; fs: FaultyFileSystem } {
+  const memory = new MemoryFileSystem({
+    defer: (run) => clock.endOfTurn(run),
+    now: () => clock.now(),
+    crashable: true,
+  })
+  memory.mkdir('/data')
+  memory.syncDirectory('/')
+  return { memory, fs: new FaultyFileSystem(memory) }
+}
+
+function open(
+  fs: FaultyFileSystem,
+  notes: string[] = [],
+  cleanShutdown = false,
+  options: Partial<PartitionsOptions> = {},
+): Partitions {
+  return new Partitions({
+    fs,
+    clock,
+    deadlines: new Deadlines(clock),
+    random: seededRandom(3),
+    codecs: new Codecs(),
+    tail: new TailCache(1_048_576),
+    producerIdExpirationMs: () => 86_400_000,
+    directory: '/data',
+    nodeId: 1,
+    cleanShutdown,
+    repair: false,
+    settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
+    note: (_, line) => notes.push(line),
+    unexpected: (error) => notes.push(String(error)),
+    fenced: () => undefined,
+    reopened: () => undefined,
+    settleSoon: (partition) => partition.settle(),
+    ...options,
+  })
+}
+
+function publish(partitions: Partitions, removed: TopicImage[], changed: TopicImage[]): void {
+  partitions.publish(nobody, { removed, changed, configured: new Set() })
+}
+
+function append(partition: Partition, count: number): void {
+  const bytes = records(count, { baseOffset: 0 })
+  expect(partition.append({ bytes, version: 9, origin: 'client' }).errorCode).toBe(0)
+  partition.log.flushWrites()
+  partition.settle()
+}
+
+function live(fs: FaultyFileSystem): string[] {
+  return fs.readdir('/data').filter((name) => /^t-\d+$/.test(name))
+}
+
+test('a topic that takes the name of one whose directory is still there starts empty', () => {
+  const { fs } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID)])
+  append(before.get('t', 0)!, 5)
+  before.get('t', 0)!.log.sync()
+  // The process ends after the deletion was committed and before the directory was renamed.
+  const notes: string[] = []
+  const after = open(fs, notes)
+  publish(after, [], [topicOf(NEW_ID)])
+  expect(after.get('t', 0)!.log.logEndOffset).toBe(0)
+  expect(fs.readdir('/data').filter((name) => name.endsWith('-stray'))).toHaveLength(1)
+  expect(notes.join()).toContain(OLD_ID)
+  append(after.get('t', 0)!, 1)
+  after.close()
+  const again = open(fs, [], true)
+  publish(again, [], [topicOf(NEW_ID)])
+  expect(again.get('t', 0)!.log.logEndOffset).toBe(1)
+})
+
+test('a topic has none of the partitions of the one whose name it takes', () => {
+  const { fs } = files()
+  let time = 0
+  const slow: Clock = {
+    now: () => clock.now(),
+    monotonic: () => (time += 5),
+    at: (deadline, run) => clock.at(deadline, run),
+    endOfTurn: (run) => clock.endOfTurn(run),
+  }
+  const partitions = open(fs, [], false, { clock: slow })
+  partitions.publishInSlices(nobody, {
+    removed: [],
+    changed: [topicOf(OLD_ID, 3)],
+    configured: new Set(),
+  })
+  publish(partitions, [topicOf(OLD_ID)], [topicOf(NEW_ID)])
+  // The metadata names the new topic already, and its partitions wait for the next slices.
+  expect(partitions.get('t', 0)?.topicId).toBe(OLD_ID)
+  expect(partitions.get('t', 0, NEW_ID)).toBe(undefined)
+  clock.settle()
+  expect(partitions.get('t', 0, NEW_ID)?.topicId).toBe(NEW_ID)
+})
+
+describe('a topic that was deleted, and whose directories had their names when the process ended', () => {
+  /** As the metadata log tells it after a crash. */
+  const told = { wasDeleted: (topicId: string) => topicId === OLD_ID }
+  const image = { removed: [], configured: new Set<string>() }
+  function crashed(): ReturnType<typeof files> {
+    const { fs, memory } = files()
+    const before = open(fs)
+    publish(before, [], [topicOf(OLD_ID, 2)])
+    for (const index of [0, 1]) append(before.get('t', index)!, 5)
+    before.checkpoints.write()
+    return { fs, memory }
+  }
+  const named = (fs: FaultyFileSystem): string[] =>
+    fs.readdir('/data').filter((name) => name.startsWith('t-'))
+
+  test('is gone after the start, and no stray is left', () => {
+    const { fs } = crashed()
+    const notes: string[] = []
+    const after = open(fs, notes, false, told)
+    after.publishInSlices(nobody, { ...image, changed: [] })
+    after.settleDirectories(nobody)
+    clock.settle()
+    expect([named(fs), notes]).toEqual([[], []])
+  })
+
+  test('leaves its name to another, which begins empty', () => {
+    const { fs } = crashed()
+    const notes: string[] = []
+    const after = open(fs, notes, false, told)
+    after.publishInSlices(nobody, { ...image, changed: [topicOf(NEW_ID)] })
+    after.settleDirectories(nobody)
+    clock.settle()
+    expect(after.get('t', 0)!.log.logEndOffset).toBe(0)
+    expect([named(fs), notes]).toEqual([[], []])
+    append(after.get('t', 0)!, 1)
+    expect([named(fs), after.close()]).toEqual([['t-0'], true])
+  })
+
+  test('is known by what the last process noted where a power loss tore its identity', () => {
+    const { fs, memory } = crashed()
+    for (const index of [0, 1]) replaceFile(memory, `/data/t-${index}/partition.metadata`, '')
+    const after = open(fs, [], false, told)
+    after.publishInSlices(nobody, { ...image, changed: [] })
+    after.settleDirectories(nobody)
+    clock.settle()
+    expect(named(fs)).toEqual([])
+  })
+
+  test('is remembered until the new names of its directories are on the disk', () => {
+    const { fs } = files()
+    const partitions = open(fs)
+    expect(partitions.mayForgetDeleted()).toBe(false)
+    partitions.settleDirectories(nobody)
+    clock.settle()
+    publish(partitions, [], [topicOf(OLD_ID)])
+    append(partitions.get('t', 0)!, 5)
+    expect(partitions.mayForgetDeleted()).toBe(true)
+    publish(partitions, [topicOf(OLD_ID)], [])
+    fs.decide(({ kind }) => (kind === 'syncDirectory' ? { kind: 'fail', code: 'EIO' } : undefined))
+    for (let i = 0; i < 2; i++) {
+      expect(partitions.mayForgetDeleted()).toBe(false)
+      clock.settle()
+    }
+    fs.decide(() => undefined)
+    expect(partitions.mayForgetDeleted()).toBe(false)
+    clock.settle()
+    expect(partitions.mayForgetDeleted()).toBe(true)
+  })
+})
+
+test('directories of topics that nobody knows are put aside at start, deleted ones go', () => {
+  const { fs } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID)])
+  append(before.get('t', 0)!, 5)
+  before.close()
+  fs.mkdir('/data/__cluster_metadata-0')
+  fs.mkdir(`/data/u-0.${'0'.repeat(32)}-delete`)
+  const after = open(fs)
+  after.settleDirectories(nobody)
+  clock.settle()
+  const left = fs.readdir('/data').filter((name) => name.includes('-'))
+  expect(left.map((name) => name.replace(/[0-9a-f]{32}/, '*')).sort()).toEqual([
+    '__cluster_metadata-0',
+    'log-start-offset-checkpoint',
+    'recovery-point-offset-checkpoint',
+    'replication-offset-checkpoint',
+    't-0.*-stray',
+  ])
+})
+
+test('the checkpoints of a deleted topic say nothing of the one that takes its name', () => {
+  const { fs, memory } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID)])
+  append(before.get('t', 0)!, 100)
+  before.get('t', 0)!.deleteRecordsBefore(60)
+  before.checkpoints.write()
+  publish(before, [topicOf(OLD_ID)], [])
+  publish(before, [], [topicOf(NEW_ID)])
+  append(before.get('t', 0)!, 5)
+  before.get('t', 0)!.log.sync()
+  memory.crash(() => 'synced')
+  const after = open(fs)
+  publish(after, [], [topicOf(NEW_ID)])
+  const { log } = after.get('t', 0)!
+  expect([log.logStartOffset, log.logEndOffset]).toEqual([0, 5])
+})
+
+test('no checkpoint says that a log begins behind its high watermark', () => {
+  const { fs } = files()
+  const partitions = open(fs)
+  publish(partitions, [], [topicOf(OLD_ID)])
+  append(partitions.get('t', 0)!, 100)
+  partitions.checkpoints.write()
+  partitions.get('t', 0)!.deleteRecordsBefore(60)
+  append(partitions.get('t', 0)!, 1)
+  fs.operations.length = 0
+  partitions.checkpoints.write()
+  const written = fs.operations.filter(({ kind }) => kind === 'rename').map(({ path }) => path)
+  const at = (name: string) => written.findIndex((path) => path.includes(name))
+  expect(at('replication-offset')).toBeGreaterThanOrEqual(0)
+  expect(at('log-start-offset')).toBeGreaterThan(at('replication-offset'))
+})
+
+test('nor when the process ended before it could write them anew', () => {
+  const { fs, memory } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID)])
+  append(before.get('t', 0)!, 100)
+  before.get('t', 0)!.deleteRecordsBefore(60)
+  before.checkpoints.write()
+  memory.crash(() => 'synced')
+  const after = open(fs)
+  after.settleDirectories(nobody)
+  publish(after, [], [topicOf(NEW_ID)])
+  expect(after.get('t', 0)!.log.logStartOffset).toBe(0)
+})
+
+test('a partition that cannot be opened harms no other, and keeps its log start', () => {
+  const { fs } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID, 2)])
+  append(before.get('t', 0)!, 4)
+  append(before.get('t', 1)!, 4)
+  before.get('t', 0)!.deleteRecordsBefore(3)
+  before.close()
+  fs.decide(({ path }) => (path.includes('/t-0/') ? { kind: 'fail', code: 'EIO' } : undefined))
+  const notes: string[] = []
+  const broken = open(fs, notes)
+  publish(broken, [], [topicOf(OLD_ID, 2)])
+  expect(broken.get('t', 0)).toBeUndefined()
+  expect(broken.get('t', 1)!.log.logEndOffset).toBe(4)
+  expect(notes.join()).toContain('t-0 is offline')
+  expect(broken.absence('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(broken.absence('t', 7)).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+  // The next start must look at it as after a crash.
+  expect(broken.close()).toBe(false)
+  const later = open(fs)
+  publish(later, [], [topicOf(OLD_ID, 2)])
+  fs.decide(() => undefined)
+  // Any change of the topic is a new attempt.
+  publish(later, [], [topicOf(OLD_ID, 2)])
+  expect(later.get('t', 0)!.log.logEndOffset).toBe(4)
+  expect(later.close()).toBe(true)
+  const healed = open(fs)
+  publish(healed, [], [topicOf(OLD_ID, 2)])
+  expect(healed.get('t', 0)!.log.logStartOffset).toBe(3)
+})
+
+test('a stop is not clean when a log could not be synced or a checkpoint not written', () => {
+  for (const bad of ['/data/t-0/', '/data/recovery-point']) {
+    const { fs } = files()
+    const partitions = open(fs)
+    publish(partitions, [], [topicOf(OLD_ID)])
+    append(partitions.get('t', 0)!, 1)
+    fs.decide(({ kind, path }) =>
+      kind === 'sync' && path.startsWith(bad) ? { kind: 'fail', code: 'EIO' } : undefined,
+    )
+    expect(partitions.close()).toBe(false)
+  }
+})
+
+test('a directory that cannot be renamed does not keep its topic from going', () => {
+  const { fs } = files()
+  const notes: string[] = []
+  const partitions = open(fs, notes)
+  publish(partitions, [], [topicOf(OLD_ID, 2)])
+  for (const index of [0, 1]) append(partitions.get('t', index)!, 1)
+  fs.decide(({ kind, path }) =>
+    kind === 'rename' && path.endsWith('t-0') ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  publish(partitions, [topicOf(OLD_ID, 2)], [])
+  expect(live(fs)).toEqual(['t-0'])
+  expect(notes.join()).toContain('t-0 could not be removed')
+  fs.decide(() => undefined)
+  publish(partitions, [], [topicOf(NEW_ID)])
+  expect(partitions.get('t', 0)!.log.logEndOffset).toBe(0)
+})
+
+test('checkpoints that say nothing new are not written', () => {
+  const { fs } = files()
+  const partitions = open(fs)
+  publish(partitions, [], [topicOf(OLD_ID)])
+  partitions.checkpoints.write()
+  const count = fs.operations.length
+  partitions.checkpoints.write()
+  expect(fs.operations.length).toBe(count)
+})
+
+describe('a partition whose partition.metadata says nothing', () => {
+  const path = '/data/t-0/partition.metadata'
+  const losses: [string, (memory: MemoryFileSystem) => void][] = [
+    ['is missing', (memory) => memory.unlink(path)],
+    ['is empty', (memory) => replaceFile(memory, path, '')],
+    ['is cut', (memory) => replaceFile(memory, path, 'version: 0\ntopic_id: AAAA')],
+    ['is random', (memory) => replaceFile(memory, path, Buffer.from([0, 255, 7, 7]))],
+  ]
+  test.each(losses)(
+    '(%s) is recognized when its topic was noted, and the file is written',
+    (_, lose) => {
+      const { fs, memory } = files()
+      const before = open(fs)
+      publish(before, [], [topicOf(OLD_ID)])
+      append(before.get('t', 0)!, 5)
+      before.checkpoints.write()
+      lose(memory)
+      const notes: string[] = []
+      const after = open(fs, notes)
+      publish(after, [], [topicOf(OLD_ID)])
+      expect(after.get('t', 0)!.log.logEndOffset).toBe(5)
+      expect(notes).toHaveLength(1)
+      expect(notes[0]).toContain('/data/t-0 has lost its partition.metadata')
+      expect(readPartitionMetadata(fs, '/data/t-0')).toBe(OLD_ID)
+    },
+  )
+
+  test('never belongs to a topic that took the name', () => {
+    const { fs, memory } = files()
+    const before = open(fs)
+    publish(before, [], [topicOf(OLD_ID)])
+    append(before.get('t', 0)!, 5)
+    before.checkpoints.write()
+    memory.unlink(path)
+    const after = open(fs)
+    publish(after, [], [topicOf(NEW_ID)])
+    expect(after.get('t', 0)!.log.logEndOffset).toBe(0)
+    expect(fs.readdir('/data').filter((name) => name.endsWith('-stray'))).toHaveLength(1)
+  })
+
+  test('is put aside when nobody noted its topic', () => {
+    const { fs, memory } = files()
+    const before = open(fs)
+    publish(before, [], [topicOf(OLD_ID)])
+    append(before.get('t', 0)!, 5)
+    memory.unlink(path)
+    const after = open(fs)
+    publish(after, [], [topicOf(OLD_ID)])
+    expect(after.get('t', 0)!.log.logEndOffset).toBe(0)
+  })
+})
+
+describe('a checkpoint file of the data directory', () => {
+  const texts: [string, string | undefined][] = [
+    ['garbled', '0\n7\nt 0'],
+    ['empty', ''],
+    ['random', '\u0000\u0001\u0002'],
+    ['missing', undefined],
+  ]
+  const names = [
+    'recovery-point-offset-checkpoint',
+    'replication-offset-checkpoint',
+    'log-start-offset-checkpoint',
+    'samsa.topic.ids',
+  ]
+  const cases = names.flatMap((name) => texts.map(([what, text]) => [name, what, text] as const))
+  test.each(cases)('%s that is %s costs nothing but lines', (name, _, text) => {
+    for (const cleanShutdown of [true, false]) {
+      const { fs, memory } = files()
+      const before = open(fs)
+      publish(before, [], [topicOf(OLD_ID, 2)])
+      for (const index of [0, 1]) append(before.get('t', index)!, 5)
+      before.get('t', 1)!.deleteRecordsBefore(3)
+      before.close()
+      if (text === undefined) memory.unlink(`/data/${name}`)
+      else replaceFile(memory, `/data/${name}`, text)
+      const notes: string[] = []
+      const after = open(fs, notes, cleanShutdown)
+      publish(after, [], [topicOf(OLD_ID, 2)])
+      expect([0, 1].map((index) => after.get('t', index)!.log.logEndOffset)).toEqual([5, 5])
+      // Where the log begins again at its first segment, its epochs do too.
+      expect(notes.length).toBeLessThanOrEqual(name.startsWith('log-start') ? 2 : 1)
+      expect(after.close()).toBe(true)
+      expect(memory.readdir('/data')).toContain(name)
+    }
+  })
+})
+
+test('damage takes one partition away, and the line says what can be done', () => {
+  const { fs, memory } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID, 2)])
+  for (const index of [0, 1]) {
+    append(before.get('t', index)!, 4)
+    append(before.get('t', index)!, 4)
+  }
+  before.close()
+  const file = '/data/t-0/00000000000000000000.log'
+  const bytes = Buffer.from(readFile(memory, file)!)
+  bytes[70]! ^= 1
+  replaceFile(memory, file, bytes)
+  const notes: string[] = []
+  const after = open(fs, notes)
+  publish(after, [], [topicOf(OLD_ID, 2)])
+  expect(after.absence('t', 0)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(after.get('t', 1)!.log.logEndOffset).toBe(8)
+  expect(notes).toHaveLength(1)
+  expect(notes[0]).toContain(`at byte 0 of ${file}`)
+  expect(notes[0]).toContain("run 'samsa log repair /data/t-0' to go on without: the ")
+  expect(readFile(memory, file)).toEqual(bytes)
+})
+
+test('damage that a reader meets fences the partition at once, with one line', () => {
+  const { fs, memory } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID, 2)])
+  for (const index of [0, 1]) for (let i = 0; i < 3; i++) append(before.get('t', index)!, 4)
+  before.close()
+  const file = '/data/t-0/00000000000000000000.log'
+  const notes: string[] = []
+  const after = open(fs, notes, true)
+  publish(after, [], [topicOf(OLD_ID, 2)])
+  const second = readFile(memory, file)!.readInt32BE(8) + 12
+  memory.open(file, 'read-write').write(Buffer.alloc(61, 0xff), 0, 61, second)
+  const [damaged, sound] = [after.get('t', 0)!, after.get('t', 1)!]
+  const readers: string[] = []
+  damaged.awaitRecords({ readable: ({ state }) => readers.push(state) })
+  const asked = { offset: 4, maxBytes: 1000, minOneMessage: true, isolation: 'log_end' } as const
+  expect(damaged.read(asked).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect([damaged.state, readers]).toEqual(['failed', ['failed']])
+  expect(sound.read(asked).records?.byteLength).toBeGreaterThan(0)
+  expect(notes).toHaveLength(1)
+  expect(notes[0]).toContain(`at byte ${second} of ${file}`)
+  expect(after.close()).toBe(false)
+})

@@ -1,0 +1,147 @@
+// What waits for room: how often it is looked for, and who goes on when it is found.
+import { expect, test } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { Reopening } from '../../../src/broker/partition/reopening.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { FsError } from '../../../storage/fs/fs-error.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+
+const FULL = new FsError('ENOSPC', 'write', '/data/a')
+
+function room() {
+  const clock = new VirtualClock()
+  const deadlines = new Deadlines(clock)
+  const memory = new MemoryFileSystem({
+    defer: (run) => clock.endOfTurn(run),
+    now: () => clock.now(),
+  })
+  memory.mkdir('/data')
+  const fs = new FaultyFileSystem(memory)
+  const lines: string[] = []
+  const note = (level: string, line: string): void => void lines.push(`${level} ${line}`)
+  const reopening = new Reopening({ fs, clock, deadlines, directory: '/data', note })
+  const resumed: string[] = []
+  const add = (name: string, resume: () => unknown = () => undefined, isWaiting = () => true) =>
+    reopening.add(
+      {
+        name,
+        isWaiting,
+        resume: () => {
+          const failure = resume()
+          if (failure === undefined) resumed.push(name)
+          return failure
+        },
+      },
+      FULL,
+    )
+  const looks = (): number => fs.operations.filter(({ kind }) => kind === 'unlink').length
+  return { clock, fs, memory, reopening, lines, resumed, add, looks }
+}
+
+test('nobody goes on before a megabyte can be written, all do then, and nothing stays behind', () => {
+  const { clock, fs, memory, add, resumed, lines } = room()
+  fs.limit('/data', 900_000)
+  for (const name of ['a', 'b', 'c', 'd', 'e']) add(name)
+  clock.advance(60_000)
+  expect([resumed, memory.readdir('/data')]).toEqual([[], []])
+  fs.limit('/data', 1_200_000)
+  clock.advance(500)
+  expect(resumed).toEqual(['a', 'b', 'c', 'd', 'e'])
+  expect(memory.readdir('/data')).toEqual([])
+  expect(lines).toEqual([
+    'error the disk of /data is full, 900000 bytes are left: free some space, delete topics or ' +
+      'lower their retention; what could not be written waits, and goes on by itself',
+    'info there is room again: a, b, c and 2 more can be written again',
+  ])
+  const operations = fs.operations.length
+  clock.advance(600_000)
+  expect(fs.operations.length).toBe(operations)
+})
+
+test('who finds no room after all waits for the next look, with those behind it', () => {
+  const { clock, add, resumed } = room()
+  let isFull = true
+  add('a')
+  add('b', () => (isFull ? FULL : undefined))
+  add('c')
+  clock.advance(600)
+  expect(resumed).toEqual(['a'])
+  isFull = false
+  clock.advance(600)
+  expect(resumed).toEqual(['a', 'b', 'c'])
+})
+
+test('who fails for another reason is told of and given up, who is gone is forgotten', () => {
+  const { clock, add, resumed, lines, looks } = room()
+  add('a', () => new FsError('EIO', 'open', '/data/a'))
+  add('b', undefined, () => false)
+  add('c')
+  clock.advance(600)
+  expect(resumed).toEqual(['c'])
+  expect(lines.slice(1)).toEqual([
+    "error a stays fenced: EIO: open '/data/a'",
+    'info there is room again: c can be written again',
+  ])
+  clock.advance(60_000)
+  expect(looks()).toBe(1)
+})
+
+test('a partition of a new topic waits on when one of a deleted topic had its name', () => {
+  const { clock, add, resumed } = room()
+  add('z', () => {
+    add('t-0')
+  })
+  add('t-0', undefined, () => false)
+  clock.advance(600)
+  expect(resumed).toEqual(['z'])
+  clock.advance(60_000)
+  expect(resumed).toEqual(['z', 't-0'])
+})
+
+test('many go on in slices of a turn', () => {
+  const { clock, fs } = room()
+  let asked = 0
+  let turns = 0
+  // Every look at the clock takes a millisecond.
+  const slow = {
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic() + asked++,
+    at: (deadline: number, run: () => void) => clock.at(deadline, run),
+    endOfTurn: (run: () => void) => {
+      turns++
+      clock.endOfTurn(run)
+    },
+  }
+  const note = (): void => undefined
+  const deadlines = new Deadlines(clock)
+  const reopening = new Reopening({ fs, clock: slow, deadlines, directory: '/data', note })
+  let resumed = 0
+  const resume = (): void => void resumed++
+  for (let i = 0; i < 40; i++) reopening.add({ name: `p${i}`, isWaiting: () => true, resume }, FULL)
+  clock.advance(2000)
+  expect(resumed).toBe(40)
+  expect(turns).toBeGreaterThan(5)
+})
+
+test('a stop ends the looking', () => {
+  const { clock, fs, add, reopening, resumed } = room()
+  add('a')
+  reopening.stop()
+  add('b')
+  clock.advance(60_000)
+  expect([resumed, fs.operations]).toEqual([[], []])
+})
+
+test('room that is gone again soon is looked for less often, up to once in half a minute', () => {
+  const { clock, add, looks } = room()
+  for (let round = 0; round < 12; round++) {
+    add('a')
+    const from = clock.monotonic()
+    const before = looks()
+    while (looks() === before) clock.advance(100)
+    const waited = clock.monotonic() - from
+    expect(waited).toBeLessThanOrEqual(30_100)
+    expect(waited).toBeGreaterThanOrEqual(Math.min(400 * 2 ** round, 29_900))
+  }
+})

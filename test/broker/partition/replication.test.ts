@@ -1,0 +1,58 @@
+// When a leader looks again at how far its log is replicated, though nobody writes or fetches.
+import { expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
+import { Replicas } from '../../../src/broker/partition/replicas.ts'
+import { Replication } from '../../../src/broker/partition/replication.ts'
+
+const END = 10
+
+/** Node 1 leads; node 3 has the records up to 8 and could join those in sync. */
+function leading() {
+  const assignment = { replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 7 }
+  const replicas = new Replicas(1, assignment, 0)
+  for (const [replicaId, offset] of [[2, END] as const, [3, 8] as const]) {
+    replicas.fetched({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
+  }
+  const log = { promisedEndOffset: END }
+  const place = { topicId: 'id', index: 0, leaderEpoch: 5, state: 'leader' }
+  const partition = { ...place, replicas, log, highWatermark: 8, epochStartOffset: 0 }
+  const looked = []
+  const answers = []
+  const alarms = []
+  const live = { epoch: 1, fenced: false, inControlledShutdown: false }
+  const replication = new Replication({
+    nodeId: 1,
+    lagMaxMs: 1000,
+    clock: { monotonic: () => 200 },
+    deadlines: { set: (_at, run) => alarms.push(run) },
+    partitions: { opened: () => [partition] },
+    brokerEpoch: () => 1,
+    image: () => ({ topicsByName: new Map(), brokers: new Map([1, 2, 3].map((id) => [id, live])) }),
+    took: (one) => looked.push(one),
+    alterPartition: (_request, answer) => answers.push(answer),
+  } as never)
+  return { partition, replication, looked, answers, alarms }
+}
+
+test.each([
+  ['refuses it', { errorCode: errors.INELIGIBLE_REPLICA }],
+  ['has nothing to change', { errorCode: errors.NONE, partitionEpoch: 7 }],
+])('when the controller was asked to take a follower in, and %s', (_, said) => {
+  const { partition, replication, looked, answers } = leading()
+  replication.fetched(partition as never)
+  replication.endTurn()
+  expect(partition.replicas.replicatedEnd(END, 2)).toBe(8)
+  answers[0]({ topics: [{ topicId: 'id', partitions: [{ partitionIndex: 0, ...said }] }] })
+  expect(partition.replicas.replicatedEnd(END, 2)).toBe(END)
+  expect(looked).toEqual([partition])
+})
+
+test('now and then, for a follower that has fetched nothing for too long', () => {
+  const { partition, replication, looked, alarms } = leading()
+  replication.start()
+  alarms.shift()()
+  expect(looked).toEqual([partition])
+  partition.highWatermark = END
+  alarms.shift()()
+  expect(looked).toHaveLength(1)
+})

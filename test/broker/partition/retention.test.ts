@@ -1,0 +1,260 @@
+// Retention of a whole broker: by itself, in order, in slices, and through a crash.
+import { describe, expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { START_TIME } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { BROKER, changeConfig, DELETE, SET } from '../../support/configs.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import {
+  append,
+  createTopic,
+  fetchDraft,
+  fetched,
+  newTopic,
+  offsetAt,
+  produced,
+  produceDraft,
+  read,
+  sendFetch,
+} from '../../support/requests.ts'
+
+const MINUTE = 60_000
+
+function dropBefore(link: RawLink, topic: string, offset: number) {
+  const topics = [{ name: topic, partitions: [{ partitionIndex: 0, offset }] }]
+  return link.ask(DeleteRecords, 2, { topics, timeoutMs: 1000 }).topics[0]!.partitions[0]!
+}
+
+async function rolled(bench: BrokerBench, link: RawLink, topic: string, values: string[]) {
+  for (const value of values) {
+    append(link, topic, [value])
+    await bench.settled(bench.broker().logs.roll(topic))
+  }
+}
+
+describe('the first round', () => {
+  test('comes half a minute after the start, the next ones every five minutes', async () => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'short', { configs: { 'retention.ms': '1' } })
+    append(link, 'short', ['a'])
+    bench.advance(29_900)
+    expect(offsetAt(link, 'short', -2).offset).toBe(0)
+    bench.advance(200)
+    expect(offsetAt(link, 'short', -2).offset).toBe(1)
+    expect(bench.lines.filter((line) => line.includes('retention'))).toEqual([
+      expect.stringMatching(/^INFO +retention let go of 1 segments, \d+ bytes, of 1 partitions$/),
+    ])
+    append(link, 'short', ['b'])
+    bench.advance(5 * MINUTE - 1000)
+    expect(offsetAt(link, 'short', -2).offset).toBe(1)
+    bench.advance(1000)
+    expect(offsetAt(link, 'short', -2).offset).toBe(2)
+    append(link, 'short', ['c'])
+    bench.advance(5 * MINUTE)
+    expect(offsetAt(link, 'short', -2).offset).toBe(3)
+  })
+
+  test('obeys log.retention.check.interval.ms and log.initial.task.delay.ms', async () => {
+    const set = ['log.retention.check.interval.ms=1000', 'log.initial.task.delay.ms=100']
+    const bench = await BrokerBench.start({ set: [...set, 'log.retention.ms=1'] })
+    const link = bench.link()
+    createTopic(link, 'short')
+    append(link, 'short', ['a'])
+    bench.advance(150)
+    expect(offsetAt(link, 'short', -2).offset).toBe(1)
+    append(link, 'short', ['b'])
+    bench.advance(1000)
+    expect(offsetAt(link, 'short', -2).offset).toBe(2)
+  })
+})
+
+describe('consumers', () => {
+  test('who wait at an offset that goes away are told OFFSET_OUT_OF_RANGE', async () => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'short', { configs: { 'retention.ms': '1000' } })
+    append(link, 'short', ['a'])
+    append(link, 'short', ['b'])
+    const waiting = bench.link()
+    const sent = sendFetch(waiting, 'short', { offset: 0, minBytes: 1 << 20, maxWaitMs: 60_000 })
+    bench.advance(2000)
+    expect(sent.reply).toBeUndefined()
+    await bench.settled(bench.broker().logs.retain('short'))
+    bench.settle()
+    expect(fetched(sent.reply).errorCode).toBe(errors.OFFSET_OUT_OF_RANGE)
+    const before = fetched(link.ask(Fetch, 12, fetchDraft('short', { offset: 1 })))
+    expect(before).toMatchObject({ errorCode: errors.OFFSET_OUT_OF_RANGE })
+    expect(offsetAt(link, 'short', -2).offset).toBe(2)
+  })
+})
+
+describe('the settings', () => {
+  test('count from the next round on when they change, at each level', async () => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'a')
+    createTopic(link, 'b', { configs: { 'cleanup.policy': 'compact', 'retention.ms': '1' } })
+    append(link, 'a', ['x'])
+    bench.advance(10_000)
+    const retain = async () => (await bench.settled(bench.broker().logs.retain())).segments
+    expect(await retain()).toBe(0)
+    const ofBroker = { type: BROKER, operation: SET }
+    changeConfig(link, '', 'log.retention.ms', { ...ofBroker, text: '60000' })
+    expect(await retain()).toBe(0)
+    changeConfig(link, '1', 'log.retention.ms', { ...ofBroker, text: '1000' })
+    expect(await retain()).toBe(1)
+    append(link, 'a', ['y'])
+    changeConfig(link, 'a', 'retention.ms', { operation: SET, text: '-1' })
+    bench.advance(10_000)
+    expect(await retain()).toBe(0)
+    changeConfig(link, 'a', 'retention.ms', { operation: DELETE })
+    expect(await retain()).toBe(1)
+  })
+})
+
+describe('a crash', () => {
+  for (const survival of ['written', 'synced'] as const) {
+    test(`right after DeleteRecords was answered brings nothing back (${survival})`, async () => {
+      const bench = await BrokerBench.start()
+      const link = bench.link()
+      createTopic(link, 'letters', { configs: { 'flush.messages': '1' } })
+      await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
+      expect(dropBefore(link, 'letters', 3)).toMatchObject({ errorCode: 0, lowWatermark: 3 })
+      bench.crash((path) => (path === '' ? 'written' : survival))
+      await bench.start()
+      const after = bench.link()
+      expect(offsetAt(after, 'letters', -2).offset).toBe(3)
+      expect(read(after, 'letters', { offset: 3 })).toEqual(['d'])
+    })
+  }
+
+  test('between the checkpoint and the files leaves what a start lets go of', async () => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'letters')
+    await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
+    bench.files.decide(({ kind, path }) =>
+      kind === 'rename' && path.includes('letters-0/') ? { kind: 'die', bytes: 0 } : undefined,
+    )
+    expect(dropBefore(link, 'letters', 2).errorCode).toBe(errors.NONE)
+    bench.settle()
+    bench.crash(() => 'written')
+    await bench.start()
+    const after = bench.link()
+    expect(offsetAt(after, 'letters', -2).offset).toBe(2)
+    const logs = bench.memory.readdir(`${DATA}/letters-0`).filter((name) => name.endsWith('.log'))
+    expect(logs.map((name) => Number.parseInt(name, 10))).toEqual([2, 3, 4])
+  })
+
+  test('that finds no room for a name is opened again by itself, and leaves nothing behind', async () => {
+    const bench = await BrokerBench.start()
+    const link = bench.link()
+    createTopic(link, 'letters')
+    await rolled(bench, link, 'letters', ['a', 'b', 'c', 'd'])
+    let isFull = true
+    bench.files.decide(({ kind, path }) => {
+      if (!isFull || kind !== 'rename' || !path.endsWith('letters-0/00000000000000000000.index')) {
+        return undefined
+      }
+      isFull = false
+      return { kind: 'fail', code: 'ENOSPC' }
+    })
+    expect(dropBefore(link, 'letters', 2).errorCode).toBe(errors.NONE)
+    bench.settle()
+    expect(isFull).toBe(false)
+    bench.advance(60_000 + 2000)
+    append(link, 'letters', ['e'])
+    expect(offsetAt(link, 'letters', -2).offset).toBe(2)
+    const left = bench.memory.readdir(`${DATA}/letters-0`).filter((name) => /^0{19}[01]/.test(name))
+    expect(left).toEqual([])
+  })
+})
+
+test('DeleteRecords whose start cannot be written down is not acknowledged', async () => {
+  const bench = await BrokerBench.start()
+  const link = bench.link()
+  createTopic(link, 'letters')
+  for (const value of ['a', 'b']) append(link, 'letters', [value])
+  bench.files.decide(({ path }) =>
+    path.includes('log-start-offset') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+  )
+  expect(dropBefore(link, 'letters', 1)).toMatchObject({
+    errorCode: errors.KAFKA_STORAGE_ERROR,
+    lowWatermark: -1,
+  })
+  bench.files.decide(() => undefined)
+  expect(dropBefore(link, 'letters', 1)).toMatchObject({ errorCode: 0, lowWatermark: 1 })
+  expect(read(link, 'letters', { offset: 1 })).toEqual(['b'])
+})
+
+test('retention goes on when the checkpoints cannot be written: the disk may be full', async () => {
+  const bench = await BrokerBench.start()
+  const link = bench.link()
+  createTopic(link, 'short', { configs: { 'retention.ms': '1000', 'file.delete.delay.ms': '0' } })
+  append(link, 'short', ['a'.repeat(1000)])
+  await bench.settled(bench.broker().logs.roll('short'))
+  bench.advance(5000)
+  bench.files.decide(({ kind, path }) =>
+    kind === 'write' && path.includes('checkpoint') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+  )
+  expect(await bench.settled(bench.broker().logs.retain())).toMatchObject({ segments: 1 })
+  bench.advance(100)
+  expect(bench.memory.stat(`${DATA}/short-0/00000000000000000000.log.deleted`)).toBeUndefined()
+})
+
+test('a round over a thousand partitions takes many turns, and none of them long', async () => {
+  const bench = await BrokerBench.start()
+  const link = bench.link()
+  const topics = [newTopic('wide', 1000, { 'retention.ms': '1000' })]
+  link.ask(CreateTopics, 7, { topics, timeoutMs: 60_000 })
+  for (let i = 0; i < 300; i++) append(link, 'wide', ['a'], i)
+  bench.advance(5000)
+  const most = { operations: 0, turns: 0 }
+  const round = { over: false }
+  void bench
+    .broker()
+    .logs.retain()
+    .then(() => {
+      round.over = true
+    })
+  while (!round.over) {
+    const before = bench.files.operations.length
+    bench.clock.runTurn()
+    await Promise.resolve()
+    most.operations = Math.max(most.operations, bench.files.operations.length - before)
+    most.turns++
+    expect(most.turns).toBeLessThan(1000)
+  }
+  // A log whose last segment goes costs about six operations, and four more when it is dropped.
+  expect(most.operations).toBeLessThan(200)
+  expect(most.turns).toBeGreaterThan(20)
+  expect(offsetAt(link, 'wide', -2, 299).offset).toBe(1)
+})
+
+test('what is dated in the future is told once a round, with the reason', async () => {
+  const bench = await BrokerBench.start({
+    set: ['log.message.timestamp.after.max.ms=9223372036854775807'],
+  })
+  const link = bench.link()
+  createTopic(link, 'odd', { partitions: 2, configs: { 'retention.ms': '1000' } })
+  const record = { timestamp: START_TIME + 1e12, key: null, value: Buffer.from('a') }
+  for (const partition of [0, 1]) {
+    const draft = produceDraft('odd', buildBatch([record]), { partition, acks: -1 })
+    expect(produced(link.ask(Produce, 9, draft)).errorCode).toBe(errors.NONE)
+  }
+  await bench.settled(bench.broker().logs.roll('odd'))
+  await bench.settled(bench.broker().logs.retain('odd', 1))
+  await bench.settled(bench.broker().logs.retain('odd'))
+  const why = 'has records dated in the future, which retention.ms does not reach'
+  expect(bench.lines.filter((line) => line.includes('future'))).toEqual([
+    expect.stringContaining(`odd-1: ${why}`),
+    expect.stringContaining(`odd-0 and 1 other partitions: ${why}`),
+  ])
+  expect(offsetAt(link, 'odd', -2).offset).toBe(0)
+})

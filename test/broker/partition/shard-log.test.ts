@@ -1,0 +1,59 @@
+// A partition as the log of a group shard.
+import { expect, test } from 'vitest'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { nextBatch } from '../../../protocol/records/batch.ts'
+import { Partition } from '../../../src/broker/partition/partition.ts'
+import { PartitionShardLog } from '../../../src/broker/partition/shard-log.ts'
+import { Turn } from '../../../src/broker/partition/turn.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { LogKit, NOW, TOPIC_ID } from '../../storage/log/log-kit.ts'
+import { SETTINGS } from './partition-kit.ts'
+
+/** Over a log that was opened again, so that its records are read from their file. */
+function opened() {
+  const kit = new LogKit()
+  kit.append(3)
+  kit.append(2)
+  kit.log.close()
+  const files = new FaultyFileSystem(kit.memory)
+  kit.fs = files
+  const unexpected = (error: unknown): void => {
+    throw error
+  }
+  const partition = new Partition({ topic: 't', topicId: TOPIC_ID, index: 0 }, kit.open({}), {
+    leaderEpoch: 0,
+    settings: SETTINGS,
+    codecs: new Codecs(),
+    now: () => NOW,
+    unexpected,
+    fenced: () => undefined,
+  })
+  return {
+    files,
+    partition,
+    log: new PartitionShardLog(partition, new Turn(kit.clock, unexpected)),
+  }
+}
+
+test('whole batches are copied out of the log, from the one that holds the offset on', () => {
+  const { log } = opened()
+  const all = log.read(0, 1e6)
+  const first = nextBatch(all, 0, all.length)
+  expect(nextBatch(all, first, all.length)).toBe(all.length - first)
+  expect(Buffer.from(log.read(2, 1))).toEqual(Buffer.from(all.subarray(0, first)))
+  expect(Buffer.from(log.read(4, 1e6))).toEqual(Buffer.from(all.subarray(first)))
+  expect(log.read(99, 1e6)).toHaveLength(0)
+})
+
+test('a read that fails keeps no file open', () => {
+  const { files, partition, log } = opened()
+  let reads = 0
+  files.decide(({ kind }) =>
+    // The first looks the batch up.
+    kind === 'read' && ++reads === 2 ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  expect(() => log.read(0, 1e6)).toThrow('EIO')
+  expect(files.openPaths()).toEqual([partition.log.segments().active().path])
+  partition.log.abandon()
+  expect(files.openPaths()).toEqual([])
+})

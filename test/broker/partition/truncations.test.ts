@@ -1,0 +1,257 @@
+// Followers whose logs diverge from their leader's: many at once, and whatever may happen to a
+// partition while its log is being truncated.
+import { expect, test } from 'vitest'
+import type { Clock } from '../../../base/clock.ts'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { seededRandom } from '../../../base/random.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
+import type { Partition } from '../../../src/broker/partition/partition.ts'
+import { Partitions } from '../../../src/broker/partition/partitions.ts'
+import { RECOVERY_POINT_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { TailCache } from '../../../storage/segment/tail-cache.ts'
+import { LIMITS, records, replayed } from '../../storage/log/log-kit.ts'
+import { SETTINGS, topicOf } from './partition-kit.ts'
+
+const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
+const IMAGE = new ImagePublisher('cluster').image()
+const BATCHES = 5
+const NEVER = () => undefined
+
+/** Node 1 with replicas of partitions that node 2 leads, five batches of two records in each, the
+ * last two in a second segment. Every file operation
+ * takes a tenth of a millisecond. */
+class Followers {
+  readonly virtual = new VirtualClock()
+  readonly clock: Clock = {
+    now: () => this.virtual.now(),
+    monotonic: () => this.virtual.monotonic() + this.fs.operations.length / 10,
+    at: (deadline, run) => this.virtual.at(deadline, run),
+    endOfTurn: (run) => this.virtual.endOfTurn(run),
+  }
+  readonly memory = new MemoryFileSystem({
+    defer: (run) => this.virtual.endOfTurn(run),
+    now: () => this.virtual.now(),
+    crashable: true,
+  })
+  fs = new FaultyFileSystem(this.memory)
+  readonly notes: string[] = []
+  readonly reopened: Partition[] = []
+  readonly count: number
+  partitions: Partitions
+
+  constructor(count: number) {
+    this.count = count
+    this.memory.mkdir('/data')
+    this.memory.syncDirectory('/')
+    this.partitions = this.open(false)
+    for (const partition of this.partitions.all()) {
+      for (let i = 0; i < BATCHES; i++) {
+        const ids = { producerId: i, producerEpoch: 0, baseSequence: 0 }
+        const batch = records(2, { baseOffset: i * 2, partitionLeaderEpoch: 1, ...ids })
+        partition.replicate(batch, { highWatermark: 8, logStartOffset: 0 })
+        if (i === 2) expect(partition.log.roll()).toBeUndefined()
+      }
+      expect(partition.log.sync()).toBeUndefined()
+      partition.settle()
+    }
+    expect(this.partitions.checkpoints.write()).toBe(true)
+    expect(this.recoveryPoints()).toContain('t 0 6\n')
+  }
+
+  open(cleanShutdown: boolean): Partitions {
+    this.partitions = new Partitions({
+      fs: this.fs,
+      clock: this.clock,
+      deadlines: new Deadlines(this.clock),
+      random: seededRandom(3),
+      codecs: new Codecs(),
+      tail: new TailCache(1_048_576),
+      producerIdExpirationMs: () => 86_400_000,
+      directory: '/data',
+      nodeId: 1,
+      cleanShutdown,
+      settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
+      note: (_, line) => this.notes.push(line),
+      unexpected: (error) => this.notes.push(String(error)),
+      fenced: () => undefined,
+      reopened: (partition) => this.reopened.push(partition),
+      settleSoon: () => undefined,
+    })
+    this.lead(2, 3)
+    return this.partitions
+  }
+
+  /** The metadata names this leader for all of them. */
+  lead(leader: number, leaderEpoch: number): void {
+    const topic = topicOf(ID, this.count)
+    const roles = {
+      replicas: [1, 2],
+      isr: [1, 2],
+      leader,
+      leaderEpoch,
+      partitionEpoch: leaderEpoch,
+    }
+    const partitions = topic.partitions.map((one) => ({ ...one, ...roles }))
+    const changed = [{ ...topic, partitions }]
+    this.partitions.publish(IMAGE, { removed: [], changed, configured: new Set() })
+    this.virtual.settle()
+  }
+
+  at(index: number): Partition {
+    return this.partitions.held('t', index)!
+  }
+
+  truncate(offset: number): void {
+    for (const partition of this.partitions.all()) {
+      this.partitions.truncations.add(partition, offset)
+    }
+  }
+
+  /** As the checkpoint file has them. */
+  recoveryPoints(): string {
+    return String(readFile(this.memory, `/data/${RECOVERY_POINT_CHECKPOINT}`))
+  }
+
+  states(): string[] {
+    return [...new Set(Array.from(this.partitions.all(), ({ state }) => state))]
+  }
+}
+
+test('many that diverge are truncated a few in each turn, and then share a round of checkpoints', () => {
+  const followers = new Followers(100)
+  const { fs, virtual } = followers
+  const before = fs.operations.length
+  followers.truncate(4)
+  const inThisTurn = fs.operations.length - before
+  let longest = 0
+  for (let from = fs.operations.length; virtual.runTurn(); from = fs.operations.length) {
+    longest = Math.max(longest, fs.operations.length - from)
+  }
+  const written = fs.operations
+    .slice(before)
+    .filter(({ kind, path }) => kind === 'write' && path.includes(RECOVERY_POINT_CHECKPOINT))
+  expect([inThisTurn, written.length, followers.states()]).toEqual([0, 1, ['follower']])
+  // A slice of 4 ms is 40 operations; those in the background come on top.
+  expect(longest).toBeLessThan(80)
+  for (const { log } of followers.partitions.all()) {
+    expect([log.state, log.logEndOffset, log.producers.size]).toEqual(['open', 4, 2])
+  }
+})
+
+test('a truncated log does not grow before its recovery point is written, which is tried again', () => {
+  const followers = new Followers(2)
+  const { fs, virtual, notes } = followers
+  const partition = followers.at(0)
+  fs.decide(({ kind, path }) =>
+    kind === 'write' && path.includes('checkpoint') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+  )
+  followers.truncate(4)
+  virtual.advance(5000)
+  expect([followers.states(), partition.log.logEndOffset]).toEqual([['truncating'], 4])
+  expect(partition.check(-1, 'any replica')).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+  expect(notes).toHaveLength(1)
+  fs.decide(NEVER)
+  virtual.advance(1000)
+  expect(followers.states()).toEqual(['follower'])
+  expect(followers.recoveryPoints()).toContain('t 0 0\n')
+})
+
+test('a follower that is elected while it is truncated leads when that is done', () => {
+  const followers = new Followers(2)
+  const partition = followers.at(0)
+  followers.truncate(6)
+  // Not a turn has passed.
+  const topic = topicOf(ID, 2)
+  const roles = { replicas: [1, 2], isr: [1], leader: 1, leaderEpoch: 4, partitionEpoch: 4 }
+  const partitions = topic.partitions.map((one) => ({ ...one, ...roles }))
+  const change = { removed: [], changed: [{ ...topic, partitions }], configured: new Set<string>() }
+  followers.partitions.publish(IMAGE, change)
+  const request = { bytes: records(1, { baseOffset: 0 }), version: 9, origin: 'client' as const }
+  expect(partition.append(request).errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+  // Nor does a coordinator load what is about to go.
+  expect(followers.partitions.ofTopic('t')).toEqual([])
+  followers.virtual.settle()
+  expect(followers.partitions.ofTopic('t')).toHaveLength(2)
+  expect(partition).toMatchObject({ state: 'leader', leaderEpoch: 4, epochStartOffset: 6 })
+  expect(followers.reopened).toEqual([partition, followers.at(1)])
+  expect(partition.append(request)).toMatchObject({ errorCode: errors.NONE, baseOffset: 6 })
+})
+
+test('a partition that is deleted, or whose log fails, does not hold up the others', () => {
+  const followers = new Followers(4)
+  const { fs, virtual, partitions } = followers
+  const failing = followers.at(1)
+  const leaving = followers.at(2)
+  fs.decide(({ kind, path }) =>
+    kind === 'truncate' && path.includes('/t-1/') ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  followers.truncate(6)
+  virtual.runTurn()
+  leaving.markDeleted()
+  leaving.log.abandon()
+  virtual.settle()
+  expect(Array.from(partitions.all(), ({ state }) => state)).toEqual([
+    'follower',
+    'failed',
+    'deleted',
+    'follower',
+  ])
+  expect(failing.log.failure?.operation).toBe('truncate')
+})
+
+test('a high watermark above the new end falls to it, as after an unclean election', () => {
+  const followers = new Followers(1)
+  const partition = followers.at(0)
+  expect(partition.highWatermark).toBe(8)
+  followers.truncate(4)
+  followers.virtual.settle()
+  expect(partition.highWatermark).toBe(4)
+  followers.partitions.truncations.add(partition, 100, 'all')
+  followers.virtual.settle()
+  const { highWatermark, log } = partition
+  expect([highWatermark, log.logStartOffset, log.logEndOffset]).toEqual([100, 100, 100])
+})
+
+test('a stop after any turn of a truncation is clean, and the next start knows the producers', () => {
+  for (let turns = 0; ; turns++) {
+    const followers = new Followers(2)
+    followers.truncate(4)
+    for (let turn = 0; turn < turns; turn++) followers.virtual.runTurn()
+    const isOver = followers.states()[0] === 'follower'
+    expect(followers.partitions.close()).toBe(true)
+    followers.virtual.settle()
+    expect(followers.fs.openPaths()).toEqual([])
+    followers.open(true)
+    const { log } = followers.at(0)
+    expect(replayed(log)).toEqual([
+      [0, 1],
+      [2, 3],
+    ])
+    expect([log.producers.size, followers.notes]).toEqual([2, []])
+    if (isOver) return expect(turns).toBeGreaterThan(5)
+  }
+})
+
+test('after a power loss in any turn of a truncation the log opens whole, before or after the cut', () => {
+  for (let turns = 0; ; turns++) {
+    const followers = new Followers(2)
+    followers.truncate(4)
+    for (let turn = 0; turn < turns; turn++) followers.virtual.runTurn()
+    const isOver = followers.states()[0] === 'follower'
+    followers.memory.crash(() => (turns % 2 === 0 ? 'synced' : 'written'))
+    followers.fs = new FaultyFileSystem(followers.memory)
+    followers.open(false)
+    const { log } = followers.at(0)
+    const bases = replayed(log).map(([base]) => base)
+    expect(bases).toEqual([0, 2, 4, 6, 8].slice(0, bases.length))
+    expect(bases.length).toBeGreaterThanOrEqual(2)
+    expect([log.state, log.producers.size]).toEqual(['open', bases.length])
+    if (isOver) return expect(bases).toHaveLength(2)
+  }
+})

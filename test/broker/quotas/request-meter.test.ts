@@ -1,0 +1,54 @@
+import { beforeEach, expect, test } from 'vitest'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { RequestMeter } from '../../../src/broker/quotas/request-meter.ts'
+import { WindowedRate } from '../../../src/broker/quotas/windowed-rate.ts'
+
+const window = { samples: 11, sampleMs: 1000 }
+const [METADATA, WRITE_TXN_MARKERS] = [3, 27]
+
+let clock
+let request
+
+beforeEach(() => {
+  clock = new VirtualClock()
+  // A tenth of the event loop: a second in an empty window of ten.
+  request = { perSecond: 10, used: new WindowedRate(window) }
+})
+
+function start(apiKey = METADATA) {
+  const limits = { produce: null, fetch: null, request, mutation: null }
+  return new RequestMeter(clock, limits, { window, request: { apiKey, bytes: 100 } })
+}
+
+test('time on the event loop counts, and waiting does not', () => {
+  const quick = start()
+  clock.advance(400)
+  quick.waits()
+  clock.advance(50_000)
+  expect(quick.throttleMs()).toBe(0)
+  const slow = start()
+  clock.advance(1100)
+  // 400 + 1100 ms are 500 too many for ten seconds; nobody rests longer than one sample.
+  expect(slow.throttleMs()).toBe(1000)
+  expect(slow.throttleMs()).toBe(1000)
+})
+
+test('writing an answer counts for the next request', () => {
+  const first = start()
+  expect(first.throttleMs()).toBe(0)
+  clock.advance(1010)
+  first.written()
+  expect(start().throttleMs()).toBeGreaterThan(0)
+})
+
+test('brokers are not held up', () => {
+  const markers = start(WRITE_TXN_MARKERS)
+  const follower = start()
+  follower.exempt()
+  clock.advance(5000)
+  for (const meter of [markers, follower]) {
+    expect(meter.throttleMs()).toBe(0)
+    meter.written()
+  }
+  expect(request.used.rate(clock.monotonic())).toBe(0)
+})

@@ -1,0 +1,556 @@
+// Nodes of a metadata quorum with their logs in memory, driven by chance: messages are late, lost,
+// doubled and reordered; nodes crash and lose what they had not synced. The rules are the ones of
+// src/broker/raft/quorum.ts, the logs are lists of epochs. Where voters change (KIP-853), leaders add and
+// remove them, and disks are replaced. After each event the promises of Raft are checked.
+import { type Random, below } from '../../../base/random.ts'
+import * as rules from '../../../src/broker/raft/quorum.ts'
+import type { DurableQuorum, LogEnd, Quorum } from '../../../src/broker/raft/quorum.ts'
+import { answersForDisk, isVoter, type QuorumRules } from '../../../src/broker/raft/quorum-rules.ts'
+import { isCaughtUp, obstacleTo } from '../../../src/broker/raft/reconfiguration.ts'
+
+/** One object for all copies of a record. */
+interface Entry {
+  readonly epoch: number
+  readonly voters?: Voters | undefined
+}
+
+/** Their directories by node id. */
+type Voters = ReadonlyMap<number, string>
+
+interface Answer {
+  readonly epoch: number
+  readonly leaderId: number
+}
+
+type Message = { readonly from: number; readonly to: number } & (
+  | ({ readonly kind: 'ask'; readonly logEnd: LogEnd } & {
+      readonly epoch: number
+      readonly isPreVote: boolean
+      readonly directoryId: string | undefined
+      readonly voterDirectoryId: string | undefined
+    })
+  | ({ readonly kind: 'voted'; readonly isPreVote: boolean; readonly isGranted: boolean } & Answer)
+  | ({ readonly kind: 'begin' } & Answer)
+  | ({ readonly kind: 'end'; readonly successors: readonly number[] } & Answer)
+  | ({ readonly kind: 'noted' } & Answer)
+  | {
+      readonly kind: 'fetch'
+      readonly epoch: number
+      readonly offset: number
+      readonly last: number
+      readonly id: number
+      readonly directoryId: string | undefined
+    }
+  | ({
+      readonly kind: 'fetched'
+      readonly offset: number
+      readonly records: readonly Entry[]
+      readonly highWatermark: number
+      readonly diverging: { readonly epoch: number; readonly endOffset: number } | undefined
+      readonly isServed: boolean
+      readonly id: number
+    } & Answer)
+)
+
+interface Node {
+  /** With the voters that its log names. */
+  rules: QuorumRules
+  settings: QuorumRules
+  /** What its disk was formatted with, where voters change. */
+  firstVoters: Voters
+  quorum: Quorum
+  isUp: boolean
+  /** The records from `syncedLength` on a crash may take. */
+  log: Entry[]
+  syncedLength: number
+  disk: DurableQuorum
+  checkedUpTo: number
+  /** Of the fetch in flight: its reply is taken once, as over a connection. */
+  fetchId: number
+}
+
+const NOBODY: Voters = new Map()
+const NEW_DISK = { epoch: 0, leaderId: -1, votedId: -1 }
+const TIMES = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
+
+export class QuorumCluster {
+  readonly nodes: Node[]
+  now = 0
+  readonly timeline: string[] = []
+  readonly #random: Random
+  /** Some schedules are full of crashes, and in some a fetch brings one record at a time. */
+  readonly #crashShare: number
+  readonly #mostRecords: number
+  readonly #jumpShare: number
+  #messages: Message[] = []
+  #fetches = 0
+  readonly #leaders = new Map<number, number>()
+  readonly #votes = new Map<string, number>()
+  /** Every record that some node knows to be committed. */
+  readonly #committed: Entry[] = []
+  readonly #changes: boolean
+  #disks = 0
+  /** How often voters were changed by a record that got committed. */
+  changesCommitted = 0
+
+  /** `changes`: the log names the voters, which may be any of the nodes. */
+  constructor(random: Random, voters: number, observers = 0, changes = false) {
+    this.#random = random
+    this.#changes = changes
+    this.#crashShare = (below(random, 2) === 0 ? 0.01 : 0.06) / (changes ? 3 : 1)
+    this.#jumpShare = below(random, 2) === 0 ? 0.1 : 0.4
+    this.#mostRecords = below(random, 2) === 0 ? 1 : 5
+    const ids = Array.from({ length: voters }, (_, i) => i)
+    const first: Voters = changes ? new Map(ids.map((id) => [id, `disk ${id}`])) : NOBODY
+    this.#disks = voters + observers
+    this.nodes = Array.from({ length: voters + observers }, (_, nodeId) => {
+      const ofNode = changes
+        ? { nodeId, directoryId: `disk ${nodeId}`, voters: [], mayVote: true, ...TIMES }
+        : { nodeId, voters: ids, ...TIMES }
+      const firstVoters = nodeId < voters ? first : NOBODY
+      const own = changes ? withVoters(ofNode, firstVoters, -1) : ofNode
+      const quorum = rules.openQuorum(own, NEW_DISK, { epoch: 0, offset: 0 }, this.moment())
+      return {
+        rules: own,
+        settings: ofNode,
+        firstVoters,
+        quorum,
+        isUp: true,
+        log: [],
+        syncedLength: 0,
+        disk: NEW_DISK,
+        checkedUpTo: 0,
+        fetchId: 0,
+      }
+    })
+  }
+
+  moment() {
+    return { now: this.now, random: () => this.#random.float() }
+  }
+
+  get committed(): readonly Entry[] {
+    return this.#committed
+  }
+
+  leader(): Node | undefined {
+    const leaders = this.nodes.filter((node) => node.isUp && node.quorum.role.name === 'leader')
+    return leaders.toSorted((a, b) => b.quorum.epoch - a.quorum.epoch)[0]
+  }
+
+  /** One random event. */
+  step(): void {
+    if (this.#changes) {
+      const change = this.#random.float()
+      if (change < 0.08) return this.#changeVoters()
+      if (change < 0.084) return this.#replaceDisk(below(this.#random, this.nodes.length))
+    }
+    const draw = this.#random.float()
+    const node = this.nodes[below(this.#random, this.nodes.length)]!
+    if (draw < this.#crashShare) this.#crash(node)
+    else if (draw < 2 * this.#crashShare) this.#restart(node)
+    else if (draw < 0.5) this.#deliver()
+    else if (draw < 0.72) this.#work(node)
+    else if (draw < 0.9)
+      this.#pass(below(this.#random, this.#random.float() < this.#jumpShare ? 3000 : 120))
+    else if (draw < 0.95) this.#append(node)
+    else if (draw < 0.97) this.#messages.splice(below(this.#random, this.#messages.length + 1), 1)
+    else if (draw < 0.985 && node.isUp) {
+      this.#move(node, rules.resign(node.rules, node.quorum, this.moment()))
+    } else if (draw < 0.99 && node.isUp) {
+      this.#move(node, rules.leaderVanished(node.quorum, this.moment()))
+    } else this.#restart(node)
+  }
+
+  /** No more faults: a leader is found, and what it appends is committed everywhere. */
+  heal(): void {
+    for (const node of this.nodes) this.#restart(node)
+    const before = this.#committed.length
+    for (let turn = 0; turn < 4000; turn++) {
+      for (const node of this.nodes) this.#work(node)
+      while (this.#messages.length > 0) this.#deliver(0)
+      this.#pass(10)
+      const leader = this.leader()
+      if (leader !== undefined && this.#committed.length <= before + 3) this.#append(leader)
+      const isSettled = this.nodes.every((node) => node.quorum.highWatermark > before + 2)
+      if (isSettled && leader !== undefined && isVoter(leader.rules)) return
+    }
+    throw new Error('a quorum without faults commits nothing')
+  }
+
+  #note(line: string): void {
+    this.timeline.push(`${this.now} ms: ${line}`)
+  }
+
+  #pass(ms: number): void {
+    this.now += ms
+    for (const node of this.nodes) {
+      if (!node.isUp) continue
+      this.#move(node, rules.timePassed(node.rules, node.quorum, this.moment()))
+    }
+  }
+
+  #crash(node: Node): void {
+    if (!node.isUp) return
+    node.isUp = false
+    if (this.#changes) node.fetchId = 0
+    // Of what was not synced any prefix may have reached the disk.
+    const kept = node.syncedLength + below(this.#random, node.log.length - node.syncedLength + 1)
+    node.log.length = kept
+    node.syncedLength = kept
+    this.#note(`${node.rules.nodeId} crashes with ${kept} records`)
+  }
+
+  #restart(node: Node): void {
+    if (node.isUp) return
+    node.isUp = true
+    node.checkedUpTo = 0
+    node.rules = this.#rulesOf(node, node.log)
+    const quorum = rules.openQuorum(node.rules, node.disk, endOf(node.log), this.moment())
+    node.quorum = { ...quorum, role: { name: 'unattached', until: 0 } }
+    this.#move(node, quorum)
+    this.#note(`${node.rules.nodeId} starts as ${quorum.role.name}`)
+  }
+
+  /** As a driver carries a new state out. */
+  #move(node: Node, next: Quorum): void {
+    const before = node.quorum
+    node.quorum = next
+    const { epoch } = next
+    this.#checkVote(node, next)
+    node.disk = rules.durable(next)
+    if (next.role.name === 'leader' && (before.role.name !== 'leader' || before.epoch !== epoch)) {
+      this.#lead(node)
+    }
+    this.#checkCommitted(node)
+    if (rules.hasLeft(node.rules, node.quorum)) {
+      this.#move(node, rules.resign(node.rules, node.quorum, this.moment()))
+    }
+  }
+
+  #rulesOf({ settings, firstVoters }: Node, log: readonly Entry[]): QuorumRules {
+    if (!this.#changes) return settings
+    const at = log.findLastIndex(({ voters }) => voters !== undefined)
+    const before = log.findLast(({ voters }, i) => i < at && voters !== undefined)?.voters
+    const own = withVoters(settings, log[at]?.voters ?? firstVoters, at)
+    const { nodeId, directoryId } = settings
+    const hadVote = before !== undefined && before.get(nodeId) === directoryId
+    return { ...own, isRemoved: hadVote && !isVoter(own) }
+  }
+
+  /** A voter more or less, by a leader that may do so; perhaps one that no longer leads. */
+  #changeVoters(): void {
+    const leaders = this.nodes.filter((node) => node.isUp && node.quorum.role.name === 'leader')
+    const leader = leaders[below(this.#random, leaders.length)]
+    if (leader === undefined || obstacleTo(leader.rules, leader.quorum) !== undefined) return
+    const { rules: own, quorum } = leader
+    const voters = new Map(own.directories)
+    const ids = [...voters.keys()]
+    const lost = ids.filter((id) => !this.#hasDisk(id, voters))
+    const candidates = this.nodes.filter(
+      ({ settings }) => !voters.has(settings.nodeId) && isCaughtUp(own, quorum, settings, this.now),
+    )
+    const removes = lost.length > 0 || candidates.length === 0 || below(this.#random, 2) === 0
+    if (removes) {
+      if (voters.size === 1) return
+      const from = lost.length > 0 ? lost : ids
+      voters.delete(from[below(this.#random, from.length)]!)
+    } else {
+      const { nodeId, directoryId } = candidates[below(this.#random, candidates.length)]!.settings
+      voters.set(nodeId, directoryId!)
+    }
+    this.#note(`${own.nodeId} makes the voters ${[...voters].join(' ')}`)
+    this.#append(leader, voters)
+  }
+
+  /** The node that has this vote still has its disk. */
+  #hasDisk(id: number, voters: Voters): boolean {
+    return this.nodes[id]!.settings.directoryId === voters.get(id)
+  }
+
+  /** Only where every set of voters that may count keeps a majority with a disk. */
+  #replaceDisk(id: number): void {
+    const node = this.nodes[id]!
+    const { length } = this.#committed
+    const latest = this.#committed.findLast(({ voters }) => voters !== undefined)?.voters
+    const open = this.nodes.flatMap(({ log }) =>
+      log.slice(length).flatMap((one) => one.voters ?? []),
+    )
+    if (latest === undefined) return
+    const isSafe = [latest, ...open].every((voters) => {
+      const kept = [...voters.keys()].filter((one) => one !== id && this.#hasDisk(one, voters))
+      return !voters.has(id) || kept.length > voters.size / 2
+    })
+    if (!isSafe) return
+    this.#crash(node)
+    node.settings = { ...node.settings, directoryId: `disk ${this.#disks++}` }
+    node.firstVoters = NOBODY
+    node.log = []
+    node.syncedLength = 0
+    node.disk = NEW_DISK
+    this.#note(`${id} gets ${node.settings.directoryId}`)
+  }
+
+  #lead(node: Node): void {
+    const { epoch } = node.quorum
+    const { nodeId } = node.rules
+    this.#note(`${nodeId} leads epoch ${epoch}`)
+    if (this.#leaders.has(epoch)) throw new Error(`two leaders in epoch ${epoch}`)
+    this.#leaders.set(epoch, nodeId)
+    if (!isVoter(node.rules) && node.rules.isRemoved !== true) {
+      throw new Error(`${nodeId} leads without a vote`)
+    }
+    for (const [offset, ofRecord] of this.#committed.entries()) {
+      if (node.log[offset] !== ofRecord) throw new Error(`leader ${nodeId} lacks record ${offset}`)
+    }
+    const isFirst = this.#changes && node.rules.votersOffset === -1
+    this.#append(node, isFirst ? node.firstVoters : undefined)
+  }
+
+  #append(node: Node, voters?: Voters): void {
+    if (!node.isUp || node.quorum.role.name !== 'leader') return
+    node.log.push({ epoch: node.quorum.epoch, voters })
+    this.#logMoved(node)
+  }
+
+  #logMoved(node: Node): void {
+    this.#move(node, rules.logMoved(node.quorum, endOf(node.log)))
+    const now = this.#rulesOf(node, node.log)
+    if (
+      now.votersOffset === node.rules.votersOffset &&
+      now.directories === node.rules.directories
+    ) {
+      return
+    }
+    node.rules = now
+    this.#move(node, rules.votersChanged(now, node.quorum, this.moment()))
+  }
+
+  #sync(node: Node): void {
+    node.syncedLength = node.log.length
+    this.#move(node, rules.logSynced(node.rules, node.quorum, node.log.length))
+  }
+
+  /** Sends what the state asks for, syncs, and fetches. */
+  #work(node: Node): void {
+    if (!node.isUp) return
+    if (!this.#changes || answersForDisk(node.rules)) this.#sync(node)
+    const { nodeId, voters, directoryId, directories } = node.rules
+    for (const to of voters) {
+      const request = rules.requestTo(node.rules, node.quorum, to, this.now)
+      if (request === undefined) continue
+      if (request.kind === 'vote') {
+        const voterDirectoryId = directories?.get(to)
+        const from = { directoryId, from: nodeId }
+        this.#send({ ...request, kind: 'ask', ...from, to, voterDirectoryId })
+      } else this.#send({ ...request, leaderId: nodeId, from: nodeId, to })
+    }
+    const { role, epoch, leaderId } = node.quorum
+    if (role.name === 'leader') return
+    const asked = this.#changes ? this.nodes.map(({ settings }) => settings.nodeId) : voters
+    const to = role.name === 'follower' ? leaderId : asked[below(this.#random, asked.length)]!
+    const waits = this.#changes ? role.name !== 'unattached' : voters.includes(nodeId)
+    if (to === nodeId || (role.name !== 'follower' && waits)) return
+    const last = endOf(node.log).epoch
+    const id = ++this.#fetches
+    node.fetchId = id
+    const offset = node.log.length
+    this.#send({ kind: 'fetch', from: nodeId, directoryId, to, epoch, offset, last, id })
+  }
+
+  /** A request replaces the one that a driver would still have in flight. */
+  #send(message: Message): void {
+    const { from, to, kind } = message
+    const isSame = (one: Message): boolean =>
+      one.from === from && one.to === to && one.kind === kind
+    this.#messages = this.#messages.filter((one) => !isSame(one))
+    this.#messages.push(message)
+  }
+
+  #deliver(doubled = 0.05): void {
+    const at = below(this.#random, this.#messages.length)
+    const message = this.#messages[at]
+    if (message === undefined) return
+    if (this.#random.float() >= doubled) this.#messages.splice(at, 1)
+    const node = this.nodes[message.to]!
+    if (node.isUp) this.#take(node, message)
+  }
+
+  #take(node: Node, message: Message): void {
+    const moment = this.moment()
+    const { from, to } = message
+    const answer = { from: to, to: from }
+    switch (message.kind) {
+      case 'ask': {
+        if (message.epoch < node.quorum.epoch) {
+          const { epoch, leaderId } = node.quorum
+          this.#send({ kind: 'noted', ...answer, epoch, leaderId })
+          return
+        }
+        const { directoryId } = node.rules
+        if ((message.voterDirectoryId ?? directoryId) !== directoryId) return
+        const candidate = { candidateId: from, candidateDirectoryId: message.directoryId }
+        const request = { ...message, ...candidate }
+        const { quorum, isGranted } = rules.voteAsked(node.rules, node.quorum, request, moment)
+        this.#move(node, quorum)
+        const { epoch, leaderId } = quorum
+        const { isPreVote } = message
+        this.#send({ kind: 'voted', ...answer, epoch, leaderId, isPreVote, isGranted })
+        return
+      }
+      case 'voted':
+        this.#learn(node, message)
+        this.#move(node, rules.voteAnswered(node.rules, node.quorum, message, moment))
+        return
+      case 'begin':
+      case 'end': {
+        this.#learn(node, message)
+        if (message.kind === 'end') {
+          this.#move(node, rules.leaderEnded(node.rules, node.quorum, message, moment))
+        }
+        const { epoch, leaderId } = node.quorum
+        this.#send({ kind: 'noted', ...answer, epoch, leaderId })
+        return
+      }
+      case 'noted':
+        this.#learn(node, message)
+        this.#move(
+          node,
+          rules.informed(node.rules, node.quorum, { ...message, nodeId: from }, moment),
+        )
+        return
+      case 'fetch':
+        this.#serve(node, message)
+        return
+      case 'fetched':
+        this.#learn(node, message)
+        this.#replicate(node, message)
+    }
+  }
+
+  #learn(node: Node, heard: Answer): void {
+    this.#move(node, rules.leaderLearned(node.rules, node.quorum, heard, this.moment()))
+  }
+
+  #serve(node: Node, request: Extract<Message, { kind: 'fetch' }>): void {
+    const { from, to, offset, last, id, directoryId } = request
+    const { epoch, leaderId, role } = node.quorum
+    const isServed = role.name === 'leader' && request.epoch === epoch
+    const reply = {
+      kind: 'fetched',
+      from: to,
+      to: from,
+      epoch,
+      leaderId,
+      offset,
+      isServed,
+      id,
+    } as const
+    const nothing = { records: [], highWatermark: -1, diverging: undefined }
+    if (!isServed) {
+      this.#send({ ...reply, ...nothing })
+      return
+    }
+    const endOffset = endOfEpoch(node.log, last)
+    const known = endOf(node.log.slice(0, endOffset)).epoch
+    if (known !== last || endOffset < offset) {
+      this.#send({ ...reply, ...nothing, diverging: { epoch: known, endOffset } })
+      return
+    }
+    const by = { nodeId: from, directoryId, offset }
+    this.#move(node, rules.fetchAsked(node.rules, node.quorum, by, this.moment()))
+    const records = node.log.slice(offset, offset + 1 + below(this.#random, this.#mostRecords))
+    const { highWatermark } = node.quorum
+    this.#send({ ...reply, records, highWatermark, diverging: undefined })
+  }
+
+  #replicate(node: Node, reply: Extract<Message, { kind: 'fetched' }>): void {
+    const { quorum, log } = node
+    const isCurrent =
+      quorum.role.name === 'follower' && reply.isServed && reply.epoch === quorum.epoch
+    if (!isCurrent || reply.id !== node.fetchId) return
+    node.fetchId = 0
+    if (reply.diverging === undefined) log.push(...reply.records)
+    else {
+      const { epoch, endOffset } = reply.diverging
+      log.length = Math.min(endOffset, endOfEpoch(log, epoch))
+      node.syncedLength = Math.min(node.syncedLength, log.length)
+    }
+    this.#logMoved(node)
+    if (!this.#changes || answersForDisk(node.rules)) this.#sync(node)
+    this.#move(
+      node,
+      rules.fetchAnswered(node.rules, node.quorum, reply.highWatermark, this.moment()),
+    )
+  }
+
+  #checkVote(node: Node, { epoch, votedId }: Quorum): void {
+    if (epoch < node.disk.epoch) throw new Error(`node ${node.rules.nodeId} goes back to ${epoch}`)
+    if (votedId < 0) return
+    const { nodeId, directoryId = '' } = node.rules
+    const key = `${nodeId}/${directoryId}/${epoch}`
+    const before = this.#votes.get(key)
+    if (before !== undefined && before !== votedId) throw new Error(`${key} votes twice`)
+    this.#votes.set(key, votedId)
+  }
+
+  #checkCommitted(node: Node): void {
+    const { highWatermark } = node.quorum
+    for (let at = node.checkedUpTo; at < highWatermark; at++) {
+      const record = node.log[at]
+      if (record === undefined) throw new Error(`${node.rules.nodeId} lacks committed record ${at}`)
+      if (this.#committed[at] === undefined) {
+        this.#committed.push(record)
+        if (record.voters !== undefined) this.changesCommitted++
+      } else if (this.#committed[at] !== record) throw new Error(`record ${at} is committed twice`)
+    }
+    if (highWatermark <= node.checkedUpTo) return
+    if (node.quorum.role.name === 'leader') this.#checkMajority(node, highWatermark - 1)
+    node.checkedUpTo = highWatermark
+    if (highWatermark === this.#committed.length) this.#checkElectable(highWatermark - 1)
+  }
+
+  /** Of the voters that the leader's log names; one whose disk was replaced had the record. */
+  #checkMajority({ rules: own }: Node, offset: number): void {
+    const having = own.voters.filter((id) => {
+      const { settings, log, syncedLength } = this.nodes[id]!
+      const isThere = isVoter(own, settings)
+      return !isThere || (offset < syncedLength && log[offset] === this.#committed[offset])
+    })
+    if (having.length > own.voters.length / 2) return
+    throw new Error(`record ${offset} is committed without a majority`)
+  }
+
+  /** Whoever lacks a record that was just committed must not find a majority any more, whatever the
+   * others lose of what they have not synced. Else it takes a rare election to show it. */
+  #checkElectable(offset: number): void {
+    const durable = this.nodes.map(({ log, syncedLength }) => log.slice(0, syncedLength))
+    const ends = durable.map(endOf)
+    for (const [i, node] of this.nodes.entries()) {
+      for (const log of [node.log, durable[i]!]) {
+        if (log[offset] === this.#committed[offset]) continue
+        const own = this.#rulesOf(node, log)
+        if (!isVoter(own)) continue
+        const votes = own.voters.filter((id) => {
+          const isThere = isVoter(own, this.nodes[id]!.settings)
+          return isThere && rules.compareEnds(endOf(log), ends[id]!) >= 0
+        })
+        if (votes.length <= own.voters.length / 2) continue
+        throw new Error(`record ${offset} is committed, and a log without it could win an election`)
+      }
+    }
+  }
+}
+
+function withVoters(settings: QuorumRules, voters: Voters, votersOffset: number): QuorumRules {
+  return { ...settings, voters: [...voters.keys()], directories: voters, votersOffset }
+}
+
+function endOf(log: readonly Entry[]): LogEnd {
+  return { epoch: log.at(-1)?.epoch ?? 0, offset: log.length }
+}
+
+/** The offset after the last record of `epoch` or of the last one before it. */
+function endOfEpoch(log: readonly Entry[], epoch: number): number {
+  return log.findLastIndex((record) => record.epoch <= epoch) + 1
+}

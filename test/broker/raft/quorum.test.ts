@@ -1,0 +1,177 @@
+import { describe, expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import * as quorum from '../../../src/broker/raft/quorum.ts'
+import { playChanges } from '../../simulation/quorum-seeds.ts'
+import { QuorumCluster } from './quorum-cluster.ts'
+
+const TIMES = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
+const EMPTY = { epoch: 0, offset: 0 }
+const NEW = { epoch: 0, leaderId: -1, votedId: -1 }
+
+function at(now: number) {
+  return { now, random: () => 0.5 }
+}
+
+describe('random schedules', () => {
+  test.each([
+    [1, 0],
+    [2, 0],
+    [3, 0],
+    [3, 1],
+    [5, 0],
+  ])('%i voters and %i observers keep the promises of Raft', (voters, observers) => {
+    let committed = 0
+    for (let seed = 0; seed < 30; seed++) {
+      const cluster = new QuorumCluster(seededRandom(seed), voters, observers)
+      try {
+        for (let event = 0; event < 1000; event++) cluster.step()
+        cluster.heal()
+      } catch (error) {
+        const timeline = cluster.timeline.slice(-20).join('\n')
+        throw new Error(`seed ${seed}: ${String(error)}\n${timeline}`, { cause: error })
+      }
+      committed += cluster.committed.length
+    }
+    expect(committed).toBeGreaterThan(30 * 4)
+  })
+})
+
+test('so they do while voters are added, removed and replaced', () => {
+  let changes = 0
+  for (let seed = 1; seed <= 60; seed++) {
+    const { failure, timeline, changes: made } = playChanges(seed)
+    if (failure !== undefined) {
+      const lines = timeline.slice(-20).join('\n')
+      throw new Error(`seed ${seed}: ${String(failure)}\n${lines}`, { cause: failure })
+    }
+    changes += made
+  }
+  expect(changes).toBeGreaterThan(60)
+})
+
+describe('one voter', () => {
+  const rules = { nodeId: 1, voters: [1], ...TIMES }
+
+  test('leads at once, in an epoch above all that it has seen', () => {
+    const stored = { epoch: 3, leaderId: 1, votedId: 1 }
+    const opened = quorum.openQuorum(rules, stored, { epoch: 7, offset: 10 }, at(0))
+    expect(opened).toMatchObject({ epoch: 8, leaderId: 1, votedId: 1 })
+    expect(opened.role).toMatchObject({ name: 'leader', startOffset: 10, until: Infinity })
+  })
+
+  test('commits records of earlier epochs only together with one of its own', () => {
+    const opened = quorum.openQuorum(rules, NEW, { epoch: 7, offset: 10 }, at(0))
+    expect(quorum.logSynced(rules, opened, 10).highWatermark).toBe(-1)
+    const appended = quorum.logMoved(opened, { epoch: 8, offset: 11 })
+    expect(appended.highWatermark).toBe(-1)
+    expect(quorum.logSynced(rules, appended, 11).highWatermark).toBe(11)
+  })
+})
+
+describe('three voters', () => {
+  const rules = { nodeId: 1, voters: [1, 2, 3], ...TIMES }
+
+  function leading() {
+    let state = quorum.openQuorum(rules, NEW, EMPTY, at(0))
+    state = quorum.timePassed(rules, state, at(1500))
+    expect(state.role.name).toBe('prospective')
+    expect(state.epoch).toBe(0)
+    for (const from of [2, 3]) {
+      expect(state.role.name).toBe('prospective')
+      const answer = { from, epoch: 0, isPreVote: true, isGranted: true }
+      state = quorum.voteAnswered(rules, state, answer, at(1510))
+    }
+    expect(state).toMatchObject({ epoch: 1, votedId: 1, role: { name: 'candidate' } })
+    return quorum.voteAnswered(
+      rules,
+      state,
+      { from: 3, epoch: 1, isPreVote: false, isGranted: true },
+      at(1520),
+    )
+  }
+
+  test('a leader resigns when no majority has fetched for one and a half fetch timeouts', () => {
+    let state = leading()
+    expect(state.role.name).toBe('leader')
+    state = quorum.fetchAsked(rules, state, { nodeId: 3, offset: 0 }, at(3000))
+    expect(quorum.timePassed(rules, state, at(5999)).role.name).toBe('leader')
+    const resigned = quorum.timePassed(rules, state, at(6000))
+    expect(resigned.role).toMatchObject({ name: 'resigned', successors: [3, 2] })
+    expect(quorum.requestTo(rules, resigned, 2, 6000)).toEqual({
+      kind: 'end',
+      epoch: 1,
+      successors: [3, 2],
+    })
+  })
+
+  test('a leader that was killed follows or starts an election, but never leads its epoch again', () => {
+    const stored = { epoch: 4, leaderId: 1, votedId: 1 }
+    const opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
+    expect(opened.role.name).toBe('resigned')
+    const proposing = quorum.timePassed(rules, opened, at(2000))
+    expect(proposing).toMatchObject({ epoch: 4, role: { name: 'prospective' } })
+  })
+
+  test('a voter that follows a living leader refuses a pre-vote, and grants it when that is gone', () => {
+    const stored = { epoch: 4, leaderId: 2, votedId: -1 }
+    const ask = { candidateId: 3, epoch: 4, logEnd: { epoch: 4, offset: 9 }, isPreVote: true }
+    let state = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
+    state = quorum.fetchAnswered(rules, state, 9, at(100))
+    expect(quorum.voteAsked(rules, state, ask, at(110)).isGranted).toBe(false)
+    state = quorum.leaderVanished(state, at(120))
+    expect(quorum.voteAsked(rules, state, ask, at(130)).isGranted).toBe(true)
+    expect(quorum.wakeAt(state)).toBeLessThanOrEqual(170)
+  })
+
+  test('a vote goes to a log that is at least as complete, and to one candidate of an epoch', () => {
+    const opened = quorum.openQuorum(rules, NEW, { epoch: 3, offset: 9 }, at(0))
+    const ask = (candidateId: number, logEnd: quorum.LogEnd) => ({
+      candidateId,
+      epoch: 5,
+      logEnd,
+      isPreVote: false,
+    })
+    const shorter = ask(2, { epoch: 3, offset: 8 })
+    expect(quorum.voteAsked(rules, opened, shorter, at(1)).isGranted).toBe(false)
+    const newer = ask(2, { epoch: 4, offset: 1 })
+    const voted = quorum.voteAsked(rules, opened, newer, at(1))
+    expect(voted).toMatchObject({ isGranted: true, quorum: { epoch: 5, votedId: 2 } })
+    const other = ask(3, { epoch: 4, offset: 100 })
+    expect(quorum.voteAsked(rules, voted.quorum, other, at(2)).isGranted).toBe(false)
+    expect(quorum.voteAsked(rules, voted.quorum, newer, at(3)).isGranted).toBe(true)
+  })
+
+  test('an empty log leads only when every voter knows no more, until it has what is committed', () => {
+    const pre = { epoch: 0, isPreVote: true }
+    let state = quorum.timePassed(rules, quorum.openQuorum(rules, NEW, EMPTY, at(0)), at(1500))
+    state = quorum.voteAnswered(rules, state, { ...pre, from: 2, isGranted: true }, at(1510))
+    state = quorum.voteAnswered(rules, state, { ...pre, from: 3, isGranted: false }, at(1520))
+    expect(state).toMatchObject({ epoch: 0, isNew: true, role: { name: 'unattached' } })
+    state = quorum.leaderLearned(rules, state, { epoch: 7, leaderId: 3 }, at(1600))
+    state = quorum.logMoved(state, { epoch: 6, offset: 10 })
+    // A part of the log is no log: the stored state says so after a restart, too.
+    state = quorum.logSynced(rules, quorum.fetchAnswered(rules, state, 20, at(1700)), 10)
+    expect(quorum.fetchAnswered(rules, state, 20, at(1750)).isNew).toBe(true)
+    const again = quorum.openQuorum(rules, quorum.durable(state), state.logEnd, at(1800))
+    expect(again.isNew).toBe(true)
+    state = quorum.logSynced(rules, quorum.logMoved(state, { epoch: 7, offset: 20 }), 20)
+    state = quorum.fetchAnswered(rules, state, 20, at(1900))
+    expect(state.isNew).toBe(false)
+  })
+
+  test('two leaders of one epoch are an error that nobody hides', () => {
+    const heard = { epoch: 1, leaderId: 2 }
+    expect(() => quorum.leaderLearned(rules, leading(), heard, at(2000))).toThrow(quorum.TwoLeaders)
+  })
+
+  test('the successor that a leader names proposes itself at once, the next one later', () => {
+    const stored = { epoch: 4, leaderId: 2, votedId: -1 }
+    let opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
+    expect(quorum.wakeAt(opened)).toBeLessThanOrEqual(200)
+    opened = quorum.fetchAnswered(rules, opened, 9, at(5))
+    const end = { epoch: 4, leaderId: 2, successors: [1, 3] }
+    expect(quorum.wakeAt(quorum.leaderEnded(rules, opened, end, at(10)))).toBe(10)
+    const second = { ...end, successors: [3, 1] }
+    expect(quorum.wakeAt(quorum.leaderEnded(rules, opened, second, at(10)))).toBe(510)
+  })
+})

@@ -1,0 +1,100 @@
+import { expect, test, vi } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { ONE_UUID } from '../../../base/uuid.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { RaftServer } from '../../../src/broker/raft/server.ts'
+import { EMPTY_SLICE } from '../../../storage/log/log-slice.ts'
+
+/** A leader without news, and how often a fetch of its whole log was answered. */
+function idleLeader() {
+  const clock = new VirtualClock()
+  const copy = {
+    isOpen: true,
+    startOffset: 0,
+    compare: () => ({ kind: 'same' }),
+    read: () => EMPTY_SLICE,
+  }
+  const quorum = { epoch: 1, leaderId: 1, highWatermark: 5, role: { name: 'leader' } }
+  const waiting = new Set<() => void>()
+  const driver = {
+    copy,
+    quorum,
+    rules: { nodeId: 1, voters: [1, 2, 3] },
+    step: () => true,
+    whenMoved: (run: () => void) => waiting.add(run),
+    forget: (run: () => void) => waiting.delete(run),
+    wake: () => [...waiting].forEach((run) => run()),
+  }
+  const server = new RaftServer({
+    driver: driver as never,
+    clusterId: 'c',
+    clock,
+    deadlines: new Deadlines(clock),
+    endpointOf: () => undefined,
+    listener: 'CONTROLLER',
+    requestTimeoutMs: 1000,
+  })
+  const asked = {
+    partition: 0,
+    currentLeaderEpoch: 1,
+    fetchOffset: 5,
+    lastFetchedEpoch: 1,
+    highWatermark: 5,
+  }
+  const topics = [{ topic: '', topicId: ONE_UUID, partitions: [asked] }]
+  const request = { clusterId: 'c', replicaState: { replicaId: 2 }, maxWaitMs: 500, topics }
+  const answers: number[] = []
+  const fetch = (): void => server.fetch(request as never, () => answers.push(clock.monotonic()))
+  return { clock, server, waiting, answers, fetch }
+}
+
+test('a node with another disk answers for no voter that it was', () => {
+  const step = vi.fn((next) => next(quorum, { now: 0, random: () => 0 }) !== undefined)
+  const logEnd = { epoch: 2, offset: 9 }
+  const quorum = { epoch: 3, leaderId: -1, votedId: -1, logEnd, role: { name: 'unattached' } }
+  const directories = new Map([[2, 'old disk']])
+  const own = { nodeId: 2, directoryId: 'new disk', voters: [2], directories }
+  const driver = { quorum, rules: own, step, heard: vi.fn(), learn: vi.fn() }
+  const clock = new VirtualClock()
+  const server = new RaftServer({
+    driver,
+    clusterId: 'c',
+    clock,
+    endpointOf: () => undefined,
+  } as never)
+  const candidate = { replicaId: 1, replicaEpoch: 3, lastOffset: 9, lastOffsetEpoch: 2 }
+  const ask = (voterDirectoryId: string) => {
+    const partitions = [{ ...candidate, partitionIndex: 0, preVote: false, voterDirectoryId }]
+    const topics = [{ topicName: '__cluster_metadata', partitions }]
+    const { topics: answers } = server.vote({ clusterId: 'c', voterId: 2, topics } as never)
+    return answers[0]!.partitions[0]
+  }
+  expect(ask('old disk')).toMatchObject({ errorCode: errors.INVALID_VOTER_KEY, voteGranted: false })
+  expect(step).not.toHaveBeenCalled()
+  expect(ask('new disk')).toMatchObject({ errorCode: errors.NONE, voteGranted: true })
+  const told = { partitionIndex: 0, leaderId: 1, leaderEpoch: 3, voterDirectoryId: 'old disk' }
+  const topics = [{ topicName: '__cluster_metadata', partitions: [told] }]
+  const begin = { clusterId: 'c', voterId: 2, topics, leaderEndpoints: [] }
+  const { topics: noted } = server.beginEpoch(begin as never)
+  expect(noted[0]!.partitions[0]!.errorCode).toBe(errors.INVALID_VOTER_KEY)
+})
+
+test('a leader that stops answers the fetches that wait for news, once', () => {
+  const { clock, server, answers, fetch } = idleLeader()
+  fetch()
+  expect(answers).toEqual([])
+  server.stop()
+  clock.advance(1000)
+  expect(answers).toEqual([0])
+})
+
+test('a fetch that found no news in time leaves nothing behind', () => {
+  const { clock, waiting, answers, fetch } = idleLeader()
+  for (let i = 0; i < 3; i++) {
+    fetch()
+    clock.advance(500)
+  }
+  expect(answers).toEqual([500, 1000, 1500])
+  expect(waiting.size).toBe(0)
+})

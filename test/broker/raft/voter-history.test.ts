@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest'
+import {
+  KRAFT_VERSIONS,
+  kraftVersionRecord,
+  votersRecord,
+} from '../../../src/broker/raft/control-records.ts'
+import {
+  cutHistory,
+  forgetBefore,
+  newestVoters,
+  STATIC_VOTERS,
+  votersBefore,
+  withControls,
+} from '../../../src/broker/raft/voter-history.ts'
+
+function voters(...ids: number[]) {
+  return ids.map((voterId) => ({
+    voterId,
+    voterDirectoryId: 'hl9TDVcpSVCcOlnyJeZDFA',
+    endpoints: [{ name: 'CONTROLLER', host: 'localhost', port: 9090 + voterId }],
+    kRaftVersionFeature: KRAFT_VERSIONS,
+  }))
+}
+
+const HISTORY = withControls(
+  [STATIC_VOTERS],
+  [
+    { record: kraftVersionRecord(1), offset: 10 },
+    { record: votersRecord(voters(1)), offset: 11 },
+    { record: votersRecord(voters(1, 2)), offset: 20 },
+  ],
+)
+
+test('the newest record counts, and no longer when it is cut off', () => {
+  expect(newestVoters(HISTORY)).toEqual({ offset: 20, kraftVersion: 1, voters: voters(1, 2) })
+  expect(cutHistory(HISTORY, 21)).toBe(HISTORY)
+  expect(newestVoters(cutHistory(HISTORY, 20))).toMatchObject({ offset: 11, voters: voters(1) })
+  expect(newestVoters(cutHistory(HISTORY, 10))).toBe(STATIC_VOTERS)
+})
+
+test('a snapshot has the voters of its end, and what is older is forgotten', () => {
+  expect(votersBefore(HISTORY, 20).voters).toEqual(voters(1))
+  expect(votersBefore(HISTORY, 5)).toBe(STATIC_VOTERS)
+  const later = forgetBefore(HISTORY, 20)
+  expect(later.map(({ offset }) => offset)).toEqual([11, 20])
+  expect(forgetBefore(later, 20)).toBe(later)
+})

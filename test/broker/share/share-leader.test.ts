@@ -1,0 +1,172 @@
+// The leader of a share partition whose coordinator refuses writes.
+import { expect, test } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Partition } from '../../../src/broker/partition/partition.ts'
+import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
+import { SharePartitions } from '../../../src/broker/share/share-partitions.ts'
+import { MemoryPersister } from './memory-persister.ts'
+
+const KEY = { groupId: 'g', topicId: 'aaaaaaaaaaaaaaaaaaaaaA', partition: 0 }
+const LOCK_MS = 1000
+const AWAY = errors.COORDINATOR_NOT_AVAILABLE
+
+function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
+  const clock = new VirtualClock()
+  const persister = new MemoryPersister()
+  persister.initialize(KEY, startOffset)
+  const letters = []
+  const shares = new SharePartitions({
+    clock,
+    deadlines: new Deadlines(clock),
+    persister,
+    deadLetters: {
+      bring(_from, { firstOffset, lastOffset }, done) {
+        letters.push(`${firstOffset}-${lastOffset}`)
+        done()
+      },
+    },
+    rulesOf: () => ({
+      deliveryCountLimit: 5,
+      maxRecordLocks: 100,
+      lockDurationMs: LOCK_MS,
+      isRenewEnabled: true,
+      hasDeadLetters: false,
+      ...rules,
+    }),
+    resetOf: () => reset,
+    searches: { add: () => undefined },
+  })
+  const readers = new Set<{ readable(): void }>()
+  const partition = {
+    topicId: KEY.topicId,
+    index: 0,
+    leaderEpoch: 0,
+    highWatermark: 10,
+    log: { logStartOffset: 0, logEndOffset: 10 },
+    settings: {},
+    check: () => errors.NONE,
+    reading: (read) => read(),
+    awaitRecords: (reader) => readers.add(reader),
+    forget: (reader) => readers.delete(reader),
+  }
+  const grow = (endOffset) => {
+    partition.highWatermark = partition.log.logEndOffset = endOffset
+    for (const reader of readers) reader.readable()
+  }
+  const elect = () => {
+    partition.leaderEpoch++
+    return shares.open('g', partition as unknown as Partition)
+  }
+  /** Up to `maxRecords`, as "first-last xDELIVERIES". */
+  const take = (leader, maxRecords = 100) => {
+    if (leader.records?.canAcquire() !== true) return []
+    const fetchOffset = leader.records.nextFetchOffset()
+    const lastOffset = partition.highWatermark - 1
+    const batches = [{ baseOffset: 0, lastOffset, isAborted: false }]
+    const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords }
+    return leader
+      .acquire({ ...wish, fetchOffset, batches })
+      .map((one) => `${one.firstOffset}-${one.lastOffset} x${one.deliveryCount}`)
+  }
+  return { clock, persister, letters, shares, grow, elect, take }
+}
+
+function accept(leader, firstOffset, lastOffset) {
+  const said = [{ firstOffset, lastOffset, acknowledgeTypes: [ACKNOWLEDGE.accept] }]
+  leader.acknowledge('a', said, () => undefined)
+}
+
+/** `say` begins a write, which is refused `afterMs` later. */
+function refuse({ clock, persister }, afterMs, say) {
+  Object.assign(persister, { isLate: true, failsWith: AWAY })
+  say()
+  Object.assign(persister, { isLate: false, failsWith: errors.NONE })
+  clock.advance(afterMs)
+  persister.answerAll()
+}
+
+test.each([
+  ['an acknowledgement', (leader) => accept(leader, 5, 9)],
+  ['the release of a member that left', (leader) => leader.release('a')],
+])('locks run out when the write of %s is refused, and nothing else happens', (_what, say) => {
+  const bench = setUp()
+  const { clock, take } = bench
+  const leader = bench.elect()
+  take(leader, 5)
+  accept(leader, 0, 4)
+  clock.advance(LOCK_MS / 2)
+  expect(take(leader)).toEqual(['5-9 x1'])
+  // The timer of the first lock fires while the write is on its way.
+  refuse(bench, 0.7 * LOCK_MS, () => say(leader))
+  expect(take(leader)).toEqual([])
+  clock.advance(0.4 * LOCK_MS)
+  expect(take(leader)).toEqual(['5-9 x2'])
+})
+
+test('a last delivery whose acknowledgement is refused after its lock is a dead letter', () => {
+  const bench = setUp({ rules: { deliveryCountLimit: 1, hasDeadLetters: true } })
+  const leader = bench.elect()
+  bench.take(leader)
+  refuse(bench, 2 * LOCK_MS, () => accept(leader, 0, 9))
+  bench.clock.advance(100)
+  expect(bench.letters).toEqual(['0-9'])
+  expect(bench.take(bench.elect())).toEqual([])
+})
+
+test('records that were given up while the coordinator was away are written later', () => {
+  const { clock, persister, elect, take } = setUp({ rules: { deliveryCountLimit: 1 } })
+  take(elect())
+  persister.failsWith = AWAY
+  clock.advance(10_000)
+  expect(persister.writes.length).toBeLessThan(12)
+  persister.failsWith = errors.NONE
+  clock.advance(2000)
+  expect(persister.stateOf(KEY)).toMatchObject({ startOffset: 10, deliveryCompleteCount: 0 })
+  const { length } = persister.writes
+  clock.advance(10_000)
+  expect(persister.writes).toHaveLength(length)
+})
+
+test('a group that began at the end gets its first records again from the next leader', () => {
+  const { persister, grow, elect, take } = setUp({ startOffset: -1, reset: 'latest' })
+  const first = elect()
+  // Until it gets a record, another share.auto.offset.reset still counts.
+  expect(persister.writes).toEqual([])
+  grow(15)
+  expect(take(first)).toEqual(['10-14 x1'])
+  expect(take(elect())).toEqual(['10-14 x1'])
+})
+
+test('such a group gets no record before its start is written', () => {
+  const { clock, persister, grow, elect, take } = setUp({ startOffset: -1, reset: 'latest' })
+  const leader = elect()
+  persister.failsWith = AWAY
+  grow(15)
+  expect(take(leader)).toEqual([])
+  persister.failsWith = errors.NONE
+  clock.advance(2000)
+  expect(take(leader)).toEqual(['10-14 x1'])
+})
+
+test('a refused write of a former leader does not end its successor', () => {
+  const { persister, shares, elect, take } = setUp()
+  const first = elect()
+  take(first)
+  Object.assign(persister, { isLate: true, failsWith: errors.FENCED_LEADER_EPOCH })
+  accept(first, 0, 9)
+  Object.assign(persister, { isLate: false, failsWith: errors.NONE })
+  const second = elect()
+  persister.answerAll()
+  expect(second.failure).toBe(null)
+  expect(shares.find('g', KEY.topicId, 0)).toBe(second)
+})
+
+test('a start that moves past aborted records is written, though nobody acknowledges', () => {
+  const { elect } = setUp()
+  const batches = [{ baseOffset: 0, lastOffset: 9, isAborted: true }]
+  const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords: 100 } as const
+  expect(elect().acquire({ ...wish, fetchOffset: 0, batches })).toEqual([])
+  expect(elect().records?.startOffset).toBe(10)
+})

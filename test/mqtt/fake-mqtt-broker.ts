@@ -1,0 +1,86 @@
+// An MQTT broker of a few lines for one client: it keeps what is not acknowledged, and sends it again
+// when the client comes back, as a broker does for a session that it keeps.
+import type { Clock } from '../../base/clock.ts'
+import { PacketLink } from '../../src/mqtt/packet-link.ts'
+import { loadPacketFormat, type Packet } from '../../src/mqtt/packets.ts'
+import { matchTopic } from '../../src/mqtt/topic-filter.ts'
+import type { Network } from '../../src/net/network.ts'
+
+export class FakeMqttBroker {
+  readonly received: Packet[] = []
+  /** Filters of the session, which outlast its connections. */
+  readonly subscribed = new Set<string>()
+  returnCode = 0
+  granted = 1
+  /** Messages without an acknowledgement, in their order. */
+  readonly waiting: { readonly messageId: number; readonly topic: string; payload: string }[] = []
+  #link: PacketLink | null = null
+  #nextId = 1
+  #hasSession = false
+
+  static async start(clock: Clock, network: Network, port: number): Promise<FakeMqttBroker> {
+    const broker = new FakeMqttBroker()
+    await network.listen({ host: 'localhost', port }, (socket) => {
+      const link = new PacketLink({
+        clock,
+        format: loadPacketFormat(),
+        maxPacketBytes: 1e6,
+        received: (packet) => broker.#receive(link, packet),
+        closed: () => undefined,
+      })
+      link.attach(socket)
+      return link
+    })
+    return broker
+  }
+
+  publish(topic: string, payload: string): void {
+    const levels = topic.split('/')
+    const isWanted = (filter: string) => matchTopic(filter.split('/'), levels) !== undefined
+    if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
+    const message = { messageId: this.#nextId++, topic, payload }
+    this.waiting.push(message)
+    if (this.#link !== null) this.#send(message, false)
+  }
+
+  /** Breaks the connection. */
+  cut(): void {
+    this.#link?.destroy(null)
+    this.#link = null
+  }
+
+  subscriptions(): unknown[] {
+    return this.received.flatMap((packet) =>
+      packet.cmd === 'subscribe' ? packet.subscriptions.map(({ topic }) => topic) : [],
+    )
+  }
+
+  #receive(link: PacketLink, packet: Packet): void {
+    this.received.push(packet)
+    if (packet.cmd === 'connect') {
+      const { returnCode } = this
+      link.send({ cmd: 'connack', returnCode, sessionPresent: this.#hasSession })
+      if (returnCode !== 0) return
+      this.#link = link
+      if (this.#hasSession) for (const message of this.waiting) this.#send(message, true)
+      this.#hasSession = true
+    } else if (packet.cmd === 'subscribe') {
+      const { messageId } = packet
+      for (const { topic } of packet.subscriptions) this.subscribed.add(topic)
+      const granted = packet.subscriptions.map(() => this.granted)
+      link.send({ cmd: 'suback', messageId: messageId!, granted })
+    } else if (packet.cmd === 'unsubscribe') {
+      for (const filter of packet.unsubscriptions) this.subscribed.delete(filter)
+      link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
+    } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
+    else if (packet.cmd === 'puback') {
+      // In the order in which they were sent, or the order of the messages is lost.
+      if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')
+      this.waiting.shift()
+    }
+  }
+
+  #send({ messageId, topic, payload }: (typeof this.waiting)[number], dup: boolean): void {
+    this.#link!.send({ cmd: 'publish', messageId, topic, payload, qos: 1, dup, retain: false })
+  }
+}

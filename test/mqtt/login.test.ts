@@ -1,0 +1,107 @@
+// Devices that have to log in at our own port.
+import { describe, expect, test } from 'vitest'
+import { until } from '../support/broker-client.ts'
+import { start } from './own-port.ts'
+
+const PASSWORDS = { ann: 'secret', bob: 'other' }
+const guard = {
+  tls: undefined,
+  identify: ({ username, password }) =>
+    username !== undefined && PASSWORDS[username] === password
+      ? { type: 'User', name: username }
+      : undefined,
+  rightsOf: ({ name }) => ({
+    mayWrite: (topic) => name === 'ann' || topic === 'phones',
+    mayRead: (topic) => name === 'ann' || topic !== 'obd',
+    mayCreate: () => true,
+  }),
+}
+const login = (username, password = PASSWORDS[username]) => ({
+  username,
+  password: Buffer.from(password),
+})
+const ROUTES = ['cars/+/obd => obd key={1}', 'phones/# => phones']
+const startGuarded = () => start(ROUTES, undefined, guard)
+
+test('who logs in is served, and messages that came with the login too', async () => {
+  const { bench, device, values } = await startGuarded()
+  const one = device()
+  one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...login('ann') })
+  one.publish('cars/a/obd', 'early')
+  expect(await one.packet('connack')).toMatchObject({ returnCode: 0 })
+  await until(bench, () => one.acknowledged().length === 1)
+  expect(await values('obd')).toEqual(['early'])
+})
+
+test.each([
+  ['a wrong password', login('ann', 'wrong'), 4],
+  ['an unknown user', login('eve', 'secret'), 4],
+  ['no login', {}, 5],
+])('%s is answered with its return code after a while', async (_what, more, returnCode) => {
+  const { bench, device, port, said } = await startGuarded()
+  const one = device()
+  one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...more })
+  one.publish('cars/a/obd', 'x')
+  bench.settle()
+  expect(one.received).toEqual([])
+  expect(await one.packet('connack')).toMatchObject({ returnCode })
+  await until(bench, () => one.isClosed)
+  expect(port.traffic().received).toBe(0)
+  expect(said.join('\n')).toMatch(/one \(.*\) was refused: /)
+  expect(said.join('\n')).not.toContain('secret')
+})
+
+test('nobody takes the session or the connection of another user', async () => {
+  const { bench, device } = await startGuarded()
+  const kept = { clean: false, ...login('ann') }
+  const ann = await device().connect('phone', kept)
+  await ann.subscribe('cars/#')
+  const refusal = { returnCode: 2, sessionPresent: false }
+  const bob = await device().connect('phone', { clean: false, ...login('bob') })
+  expect(bob.received[0]).toMatchObject(refusal)
+  expect(ann.isClosed).toBe(false)
+  ann.link.send({ cmd: 'disconnect' })
+  await until(bench, () => ann.isClosed)
+  const again = await device().connect('phone', { clean: false, ...login('bob') })
+  expect(again.received[0]).toMatchObject(refusal)
+  const own = await device().connect('phone', kept)
+  expect(own.received[0]).toMatchObject({ returnCode: 0, sessionPresent: true })
+})
+
+describe('rights on Kafka topics', () => {
+  test('who publishes without them is disconnected, and nothing is written', async () => {
+    const { bench, device, values, said } = await startGuarded()
+    const bob = await device().connect('bob', login('bob'))
+    bob.publish('phones/bob', 'fine')
+    await until(bench, () => bob.acknowledged().length === 1)
+    const will = {
+      topic: 'cars/a/obd',
+      payload: Buffer.from('will'),
+      qos: 1 as const,
+      retain: false,
+    }
+    const other = await device().connect('other', { ...login('bob'), will })
+    other.publish('cars/a/obd', 'forbidden')
+    await until(bench, () => other.isClosed)
+    expect(other.acknowledged()).toEqual([])
+    expect(said.join('\n')).toContain('it may not write to the topic behind cars/a/obd')
+    expect(await values('phones')).toEqual(['fine'])
+    await expect(values('obd')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
+  })
+
+  test('who subscribes without them is refused, or gets the rest of a wildcard', async () => {
+    const { bench, device } = await startGuarded()
+    const ann = await device().connect('ann', login('ann'))
+    ann.publish('cars/a/obd', 'retained', 1, true)
+    ann.publish('phones/a', 'retained', 1, true)
+    await until(bench, () => ann.acknowledged().length === 2)
+    const bob = await device().connect('bob', login('bob'))
+    expect(await bob.subscribe('cars/a/obd', 'kafka/obd', 'phones/a', '#')).toEqual([
+      0x80, 0x80, 1, 1,
+    ])
+    ann.publish('cars/a/obd', 'secret')
+    ann.publish('phones/a', 'open')
+    await until(bench, () => bob.messages.includes('phones/a open'))
+    expect(bob.messages.filter((message) => message.startsWith('cars'))).toEqual([])
+  })
+})

@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest'
+import { fillTemplate, findRoute, parseRoute, parseRouteFile } from '../../src/mqtt/routes.ts'
+import { covers, matchTopic, overlap } from '../../src/mqtt/topic-filter.ts'
+
+function match(filter: string, topic: string) {
+  return matchTopic(filter.split('/'), topic.split('/'))
+}
+
+test.each([
+  ['a/+/c', 'a/b/c', ['b']],
+  ['a/+/c', 'a/b/d', undefined],
+  ['a/+', 'a/b/c', undefined],
+  ['a/+', 'a/', ['']],
+  ['a/#', 'a/b/c', ['b/c']],
+  ['a/#', 'a', ['']],
+  ['+/+/#', 'a/b/c/d', ['a', 'b', 'c/d']],
+  ['#', '/a', ['/a']],
+  ['#', '$SYS/uptime', undefined],
+  ['+/uptime', '$SYS/uptime', undefined],
+  ['$SYS/#', '$SYS/uptime', ['uptime']],
+  ['a/b', 'a/b', []],
+])('filter %s on topic %s gives %j', (filter, topic, found) => {
+  expect(match(filter, topic)).toEqual(found)
+})
+
+test.each([
+  ['a/+', '+/b', true, false],
+  ['a/#', 'a/+/c', true, true],
+  ['a/+', 'a/#', true, false],
+  ['#', 'x', true, true],
+  ['a/#', 'a', true, true],
+  ['a', 'a/#', true, false],
+  ['a/b', 'a/c', false, false],
+  ['+', 'a/b', false, false],
+  ['a/+', 'a/b', true, true],
+])('%s and %s: overlap %s, the first covers the second %s', (one, other, both, wider) => {
+  expect(overlap(one, other)).toBe(both)
+  expect(covers(one, other)).toBe(wider)
+})
+
+test('a route says filter, topic, key and value; without a key it is the MQTT topic', () => {
+  const routes = [
+    parseRoute('vehicles/+/obd => obd key={1}', '--route'),
+    parseRoute('my house/+/# => house.{1} key={topic}-{2} value=$.a.b', '--route'),
+    parseRoute('#=>rest', '--route'),
+  ]
+  const fill = (topic: string) => {
+    const { route, found } = findRoute(routes, topic)!
+    return [fillTemplate(route.topic, topic, found), fillTemplate(route.key, topic, found)]
+  }
+  expect(fill('vehicles/v7/obd')).toEqual(['obd', 'v7'])
+  expect(fill('my house/attic/lamp/1')).toEqual(['house.attic', 'my house/attic/lamp/1-lamp/1'])
+  expect(fill('other')).toEqual(['rest', 'other'])
+  expect(routes.map(({ field }) => field)).toEqual([null, ['a', 'b'], null])
+})
+
+test.each([
+  ['a/+ obd', 8, "'=> TOPIC' is missing"],
+  ['=> obd', 1, 'an MQTT filter is missing before =>'],
+  ['a/b# => obd', 1, "'#' stands alone in the last level"],
+  ['a/#/b => obd', 1, "'#' stands alone in the last level"],
+  ['a/x+ => obd', 1, "'+' stands alone in its level"],
+  ['a =>', 5, 'a Kafka topic is missing after =>'],
+  ['a => key=x', 6, 'a Kafka topic is missing after =>'],
+  ['a => o/x', 6, "'o/x' is no name of a Kafka topic: those have letters"],
+  ['a => __consumer_offsets', 6, "'__consumer_offsets' is one of Kafka's own topics"],
+  ['a/+ => obd key={2}', 16, 'there is no {2}: the filter has 1 wildcard.'],
+  ['a/+ => {1} key={vin}', 16, "'{vin}' is not understood"],
+  ['a/+ => {1} key={1', 16, "'{1' is not understood"],
+  ['a => b key=x key=y', 14, "'key=y' is not understood"],
+  ['a => b value=speed', 14, "'speed' is no field of a JSON payload"],
+  ['a => b key=$.x.', 12, "'$.x.' is no field of a JSON payload"],
+  ['a => b value=$..x', 14, "'$..x' is no field of a JSON payload"],
+  ['a => b kye=x', 8, "'kye=x' is not understood"],
+])('%s is refused at character %i', (text, at, why) => {
+  expect(() => parseRoute(text, '--route')).toThrow(`--route '${text}', character ${at}: ${why}`)
+})
+
+test('a file of routes has comments, any line end, and errors with their line', () => {
+  const text = '\uFEFF# cars\r\nvehicles/+ => cars\r\n\r\n#old/+ => old\r\n# => rest\r\n'
+  const filters = parseRouteFile(text, 'routes.txt').map(({ filter }) => filter)
+  expect(filters).toEqual(['vehicles/+', '#'])
+  expect(() => parseRouteFile('a => b\n\nc d', 'routes.txt')).toThrow(
+    "routes.txt, line 3 'c d', character 4",
+  )
+})
