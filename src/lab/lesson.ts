@@ -15,6 +15,10 @@ export interface Step {
   readonly checks: readonly string[]
   /** Words of the glossary that can be seen here, besides those that the text marks. */
   readonly shows: readonly string[]
+  /** `ask:`, to think about before the step is done. Empty: none. */
+  readonly question: string
+  /** `answer:`, hidden until the step is done or the learner asks for it. Empty: none. */
+  readonly answer: string
 }
 
 export interface Lesson {
@@ -45,6 +49,8 @@ export function readLesson(text: string): Lesson {
   return reader.done()
 }
 
+type Draft = { -readonly [Field in keyof Step]: Step[Field] extends string ? string : string[] }
+
 class LessonReader {
   #title = ''
   #about = ''
@@ -53,7 +59,7 @@ class LessonReader {
   #showsQuorum = false
   readonly #topics: TopicSetup[] = []
   readonly #settings: string[] = []
-  readonly #steps: { [Field in keyof Step]: Step[Field] extends string ? string : string[] }[] = []
+  readonly #steps: Draft[] = []
   /** The next line begins a paragraph. */
   #isNew = true
 
@@ -61,7 +67,8 @@ class LessonReader {
     const [, word = '', rest = ''] = /^([a-z]+): +(.*?) *$/.exec(line) ?? []
     if (line.startsWith('# ')) this.#title = line.slice(2).trim()
     else if (line.startsWith('## ')) {
-      this.#steps.push({ title: line.slice(3).trim(), text: [], does: [], checks: [], shows: [] })
+      const lists = { text: [], does: [], checks: [], shows: [] }
+      this.#steps.push({ title: line.slice(3).trim(), question: '', answer: '', ...lists })
       this.#isNew = true
     } else if (this.#steps.length > 0) this.#readStep(word, rest, line)
     else if (word !== '') this.#readSetup(word, rest)
@@ -95,7 +102,10 @@ class LessonReader {
       if (typeof verdict === 'object') throw new Error(verdict.problem)
       step.checks.push(rest)
     } else if (word === 'shows') step.shows.push(...rest.split(/, */))
-    else if (line.trim() === '') this.#isNew = true
+    else if (word === 'ask') step.question = `${step.question} ${rest}`.trim()
+    else if (word === 'answer' && step.question !== '') {
+      step.answer = `${step.answer} ${rest}`.trim()
+    } else if (line.trim() === '') this.#isNew = true
     else if (this.#isNew || line.startsWith('    ')) {
       const isMore = !this.#isNew && step.text.at(-1)?.startsWith('    ') === true
       if (isMore) step.text.push(`${step.text.pop()!}\n${line.slice(4)}`)

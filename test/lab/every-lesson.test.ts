@@ -1,15 +1,13 @@
 // Every lesson can be done as its text says, and no step is done before somebody does it.
-import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { holds } from '../../src/lab/conditions.ts'
 import { Lab } from '../../src/lab/lab.ts'
 import { readLesson } from '../../src/lab/lesson.ts'
 import { playSteps } from '../../src/lab/script.ts'
+import { lessonFiles } from './lesson-files.ts'
 
-const FOLDER = 'src/lab/lessons'
-
-test.each(readdirSync(FOLDER))('%s is played to its end', async (name) => {
-  const { setup, steps } = readLesson(readFileSync(`${FOLDER}/${name}`, 'utf8'))
+test.each(lessonFiles())('%s is played to its end', async (_, text) => {
+  const { setup, steps } = readLesson(text)
   const lab = await Lab.start(setup)
   for (const step of steps) {
     const isDone = step.checks.every((check) => holds(check, lab.view) === true)

@@ -1,5 +1,5 @@
 // Lessons are text, and so is the address of a moment.
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { readAct } from '../../src/lab/acts.ts'
 import { readPlace, writePlace } from '../../src/lab/address.ts'
@@ -8,9 +8,9 @@ import { actOf } from '../../src/lab/instructions.ts'
 import { readLesson, whereShown } from '../../src/lab/lesson.ts'
 import { emptyView } from '../../src/lab/tables.ts'
 import { HEADINGS, TERMS } from '../../src/page/terms.ts'
+import { lessonFiles } from './lesson-files.ts'
 
-const FOLDER = 'src/lab/lessons'
-const OWN = readdirSync(FOLDER).map((name) => [name, readFileSync(`${FOLDER}/${name}`, 'utf8')])
+const OWN = lessonFiles()
 
 describe('a lesson', () => {
   test.each(OWN)('%s can be read, and each of its steps can fail', (_, text) => {
@@ -50,6 +50,14 @@ describe('a lesson', () => {
     const { setup, steps } = readLesson(text)
     expect(setup.topics).toEqual([{ name: 'orders', partitions: 2, replicas: 3, settings: {} }])
     expect(steps[0]!.text).toEqual(['Two lines.'])
+  })
+
+  test('asks before it answers', () => {
+    const [asking, plain] = readLesson(
+      '# A\n## B\nText\nask: Which?\nanswer: This.\nanswer: And that.\n## C\nanswer: no',
+    ).steps
+    expect(asking).toMatchObject({ text: ['Text'], question: 'Which?', answer: 'This. And that.' })
+    expect(plain).toMatchObject({ text: ['answer: no'], question: '', answer: '' })
   })
 
   test('says what to do as acts', () => {

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { Term } from '../../page/term.tsx'
 import { TERMS, type TermName } from '../../page/terms.ts'
+import { t } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
 import type { Player } from './player.ts'
 
@@ -44,6 +45,9 @@ export function LessonView({ lesson, truths, player, step, reached, go, next }: 
       {shown.text.map((paragraph, i) => (
         <Paragraph key={i} text={paragraph} />
       ))}
+      {shown.question !== '' && (
+        <Question key={shown.title} step={shown} isOpen={isDone && shown.checks.length > 0} />
+      )}
       {shown.checks.length > 0 && <Checks {...{ shown, truths, isDone }} />}
       <p class="lesson-acts">
         {shown.does.length > 0 && !isDone && (
@@ -75,6 +79,20 @@ export function LessonView({ lesson, truths, player, step, reached, go, next }: 
         )}
       </p>
     </section>
+  )
+}
+
+function Question({ step, isOpen }: { readonly step: Step; readonly isOpen: boolean }) {
+  return (
+    <div class="question">
+      <p>{inline(step.question)}</p>
+      {step.answer !== '' && (
+        <details open={isOpen}>
+          <summary>{t`The answer`}</summary>
+          <p>{inline(step.answer)}</p>
+        </details>
+      )}
+    </div>
   )
 }
 
