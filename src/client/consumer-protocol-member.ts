@@ -4,10 +4,11 @@
 import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
+import { coordinatorOf } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 import type { Assignment } from './group-member.ts'
-import { type Committer, coordinatorOf } from './group-offsets.ts'
+import type { Committer } from './group-offsets.ts'
 import { isForgotten, JOINING, LEAVING, LEAVING_FOR_A_WHILE } from './member-epochs.ts'
 
 const REBALANCE_TIMEOUT_MS = 300_000

@@ -9,9 +9,9 @@ import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { ConsumerProtocolAssignment } from '../../protocol/state/blobs.ts'
 import { decodeForward } from '../../protocol/state/prefixed.ts'
+import { coordinatorOf } from './admin.ts'
 import type { Client } from './client.ts'
 import { ClientError, KafkaError } from './errors.ts'
-import { coordinatorOf } from './group-offsets.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 

@@ -13,9 +13,10 @@ import {
   ConsumerProtocolSubscription,
 } from '../../protocol/state/blobs.ts'
 import { decodeForward, encodeVersioned } from '../../protocol/state/prefixed.ts'
+import { coordinatorOf } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import { type Committer, coordinatorOf } from './group-offsets.ts'
+import type { Committer } from './group-offsets.ts'
 
 const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000

@@ -1,15 +1,11 @@
-// Offsets that a consumer group has committed, and the broker that keeps them.
+// Offsets that a consumer group has committed.
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
-import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { errors } from '../../protocol/errors.ts'
+import { askGroupCoordinator } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 
-const GROUP = 0
-/** The newest version that asks for one group. */
-const ONE_KEY = 3
-const RETRY_MS = 100
 /** Versions that name topics, not their ids. */
 const BY_NAME = { version: 8 }
 /** The first that takes the epoch of a member, and the newest that names topics. */
@@ -17,43 +13,6 @@ const WITH_EPOCH = { version: 9 }
 
 /** Offsets by topic and partition. */
 export type GroupOffsets = Map<string, Map<number, number>>
-
-/** Node id of the group's coordinator; asks again while there is none. Rejects with KafkaError. */
-export async function coordinatorOf(client: Client, groupId: string): Promise<number> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
-  for (;;) {
-    const draft = { key: groupId, keyType: GROUP }
-    const { errorCode, nodeId } = await client.send(FindCoordinator, draft, { version: ONE_KEY })
-    if (errorCode === errors.NONE) return nodeId
-    const error = new KafkaError(errorCode, `coordinator of group ${groupId}`)
-    if (!error.isRetriable || client.clock.monotonic() > deadline) throw error
-    await client.sleep(RETRY_MS)
-  }
-}
-
-/** Asks again while no broker has the group loaded, as after a start. */
-async function askCoordinator<Reply>(
-  client: Client,
-  groupId: string,
-  question: {
-    readonly ask: (to: number) => Promise<Reply>
-    readonly errorOf: (reply: Reply) => number | undefined
-  },
-): Promise<Reply> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
-  for (;;) {
-    const reply = await question.ask(await coordinatorOf(client, groupId))
-    const isMoving = MOVING.has(question.errorOf(reply) ?? errors.NONE)
-    if (!isMoving || client.clock.monotonic() > deadline) return reply
-    await client.sleep(RETRY_MS)
-  }
-}
-
-const MOVING: ReadonlySet<number> = new Set([
-  errors.COORDINATOR_LOAD_IN_PROGRESS,
-  errors.COORDINATOR_NOT_AVAILABLE,
-  errors.NOT_COORDINATOR,
-])
 
 export const NO_EPOCH = -1
 
@@ -81,8 +40,8 @@ export async function committedPlaces(
   groupId: string,
 ): Promise<Map<string, Map<number, CommittedPlace>>> {
   const draft = { groups: [{ groupId, topics: null }] }
-  const reply = await askCoordinator(client, groupId, {
-    ask: (to) => client.send(OffsetFetch, draft, { to, ...BY_NAME }),
+  const reply = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(OffsetFetch, draft, { to, ...BY_NAME }),
     errorOf: ({ groups }) => groups[0]!.errorCode,
   })
   const found = reply.groups[0]!
@@ -144,8 +103,8 @@ export async function commitPlaces(
   const { memberId, generationId: generationIdOrMemberEpoch, isOfConsumerProtocol } = committer
   const draft = { groupId, memberId, generationIdOrMemberEpoch, topics }
   const version = isOfConsumerProtocol === true ? WITH_EPOCH : BY_NAME
-  const reply = await askCoordinator(client, groupId, {
-    ask: (to) => client.send(OffsetCommit, draft, { to, ...version }),
+  const reply = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(OffsetCommit, draft, { to, ...version }),
     errorOf: (answer) => answer.topics[0]?.partitions[0]?.errorCode,
   })
   for (const { name, partitions } of reply.topics) {

@@ -3,9 +3,10 @@
 import { DescribeShareGroupOffsets } from '../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
+import { coordinatorOf } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import { coordinatorOf, type GroupOffsets } from './group-offsets.ts'
+import type { GroupOffsets } from './group-offsets.ts'
 
 export interface SharePlace {
   readonly start: number

@@ -3,7 +3,7 @@
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from '../client/client.ts'
 import { KafkaError } from '../client/errors.ts'
-import { coordinatorOf } from '../client/group-offsets.ts'
+import { coordinatorOf } from '../client/admin.ts'
 import { isForgotten, JOINING, LEAVING } from '../client/member-epochs.ts'
 
 const RETRY_MS = 300

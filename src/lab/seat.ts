@@ -6,7 +6,7 @@ import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api } from '../../protocol/schema/message.ts'
 import type { Client } from '../client/client.ts'
 import { KafkaError } from '../client/errors.ts'
-import { coordinatorOf } from '../client/group-offsets.ts'
+import { coordinatorOf } from '../client/admin.ts'
 import type { Link } from '../client/link.ts'
 import { SESSION_TIMEOUT_MS } from './simulation-settings.ts'
 

@@ -4,7 +4,7 @@ import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
 import { ReadShareGroupState } from '../../protocol/api/84-read-share-group-state.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from '../client/client.ts'
-import { coordinatorOf } from '../client/group-offsets.ts'
+import { coordinatorOf } from '../client/admin.ts'
 import { type SharePlace, sharePlaces } from '../client/share-offsets.ts'
 import type { ShareLedger } from './share-ledger.ts'
 

@@ -2,10 +2,11 @@
 // its members read already.
 import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
+import { coordinatorOf } from '../client/admin.ts'
 import type { Client } from '../client/client.ts'
 import { EARLIEST, LATEST, listOffsets } from '../client/consume.ts'
 import { type DescribedGroup, describeGroup, describeGroups } from '../client/describe-groups.ts'
-import { committedOffsets, coordinatorOf } from '../client/group-offsets.ts'
+import { committedOffsets } from '../client/group-offsets.ts'
 import { sharePlaces } from '../client/share-offsets.ts'
 import type { GroupMembers } from './group-members.ts'
 import type { ShareReaders } from './share-readers.ts'

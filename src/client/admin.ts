@@ -1,0 +1,364 @@
+// The administrative requests that commands, console, test fixture and streams share: it finds and
+// asks coordinators, lists groups and transactions of all nodes, and changes topics. Refusals for
+// single topics and groups are returned as Kafka's codes; the callers word them.
+import { ZERO_UUID } from '../../base/uuid.ts'
+import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
+import { ListGroups } from '../../protocol/api/16-list-groups.ts'
+import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
+import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
+import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
+import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
+import { DescribeTransactions } from '../../protocol/api/65-describe-transactions.ts'
+import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
+import { errors } from '../../protocol/errors.ts'
+import type { ResponseOf } from '../../protocol/schema/message.ts'
+import { PeerError } from '../net/peer.ts'
+import type { Client } from './client.ts'
+import { ClientError, KafkaError } from './errors.ts'
+
+/** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
+const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
+/** The first version of FindCoordinator that takes a list of keys. */
+const MANY_KEYS = 4
+const RETRY_MS = 100
+
+/** The coordinator is elsewhere, or has not loaded its partition yet. */
+const MOVING: ReadonlySet<number> = new Set([
+  errors.COORDINATOR_LOAD_IN_PROGRESS,
+  errors.COORDINATOR_NOT_AVAILABLE,
+  errors.NOT_COORDINATOR,
+])
+
+export type CoordinatorKind = keyof typeof KEY_TYPES
+
+export interface CoordinatorOptions {
+  /** How long one call keeps trying. Default: the client's request timeout. */
+  readonly patienceMs?: number
+  /** Also keeps trying while no broker answers, or while the coordinator's address has never been
+   * reached. For programs that outlive a restart of the cluster; a command fails at once. */
+  readonly waitsForBrokers?: boolean
+}
+
+export interface Question<Reply> {
+  /** Sends the request to this node. Called again for each attempt. */
+  readonly send: (to: number) => Promise<Reply>
+  /** The error code that decides about another attempt. */
+  readonly errorOf: (reply: Reply) => number | undefined
+  /** Codes that are retried besides those of a moving coordinator: CONCURRENT_TRANSACTIONS. */
+  readonly retries?: readonly number[]
+}
+
+/** The coordinator of one group or transactional id. It remembers the node between requests. */
+export class Coordinator {
+  readonly #client: Client
+  readonly #kind: CoordinatorKind
+  readonly #key: string
+  readonly #options: CoordinatorOptions
+  #nodeId: number | undefined
+
+  constructor(
+    client: Client,
+    kind: CoordinatorKind,
+    key: string,
+    options: CoordinatorOptions = {},
+  ) {
+    this.#client = client
+    this.#kind = kind
+    this.#key = key
+    this.#options = options
+  }
+
+  /** The node id; asks again while there is no coordinator. Rejects with KafkaError. */
+  find(): Promise<number> {
+    return this.#find(this.#deadline())
+  }
+
+  /** The next request looks the coordinator up again. */
+  forget(): void {
+    this.#nodeId = undefined
+  }
+
+  /**
+   * Sends a request, and sends it again while the coordinator moves or loads, or after its
+   * connection was lost: the request has to be safe to repeat. When patience ends, the last reply
+   * is returned or the last failure thrown. Other error codes are left in the reply.
+   */
+  async ask<Reply>({ send, errorOf, retries = [] }: Question<Reply>): Promise<Reply> {
+    const deadline = this.#deadline()
+    for (;;) {
+      const to = await this.#find(deadline)
+      try {
+        const reply = await send(to)
+        const code = errorOf(reply) ?? errors.NONE
+        if (MOVING.has(code)) this.forget()
+        if (!(MOVING.has(code) || retries.includes(code)) || this.#isPast(deadline)) return reply
+      } catch (error) {
+        this.forget()
+        if (!this.#isPassing(error, 'coordinator') || this.#isPast(deadline)) throw error
+      }
+      await this.#client.sleep(RETRY_MS)
+    }
+  }
+
+  async #find(deadline: number): Promise<number> {
+    for (;;) {
+      try {
+        return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
+      } catch (error) {
+        const isRetriable = error instanceof KafkaError && error.isRetriable
+        if (!(isRetriable || this.#isPassing(error, 'any')) || this.#isPast(deadline)) throw error
+      }
+      await this.#client.sleep(RETRY_MS)
+    }
+  }
+
+  async #lookUp(): Promise<number> {
+    const [key, keyType] = [this.#key, KEY_TYPES[this.#kind]]
+    const link = await this.#client.link()
+    const takesMany = (link.version(FindCoordinator) ?? 0) >= MANY_KEYS
+    const draft = takesMany ? { keyType, coordinatorKeys: [key] } : { keyType, key }
+    const reply = await link.call({ api: FindCoordinator, draft })
+    const { errorCode, nodeId } = reply.coordinators[0] ?? reply
+    if (errorCode === errors.NONE) return nodeId
+    const what =
+      this.#kind === 'group' ? `coordinator of group ${key}` : `the coordinator of ${key}`
+    throw new KafkaError(errorCode, what)
+  }
+
+  /** True for a failure of the connection to `node` that another attempt may not meet. */
+  #isPassing(error: unknown, node: 'coordinator' | 'any'): boolean {
+    if (error instanceof PeerError) return LOST.has(error.code)
+    if (!(error instanceof ClientError)) return false
+    if (error.code === 'NO_BROKER' && node === 'coordinator') return true
+    const isAbsent = error.code === 'NO_BROKER' || error.code === 'UNREACHABLE'
+    return isAbsent && this.#options.waitsForBrokers === true
+  }
+
+  #deadline(): number {
+    const { patienceMs = this.#client.requestTimeoutMs } = this.#options
+    return this.#client.clock.monotonic() + patienceMs
+  }
+
+  #isPast(deadline: number): boolean {
+    return this.#client.clock.monotonic() >= deadline
+  }
+}
+
+const LOST: ReadonlySet<PeerError['code']> = new Set([
+  'CONNECT_FAILED',
+  'CONNECTION_LOST',
+  'REQUEST_TIMED_OUT',
+] as const)
+
+/** Node id of the group's coordinator; asks again while there is none. Rejects with KafkaError. */
+export function coordinatorOf(client: Client, groupId: string): Promise<number> {
+  return new Coordinator(client, 'group', groupId).find()
+}
+
+/** One request to the coordinator of a group; see `Coordinator.ask`. */
+export function askGroupCoordinator<Reply>(
+  client: Client,
+  groupId: string,
+  question: Question<Reply>,
+): Promise<Reply> {
+  return new Coordinator(client, 'group', groupId).ask(question)
+}
+
+/** How a list of the whole cluster treats a node that is down or still loads its coordinators:
+ * 'whole' waits for loading ones and rejects otherwise, 'partial' leaves their entries out. */
+export type Completeness = 'whole' | 'partial'
+
+/** With the node that coordinates it. */
+export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number] & {
+  readonly node: number
+}
+
+/** The groups of all nodes, each once. */
+export async function listGroups(
+  client: Client,
+  completeness: Completeness = 'whole',
+): Promise<ListedGroup[]> {
+  const replies = await askAllNodes(client, completeness, 'the list of groups', (to) =>
+    client.send(ListGroups, { statesFilter: [], typesFilter: [] }, { to }),
+  )
+  const listed = replies.flatMap(({ node, reply }) => reply.groups.map((one) => ({ ...one, node })))
+  // While a coordinator moves, the old and the new node may both list a group.
+  return [...new Map(listed.map((group) => [group.groupId, group])).values()]
+}
+
+/** The group as its coordinator lists it; undefined where there is none. */
+export async function findGroup(client: Client, groupId: string): Promise<ListedGroup | undefined> {
+  const { node, reply } = await askGroupCoordinator(client, groupId, {
+    send: async (to) => {
+      const draft = { statesFilter: [], typesFilter: [] }
+      return { node: to, reply: await client.send(ListGroups, draft, { to }) }
+    },
+    errorOf: (answer) => answer.reply.errorCode,
+  })
+  const found = reply.groups.find((group) => group.groupId === groupId)
+  return found === undefined ? undefined : { ...found, node }
+}
+
+async function askAllNodes<Reply extends { readonly errorCode: number }>(
+  client: Client,
+  completeness: Completeness,
+  what: string,
+  send: (to: number) => Promise<Reply>,
+): Promise<{ readonly node: number; readonly reply: Reply }[]> {
+  const deadline = client.clock.monotonic() + client.requestTimeoutMs
+  const ask = async (node: number): Promise<Reply | undefined> => {
+    if (completeness === 'partial') return send(node).catch(() => undefined)
+    for (;;) {
+      const reply = await send(node)
+      if (reply.errorCode === errors.NONE) return reply
+      const isOver = !MOVING.has(reply.errorCode) || client.clock.monotonic() >= deadline
+      if (isOver) throw new KafkaError(reply.errorCode, what)
+      await client.sleep(RETRY_MS)
+    }
+  }
+  const { brokers } = await client.metadata([])
+  const replies = await Promise.all(brokers.map(({ nodeId }) => ask(nodeId)))
+  return brokers.flatMap(({ nodeId: node }, index) => {
+    const reply = replies[index]
+    return reply === undefined ? [] : [{ node, reply }]
+  })
+}
+
+/** Kafka's answer for one topic or group. */
+export interface Outcome {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+export async function deleteGroup(client: Client, groupId: string): Promise<Outcome> {
+  const { results } = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(DeleteGroups, { groupsNames: [groupId] }, { to }),
+    errorOf: (reply) => reply.results[0]?.errorCode,
+  })
+  return results[0]!
+}
+
+export interface NewTopic {
+  readonly name: string
+  /** Default: the broker's, like the replication factor. */
+  readonly numPartitions?: number
+  readonly replicationFactor?: number
+  /** The replicas of each partition, instead of the two counts. */
+  readonly assignments?: readonly {
+    readonly partitionIndex: number
+    readonly brokerIds: readonly number[]
+  }[]
+  readonly configs?: readonly { readonly name: string; readonly value: string }[]
+}
+
+export interface TopicOutcome extends Outcome {
+  readonly name: string
+}
+
+/** Resolves when the controller has decided: brokers may learn of it a moment later. */
+export function createTopics(
+  client: Client,
+  wanted: readonly NewTopic[],
+): Promise<readonly (TopicOutcome & { readonly numPartitions: number })[]> {
+  const usual = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
+  const topics = wanted.map((topic) => ({ ...usual, ...topic }))
+  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
+  return askController(client, async (to) => {
+    return (await client.send(CreateTopics, draft, { to })).topics
+  })
+}
+
+export function deleteTopics(
+  client: Client,
+  names: readonly string[],
+): Promise<readonly TopicOutcome[]> {
+  const topics = names.map((name) => ({ name, topicId: ZERO_UUID }))
+  const draft = { topics, topicNames: names, timeoutMs: client.requestTimeoutMs }
+  return askController(client, async (to) => {
+    const { responses } = await client.send(DeleteTopics, draft, { to })
+    return responses.map((response) => ({ ...response, name: response.name ?? '' }))
+  })
+}
+
+/** Gives each topic `count` partitions in all. */
+export function growTopics(
+  client: Client,
+  names: readonly string[],
+  count: number,
+): Promise<readonly TopicOutcome[]> {
+  const topics = names.map((name) => ({ name, count, assignments: null }))
+  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
+  return askController(client, async (to) => {
+    return (await client.send(CreatePartitions, draft, { to })).results
+  })
+}
+
+/** Any broker forwards to a KRaft controller. With ZooKeeper only the controller itself answers. */
+async function askController<Result extends TopicOutcome>(
+  client: Client,
+  send: (to: 'any' | 'controller') => Promise<readonly Result[]>,
+): Promise<readonly Result[]> {
+  let outcomes = await send('any')
+  if (outcomes.some(({ errorCode }) => errorCode === errors.NOT_CONTROLLER)) {
+    await client.metadata([])
+    outcomes = await send('controller')
+  }
+  for (const { name } of outcomes) client.forget(name)
+  return outcomes
+}
+
+export type DescribedTransaction = ResponseOf<
+  typeof DescribeTransactions
+>['transactionStates'][number]
+
+const OPEN = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
+
+/** The transactions of all nodes; with 'all' also transactional ids without an open one. */
+export async function listTransactions(
+  client: Client,
+  which: 'open' | 'all',
+  completeness: Completeness = 'whole',
+): Promise<DescribedTransaction[]> {
+  const draft = { stateFilters: which === 'all' ? [] : OPEN, producerIdFilters: [] }
+  const what = 'the list of transactions'
+  const replies = await askAllNodes(client, completeness, what, async (to) => {
+    const { errorCode, transactionStates } = await client.send(ListTransactions, draft, { to })
+    const transactionalIds = transactionStates.map(({ transactionalId }) => transactionalId)
+    if (transactionalIds.length === 0) return { errorCode, transactionStates: [] }
+    return { ...(await client.send(DescribeTransactions, { transactionalIds }, { to })), errorCode }
+  })
+  return replies
+    .flatMap(({ reply }): readonly DescribedTransaction[] => reply.transactionStates)
+    .filter(({ errorCode }) => errorCode === errors.NONE)
+}
+
+/** undefined for an id that no producer has used. Rejects with KafkaError. */
+export async function describeTransaction(
+  client: Client,
+  transactionalId: string,
+): Promise<DescribedTransaction | undefined> {
+  const draft = { transactionalIds: [transactionalId] }
+  const reply = await new Coordinator(client, 'transaction', transactionalId).ask({
+    send: (to) => client.send(DescribeTransactions, draft, { to }),
+    errorOf: ({ transactionStates }) => transactionStates[0]?.errorCode,
+  })
+  const [found] = reply.transactionStates
+  if (found?.errorCode === errors.NONE) return found
+  if (found?.errorCode === errors.TRANSACTIONAL_ID_NOT_FOUND) return undefined
+  throw new KafkaError(found?.errorCode ?? errors.UNKNOWN_SERVER_ERROR, transactionalId)
+}
+
+/** Acts as a new producer with this id: the old one is fenced, and its open transaction aborted.
+ * Resolves with Kafka's error code. */
+export async function abortTransaction(
+  client: Client,
+  { transactionalId, transactionTimeoutMs }: DescribedTransaction,
+): Promise<number> {
+  const { errorCode } = await new Coordinator(client, 'transaction', transactionalId).ask({
+    send: (to) => client.send(InitProducerId, { transactionalId, transactionTimeoutMs }, { to }),
+    errorOf: (reply) => reply.errorCode,
+  })
+  // Apache Kafka answers before the partitions have their markers.
+  return errorCode === errors.CONCURRENT_TRANSACTIONS ? errors.NONE : errorCode
+}

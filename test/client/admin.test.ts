@@ -1,0 +1,92 @@
+// Coordinators, groups and topics of a cluster of three, on virtual time.
+import { beforeAll, expect, test } from 'vitest'
+import { errors } from '../../protocol/errors.ts'
+import {
+  Coordinator,
+  coordinatorOf,
+  createTopics,
+  deleteGroup,
+  deleteTopics,
+  growTopics,
+  listGroups,
+} from '../../src/client/admin.ts'
+import { type Client, connectClient } from '../../src/client/client.ts'
+import { commitOffsets, committedOffsets } from '../../src/client/group-offsets.ts'
+import { clientPort } from '../../src/lab/cluster.ts'
+import { ClusterBench } from '../support/cluster-bench.ts'
+
+const GROUPS = ['a', 'b', 'c']
+const OFFSETS = new Map([['t', new Map([[0, 0]])]])
+let bench: ClusterBench
+let client: Client
+
+async function run<T>(work: Promise<T>): Promise<T> {
+  const state = { isDone: false }
+  const finish = () => {
+    state.isDone = true
+  }
+  work.then(finish, finish)
+  await bench.until(() => state.isDone)
+  return work
+}
+
+beforeAll(async () => {
+  bench = await ClusterBench.start({
+    nodes: 3,
+    voters: 1,
+    set: [
+      'broker.session.timeout.ms=1000',
+      'broker.heartbeat.interval.ms=200',
+      'offsets.topic.num.partitions=3',
+      'offsets.topic.replication.factor=3',
+    ],
+  })
+  const bootstrap = [{ host: '127.0.0.1', port: clientPort(1) }]
+  client = await run(connectClient({ network: bench.wires.shared, clock: bench.clock, bootstrap }))
+  await bench.createTopic('t', [1])
+  for (const group of GROUPS) await run(commitOffsets(client, group, OFFSETS))
+})
+
+test('each topic has its own outcome', async () => {
+  const codes = async (work: ReturnType<typeof deleteTopics>) =>
+    (await run(work)).map(({ errorCode }) => errorCode)
+  const made = await run(createTopics(client, [{ name: 'new', numPartitions: 2 }, { name: 't' }]))
+  expect(made).toMatchObject([
+    { name: 'new', errorCode: errors.NONE, numPartitions: 2 },
+    { name: 't', errorCode: errors.TOPIC_ALREADY_EXISTS },
+  ])
+  expect(await codes(growTopics(client, ['new'], 1))).toEqual([errors.INVALID_PARTITIONS])
+  expect(await codes(growTopics(client, ['new'], 3))).toEqual([errors.NONE])
+  expect(await codes(deleteTopics(client, ['new']))).toEqual([errors.NONE])
+  expect(await codes(deleteTopics(client, ['new']))).toEqual([errors.UNKNOWN_TOPIC_OR_PARTITION])
+})
+
+test('a question is repeated for the codes that it names, until patience ends', async () => {
+  const coordinator = new Coordinator(client, 'group', 'a', { patienceMs: 1000 })
+  const ask = (codes: number[], retries: number[]) =>
+    run(
+      coordinator.ask({
+        send: () => Promise.resolve(codes.length > 1 ? codes.shift() : codes[0]),
+        errorOf: (code) => code,
+        retries,
+      }),
+    )
+  const { CONCURRENT_TRANSACTIONS: busy, NOT_COORDINATOR: moved, NONE } = errors
+  expect(await ask([moved, busy, NONE], [])).toBe(busy)
+  expect(await ask([moved, busy, NONE], [busy])).toBe(NONE)
+  expect(await ask([moved], [])).toBe(moved)
+})
+
+test('groups of all nodes are listed, and found again when their coordinator has died', async () => {
+  const listed = await run(listGroups(client))
+  expect(new Set(listed.map(({ node }) => node))).toEqual(new Set([1, 2, 3]))
+  const { groupId } = listed.find(({ node }) => node === 2)!
+  await bench.kill(2)
+  // The cluster has not noticed yet.
+  await expect(run(listGroups(client))).rejects.toThrow('127.0.0.1')
+  expect(await run(listGroups(client, 'partial'))).toHaveLength(2)
+  expect(await run(committedOffsets(client, groupId))).toEqual(OFFSETS)
+  expect(await run(coordinatorOf(client, groupId))).not.toBe(2)
+  expect(await run(deleteGroup(client, groupId))).toMatchObject({ errorCode: errors.NONE })
+  expect(await run(listGroups(client))).toHaveLength(2)
+})
