@@ -61,6 +61,20 @@ export function validateBrokerConfigs(
   )
 }
 
+/** As validateBrokerConfigs, for the values of another node. Rules that depend on its settings,
+ * such as its log.dirs, are left out: that node has checked them before it asked the controller. */
+export function validateOtherBrokerConfigs(overrides: Overrides): string | undefined {
+  for (const [name, value] of overrides) {
+    const base = withoutListenerPrefix(name)
+    const key = brokerKey(base)
+    // A node in a container may alter its address.
+    if (key === undefined || name === 'advertised.listeners') continue
+    const sentence = placeFault({ name, base, key }, true) ?? validateValue(key, name, value)
+    if (sentence !== undefined) return sentence
+  }
+  return undefined
+}
+
 /** The key cannot be altered, or not here. */
 function placeFault(
   { name, base, key }: { readonly name: string; readonly base: string; readonly key: Key },

@@ -2,7 +2,7 @@
 // controller defines, so that neither knows the other.
 import { clientMetricsFault } from '../../config/client-metrics.ts'
 import { describeTopicConfigs, type DescribedConfig } from '../../config/describe.ts'
-import { validateBrokerConfigs } from '../../config/dynamic.ts'
+import { validateBrokerConfigs, validateOtherBrokerConfigs } from '../../config/dynamic.ts'
 import { validateGroupConfigs } from '../../config/group.ts'
 import { brokerKey, groupKey, topicKey } from '../../config/keys/index.ts'
 import type { Key } from '../../config/keys/key.ts'
@@ -47,8 +47,13 @@ function fault(
   switch (type) {
     case RESOURCE_TOPIC:
       return refused(validateTopicConfigs(layers, after), errors.INVALID_CONFIG)
-    case RESOURCE_BROKER:
-      return refused(validateBrokerConfigs(layers, after, name !== ''), errors.INVALID_REQUEST)
+    case RESOURCE_BROKER: {
+      const isOfOther = name !== '' && Number(name) !== layers.broker.nodeId
+      const sentence = isOfOther
+        ? validateOtherBrokerConfigs(after)
+        : validateBrokerConfigs(layers, after, name !== '')
+      return refused(sentence, errors.INVALID_REQUEST)
+    }
     case RESOURCE_GROUP:
       return refused(validateGroupConfigs(layers, after), errors.INVALID_CONFIG)
     case RESOURCE_CLIENT_METRICS: {

@@ -1,10 +1,12 @@
 // Envelope (KIP-590): a broker passes on what a client asked it. The request is served like any
 // other, with the rights of that client.
+import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import type { Rights } from '../controller/authorizer.ts'
+import { type DescribeQuorumResponse, isNotLeader } from '../controller/describe-quorum.ts'
 import { type Client, encloseReply, type Opened, openRequest } from '../controller/envelope.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
@@ -122,6 +124,8 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
 
   answer(reply: unknown): void {
     const { api } = this.#handler
+    // A broker of Apache Kafka looks for another controller only when the Envelope itself fails.
+    if (api === DescribeQuorum && isNotLeader(reply as DescribeQuorumResponse)) return this.close()
     const told = this.meter === null ? reply : this.meter.tell(reply)
     const enclosed = { api, version: this.version }
     const responseData = encloseReply(enclosed, this.#correlationId, told)

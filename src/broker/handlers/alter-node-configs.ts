@@ -33,8 +33,9 @@ export function askToAlterConfigs<K extends Kind>(
   }
   const refusals = request.resources.map((resource, i) => {
     const fault = faults[i]
-    if (fault === undefined) return isChecked ? undefined : refusalOf(resource, node.id)
-    return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+    if (fault !== undefined) return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+    if (isChecked) return undefined
+    return refusalOf(resource, node.id) ?? ownRefusal(context, kind, resource)
   })
   const allowed = request.resources.filter((_, i) => refusals[i] === undefined)
   const merged = ({ responses, ...reply }: Reply): Reply => {
@@ -83,6 +84,22 @@ function certificateRefusal(
   }
   const fault = invalid ?? node.certificates.changeFault(after, names)
   return fault === undefined ? undefined : refusal(errors.INVALID_REQUEST, fault)
+}
+
+/** The controller on another node does not know the settings of this one, such as its log.dirs. */
+function ownRefusal(
+  context: RequestContext<Reply>,
+  kind: Kind,
+  { resourceType, resourceName, configs }: Resource,
+): Result | undefined {
+  const { node } = context
+  const isOwn = resourceType === RESOURCE_BROKER && resourceName === String(node.id)
+  if (!isOwn || !isDecidedElsewhere(context)) return undefined
+  const layers = node.configLayers()
+  const after = altered(kind === 'alterConfigs' ? new Map() : layers.brokerOverrides, configs)
+  const errorMessage = validateBrokerConfigs(layers, after, true)
+  if (errorMessage === undefined) return undefined
+  return { errorCode: errors.INVALID_REQUEST, errorMessage, resourceType, resourceName }
 }
 
 /** As the controller will decide it; a malformed change is its to refuse. */

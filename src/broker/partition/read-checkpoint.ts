@@ -19,13 +19,15 @@ const WITHOUT: Readonly<Record<string, string>> = {
   [CLEANER_CHECKPOINT]: 'compaction looks at every log whole',
 }
 
-/** By partition, without zeros; undefined when the file is garbled, or was there once. */
+/** By partition, without zeros; undefined when the file is empty or garbled, or was there once. */
 export function readCheckpoint(
   fs: FileSystem,
   directory: string,
   name: string,
   warn: (line: string) => void,
 ): Map<string, number> | undefined {
+  // Apache Kafka creates each checkpoint as an empty file, long before it first writes it.
+  if (fs.stat(join(directory, name))?.size === 0) return undefined
   const rows = readOffsetCheckpoint(fs, join(directory, name))
   const has = (file: string): boolean => fs.stat(join(directory, file)) !== undefined
   const isLost = TOGETHER.includes(name) && !has(name) && TOGETHER.some(has)
