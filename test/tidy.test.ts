@@ -57,6 +57,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/broker/broker.ts',
   ],
   'src/client': ['base', 'protocol', 'src/net'],
+  'src/registry/formats': ['base'],
   'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/console': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/telemetry'],

@@ -1,0 +1,166 @@
+// JSON that loses nothing: numbers keep their spelling, members keep their order (JavaScript's
+// objects move "1" to the front), and `__proto__` is a name like any other.
+import { MAX_NESTING, quoted } from './refusal.ts'
+
+export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
+export type JsonObject = Map<string, Json>
+
+export class JsonNumber {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+
+  get isWrittenAsInteger(): boolean {
+    return !/[.eE]/.test(this.text)
+  }
+}
+
+/** Throws SyntaxError, with line and column. Avro's schemas may have comments. */
+export function parseJson(text: string, { hasComments = false } = {}): Json {
+  const parser = new Parser(text, hasComments)
+  const value = parser.value(0)
+  if (parser.next() !== undefined) parser.fail('the end of the text')
+  return value
+}
+
+export interface Spelling {
+  readonly isSorted?: boolean
+  readonly number?: (number: JsonNumber) => string
+}
+
+/** Without spaces. */
+export function jsonText(value: Json, spelling: Spelling = {}): string {
+  if (value instanceof JsonNumber) return spelling.number?.(value) ?? value.text
+  if (Array.isArray(value)) return `[${value.map((each) => jsonText(each, spelling)).join(',')}]`
+  if (!(value instanceof Map)) return JSON.stringify(value)
+  const names = [...value.keys()]
+  if (spelling.isSorted === true) names.sort()
+  const member = (name: string) => `${JSON.stringify(name)}:${jsonText(value.get(name)!, spelling)}`
+  return `{${names.map(member).join(',')}}`
+}
+
+/** For a sentence about a value that is of the wrong kind. */
+export function describeJson(value: Json | undefined): string {
+  if (value === undefined) return 'nothing'
+  if (value instanceof Map) return 'an object'
+  if (Array.isArray(value)) return 'an array'
+  if (value instanceof JsonNumber) return value.text.length > 40 ? 'a long number' : value.text
+  return typeof value === 'string' ? quoted(value) : String(value)
+}
+
+/** "line 2, column 7" */
+export function placeIn(text: string, at: number): string {
+  const before = text.slice(0, at)
+  return `line ${before.split('\n').length}, column ${at - before.lastIndexOf('\n')}`
+}
+
+const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
+/** As in Jackson. Turning digits into a bigint takes quadratic time. */
+const MAX_NUMBER_LENGTH = 1000
+const WORDS = [null, true, false]
+
+class Parser {
+  readonly #text: string
+  readonly #hasComments: boolean
+  #at = 0
+
+  constructor(text: string, hasComments: boolean) {
+    this.#text = text
+    this.#hasComments = hasComments
+  }
+
+  value(depth: number): Json {
+    const char = this.next()
+    if (char === '"') return this.#string()
+    if (char === '{' || char === '[') {
+      if (depth === MAX_NESTING) this.fail(`at most ${MAX_NESTING} levels of nesting`)
+      this.#at++
+      return char === '{' ? this.#object(depth + 1) : this.#array(depth + 1)
+    }
+    NUMBER.lastIndex = this.#at
+    const digits = NUMBER.exec(this.#text)?.[0]
+    if (digits !== undefined) {
+      if (digits.length > MAX_NUMBER_LENGTH) this.fail(`at most ${MAX_NUMBER_LENGTH} digits`)
+      this.#at += digits.length
+      return new JsonNumber(digits)
+    }
+    const word = WORDS.find((each) => this.#text.startsWith(String(each), this.#at))
+    if (word === undefined) this.fail('a value')
+    this.#at += String(word).length
+    return word
+  }
+
+  /** Skips white space and returns the next character without taking it. */
+  next(): string | undefined {
+    for (;;) {
+      const char = this.#text[this.#at]
+      if (char === ' ' || char === '\n' || char === '\t' || char === '\r') this.#at++
+      else if (char !== '/' || !this.#hasComments || !this.#skipComment()) return char
+    }
+  }
+
+  fail(expected: string): never {
+    throw new SyntaxError(`expected ${expected} at ${placeIn(this.#text, this.#at)}`)
+  }
+
+  #skipComment(): boolean {
+    const kind = this.#text[this.#at + 1]
+    if (kind !== '/' && kind !== '*') return false
+    const closing = kind === '/' ? '\n' : '*/'
+    const end = this.#text.indexOf(closing, this.#at + 2)
+    this.#at = end === -1 ? this.#text.length : end + closing.length
+    return true
+  }
+
+  #takes(char: string): boolean {
+    if (this.next() !== char) return false
+    this.#at++
+    return true
+  }
+
+  #object(depth: number): JsonObject {
+    const members: JsonObject = new Map()
+    if (this.#takes('}')) return members
+    do {
+      if (this.next() !== '"') this.fail('a name in double quotes')
+      const name = this.#string()
+      if (!this.#takes(':')) this.fail('":"')
+      members.set(name, this.value(depth))
+    } while (this.#takes(','))
+    if (!this.#takes('}')) this.fail('"," or "}"')
+    return members
+  }
+
+  #array(depth: number): Json[] {
+    const items: Json[] = []
+    if (this.#takes(']')) return items
+    do items.push(this.value(depth))
+    while (this.#takes(','))
+    if (!this.#takes(']')) this.fail('"," or "]"')
+    return items
+  }
+
+  #string(): string {
+    const text = this.#text
+    const start = this.#at
+    let isPlain = true
+    let at = start + 1
+    for (; at < text.length && text[at] !== '"'; at++) {
+      if (text[at] === '\\' || text.charCodeAt(at) < 0x20) isPlain = false
+      if (text[at] === '\\') at++
+    }
+    if (at >= text.length) this.fail('a string with a closing quote')
+    let value: string
+    try {
+      value = isPlain
+        ? text.slice(start + 1, at)
+        : (JSON.parse(text.slice(start, at + 1)) as string)
+    } catch {
+      this.fail('a string without line breaks or unknown escapes')
+    }
+    this.#at = at + 1
+    return value
+  }
+}
