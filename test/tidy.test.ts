@@ -104,7 +104,7 @@ const OPEN_TO_OTHERS = [
   'controller/access.ts',
   'controller/active-controller.ts',
   'controller/authorizer.ts',
-  'controller/controller.ts',
+  'controller/calls.ts',
   'controller/envelope.ts',
   'controller/features.ts',
   'controller/format.ts',

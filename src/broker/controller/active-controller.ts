@@ -5,10 +5,11 @@ import type { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RaftDriver } from '../raft/driver.ts'
 import type { QuorumNetwork } from '../raft/quorum-network.ts'
-import type { CallKind, CallRights, ReplyTo, RequestTo } from './controller.ts'
+import type { CallRights } from './call.ts'
+import type { CallKind, ReplyTo, RequestTo } from './calls.ts'
 import type { DescribeQuorumRequest, DescribeQuorumResponse } from './describe-quorum.ts'
 import type { Client } from './envelope.ts'
-import { type QuorumCalls, RemoteController } from './remote-controller.ts'
+import { RemoteController } from './remote-controller.ts'
 
 /** A reply, or where there is none NOT_CONTROLLER, REQUEST_TIMED_OUT, or KAFKA_STORAGE_ERROR while
  * the log lacks room. */
@@ -117,9 +118,9 @@ export class ActiveController {
   /** Only where it is another node. */
   changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
     kind: Kind,
-    request: QuorumCalls[Kind][0],
+    request: RequestTo<Kind>,
     by: Pick<Asker, 'client' | 'version'>,
-    answer: Answer<QuorumCalls[Kind][1]>,
+    answer: Answer<ReplyTo<Kind>>,
   ): void {
     this.#remote!.call(kind, request, answer, by)
   }

@@ -5,7 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ReplyTo, RequestTo } from './controller.ts'
+import type { ReplyTo, RequestTo } from './calls.ts'
 
 export interface LifecycleOptions {
   readonly clock: Clock

@@ -6,6 +6,7 @@ import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Principal } from '../../net/session.ts'
+import type { Decided } from './call.ts'
 import { metadataVersionOf, supportsDelegationTokens } from './features.ts'
 import type {
   CreateDelegationTokenRequest,
@@ -38,32 +39,13 @@ export const NO_TOKENS: TokenRules = {
 }
 
 /** Who asks: a client, also where another broker passed its request on. */
-type Requested<Request> = Request & { readonly requester: Principal }
-
-type TokenCall =
-  | {
-      readonly kind: 'createDelegationToken'
-      readonly request: Requested<CreateDelegationTokenRequest>
-    }
-  | {
-      readonly kind: 'renewDelegationToken'
-      readonly request: Requested<RenewDelegationTokenRequest>
-    }
-  | {
-      readonly kind: 'expireDelegationToken'
-      readonly request: Requested<ExpireDelegationTokenRequest>
-    }
+export type Requested<Request> = Request & { readonly requester: Principal }
 
 interface By {
   readonly rules: TokenRules
   /** Wall time. */
   readonly now: number
   readonly random: Random
-}
-
-interface Decided<Reply> {
-  readonly records: readonly MetadataRecord[]
-  readonly reply: Reply
 }
 
 /** What its holder proves to know; in base64 it is the password of a login with the token. */
@@ -90,26 +72,9 @@ export function askedOwner(
   return { type: ownerPrincipalType ?? '', name: ownerPrincipalName }
 }
 
-export function changeTokens(
-  state: MetadataState,
-  { kind, request }: TokenCall,
-  by: By,
-): Decided<
-  CreateDelegationTokenResponse | RenewDelegationTokenResponse | ExpireDelegationTokenResponse
-> {
-  switch (kind) {
-    case 'createDelegationToken':
-      return create(state, request, by)
-    case 'renewDelegationToken':
-      return renew(state, request, by)
-    case 'expireDelegationToken':
-      return expire(state, request, by)
-  }
-}
-
 const NO_BYTES = Buffer.alloc(0)
 
-function create(
+export function createToken(
   state: MetadataState,
   request: Requested<CreateDelegationTokenRequest>,
   { rules, now, random }: By,
@@ -161,7 +126,7 @@ function create(
   return { records: [newRecord('DelegationTokenRecord', 0, token)], reply }
 }
 
-function renew(
+export function renewToken(
   state: MetadataState,
   request: Requested<RenewDelegationTokenRequest>,
   { rules, now }: By,
@@ -175,7 +140,7 @@ function renew(
   return endingAt(token, later(now, shorter(rules.renewMs, request.renewPeriodMs)))
 }
 
-function expire(
+export function expireToken(
   state: MetadataState,
   request: Requested<ExpireDelegationTokenRequest>,
   { rules, now }: By,

@@ -23,16 +23,14 @@ import { START_SETTLED_MS } from '../raft/metadata-copy.ts'
 import type { QuorumRules } from '../raft/quorum-rules.ts'
 import { RaftServer } from '../raft/server.ts'
 import { ActiveController, ALL_RIGHTS, type Answer } from './active-controller.ts'
+import type { CallRights } from './call.ts'
+import type { CallKind, ReplyTo, RequestTo } from './calls.ts'
 import {
-  type CallKind,
-  type CallRights,
   controllerMachine,
   type ControllerInput,
   type ControllerReply,
   type ControllerTypes,
   type ElectionIntervals,
-  type ReplyTo,
-  type RequestTo,
 } from './controller.ts'
 import {
   describeQuorum,

@@ -4,7 +4,7 @@
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { CallKind, ReplyTo, RequestTo } from './controller.ts'
+import type { CallKind, ReplyTo, RequestTo } from './calls.ts'
 import {
   assignsDirectories,
   cordonsDirectories,

@@ -4,89 +4,15 @@
 // Kafka's brokers do.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
-import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
-import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
-import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
-import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
-import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
-import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
-import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
-import { RenewDelegationToken } from '../../../protocol/api/39-renew-delegation-token.ts'
-import { ExpireDelegationToken } from '../../../protocol/api/40-expire-delegation-token.ts'
-import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
-import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
-import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
-import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
-import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
-import { AlterPartition } from '../../../protocol/api/56-alter-partition.ts'
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
-import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
-import { BrokerRegistration } from '../../../protocol/api/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
-import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
-import { UnregisterController } from '../../../protocol/api/94-unregister-controller.ts'
-import { ControllerRegistration } from '../../../protocol/api/70-controller-registration.ts'
-import { AllocateProducerIds } from '../../../protocol/api/67-allocate-producer-ids.ts'
-import { AssignReplicasToDirs } from '../../../protocol/api/73-assign-replicas-to-dirs.ts'
-import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
-import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { Api, RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import type { Link, LinkCall } from '../../link/link.ts'
-import type { ControllerCalls } from './controller.ts'
-import {
-  type DescribeQuorumRequest,
-  type DescribeQuorumResponse,
-  isNotLeader,
-} from './describe-quorum.ts'
+import type { Served } from './call.ts'
+import { LEADER_CALLS, type LeaderKind, type ReplyTo, type RequestTo } from './calls.ts'
+import { isNotLeader } from './describe-quorum.ts'
 import { type Client, enclose, type Enclosed, openReply } from './envelope.ts'
-
-/** About the quorum itself. */
-export interface QuorumCalls {
-  describeQuorum: [DescribeQuorumRequest, DescribeQuorumResponse]
-  addRaftVoter: [RequestOf<typeof AddRaftVoter>, ResponseOf<typeof AddRaftVoter>]
-  removeRaftVoter: [RequestOf<typeof RemoveRaftVoter>, ResponseOf<typeof RemoveRaftVoter>]
-}
-
-/** What only the leader of the quorum answers. */
-type LeaderCalls = ControllerCalls & QuorumCalls
-
-type CallKind = keyof LeaderCalls
-type RequestTo<Kind extends CallKind> = LeaderCalls[Kind][0]
-type ReplyTo<Kind extends CallKind> = LeaderCalls[Kind][1]
-
-const APIS: { readonly [Kind in CallKind]: Api } = {
-  describeQuorum: DescribeQuorum,
-  addRaftVoter: AddRaftVoter,
-  removeRaftVoter: RemoveRaftVoter,
-  registerController: ControllerRegistration,
-  createTopics: CreateTopics,
-  deleteTopics: DeleteTopics,
-  createPartitions: CreatePartitions,
-  createAcls: CreateAcls,
-  deleteAcls: DeleteAcls,
-  alterConfigs: AlterConfigs,
-  incrementalAlterConfigs: IncrementalAlterConfigs,
-  allocateProducerIds: AllocateProducerIds,
-  updateFeatures: UpdateFeatures,
-  registerBroker: BrokerRegistration,
-  brokerHeartbeat: BrokerHeartbeat,
-  alterPartition: AlterPartition,
-  assignReplicasToDirs: AssignReplicasToDirs,
-  unregisterBroker: UnregisterBroker,
-  unregisterController: UnregisterController,
-  alterClientQuotas: AlterClientQuotas,
-  alterUserScramCredentials: AlterUserScramCredentials,
-  createDelegationToken: CreateDelegationToken,
-  renewDelegationToken: RenewDelegationToken,
-  expireDelegationToken: ExpireDelegationToken,
-  electLeaders: ElectLeaders,
-  alterPartitionReassignments: AlterPartitionReassignments,
-  listPartitionReassignments: ListPartitionReassignments,
-}
 
 export interface RemoteControllerOptions {
   readonly clock: Clock
@@ -129,7 +55,7 @@ export class RemoteController {
 
   /** `answer` is called once: with the reply, NOT_CONTROLLER when none was found in time, or
    * UNKNOWN_SERVER_ERROR where a controller takes no requests of clients from this node. */
-  call<Kind extends CallKind>(
+  call<Kind extends LeaderKind>(
     kind: Kind,
     request: RequestTo<Kind>,
     answer: Answer<ReplyTo<Kind>>,
@@ -194,7 +120,7 @@ export class RemoteController {
     return link
   }
 
-  #attempt<Kind extends CallKind>(
+  #attempt<Kind extends LeaderKind>(
     ask: {
       readonly kind: Kind
       readonly request: RequestTo<Kind>
@@ -219,7 +145,7 @@ export class RemoteController {
       else answer(reply)
     }
     const { client, request, version } = ask
-    const api = APIS[ask.kind]
+    const { api }: Served = LEADER_CALLS[ask.kind]
     if (client !== undefined) {
       const enclosed = { api, version: version ?? api.versions.max, request }
       const call: LinkCall<
@@ -265,8 +191,8 @@ function keyOf(controllerId: number, purpose: Purpose): string {
 }
 
 /** The node that answered does not lead the quorum any more. */
-function isFromOther(reply: ReplyTo<CallKind>): boolean {
-  if ('nodes' in reply) return isNotLeader(reply)
+function isFromOther(reply: object): boolean {
+  if ('nodes' in reply) return isNotLeader(reply as ReplyTo<'describeQuorum'>)
   if (!('errorCode' in reply)) return false
   const { NOT_CONTROLLER, NOT_LEADER_OR_FOLLOWER } = errors
   return reply.errorCode === NOT_CONTROLLER || reply.errorCode === NOT_LEADER_OR_FOLLOWER

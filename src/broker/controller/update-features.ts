@@ -149,3 +149,15 @@ function reasonNotSupported(
   if (silent === undefined) return undefined
   return `controller ${silent} has not registered, and may not support this feature`
 }
+
+/** The log keeps kraft.version beside its records: all that is decided is whether it may rise. */
+export function namesVoters(
+  { featureUpdates }: UpdateFeaturesRequest,
+  quorum: { readonly kraftVersion: number; mayNameVoters?(): boolean },
+): boolean {
+  const isAsked = featureUpdates.some(
+    ({ feature, maxVersionLevel, upgradeType }) =>
+      feature === KRAFT_VERSION && maxVersionLevel === 1 && upgradeType === 1,
+  )
+  return isAsked && quorum.kraftVersion === 0 && quorum.mayNameVoters?.() === true
+}

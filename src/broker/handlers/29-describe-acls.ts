@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { describedAcls, matchingAcls } from '../controller/acls.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from './refused-calls.ts'
+import { CLUSTER_REFUSED } from '../controller/refusals.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeAcls>

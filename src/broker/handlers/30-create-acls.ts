@@ -1,24 +1,20 @@
 // CreateAcls: adds ACLs (KIP-140, KIP-290); asks the controller.
-import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
-import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handleCall } from './call-handlers.ts'
+import type { Later } from './handler.ts'
 
-type Request = RequestOf<typeof CreateAcls>
 type Reply = ResponseDraft<typeof CreateAcls>
 
-export const createAcls = handle(
-  CreateAcls,
-  '1-3',
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
-    const codes = request.creations.flatMap((acl) => {
-      return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
-    })
-    if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
-      return askController(context, 'createAcls', request)
-    }
-    return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }
-  },
-)
+export const createAcls = handleCall('createAcls', (context, request): Reply | Later<Reply> => {
+  const codes = request.creations.flatMap((acl) => {
+    return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
+  })
+  if (codes.includes(0)) return closeOnUnknown(context)
+  if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+    return askController(context, 'createAcls', request)
+  }
+  return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }
+})

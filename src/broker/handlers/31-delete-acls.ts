@@ -1,26 +1,22 @@
 // DeleteAcls: removes the ACLs that filters find, and tells which these were; asks the controller.
-import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
-import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
-import { handle, type Later, type RequestContext } from './handler.ts'
+import { handleCall } from './call-handlers.ts'
+import type { Later } from './handler.ts'
 
-type Request = RequestOf<typeof DeleteAcls>
 type Reply = ResponseDraft<typeof DeleteAcls>
 
-export const deleteAcls = handle(
-  DeleteAcls,
-  '1-3',
-  (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
-    const codes = request.filters.flatMap((filter) => {
-      const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
-      return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
-    })
-    if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
-      return askController(context, 'deleteAcls', request)
-    }
-    const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))
-    return { throttleTimeMs: 0, filterResults }
-  },
-)
+export const deleteAcls = handleCall('deleteAcls', (context, request): Reply | Later<Reply> => {
+  const codes = request.filters.flatMap((filter) => {
+    const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
+    return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
+  })
+  if (codes.includes(0)) return closeOnUnknown(context)
+  if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+    return askController(context, 'deleteAcls', request)
+  }
+  const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))
+  return { throttleTimeMs: 0, filterResults }
+})

@@ -1,15 +1,7 @@
 // AlterConfigs: replaces all configuration values of a resource; asks the controller.
-import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
-import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { askToAlterConfigs } from './alter-node-configs.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { handleCall } from './call-handlers.ts'
 
-type Request = RequestOf<typeof AlterConfigs>
-type Reply = ResponseDraft<typeof AlterConfigs>
-
-export const alterConfigs = handle(
-  AlterConfigs,
-  '0-2',
-  (context: RequestContext<Reply>, request: Request) =>
-    askToAlterConfigs(context, 'alterConfigs', request),
+export const alterConfigs = handleCall('alterConfigs', (context, request) =>
+  askToAlterConfigs(context, 'alterConfigs', request),
 )

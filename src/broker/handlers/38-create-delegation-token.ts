@@ -1,51 +1,46 @@
 // CreateDelegationToken (KIP-48): a secret with which others log in as the client that asked, or as
 // the owner that it names (KIP-373). The controller makes it.
-import { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
+import type { CreateDelegationToken } from '../../../protocol/api/38-create-delegation-token.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { askedOwner, principalText } from '../controller/delegation-tokens.ts'
 import { askController } from './ask-controller.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { handleCall } from './call-handlers.ts'
 import { may } from './rights.ts'
 import { mayAskForTokens } from './token-requests.ts'
 
-type Request = RequestOf<typeof CreateDelegationToken>
 type Reply = ResponseDraft<typeof CreateDelegationToken>
 
-export const createDelegationToken = handle(
-  CreateDelegationToken,
-  '1-3',
-  (context: RequestContext<Reply>, request: Request) => {
-    const requester = context.client.principal
-    const refused = (errorCode: number): Reply => {
-      const owner = askedOwner(request, requester)
-      return asOf(context.version, {
-        throttleTimeMs: 0,
-        errorCode,
-        principalType: owner.type,
-        principalName: owner.name,
-        tokenRequesterPrincipalType: requester.type,
-        tokenRequesterPrincipalName: requester.name,
-        issueTimestampMs: -1,
-        expiryTimestampMs: -1,
-        maxTimestampMs: -1,
-        tokenId: '',
-        hmac: new Uint8Array(0),
-      })
-    }
-    if (!mayAskForTokens(context)) return refused(errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
-    const owner = principalText(askedOwner(request, requester))
-    if (owner !== principalText(requester) && !may(context, 'CREATE_TOKENS', 'USER', owner)) {
-      return refused(errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
-    }
-    if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
-      return refused(errors.INVALID_PRINCIPAL_TYPE)
-    }
-    return askController(context, 'createDelegationToken', { ...request, requester }, (reply) =>
-      asOf(context.version, reply),
-    )
-  },
-)
+export const createDelegationToken = handleCall('createDelegationToken', (context, request) => {
+  const requester = context.client.principal
+  const refused = (errorCode: number): Reply => {
+    const owner = askedOwner(request, requester)
+    return asOf(context.version, {
+      throttleTimeMs: 0,
+      errorCode,
+      principalType: owner.type,
+      principalName: owner.name,
+      tokenRequesterPrincipalType: requester.type,
+      tokenRequesterPrincipalName: requester.name,
+      issueTimestampMs: -1,
+      expiryTimestampMs: -1,
+      maxTimestampMs: -1,
+      tokenId: '',
+      hmac: new Uint8Array(0),
+    })
+  }
+  if (!mayAskForTokens(context)) return refused(errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
+  const owner = principalText(askedOwner(request, requester))
+  if (owner !== principalText(requester) && !may(context, 'CREATE_TOKENS', 'USER', owner)) {
+    return refused(errors.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
+  }
+  if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
+    return refused(errors.INVALID_PRINCIPAL_TYPE)
+  }
+  return askController(context, 'createDelegationToken', { ...request, requester }, (reply) =>
+    asOf(context.version, reply),
+  )
+})
 
 /** Only later versions say who asked. */
 function asOf<Body extends Reply>(version: number, reply: Body): Body {

@@ -1,40 +1,37 @@
 // AlterClientQuotas (KIP-546): asks the controller, which keeps the quotas. Names of machines are
 // resolved here before, because the controller decides without waiting for anything.
-import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import type { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { literalAddress } from '../../net/java-address.ts'
 import { askController } from './ask-controller.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { handleCall } from './call-handlers.ts'
+import type { RequestContext } from './handler.ts'
 import { hasOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof AlterClientQuotas>
 type Entry = Request['entries'][number]
 type Reply = ResponseDraft<typeof AlterClientQuotas>
 
-export const alterClientQuotas = handle(
-  AlterClientQuotas,
-  '0-1',
-  (context: RequestContext<Reply>, request: Request) => {
-    const later = context.later()
-    const names = new Set(request.entries.flatMap((entry) => nameIn(entry) ?? []))
-    // A client without the right is refused by the controller, and asks no name server.
-    if (names.size === 0 || !hasOnCluster(context, 'ALTER_CONFIGS')) {
-      askController(context, 'alterClientQuotas', request)
-      return later
-    }
-    const unknown = new Set<string | undefined>()
-    let left = names.size
-    for (const name of names) {
-      context.node.hostNames.exists(name, (isFound) => {
-        if (!isFound) unknown.add(name)
-        if (--left > 0 || !context.connection.isServing()) return
-        askWithout(context, request, (entry) => unknown.has(nameIn(entry)))
-      })
-    }
+export const alterClientQuotas = handleCall('alterClientQuotas', (context, request) => {
+  const later = context.later()
+  const names = new Set(request.entries.flatMap((entry) => nameIn(entry) ?? []))
+  // A client without the right is refused by the controller, and asks no name server.
+  if (names.size === 0 || !hasOnCluster(context, 'ALTER_CONFIGS')) {
+    askController(context, 'alterClientQuotas', request)
     return later
-  },
-)
+  }
+  const unknown = new Set<string | undefined>()
+  let left = names.size
+  for (const name of names) {
+    context.node.hostNames.exists(name, (isFound) => {
+      if (!isFound) unknown.add(name)
+      if (--left > 0 || !context.connection.isServing()) return
+      askWithout(context, request, (entry) => unknown.has(nameIn(entry)))
+    })
+  }
+  return later
+})
 
 /** The name of a machine that is to get a quota. A quota can be removed from any name. */
 function nameIn({ entity, ops }: Entry): string | undefined {

@@ -1,23 +1,25 @@
 // DescribeQuorum: voters and observers of the metadata log and how far they are (KIP-595, KIP-836).
-import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import type { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { QUORUM_CALLS } from '../controller/calls.ts'
 import type { DescribeQuorumResponse } from '../controller/describe-quorum.ts'
-import { askerOf } from './ask-controller.ts'
+import { askerOf, mayCall } from './ask-controller.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from './refused-calls.ts'
-import { mayOnCluster } from './rights.ts'
+import { CLUSTER_REFUSED } from '../controller/refusals.ts'
 
 type Request = RequestOf<typeof DescribeQuorum>
 type Reply = ResponseDraft<typeof DescribeQuorum>
 
+const { api, versions } = QUORUM_CALLS.describeQuorum
+
 export const describeQuorum = handle(
-  DescribeQuorum,
-  '0-2',
+  api,
+  versions,
   (context: RequestContext<Reply>, request: Request): Reply | Later<Reply> => {
     const { metadata } = context.node
     const isController = context.node.isControllerListener(context.connection.listenerName)
-    if ((isController || metadata.isActive()) && !mayOnCluster(context, 'DESCRIBE')) {
+    if ((isController || metadata.isActive()) && !mayCall(context, 'describeQuorum')) {
       const { errorCode, errorMessage } = CLUSTER_REFUSED
       return { errorCode, topics: [], ...(context.version >= 2 && { errorMessage }) }
     }

@@ -7,6 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
 import type { Rights } from '../controller/authorizer.ts'
 import { type DescribeQuorumResponse, isNotLeader } from '../controller/describe-quorum.ts'
+import { PASSED_ON } from '../controller/calls.ts'
 import { type Client, encloseReply, type Opened, openRequest } from '../controller/envelope.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
@@ -17,31 +18,6 @@ import { isNode } from './rights.ts'
 type Request = RequestOf<typeof Envelope>
 type Reply = ResponseDraft<typeof Envelope>
 type Context = RequestContext<Reply>
-
-/** The requests of clients that only the active controller decides. */
-export const PASSED_ON: readonly string[] = [
-  'CreateTopics',
-  'DeleteTopics',
-  'CreateAcls',
-  'DeleteAcls',
-  'AlterConfigs',
-  'CreatePartitions',
-  'CreateDelegationToken',
-  'RenewDelegationToken',
-  'ExpireDelegationToken',
-  'ElectLeaders',
-  'IncrementalAlterConfigs',
-  'AlterPartitionReassignments',
-  'ListPartitionReassignments',
-  'AlterClientQuotas',
-  'AlterUserScramCredentials',
-  'DescribeQuorum',
-  'UpdateFeatures',
-  'UnregisterBroker',
-  'UnregisterController',
-  'AddRaftVoter',
-  'RemoveRaftVoter',
-]
 
 export const envelope = handle(
   Envelope,

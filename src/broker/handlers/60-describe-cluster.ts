@@ -5,7 +5,7 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { answeringNode, controllerEndpoints, registeredEndpoints } from './endpoints.ts'
 import { handle, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED } from './refused-calls.ts'
+import { CLUSTER_REFUSED } from '../controller/refusals.ts'
 import { mayOnCluster, operationsOn } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeCluster>

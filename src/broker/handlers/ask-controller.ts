@@ -7,34 +7,25 @@
 // what a request names is checked where it is decided (`src/broker/controller/`).
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
-import type { Operation } from '../controller/authorizer.ts'
-import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
-import { HOST_PROGRAM } from '../../net/session.ts'
-import type { Later, RequestContext } from './handler.ts'
+import {
+  type CallKind,
+  CALLS,
+  LEADER_CALLS,
+  type LeaderKind,
+  type ReplyTo,
+  type RequestTo,
+} from '../controller/calls.ts'
 import {
   CLUSTER_REFUSED,
   FAILED,
-  isOutOfTime,
   NO_ROOM,
   type Refusal,
-  refusedReply,
   TIMED_OUT,
-} from './refused-calls.ts'
+} from '../controller/refusals.ts'
+import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
+import { HOST_PROGRAM } from '../../net/session.ts'
+import type { Later, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
-
-const NEEDED: { readonly [Kind in CallKind]?: Operation } = {
-  createAcls: 'ALTER',
-  deleteAcls: 'ALTER',
-  alterClientQuotas: 'ALTER_CONFIGS',
-  alterUserScramCredentials: 'ALTER',
-  electLeaders: 'ALTER',
-  alterPartitionReassignments: 'ALTER',
-  listPartitionReassignments: 'DESCRIBE',
-  updateFeatures: 'ALTER',
-  unregisterBroker: 'ALTER',
-  unregisterController: 'ALTER',
-}
 
 export function askController<Kind extends CallKind, Reply>(
   context: RequestContext<Reply>,
@@ -44,13 +35,12 @@ export function askController<Kind extends CallKind, Reply>(
 ): Later<Reply> {
   const later = context.later()
   const refuse = (why: Refusal): void => {
-    const reply = refusedReply(kind, request, why, context.version)
+    const reply = CALLS[kind].refuse(request, why, context.version)
     later.answer(finish(reply as ReplyTo<Kind>) as Reply)
   }
   const { metadata } = context.node
   const isFromBroker = context.node.isControllerListener(context.connection.listenerName)
-  const needed = NEEDED[kind]
-  if (needed !== undefined && metadata.isActive() && !mayOnCluster(context, needed)) {
+  if (metadata.isActive() && !mayCall(context, kind)) {
     refuse(CLUSTER_REFUSED)
     return later
   }
@@ -70,6 +60,23 @@ export function askController<Kind extends CallKind, Reply>(
   if (isFromBroker) metadata.callHere(kind, request, answer, by)
   else metadata.call(kind, request, answer, by)
   return later
+}
+
+/** The sender has the right on the cluster that the request needs, if it needs one. */
+export function mayCall(context: RequestContext<never>, kind: LeaderKind): boolean {
+  const { right } = LEADER_CALLS[kind]
+  return right === 'on what it names' || mayOnCluster(context, right)
+}
+
+/**
+ * The request has no time at all, so that nothing of it is done. One that asks for nothing which
+ * could be done is answered first: it is empty, names everything twice, or is forbidden.
+ */
+function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): boolean {
+  if (!('timeoutMs' in request) || request.timeoutMs > 0) return false
+  const repeats = new Map<string, boolean>()
+  for (const name of CALLS[kind].topics?.(request) ?? []) repeats.set(name, repeats.has(name))
+  return [...repeats].some(([name, isRepeated]) => !isRepeated && name !== '__cluster_metadata')
 }
 
 /** The client is always named, an anonymous one too: this broker cannot know whether the controller

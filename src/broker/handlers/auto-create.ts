@@ -3,7 +3,7 @@
 // again); with samsa.auto.create.wait it does, and names the leader.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Answer, Asker } from '../controller/active-controller.ts'
-import type { ReplyTo } from '../controller/controller.ts'
+import type { ReplyTo } from '../controller/calls.ts'
 import type { CreateTopicsRequest } from '../controller/messages.ts'
 import { creatorOf } from './ask-controller.ts'
 import { internalTopic } from './internal-topics.ts'

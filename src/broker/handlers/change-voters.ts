@@ -1,18 +1,25 @@
-// AddRaftVoter and RemoveRaftVoter: a controller answers as it is, a broker passes the request on
-// to the one that leads, which checks what the client may do.
+// AddRaftVoter and RemoveRaftVoter (KIP-853): a controller answers as it is, a broker passes the
+// request on to the one that leads, which checks what the client may do.
 import { errors } from '../../../protocol/errors.ts'
-import type { QuorumCalls } from '../controller/remote-controller.ts'
-import { askerOf } from './ask-controller.ts'
-import type { Later, RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED, TIMED_OUT } from './refused-calls.ts'
-import { mayOnCluster } from './rights.ts'
+import { QUORUM_CALLS, type RequestTo } from '../controller/calls.ts'
+import { askerOf, mayCall } from './ask-controller.ts'
+import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
+import { CLUSTER_REFUSED, TIMED_OUT } from '../controller/refusals.ts'
 
 type Kind = 'addRaftVoter' | 'removeRaftVoter'
 
-export function changeVoters<Reply>(
+export const addRaftVoter = handlerOf('addRaftVoter')
+export const removeRaftVoter = handlerOf('removeRaftVoter')
+
+function handlerOf(kind: Kind): Handler {
+  const { api, versions } = QUORUM_CALLS[kind]
+  return handle(api, versions, (context, request) => changeVoters(context, kind, request))
+}
+
+function changeVoters<Reply>(
   context: RequestContext<Reply>,
   kind: Kind,
-  request: QuorumCalls[Kind][0],
+  request: RequestTo<Kind>,
 ): Later<Reply> {
   const later = context.later()
   const tell = (reply: { readonly errorCode: number; readonly errorMessage: string | null }) =>
@@ -20,7 +27,7 @@ export function changeVoters<Reply>(
   const { metadata, quorum } = context.node
   const isController = context.node.isControllerListener(context.connection.listenerName)
   const isHere = isController || metadata.isActive()
-  if (isHere && !mayOnCluster(context, 'ALTER')) tell(CLUSTER_REFUSED)
+  if (isHere && !mayCall(context, kind)) tell(CLUSTER_REFUSED)
   else if (isHere) quorum.changes[kind](request as never, tell)
   else {
     metadata.changeVoters(kind, request, askerOf(context), (reply) => {

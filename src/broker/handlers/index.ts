@@ -14,7 +14,6 @@ import { describeGroups } from './15-describe-groups.ts'
 import { listGroups } from './16-list-groups.ts'
 import { saslHandshake } from './17-sasl-handshake.ts'
 import { apiVersions } from './18-api-versions.ts'
-import { createTopics } from './19-create-topics.ts'
 import { deleteTopics } from './20-delete-topics.ts'
 import { deleteRecords } from './21-delete-records.ts'
 import { initProducerId } from './22-init-producer-id.ts'
@@ -32,7 +31,6 @@ import { alterConfigs } from './33-alter-configs.ts'
 import { alterReplicaLogDirs } from './34-alter-replica-log-dirs.ts'
 import { describeLogDirs } from './35-describe-log-dirs.ts'
 import { saslAuthenticate } from './36-sasl-authenticate.ts'
-import { createPartitions } from './37-create-partitions.ts'
 import { createDelegationToken } from './38-create-delegation-token.ts'
 import { renewDelegationToken } from './39-renew-delegation-token.ts'
 import { expireDelegationToken } from './40-expire-delegation-token.ts'
@@ -41,24 +39,20 @@ import { deleteGroups } from './42-delete-groups.ts'
 import { electLeaders } from './43-elect-leaders.ts'
 import { incrementalAlterConfigs } from './44-incremental-alter-configs.ts'
 import { alterPartitionReassignments } from './45-alter-partition-reassignments.ts'
-import { listPartitionReassignments } from './46-list-partition-reassignments.ts'
 import { offsetDelete } from './47-offset-delete.ts'
 import { describeClientQuotas } from './48-describe-client-quotas.ts'
 import { alterClientQuotas } from './49-alter-client-quotas.ts'
 import { describeUserScramCredentials } from './50-describe-user-scram-credentials.ts'
 import { alterUserScramCredentials } from './51-alter-user-scram-credentials.ts'
 import { describeQuorum } from './55-describe-quorum.ts'
-import { updateFeatures } from './57-update-features.ts'
 import { describeCluster } from './60-describe-cluster.ts'
 import { describeProducers } from './61-describe-producers.ts'
 import { describeTransactions } from './65-describe-transactions.ts'
 import { listTransactions } from './66-list-transactions.ts'
-import { unregisterBroker } from './64-unregister-broker.ts'
 import { consumerGroupHeartbeat } from './68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribe } from './69-consumer-group-describe.ts'
 import { getTelemetrySubscriptions } from './71-get-telemetry-subscriptions.ts'
 import { pushTelemetry } from './72-push-telemetry.ts'
-import { assignReplicasToDirs } from './73-assign-replicas-to-dirs.ts'
 import { listConfigResources } from './74-list-config-resources.ts'
 import { describeTopicPartitions } from './75-describe-topic-partitions.ts'
 import { shareFetch } from './78-share-fetch.ts'
@@ -66,9 +60,6 @@ import { shareAcknowledge } from './79-share-acknowledge.ts'
 import { streamsGroupHeartbeat } from './88-streams-group-heartbeat.ts'
 import { streamsGroupDescribe } from './89-streams-group-describe.ts'
 import { streamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts'
-import { unregisterController } from './94-unregister-controller.ts'
-import { addRaftVoter } from './80-add-raft-voter.ts'
-import { removeRaftVoter } from './81-remove-raft-voter.ts'
 import { updateRaftVoter } from './82-update-raft-voter.ts'
 import { shareGroupHeartbeat } from './76-share-group-heartbeat.ts'
 import { shareGroupDescribe } from './77-share-group-describe.ts'
@@ -83,18 +74,16 @@ import { readShareGroupStateSummary } from './87-read-share-group-state-summary.
 import { vote } from './52-vote.ts'
 import { beginQuorumEpoch } from './53-begin-quorum-epoch.ts'
 import { endQuorumEpoch } from './54-end-quorum-epoch.ts'
-import { alterPartition } from './56-alter-partition.ts'
 import { envelope } from './58-envelope.ts'
 import { fetchSnapshot } from './59-fetch-snapshot.ts'
-import { brokerRegistration } from './62-broker-registration.ts'
 import { brokerHeartbeat } from './63-broker-heartbeat.ts'
-import { controllerRegistration } from './70-controller-registration.ts'
-import { allocateProducerIds } from './67-allocate-producer-ids.ts'
+import { withCalls } from './call-handlers.ts'
+import { addRaftVoter, removeRaftVoter } from './change-voters.ts'
 import { fetchMetadata } from './fetch-metadata.ts'
 import type { Handler } from './handler.ts'
 
 /** For clients and other brokers. */
-export const handlers: readonly Handler[] = [
+export const handlers: readonly Handler[] = withCalls('clients', [
   produce,
   fetch,
   listOffsets,
@@ -110,7 +99,6 @@ export const handlers: readonly Handler[] = [
   listGroups,
   saslHandshake,
   apiVersions,
-  createTopics,
   deleteTopics,
   deleteRecords,
   initProducerId,
@@ -128,7 +116,6 @@ export const handlers: readonly Handler[] = [
   alterReplicaLogDirs,
   describeLogDirs,
   saslAuthenticate,
-  createPartitions,
   createDelegationToken,
   renewDelegationToken,
   expireDelegationToken,
@@ -137,19 +124,16 @@ export const handlers: readonly Handler[] = [
   electLeaders,
   incrementalAlterConfigs,
   alterPartitionReassignments,
-  listPartitionReassignments,
   offsetDelete,
   describeClientQuotas,
   alterClientQuotas,
   describeUserScramCredentials,
   alterUserScramCredentials,
   describeQuorum,
-  updateFeatures,
   describeCluster,
   describeProducers,
   describeTransactions,
   listTransactions,
-  unregisterBroker,
   consumerGroupHeartbeat,
   consumerGroupDescribe,
   listConfigResources,
@@ -159,7 +143,6 @@ export const handlers: readonly Handler[] = [
   streamsGroupHeartbeat,
   streamsGroupDescribe,
   streamsGroupTopologyDescriptionUpdate,
-  unregisterController,
   addRaftVoter,
   removeRaftVoter,
   shareGroupHeartbeat,
@@ -172,7 +155,7 @@ export const handlers: readonly Handler[] = [
   writeShareGroupState,
   deleteShareGroupState,
   readShareGroupStateSummary,
-]
+])
 
 /** Where somebody looks at the metrics of clients; Apache Kafka has them with a plug-in only. */
 export const handlersWithMetrics: readonly Handler[] = [
@@ -182,7 +165,7 @@ export const handlersWithMetrics: readonly Handler[] = [
 ]
 
 /** For the listeners of controller.listener.names: voters, brokers, and tools for controllers. */
-export const controllerHandlers: readonly Handler[] = [
+export const controllerHandlers: readonly Handler[] = withCalls('nodes', [
   ...handlers.filter(({ api }) => api.listeners.includes('controller') && api !== fetch.api),
   fetchMetadata,
   vote,
@@ -190,11 +173,6 @@ export const controllerHandlers: readonly Handler[] = [
   endQuorumEpoch,
   envelope,
   fetchSnapshot,
-  alterPartition,
-  brokerRegistration,
   brokerHeartbeat,
-  controllerRegistration,
-  allocateProducerIds,
-  assignReplicasToDirs,
   updateRaftVoter,
-]
+])

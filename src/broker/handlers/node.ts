@@ -13,8 +13,7 @@ import type {
 } from '../controller/describe-quorum.ts'
 import type { EndpointImage, MetadataImage } from '../controller/image.ts'
 import type { Asker } from '../controller/active-controller.ts'
-import type { QuorumCalls } from '../controller/remote-controller.ts'
-import type { CallKind, ReplyTo, RequestTo } from '../controller/controller.ts'
+import type { CallKind, ReplyTo, RequestTo } from '../controller/calls.ts'
 import type { GroupCoordinator } from '../coordinator/registry.ts'
 import type { ShareCallKind, ShareExchange } from '../coordinator/share/messages.ts'
 import type { SharePartition } from '../coordinator/share/share-partition.ts'
@@ -153,9 +152,9 @@ export interface Node {
     /** Asks the leader of the quorum, wherever that is. */
     changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
       kind: Kind,
-      request: QuorumCalls[Kind][0],
+      request: RequestTo<Kind>,
       by: Pick<Asker, 'client' | 'version'>,
-      answer: (reply: QuorumCalls[Kind][1] | { readonly refused: number }) => void,
+      answer: (reply: ReplyTo<Kind> | { readonly refused: number }) => void,
     ): void
     /** As this node sees it. */
     describeQuorum(request: DescribeQuorumRequest): DescribeQuorumResponse

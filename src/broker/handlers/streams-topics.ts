@@ -2,7 +2,7 @@
 // asks for its tasks. What went wrong is told with the next heartbeats.
 import { errors } from '../../../protocol/errors.ts'
 import type { Answer, Asker } from '../controller/active-controller.ts'
-import type { ReplyTo } from '../controller/controller.ts'
+import type { ReplyTo } from '../controller/calls.ts'
 import { STREAMS_VERSION } from '../controller/features.ts'
 import type { StreamsHeartbeatResponse } from '../coordinator/group/messages.ts'
 import type { NewTopic } from '../coordinator/group/streams/internal-topics.ts'

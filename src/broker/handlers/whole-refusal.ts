@@ -4,7 +4,7 @@
 // of what a request means.
 import { ERROR_CODES, isPresent, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
-import type { Refusal } from './refused-calls.ts'
+import type { Refusal } from '../controller/refusals.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

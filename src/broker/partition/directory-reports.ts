@@ -2,7 +2,7 @@
 // another one or none (AssignReplicasToDirs, KIP-858): a disk was replaced. Whoever leads is the
 // controller's affair.
 import type { Uuid } from '../../../base/uuid.ts'
-import type { ReplyTo, RequestTo } from '../controller/controller.ts'
+import type { ReplyTo, RequestTo } from '../controller/calls.ts'
 import { assignsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import { directoryIn } from '../controller/replica-directories.ts'

@@ -2,7 +2,7 @@
 // fetched from its leader, and for each that it leads the controller is told who is in sync.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { RequestTo, ReplyTo } from '../controller/controller.ts'
+import type { RequestTo, ReplyTo } from '../controller/calls.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Link } from '../../link/link.ts'
 import { DirectoryReports, type DirectoryReportsOptions } from './directory-reports.ts'

@@ -2,14 +2,12 @@
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
+import type { CallKind, ReplyTo, RequestTo } from '../../../src/broker/controller/calls.ts'
 import {
-  type CallKind,
   controllerMachine,
   type ControllerInput,
   type ControllerReply,
   type ControllerTypes,
-  type ReplyTo,
-  type RequestTo,
 } from '../../../src/broker/controller/controller.ts'
 import { NO_TOKENS } from '../../../src/broker/controller/delegation-tokens.ts'
 import { SUPPORTED_FEATURES } from '../../../src/broker/controller/features.ts'

@@ -2,7 +2,7 @@
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import type { CallKind, ReplyTo, RequestTo } from '../../../src/broker/controller/controller.ts'
+import type { CallKind, ReplyTo, RequestTo } from '../../../src/broker/controller/calls.ts'
 import { openIdentity, type OpenedIdentity } from '../../../src/broker/controller/format.ts'
 import type { ImageDelta, MetadataImage } from '../../../src/broker/controller/image.ts'
 import { ALL_RIGHTS } from '../../../src/broker/controller/active-controller.ts'

@@ -3,7 +3,6 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { createTopics } from '../../../src/broker/handlers/19-create-topics.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { newTopic } from '../../support/requests.ts'
@@ -28,7 +27,7 @@ function partitionsOf(name: string): number {
   return link.ask(Metadata, 12, request).topics[0]!.partitions.length
 }
 
-test.each(versionsOf(createTopics))('version %i makes a topic', (version) => {
+test.each(versionsOf(CreateTopics))('version %i makes a topic', (version) => {
   const [topic] = create(version, [newTopic('letters', 3)])
   expect(topic).toMatchObject({ name: 'letters', errorCode: errors.NONE })
   expect(topic!.numPartitions).toBe(version >= 5 ? 3 : -1)

@@ -2,7 +2,6 @@ import { beforeEach, expect, test } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { createPartitions } from '../../../src/broker/handlers/37-create-partitions.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, read } from '../../support/requests.ts'
@@ -25,7 +24,7 @@ function count(): number {
   return link.ask(Metadata, 12, { topics: [{ name: 'letters' }] }).topics[0]!.partitions.length
 }
 
-test.each(versionsOf(createPartitions))('version %i adds partitions', (version) => {
+test.each(versionsOf(CreatePartitions))('version %i adds partitions', (version) => {
   append(link, 'letters', ['a'])
   expect(grow(3, { version })).toBe(errors.NONE)
   expect(count()).toBe(3)

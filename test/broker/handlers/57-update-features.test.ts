@@ -1,7 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { updateFeatures } from '../../../src/broker/handlers/57-update-features.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { versionsOf } from './group-bench.ts'
@@ -12,7 +11,7 @@ beforeEach(async () => {
   link = (await BrokerBench.start()).link()
 })
 
-test.each(versionsOf(updateFeatures))(
+test.each(versionsOf(UpdateFeatures))(
   'version %i sets no level above those that are supported',
   (version) => {
     const place = version === 0 ? { allowDowngrade: false } : { upgradeType: 1 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { addRaftVoter } from '../../../src/broker/handlers/80-add-raft-voter.ts'
+import { addRaftVoter } from '../../../src/broker/handlers/change-voters.ts'
 import { BrokerBench } from '../../support/broker-bench.ts'
 import { versionsOf } from './group-bench.ts'
 

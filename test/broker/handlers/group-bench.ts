@@ -9,6 +9,7 @@ import type { MetadataImage, TopicImage } from '../../../src/broker/controller/i
 import type { GroupLimits } from '../../../src/broker/coordinator/group/limits.ts'
 import { GroupCoordinator } from '../../../src/broker/coordinator/registry.ts'
 import type { Handler } from '../../../src/broker/handlers/handler.ts'
+import { handlers } from '../../../src/broker/handlers/index.ts'
 import { MemoryShardLog } from '../coordinator/group/memory-shard-log.ts'
 import { groupDefaults, LIMITS, NO_TOPICS } from '../coordinator/group/shard-bench.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
@@ -98,6 +99,8 @@ export class GroupBench {
   }
 }
 
-export function versionsOf(handler: Handler, from = handler.min): number[] {
-  return Array.from({ length: handler.max - from + 1 }, (_, i) => from + i)
+export function versionsOf(served: Handler | Api, from?: number): number[] {
+  const { min, max } = 'serve' in served ? served : handlers.find(({ api }) => api === served)!
+  const first = from ?? min
+  return Array.from({ length: max - first + 1 }, (_, i) => first + i)
 }

@@ -1,7 +1,7 @@
 // Which replicas a broker tells the controller about, because the metadata has them elsewhere.
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import type { RequestTo } from '../../../src/broker/controller/controller.ts'
+import type { RequestTo } from '../../../src/broker/controller/calls.ts'
 import type { PartitionImage } from '../../../src/broker/controller/image.ts'
 import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
 import { DirectoryReports } from '../../../src/broker/partition/directory-reports.ts'
