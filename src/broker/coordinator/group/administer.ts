@@ -90,7 +90,8 @@ export function cleanUp(turn: Turn): boolean {
     if (isFull(turn)) return false
     if (expireOffsets(turn, agingOf(group)) && group.state === 'Empty') deleteGroup(turn, group)
   }
-  for (const [groupId, { type }] of turn.state.hard.others) {
+  for (const [groupId, { type }] of turn.state.hard.groups) {
+    if (type === 'classic') continue
     if (isFull(turn)) return false
     const protocol = protocolOfType(type)
     const isSubscribedTo = (topic: string): boolean => protocol.isSubscribedTo(turn, groupId, topic)

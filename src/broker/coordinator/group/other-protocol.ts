@@ -8,19 +8,14 @@ import type {
 } from './messages.ts'
 import type { ProtocolRecord } from './protocol-record.ts'
 import type { ProtocolType } from './records.ts'
-import type { DeletedTopic, ShardState, TimerName, Turn } from './shard-state.ts'
-
-/** The hard state of one group; each protocol extends it. */
-export interface OtherGroup {
-  readonly type: ProtocolType
-}
+import type { DeletedTopic, TimerName, Turn } from './shard-state.ts'
+import type { HardState } from './stored-groups.ts'
 
 /** Error codes are those of the request that asks; NONE: go on. Groups named here are of this
  * protocol. */
 export interface OtherProtocol {
   readonly type: ProtocolType
-  /** Changes hard state only. */
-  apply(state: ShardState, record: ProtocolRecord, offset: number): void
+  apply(hard: HardState, record: ProtocolRecord): void
   /** The shard has loaded its log: sessions count from now. */
   loaded(turn: Turn): void
   /** A timer whose kind begins with this protocol's type. */

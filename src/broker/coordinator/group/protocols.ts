@@ -18,8 +18,8 @@ export const otherProtocols: readonly OtherProtocol[] = Object.values(protocols)
 
 /** undefined for a classic group, and for one that does not exist. */
 export function otherProtocolOf(state: ShardState, groupId: string): OtherProtocol | undefined {
-  const group = state.hard.others.get(groupId)
-  return group === undefined ? undefined : protocols[group.type]
+  const group = state.hard.groups.get(groupId)
+  return group === undefined || group.type === 'classic' ? undefined : protocols[group.type]
 }
 
 export function protocolOfRecord(name: ProtocolRecordName): OtherProtocol {

@@ -3,24 +3,19 @@
 import type { GroupConfig } from '../../../config/group.ts'
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, Surroundings } from '../../machine/machine.ts'
-import { type CommittedOffsets, createOffsets } from '../offsets/committed-offsets.ts'
+import { createOffsets } from '../offsets/committed-offsets.ts'
 import { type ClassicGroup, createGroup, restoreGroup } from './classic/classic-group.ts'
 import type { GroupLimits } from './limits.ts'
 import type { PatternSearch } from './consumer/patterns.ts'
 import type { GroupReply, Token } from './messages.ts'
-import type { OtherGroup } from './other-protocol.ts'
-import { type GroupMetadata, type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
+import { type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
+import { type HardState, storedGroup } from './stored-groups.ts'
 import type { Activity } from './streams/activity.ts'
 
 export interface ShardState {
-  readonly hard: {
-    readonly groups: Map<string, GroupMetadata>
-    /** Groups of the other protocols. */
-    readonly others: Map<string, OtherGroup>
-    readonly offsets: CommittedOffsets
-  }
+  readonly hard: HardState
   readonly soft: {
-    /** Groups touched since the load; the others are restored from the hard state when
+    /** Classic groups touched since the load; the others are restored from the hard state when
      * asked for. */
     readonly groups: Map<string, ClassicGroup>
     readonly presence: Presence
@@ -80,7 +75,7 @@ export interface Turn {
 
 export function createShardState(): ShardState {
   return {
-    hard: { groups: new Map(), others: new Map(), offsets: createOffsets() },
+    hard: { groups: new Map(), offsets: createOffsets() },
     soft: {
       groups: new Map(),
       presence: { members: new Map(), byConnection: new Map() },
@@ -93,14 +88,19 @@ export function createShardState(): ShardState {
   }
 }
 
+/** Whether a group of any protocol has that name. */
+export function hasGroup({ state }: Turn, groupId: string): boolean {
+  return state.hard.groups.has(groupId) || state.soft.groups.has(groupId)
+}
+
 /** The classic group of that name, or undefined. */
 export function findGroup(turn: Turn, groupId: string): ClassicGroup | undefined {
   const { hard, soft } = turn.state
   const live = soft.groups.get(groupId)
-  if (live !== undefined || hard.others.has(groupId)) return live
-  const metadata = hard.groups.get(groupId)
-  if (metadata === undefined) return undefined
-  const restored = restoreGroup(groupId, metadata)
+  if (live !== undefined) return live
+  const stored = storedGroup(hard, 'classic', groupId)
+  if (stored === undefined) return undefined
+  const restored = restoreGroup(groupId, stored.metadata)
   soft.groups.set(groupId, restored)
   return restored
 }

@@ -31,7 +31,7 @@ import { consumerHeartbeat } from './consumer/heartbeat.ts'
 import { answerShareRequest } from './share/protocol.ts'
 import type { GroupReply, GroupRequest, Token } from './messages.ts'
 import { otherProtocolOf, otherProtocols, protocolOfRecord } from './protocols.ts'
-import type { GroupMetadata, GroupRecord } from './records.ts'
+import type { GroupRecord } from './records.ts'
 import {
   type DeletedTopic,
   type ShardImage,
@@ -46,6 +46,7 @@ import {
   parseTimerKey,
   timerKey,
 } from './shard-state.ts'
+import { applyClassicRecord, ensureGroup } from './stored-groups.ts'
 import { describeStreamsGroups } from './streams/describe.ts'
 import { streamsHeartbeat } from './streams/heartbeat.ts'
 
@@ -125,7 +126,7 @@ function sync(turn: Turn, input: Input<'sync'>): void {
 }
 
 function isConsumerGroup(turn: Turn, { groupId }: { readonly groupId: string }): boolean {
-  return turn.state.hard.others.get(groupId)?.type === 'consumer'
+  return turn.state.hard.groups.get(groupId)?.type === 'consumer'
 }
 
 /** Requests that are answered by the decision that sees them. */
@@ -209,33 +210,20 @@ function armExpiry(turn: Turn, delayMs?: number): void {
   arm(turn, timerKey('expiry'), delayMs ?? offsetsRetentionCheckIntervalMs)
 }
 
-/** A group that the log names only by its offsets. */
-const SIMPLE: GroupMetadata = {
-  protocolType: '',
-  generation: 0,
-  protocol: null,
-  leader: null,
-  currentStateTimestamp: -1,
-  members: [],
-}
-
-function apply(state: ShardState, record: GroupRecord, offset: number): void {
-  const { groups, offsets } = state.hard
+function apply({ hard }: ShardState, record: GroupRecord, offset: number): void {
+  const { offsets } = hard
   switch (record.kind) {
     case 'group':
-      if (record.value === null) groups.delete(record.group)
-      else groups.set(record.group, record.value)
-      return
+      return applyClassicRecord(hard, record.group, record.value)
     case 'offset': {
       const { group, value } = record
-      const isKnown = groups.has(group) || state.hard.others.has(group)
-      if (value !== null && !isKnown) groups.set(group, SIMPLE)
+      if (value !== null) ensureGroup(hard, group)
       const stored = value === null ? null : { ...value, recordOffset: offset }
       return applyOffset(offsets, record, stored, record.producerId)
     }
     case 'marker':
       return applyMarker(offsets, record.marker.producerId, record.marker.isCommit)
     case 'protocol':
-      return protocolOfRecord(record.name).apply(state, record, offset)
+      return protocolOfRecord(record.name).apply(hard, record)
   }
 }

@@ -8,6 +8,7 @@ import { type Random, below, seededRandom } from '../../../../base/random.ts'
 import type { JoinGroupResponse } from '../../../../src/broker/coordinator/group/messages.ts'
 import { groupMachine } from '../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../support/seeds.ts'
+import { storedGroup } from '../../../../src/broker/coordinator/group/stored-groups.ts'
 import { ShardBench } from './shard-bench.ts'
 import { subscription } from './shard-script.ts'
 
@@ -230,7 +231,7 @@ function act(random: Random, consumer: Consumer): void {
 }
 
 function checkAssignments(bench: ShardBench): void {
-  const group = bench.state().hard.groups.get('g')
+  const group = storedGroup(bench.state().hard, 'classic', 'g')?.metadata
   if (group === undefined || group.members.length === 0) return
   const owned = group.members.flatMap(({ assignment }) => [...assignment]).sort((a, b) => a - b)
   expect(owned).toEqual(Array.from({ length: PARTITIONS }, (_, p) => p))

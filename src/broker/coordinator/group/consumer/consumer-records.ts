@@ -1,5 +1,4 @@
-// Records of a consumer group: how they are written, and how each changes the group. Records of a
-// group or member that does not exist (any more) are tombstones that a compacted log still holds.
+// Records of a consumer group: how they are written, and how each changes the group.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { ownBytes } from '../classic/classic-group.ts'
 import { assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
@@ -12,6 +11,7 @@ import {
   type ValueOf,
 } from '../protocol-record.ts'
 import type { ShardState, Turn } from '../shard-state.ts'
+import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 import {
   blankMember,
   type ConsumerGroup,
@@ -40,25 +40,18 @@ export function write<Name extends ConsumerRecordName>(
 }
 
 export function consumerGroupOf(state: ShardState, groupId: string): ConsumerGroup | undefined {
-  const group = state.hard.others.get(groupId)
-  return group?.type === 'consumer' ? (group as ConsumerGroup) : undefined
+  return storedGroup(state.hard, 'consumer', groupId)
 }
 
-export function applyConsumerRecord({ hard }: ShardState, record: ProtocolRecord): void {
-  const { groupId } = record.key
-  let group = hard.others.get(groupId)
-  if (group === undefined) {
-    if (record.value === null) return
-    group = createConsumerGroup(groupId)
-    hard.others.set(groupId, group)
-    // A group that the log named only by its offsets until now.
-    hard.groups.delete(groupId)
-  }
-  if (record.name === 'ConsumerGroupMetadata' && record.value === null) {
-    hard.others.delete(groupId)
-    return
-  }
-  changeGroup(group as ConsumerGroup, record)
+export function applyConsumerRecord(hard: HardState, record: ProtocolRecord): void {
+  applyProtocolRecord(hard, record, REPLAY)
+}
+
+const REPLAY: Replay<'consumer'> = {
+  type: 'consumer',
+  endsWith: 'ConsumerGroupMetadata',
+  create: createConsumerGroup,
+  change: changeGroup,
 }
 
 function changeGroup(group: ConsumerGroup, record: ProtocolRecord): void {

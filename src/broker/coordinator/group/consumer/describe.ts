@@ -4,7 +4,7 @@ import { errors } from '../../../../../protocol/errors.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
 import type { DescribedConsumerGroup } from '../messages.ts'
-import type { Turn } from '../shard-state.ts'
+import { hasGroup, type Turn } from '../shard-state.ts'
 import {
   type ConsumerGroup,
   type ConsumerMember,
@@ -26,12 +26,10 @@ export function describeConsumerGroups(
 }
 
 function missing(turn: Turn, groupId: string): DescribedConsumerGroup {
-  const { groups, others } = turn.state.hard
-  const isOther = groups.has(groupId) || turn.state.soft.groups.has(groupId) || others.has(groupId)
   return {
     ...blankDescription(groupId),
     errorCode: errors.GROUP_ID_NOT_FOUND,
-    errorMessage: isOther
+    errorMessage: hasGroup(turn, groupId)
       ? `Group ${groupId} is not a consumer group.`
       : `Group ${groupId} not found.`,
   }

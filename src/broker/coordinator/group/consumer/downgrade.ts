@@ -13,6 +13,7 @@ import { draftOf } from '../modern/draft.ts'
 import { isRefusal } from '../modern/refusal.ts'
 import type { GroupMetadata, PersistedMember } from '../records.ts'
 import { append, type ShardState } from '../shard-state.ts'
+import { storedGroup } from '../stored-groups.ts'
 import { type ConsumerMember, usesClassicProtocol } from './consumer-group.ts'
 import { type Draft, writeDeletion } from './consumer-records.ts'
 import { encodeAssignment } from './embedded-protocol.ts'
@@ -54,7 +55,7 @@ export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[])
 
 /** Whether the log ends with a downgrade of the group, whose rebalance has not been completed. */
 export function isJustDowngraded({ hard }: ShardState, groupId: string): boolean {
-  const metadata = hard.groups.get(groupId)
+  const metadata = storedGroup(hard, 'classic', groupId)?.metadata
   return metadata?.leader === null && metadata.members.length > 0
 }
 

@@ -15,7 +15,7 @@ import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
 import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
-import { type Turn, findGroup } from '../shard-state.ts'
+import { type Turn, findGroup, hasGroup } from '../shard-state.ts'
 import { checkSize, replaceStaticMember } from './admission.ts'
 import {
   blankMember,
@@ -107,7 +107,7 @@ function openGroup(turn: Turn, request: ConsumerHeartbeatRequest): Draft | Refus
   if (group !== undefined) return draftOf(turn, group)
   const classic = findGroup(turn, groupId)
   if (classic !== undefined && request.memberEpoch === 0) return upgradeGroup(turn, classic)
-  if (classic !== undefined || turn.state.hard.others.has(groupId)) {
+  if (hasGroup(turn, groupId)) {
     return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
   }
   if (request.memberEpoch === 0) return newDraft(turn, groupId)

@@ -4,9 +4,10 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { judgeMemberTimer } from '../modern/member-timers.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
 import type { ShardState, TimerName, Turn } from '../shard-state.ts'
+import { storedGroups } from '../stored-groups.ts'
 import { admissions } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
-import { type ConsumerGroup, demandOf, stateOf, UNREVOKED_PARTITIONS } from './consumer-group.ts'
+import { demandOf, stateOf, UNREVOKED_PARTITIONS } from './consumer-group.ts'
 import { applyConsumerRecord, consumerGroupOf, writeDeletion } from './consumer-records.ts'
 import { expelMember } from './leave.ts'
 import { searchTopics } from './patterns.ts'
@@ -16,7 +17,7 @@ export const consumerProtocol: OtherProtocol = {
   type: 'consumer',
   apply: applyConsumerRecord,
   loaded(turn) {
-    for (const group of consumerGroups(turn.state)) {
+    for (const group of storedGroups(turn.state.hard, 'consumer')) {
       for (const member of group.members.values()) {
         renewSession(turn, group.groupId, member)
         watchRevocation(turn, group.groupId, member)
@@ -25,7 +26,7 @@ export const consumerProtocol: OtherProtocol = {
   },
   timerFired,
   list: ({ state }) =>
-    Array.from(consumerGroups(state), (group) => ({
+    Array.from(storedGroups(state.hard, 'consumer'), (group) => ({
       groupId: group.groupId,
       protocolType: 'consumer',
       groupState: stateOf(group),
@@ -41,12 +42,6 @@ export const consumerProtocol: OtherProtocol = {
   isSubscribedTo: ({ state }, groupId, topic) =>
     demandOf(consumerGroupOf(state, groupId)!).topics.has(topic),
   isEmpty: ({ state }, groupId) => isEmpty(state, groupId),
-}
-
-function* consumerGroups({ hard }: ShardState): Generator<ConsumerGroup> {
-  for (const group of hard.others.values()) {
-    if (group.type === 'consumer') yield group as ConsumerGroup
-  }
 }
 
 function isEmpty(state: ShardState, groupId: string): boolean {

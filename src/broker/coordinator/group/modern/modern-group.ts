@@ -1,10 +1,9 @@
 // The hard state that groups of the newer protocols have in common. An epoch is a number that only
 // grows: the group's when members, subscriptions or topics change, that of the target assignment
 // when it was made for that epoch, a member's when it has what the target gives it.
-import type { OtherGroup } from '../other-protocol.ts'
 import type { Assignment } from './assignment.ts'
 
-export interface ModernGroup extends OtherGroup {
+export interface ModernGroup {
   readonly groupId: string
   epoch: number
   /** Of the subscribed topics as the epoch saw them (topics-hash.ts). */

@@ -8,7 +8,7 @@ import { startTimer, stopTimer } from '../modern/member-timers.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
 import type { Caller } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
-import { findGroup, type Turn } from '../shard-state.ts'
+import { hasGroup, type Turn } from '../shard-state.ts'
 import { renewEpoch, renewTarget, topicIdsOf } from './epoch.ts'
 import type {
   ShareGroupExchange,
@@ -102,15 +102,11 @@ function heartbeat(turn: Turn, caller: Caller, request: ShareHeartbeatRequest): 
 function openGroup(turn: Turn, { groupId, memberEpoch }: ShareHeartbeatRequest): Draft | Refusal {
   const group = shareGroupOf(turn.state, groupId)
   if (group !== undefined) return draftOf(turn, group)
-  if (isOtherGroup(turn, groupId)) {
+  if (hasGroup(turn, groupId)) {
     return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
   }
   if (memberEpoch === 0) return newDraft(turn, groupId)
   return refuse(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
-}
-
-export function isOtherGroup(turn: Turn, groupId: string): boolean {
-  return turn.state.hard.others.has(groupId) || findGroup(turn, groupId) !== undefined
 }
 
 /** The member that asks, as the group knows it until now. */
@@ -157,7 +153,7 @@ export function renewSession(turn: Turn, groupId: string, memberId: string): voi
 function leave(turn: Turn, { groupId, memberId }: ShareHeartbeatRequest): Beat | Refusal {
   const group = shareGroupOf(turn.state, groupId)
   if (group === undefined) {
-    const why = isOtherGroup(turn, groupId) ? 'is not a share group' : 'not found'
+    const why = hasGroup(turn, groupId) ? 'is not a share group' : 'not found'
     return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`)
   }
   if (!group.members.has(memberId)) return unknownMember(groupId, memberId)

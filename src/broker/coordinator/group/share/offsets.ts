@@ -6,8 +6,7 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
-import type { Turn } from '../shard-state.ts'
-import { isOtherGroup } from './heartbeat.ts'
+import { hasGroup, type Turn } from '../shard-state.ts'
 import type {
   AlterOffsetsRequest,
   AlterOffsetsResponse,
@@ -138,7 +137,7 @@ export function partitionsWithState(turn: Turn, groupId: string): readonly Parti
 function emptyGroup(turn: Turn, groupId: string, missing: 'made' | 'refused'): Draft | Refusal {
   const group = shareGroupOf(turn.state, groupId)
   if (group !== undefined) return group.members.size > 0 ? NOT_EMPTY : draftOf(turn, group)
-  if (isOtherGroup(turn, groupId)) {
+  if (hasGroup(turn, groupId)) {
     return refuse(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
   }
   if (missing === 'made') return newDraft(turn, groupId)

@@ -7,8 +7,9 @@ import { judgeMemberTimer } from '../modern/member-timers.ts'
 import type { GroupReply, GroupRequest } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
-import type { ShardState, TimerName, Turn } from '../shard-state.ts'
-import { isOtherGroup, removeMember, renewSession, shareHeartbeat } from './heartbeat.ts'
+import { hasGroup, type TimerName, type Turn } from '../shard-state.ts'
+import { storedGroups } from '../stored-groups.ts'
+import { removeMember, renewSession, shareHeartbeat } from './heartbeat.ts'
 import type { DescribedShareGroup, ShareGroupExchange } from './messages.ts'
 import { alterOffsets, deleteOffsets, partitionsWithState, prepareDeletion } from './offsets.ts'
 import { applyShareRecord, type ShareGroup, shareGroupOf, writeDeletion } from './share-group.ts'
@@ -21,14 +22,14 @@ export const shareProtocol: OtherProtocol = {
   type: 'share',
   apply: applyShareRecord,
   loaded(turn) {
-    for (const { groupId, members } of shareGroups(turn.state)) {
+    for (const { groupId, members } of storedGroups(turn.state.hard, 'share')) {
       for (const memberId of members.keys()) renewSession(turn, groupId, memberId)
     }
   },
   timerFired,
   topicsDeleted: forgetTopics,
   list: ({ state }) =>
-    Array.from(shareGroups(state), (group) => ({
+    Array.from(storedGroups(state.hard, 'share'), (group) => ({
       groupId: group.groupId,
       protocolType: 'share',
       groupState: stateOf(group),
@@ -72,10 +73,6 @@ export function answerShareRequest(turn: Turn, input: ShareGroupRequest): GroupR
   }
 }
 
-function* shareGroups({ hard }: ShardState): Generator<ShareGroup> {
-  for (const group of hard.others.values()) if (group.type === 'share') yield group as ShareGroup
-}
-
 function stateOf({ members }: ShareGroup): 'Empty' | 'Stable' {
   return members.size === 0 ? 'Empty' : 'Stable'
 }
@@ -100,7 +97,7 @@ function describe(turn: Turn, groupId: string): DescribedShareGroup {
   const group = shareGroupOf(turn.state, groupId)
   const { cluster } = turn.around.image
   if (group === undefined) {
-    const why = isOtherGroup(turn, groupId) ? 'is not a share group' : 'not found'
+    const why = hasGroup(turn, groupId) ? 'is not a share group' : 'not found'
     const errorMessage = `Group ${groupId} ${why}.`
     return { ...blankDescription(groupId), errorCode: errors.GROUP_ID_NOT_FOUND, errorMessage }
   }

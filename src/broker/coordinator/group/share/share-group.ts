@@ -15,6 +15,7 @@ import {
   type ValueOf,
 } from '../protocol-record.ts'
 import type { ShardState, Turn } from '../shard-state.ts'
+import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 
 /** What a member says about itself: the value of its record. */
 export type MemberMetadata = ValueOf<'ShareGroupMemberMetadata'>
@@ -71,8 +72,7 @@ export function blankMember(memberId: string): ShareMember {
 }
 
 export function shareGroupOf({ hard }: ShardState, groupId: string): ShareGroup | undefined {
-  const group = hard.others.get(groupId)
-  return group?.type === 'share' ? (group as ShareGroup) : undefined
+  return storedGroup(hard, 'share', groupId)
 }
 
 export function subscribedTopics({ members }: ShareGroup): ReadonlySet<string> {
@@ -135,18 +135,15 @@ export function writeDeletion(draft: Draft): void {
   write(draft, 'ShareGroupMetadata', {}, null)
 }
 
-/** Records of a group that does not exist (any more) are tombstones that a compacted log still
- * holds. */
-export function applyShareRecord({ hard }: ShardState, record: ProtocolRecord): void {
-  const { groupId } = record.key
-  let group = hard.others.get(groupId) as ShareGroup | undefined
-  if (group === undefined) {
-    if (record.value === null) return
-    group = createShareGroup(groupId)
-    hard.others.set(groupId, group)
-  }
-  if (record.name === 'ShareGroupMetadata' && record.value === null) hard.others.delete(groupId)
-  else changeGroup(group, record)
+export function applyShareRecord(hard: HardState, record: ProtocolRecord): void {
+  applyProtocolRecord(hard, record, REPLAY)
+}
+
+const REPLAY: Replay<'share'> = {
+  type: 'share',
+  endsWith: 'ShareGroupMetadata',
+  create: createShareGroup,
+  change: changeGroup,
 }
 
 function changeGroup(group: ShareGroup, record: ProtocolRecord): void {

@@ -4,12 +4,11 @@
 import { draftOf } from '../modern/draft.ts'
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
-import type { DeletedTopic, TimerName, Turn } from '../shard-state.ts'
-import { isFull } from '../shard-state.ts'
+import { type DeletedTopic, isFull, type TimerName, type Turn } from '../shard-state.ts'
+import { storedGroups } from '../stored-groups.ts'
 import type { PartitionsOfTopic, ShareGroupExchange, StatesToMake } from './messages.ts'
 import {
   type Draft,
-  type ShareGroup,
   shareGroupOf,
   type StateTopics,
   subscribedTopics,
@@ -133,11 +132,9 @@ export function statesDeleted(
 export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void {
   const ids = new Set(deleted.map(({ id }) => id))
   const isLeft = ({ topicId }: { readonly topicId: Uuid }): boolean => !ids.has(topicId)
-  for (const { groupId, type } of turn.state.hard.others.values() as Iterable<ShareGroup>) {
+  for (const group of storedGroups(turn.state.hard, 'share')) {
     // What stays is never assigned: its topic does not exist.
     if (isFull(turn)) return
-    const group = type === 'share' ? shareGroupOf(turn.state, groupId) : undefined
-    if (group === undefined) continue
     writeStates(draftOf(turn, group), {
       initializingTopics: group.states.initializingTopics.filter(isLeft),
       initializedTopics: group.states.initializedTopics.filter(isLeft),

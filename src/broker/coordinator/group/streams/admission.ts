@@ -4,7 +4,7 @@ import { retireClassicGroup } from '../consumer/upgrade.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
-import { type Turn, append, findGroup } from '../shard-state.ts'
+import { type Turn, append, findGroup, hasGroup } from '../shard-state.ts'
 import { stopTimers } from './sessions.ts'
 import {
   createMember,
@@ -26,8 +26,7 @@ import { areWithin, NO_TASKS, type Tasks } from './tasks.ts'
 export function existingGroup(turn: Turn, groupId: string): StreamsGroup | Refusal {
   const group = streamsGroupOf(turn.state, groupId)
   if (group !== undefined) return group
-  const isOther = turn.state.hard.others.has(groupId) || findGroup(turn, groupId) !== undefined
-  const message = isOther
+  const message = hasGroup(turn, groupId)
     ? `Group ${groupId} is not a streams group.`
     : `Group ${groupId} not found.`
   return refuse(errors.GROUP_ID_NOT_FOUND, message)
@@ -100,7 +99,7 @@ function groupToJoin(turn: Turn, groupId: string): StreamsGroup | Refusal {
   if (classic?.state === 'Empty') {
     append(turn, { kind: 'group', group: groupId, value: null })
     retireClassicGroup(turn, groupId)
-  } else if (classic !== undefined || turn.state.hard.others.has(groupId)) {
+  } else if (hasGroup(turn, groupId)) {
     return group
   }
   return createStreamsGroup(groupId)

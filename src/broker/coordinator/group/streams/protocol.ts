@@ -4,12 +4,13 @@ import { attempt } from '../modern/attempt.ts'
 import { judgeMemberTimer } from '../modern/member-timers.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
 import type { ShardState, TimerName, Turn } from '../shard-state.ts'
+import { storedGroups } from '../stored-groups.ts'
 import { assignAfterDelay } from './assign.ts'
 import { admissions } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
 import { removeMember } from './leave.ts'
 import { renewSession, watchRevocation } from './sessions.ts'
-import { stateOf, type StreamsGroup, UNREVOKED_TASKS } from './streams-group.ts'
+import { stateOf, UNREVOKED_TASKS } from './streams-group.ts'
 import { applyStreamsRecord, streamsGroupOf, writeDeletion } from './streams-records.ts'
 import { readerOf } from './topology.ts'
 
@@ -17,7 +18,7 @@ export const streamsProtocol: OtherProtocol = {
   type: 'streams',
   apply: applyStreamsRecord,
   loaded(turn) {
-    for (const { groupId, members } of streamsGroups(turn.state)) {
+    for (const { groupId, members } of storedGroups(turn.state.hard, 'streams')) {
       for (const member of members.values()) {
         renewSession(turn, groupId, member.memberId)
         watchRevocation(turn, groupId, member)
@@ -26,7 +27,7 @@ export const streamsProtocol: OtherProtocol = {
   },
   timerFired,
   list: ({ state }) =>
-    Array.from(streamsGroups(state), (group) => ({
+    Array.from(storedGroups(state.hard, 'streams'), (group) => ({
       groupId: group.groupId,
       protocolType: 'streams',
       groupState: stateOf(group),
@@ -45,12 +46,6 @@ export const streamsProtocol: OtherProtocol = {
     return members.size > 0 && topology !== null && readerOf(topology, topic) !== undefined
   },
   isEmpty: ({ state }, groupId) => isEmpty(state, groupId),
-}
-
-function* streamsGroups({ hard }: ShardState): Generator<StreamsGroup> {
-  for (const group of hard.others.values()) {
-    if (group.type === 'streams') yield group as StreamsGroup
-  }
 }
 
 function isEmpty(state: ShardState, groupId: string): boolean {

@@ -1,10 +1,9 @@
 // The hard state of a streams group: what its records say. KIP-1071.
-import type { OtherGroup } from '../other-protocol.ts'
 import type { ValueOf } from '../protocol-record.ts'
 import { type AssignedTasks, NO_TASKS, type Tasks } from './tasks.ts'
 import type { Topology } from './topology.ts'
 
-export interface StreamsGroup extends OtherGroup {
+export interface StreamsGroup {
   readonly type: 'streams'
   readonly groupId: string
   /** Grows when members, topics or settings change what the assignor would do. */

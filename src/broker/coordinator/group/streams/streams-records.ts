@@ -2,6 +2,7 @@
 import type { KeyOf, ProtocolRecord, ProtocolRecordName, ValueOf } from '../protocol-record.ts'
 import { protocolRecord } from '../protocol-record.ts'
 import { type ShardState, type Turn, append } from '../shard-state.ts'
+import { applyProtocolRecord, type HardState, type Replay, storedGroup } from '../stored-groups.ts'
 import {
   createMember,
   createStreamsGroup,
@@ -21,8 +22,7 @@ import {
 export type StreamsRecordName = Extract<ProtocolRecordName, `Streams${string}`>
 
 export function streamsGroupOf({ hard }: ShardState, groupId: string): StreamsGroup | undefined {
-  const group = hard.others.get(groupId)
-  return group?.type === 'streams' ? (group as StreamsGroup) : undefined
+  return storedGroup(hard, 'streams', groupId)
 }
 
 export function write<Name extends StreamsRecordName>(
@@ -133,20 +133,15 @@ function withoutEpochs(tasks: readonly TaskIds[]): CurrentTaskIds[] {
   return tasks.map((ids) => ({ ...ids, assignmentEpochs: [] }))
 }
 
-export function applyStreamsRecord(state: ShardState, record: ProtocolRecord): void {
-  const { groupId } = record.key
-  if (record.name === 'StreamsGroupMetadata' && record.value === null) {
-    state.hard.others.delete(groupId)
-    return
-  }
-  let group = streamsGroupOf(state, groupId)
-  if (group === undefined) {
-    // The rest of a deleted group.
-    if (record.value === null) return
-    group = createStreamsGroup(groupId)
-    state.hard.others.set(groupId, group)
-  }
-  applyTo(group, record)
+export function applyStreamsRecord(hard: HardState, record: ProtocolRecord): void {
+  applyProtocolRecord(hard, record, REPLAY)
+}
+
+const REPLAY: Replay<'streams'> = {
+  type: 'streams',
+  endsWith: 'StreamsGroupMetadata',
+  create: createStreamsGroup,
+  change: applyTo,
 }
 
 function applyTo(group: StreamsGroup, record: ProtocolRecord): void {

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { type Random, below, seededRandom } from '../../../../../base/random.ts'
-import type { ConsumerGroup } from '../../../../../src/broker/coordinator/group/consumer/consumer-group.ts'
 import type { ShardState } from '../../../../../src/broker/coordinator/group/shard-state.ts'
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
+import { storedGroup } from '../../../../../src/broker/coordinator/group/stored-groups.ts'
 import { ShardBench } from '../shard-bench.ts'
 import { CLASSIC_PARTITIONS, ClassicClient } from './classic-client.ts'
 import { ConsumerClient, type ConsumerOptions } from './consumer-client.ts'
@@ -94,7 +94,7 @@ class Epochs {
   readonly #members = new Map<string, number>()
 
   check({ hard }: ShardState): void {
-    const group = hard.others.get('g') as ConsumerGroup | undefined
+    const group = storedGroup(hard, 'consumer', 'g')
     if (group === undefined) {
       this.#group = 0
       this.#members.clear()
@@ -114,8 +114,8 @@ class Epochs {
 
 /** Without what is only counted when it is asked for. */
 function hardState({ hard }: ShardState) {
-  const others = Array.from(hard.others, ([id, group]) => [id, { ...group, soft: null }])
-  return { ...hard, others }
+  const groups = Array.from(hard.groups, ([id, group]) => [id, { ...group, soft: null }])
+  return { ...hard, groups }
 }
 
 function changeTopics(bench: ShardBench, random: Random): void {

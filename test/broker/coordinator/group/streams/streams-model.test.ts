@@ -5,9 +5,9 @@
 import { expect, test } from 'vitest'
 import { type Random, below, seededRandom } from '../../../../../base/random.ts'
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
-import type { StreamsGroup } from '../../../../../src/broker/coordinator/group/streams/streams-group.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
 import { clusterOf } from '../consumer/topics.ts'
+import { storedGroup } from '../../../../../src/broker/coordinator/group/stored-groups.ts'
 import { groupDefaults, ShardBench } from '../shard-bench.ts'
 import { StreamsClient, type StreamsOptions } from './streams-client.ts'
 
@@ -106,7 +106,7 @@ for (const seed of seedsOf(1, 20)) {
     const replayed = groupMachine.create()
     bench.records.forEach((record, offset) => groupMachine.apply(replayed, record, offset))
     expect(bench.state().hard).toEqual(replayed.hard)
-    const group = replayed.hard.others.get('g') as StreamsGroup
+    const group = storedGroup(replayed.hard, 'streams', 'g')!
     expect(group.epoch).toBe(group.assignmentEpoch)
   })
 }
