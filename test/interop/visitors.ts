@@ -247,7 +247,7 @@ async function startAll(trial: Trial) {
     answer: /^HTTP\/1.1 200/,
     torso: HALF_A_POST,
   })
-  // oxlint-disable-next-line no-control-regex
+  // oxlint-disable-next-line no-control-regex -- the bytes of an MQTT CONNACK and of a Kafka reply
   const [accepted, loggedIn] = [/^\x20\x02\0\0/, /^[^]{8}\0\0/]
   const ports: Port[] = [
     { name: 'PLAINTEXT', port: plain!, opening: [VERSIONS] },
