@@ -2,7 +2,8 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import { topicPartitionsOf } from '../modern/assignment.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
-import { type ConsumerMember, staticMember, targetOf } from './consumer-group.ts'
+import { targetOf } from '../modern/target.ts'
+import { type ConsumerMember, staticMember } from './consumer-group.ts'
 import {
   type Draft,
   write,

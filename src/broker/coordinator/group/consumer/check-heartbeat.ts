@@ -1,5 +1,6 @@
 // What a ConsumerGroupHeartbeat must say, whatever the group: checked before its shard is asked.
 import { errors } from '../../../../../protocol/errors.ts'
+import { STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import type { ConsumerHeartbeatRequest } from '../messages.ts'
 
@@ -28,8 +29,9 @@ function faultOf(request: Request, version: number): string | undefined {
   if (instanceId?.trim() === '') return "InstanceId can't be empty."
   if (rackId?.trim() === '') return "RackId can't be empty."
   if (memberEpoch === 0) return joinFault(request)
-  if (memberEpoch === -2) return instanceId === null ? "InstanceId can't be null." : undefined
-  return memberEpoch < -2 ? 'MemberEpoch is invalid.' : undefined
+  if (memberEpoch === STATIC_LEAVE_EPOCH)
+    return instanceId === null ? "InstanceId can't be null." : undefined
+  return memberEpoch < STATIC_LEAVE_EPOCH ? 'MemberEpoch is invalid.' : undefined
 }
 
 function joinFault(request: Request): string | undefined {

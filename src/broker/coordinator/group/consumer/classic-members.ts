@@ -23,6 +23,7 @@ import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import { targetOf } from '../modern/target.ts'
 import type { Turn } from '../shard-state.ts'
 import { checkSize, replaceStaticMember } from './admission.ts'
 import {
@@ -31,7 +32,6 @@ import {
   type ConsumerMember,
   patternOf,
   staticMember,
-  targetOf,
   UNRELEASED_PARTITIONS,
   UNREVOKED_PARTITIONS,
 } from './consumer-group.ts'

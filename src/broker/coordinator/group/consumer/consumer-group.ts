@@ -1,8 +1,8 @@
 // A group of the consumer protocol (KIP-848) as its records make it. It knows no requests, timers
 // or logs; consumer-records.ts changes it.
 import type { Uuid } from '../../../../../base/uuid.ts'
-import { type Assignment, NO_PARTITIONS } from '../modern/assignment.ts'
-import { FIRST_EPOCH, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
+import type { Assignment } from '../modern/assignment.ts'
+import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import type { ValueOf } from '../protocol-record.ts'
 import type { ClusterView } from '../shard-state.ts'
 
@@ -34,7 +34,7 @@ export interface ResolvedPattern {
   readonly timestamp: number
 }
 
-export interface ConsumerGroup extends ModernGroup {
+export interface ConsumerGroup extends ModernGroup<Assignment> {
   readonly type: 'consumer'
   readonly members: Map<string, ConsumerMember>
   /** Instance id to member id. */
@@ -57,12 +57,7 @@ export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable
 export function createConsumerGroup(groupId: string): ConsumerGroup {
   return {
     type: 'consumer',
-    groupId,
-    epoch: FIRST_EPOCH,
-    metadataHash: 0,
-    assignmentEpoch: FIRST_EPOCH,
-    assignmentTimestamp: 0,
-    target: new Map(),
+    ...blankGroup<Assignment>(groupId),
     members: new Map(),
     staticMembers: new Map(),
     owners: new Map(),
@@ -125,10 +120,6 @@ export function staticMember(
 ): ConsumerMember | undefined {
   const memberId = instanceId === null ? undefined : group.staticMembers.get(instanceId)
   return memberId === undefined ? undefined : group.members.get(memberId)
-}
-
-export function targetOf(group: ConsumerGroup, memberId: string): Assignment {
-  return group.target.get(memberId) ?? NO_PARTITIONS
 }
 
 export function usesClassicProtocol(member: ConsumerMember): boolean {

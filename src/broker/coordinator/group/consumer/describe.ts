@@ -3,13 +3,13 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
+import { targetOf } from '../modern/target.ts'
 import type { DescribedConsumerGroup } from '../messages.ts'
 import { hasGroup, type Turn } from '../shard-state.ts'
 import {
   type ConsumerGroup,
   type ConsumerMember,
   stateOf,
-  targetOf,
   usesClassicProtocol,
 } from './consumer-group.ts'
 import { consumerGroupOf } from './consumer-records.ts'

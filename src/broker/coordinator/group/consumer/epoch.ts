@@ -1,16 +1,10 @@
 // The epochs of a consumer group: a new one when members, subscriptions or the subscribed topics
 // change, and then a new target assignment, by the assignor that most members ask for.
-import { NO_PARTITIONS, isSameAssignment, topicPartitionsOf } from '../modern/assignment.ts'
 import type { Assignor, Candidate } from '../modern/assignor.ts'
 import { mayAssign } from '../modern/modern-group.ts'
+import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
-import {
-  type ConsumerGroup,
-  type ConsumerMember,
-  demandOf,
-  targetOf,
-  topicsOf,
-} from './consumer-group.ts'
+import { type ConsumerGroup, type ConsumerMember, demandOf, topicsOf } from './consumer-group.ts'
 import { type Draft, write } from './consumer-records.ts'
 import { assignRanges } from './range-assignor.ts'
 import { assignUniformly } from './uniform-assignor.ts'
@@ -49,12 +43,8 @@ export function renewTarget(draft: Draft): void {
   const partitionCount = (topicId: string): number =>
     image.cluster.topicsById.get(topicId)!.partitions.length
   const assigned = assign({ members, partitionCount })
-  for (const { memberId } of members) {
-    const before = group.target.get(memberId)
-    const after = assigned.get(memberId) ?? NO_PARTITIONS
-    if (before !== undefined && isSameAssignment(before, after)) continue
-    const value = { topicPartitions: topicPartitionsOf(after) }
-    write(draft, 'ConsumerGroupTargetAssignmentMember', { memberId }, value)
+  for (const { memberId, topicPartitions } of changedTargets(group, members, assigned)) {
+    write(draft, 'ConsumerGroupTargetAssignmentMember', { memberId }, { topicPartitions })
   }
   const value = { assignmentEpoch: group.epoch, assignmentTimestamp: now }
   write(draft, 'ConsumerGroupTargetAssignmentMetadata', {}, value)
@@ -71,19 +61,8 @@ export function assignorOf(group: ConsumerGroup, configured: readonly string[]):
   return configured.reduce((best, next) => (votes(next) > votes(best) ? next : best))
 }
 
-/** The ids of its topics that exist. */
-export function topicIdsOf(draft: Draft, member: ConsumerMember): ReadonlySet<string> {
-  const { topicsByName } = draft.turn.around.image.cluster
-  const ids = new Set<string>()
-  for (const name of topicsOf(draft.group, member)) {
-    const topic = topicsByName.get(name)
-    if (topic !== undefined) ids.add(topic.id)
-  }
-  return ids
-}
-
-function candidateOf(draft: Draft, member: ConsumerMember): Candidate {
+function candidateOf({ group, turn }: Draft, member: ConsumerMember): Candidate {
   const { memberId, instanceId } = member
-  const assignment = targetOf(draft.group, memberId)
-  return { memberId, instanceId, topicIds: topicIdsOf(draft, member), assignment }
+  const topicIds = topicIdsOf(turn.around.image.cluster, topicsOf(group, member))
+  return { memberId, instanceId, topicIds, assignment: targetOf(group, memberId) }
 }

@@ -12,6 +12,7 @@ import {
 import { admitted, sighted } from '../classic/ghosts.ts'
 import { attempt } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
+import { namedMember, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
 import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -26,7 +27,7 @@ import {
 } from './consumer-group.ts'
 import { consumerGroupOf, type Draft, newDraft, writeMetadata } from './consumer-records.ts'
 import { preferredAssignor, renewEpoch, renewTarget } from './epoch.ts'
-import { leaveGroup, STATIC_LEAVE_EPOCH } from './leave.ts'
+import { leaveGroup } from './leave.ts'
 import { changePattern, refreshPatterns } from './patterns.ts'
 import { reconcileMember } from './reconcile-member.ts'
 import { renewSession } from './sessions.ts'
@@ -127,9 +128,7 @@ function admit(
       ? draft.group.members.get(memberId)
       : admitStatic(draft, { memberId, instanceId, isJoining })
   if (known === undefined) {
-    if (isJoining) return blankMember(memberId)
-    const message = `Member ${memberId} is not a member of group ${draft.groupId}.`
-    return refuse(errors.UNKNOWN_MEMBER_ID, message)
+    return isJoining ? blankMember(memberId) : unknownMember(draft.groupId, memberId)
   }
   if (isRefusal(known)) return known
   const mayHaveMissedReply = reported !== null && isWithin(reported, known.assigned)
@@ -154,11 +153,7 @@ function admitStatic(
   if (known === undefined) {
     return refuse(errors.UNKNOWN_MEMBER_ID, `Instance ${instanceId} is unknown.`)
   }
-  if (known.memberId === memberId) return known
-  return refuse(
-    errors.FENCED_INSTANCE_ID,
-    `Instance ${instanceId} is now member ${known.memberId}.`,
-  )
+  return namedMember(known, { groupId: draft.groupId, memberId, instanceId })
 }
 
 /** What a heartbeat leaves out is as before. */

@@ -1,7 +1,8 @@
 // Members that leave a consumer group, by themselves or because their time is up.
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
-import { type Refusal, refuse } from '../modern/refusal.ts'
+import { isPausing, namedMember, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
+import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
 import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
 import type { Turn } from '../shard-state.ts'
@@ -22,10 +23,6 @@ import { downgradeGroup } from './downgrade.ts'
 import { renewEpoch } from './epoch.ts'
 import { stopTimers, watchRevocation } from './sessions.ts'
 
-/** A static member that will be back before its session ends: nobody gets its partitions. -1 leaves
- * for good. */
-export const STATIC_LEAVE_EPOCH = -2
-
 export function leaveGroup(
   turn: Turn,
   request: ConsumerHeartbeatRequest,
@@ -35,17 +32,11 @@ export function leaveGroup(
   if (group === undefined) {
     return refuse(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
   }
-  const member = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
-  if (member === undefined) {
-    const who = instanceId === null ? `Member ${memberId}` : `Instance ${instanceId}`
-    return refuse(errors.UNKNOWN_MEMBER_ID, `${who} is not a member of group ${groupId}.`)
-  }
-  if (member.memberId !== memberId) {
-    const message = `Instance ${instanceId} is now member ${member.memberId}.`
-    return refuse(errors.FENCED_INSTANCE_ID, message)
-  }
+  const found = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
+  const member = namedMember(found, request)
+  if (isRefusal(member)) return member
   const draft = draftOf(turn, group)
-  if (instanceId !== null && memberEpoch === STATIC_LEAVE_EPOCH) pause(draft, member)
+  if (isPausing(request)) pause(draft, member)
   else removeMembers(draft, [member])
   return { memberId, memberEpoch }
 }

@@ -1,13 +1,19 @@
 // The consumer protocol (KIP-848) as the shard asks for it.
 import { draftOf } from '../modern/draft.ts'
 import { errors } from '../../../../../protocol/errors.ts'
-import { judgeMemberTimer } from '../modern/member-timers.ts'
+import { memberTimerFired, restartSessions, type Sessions } from '../modern/sessions.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
 import type { ShardState, TimerName, Turn } from '../shard-state.ts'
 import { storedGroups } from '../stored-groups.ts'
 import { admissions } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
-import { demandOf, stateOf, UNREVOKED_PARTITIONS } from './consumer-group.ts'
+import {
+  type ConsumerGroup,
+  type ConsumerMember,
+  demandOf,
+  stateOf,
+  UNREVOKED_PARTITIONS,
+} from './consumer-group.ts'
 import { applyConsumerRecord, consumerGroupOf, writeDeletion } from './consumer-records.ts'
 import { expelMember } from './leave.ts'
 import { searchTopics } from './patterns.ts'
@@ -16,14 +22,7 @@ import { renewSession, watchRevocation } from './sessions.ts'
 export const consumerProtocol: OtherProtocol = {
   type: 'consumer',
   apply: applyConsumerRecord,
-  loaded(turn) {
-    for (const group of storedGroups(turn.state.hard, 'consumer')) {
-      for (const member of group.members.values()) {
-        renewSession(turn, group.groupId, member)
-        watchRevocation(turn, group.groupId, member)
-      }
-    }
-  },
+  loaded: (turn) => restartSessions(turn, storedGroups(turn.state.hard, 'consumer'), SESSIONS),
   timerFired,
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'consumer'), (group) => ({
@@ -48,18 +47,18 @@ function isEmpty(state: ShardState, groupId: string): boolean {
   return consumerGroupOf(state, groupId)!.members.size === 0
 }
 
-/** Whoever lets its time pass is out of the group. */
 function timerFired(turn: Turn, timer: TimerName): void {
-  const { kind, groupId, memberId } = timer
-  if (kind === 'consumer-patterns') return searchTopics(turn, groupId)
-  const verdict = judgeMemberTimer(turn, timer)
-  const group = consumerGroupOf(turn.state, groupId)
-  const member = group?.members.get(memberId)
-  if (verdict === 'early' || group === undefined || member === undefined) return
-  if (verdict === 'suspended') {
+  const { kind, groupId } = timer
+  if (kind === 'consumer-patterns') searchTopics(turn, groupId)
+  else memberTimerFired(turn, timer, consumerGroupOf(turn.state, groupId), SESSIONS)
+}
+
+const SESSIONS: Sessions<ConsumerGroup, ConsumerMember> = {
+  restart(turn, groupId, member) {
     renewSession(turn, groupId, member)
-    return watchRevocation(turn, groupId, member)
-  }
-  if (kind === 'consumer-rebalance' && member.state !== UNREVOKED_PARTITIONS) return
-  expelMember(turn, group, memberId)
+    watchRevocation(turn, groupId, member)
+  },
+  isOutdated: ({ kind }, { state }) =>
+    kind === 'consumer-rebalance' && state !== UNREVOKED_PARTITIONS,
+  expel: expelMember,
 }

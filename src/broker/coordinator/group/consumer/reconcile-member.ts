@@ -2,9 +2,9 @@
 import type { Assignment } from '../modern/assignment.ts'
 import { isSameAssignment } from '../modern/assignment.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
-import { type ConsumerMember, targetOf } from './consumer-group.ts'
+import { targetOf, topicIdsOf } from '../modern/target.ts'
+import { type ConsumerMember, topicsOf } from './consumer-group.ts'
 import { type Draft, writeAssignment } from './consumer-records.ts'
-import { topicIdsOf } from './epoch.ts'
 import { reconcile } from './reconcile.ts'
 import { watchRevocation } from './sessions.ts'
 
@@ -20,7 +20,8 @@ export function reconcileMember(
     ...said,
     targetEpoch: group.assignmentEpoch,
     target: targetOf(group, memberId),
-    isSubscribedTo: (topicId) => (topicIds ??= topicIdsOf(draft, before)).has(topicId),
+    isSubscribedTo: (topicId) =>
+      (topicIds ??= topicIdsOf(turn.around.image.cluster, topicsOf(group, before))).has(topicId),
     isTaken(topicId, partition) {
       const owner = group.owners.get(topicId)?.get(partition)
       return owner !== undefined && owner !== memberId

@@ -1,11 +1,9 @@
 // The epochs of a share group: a new one when members, subscriptions, topics or the partitions with
 // a state change, and then a new target assignment.
-import type { Uuid } from '../../../../../base/uuid.ts'
-import { isSameAssignment, NO_PARTITIONS, topicPartitionsOf } from '../modern/assignment.ts'
 import { mayAssign } from '../modern/modern-group.ts'
+import { changedTargets, targetOf, topicIdsOf } from '../modern/target.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
-import type { ClusterView } from '../shard-state.ts'
-import { type Draft, type ShareMember, subscribedTopics, write } from './share-group.ts'
+import { type Draft, subscribedTopics, write } from './share-group.ts'
 import { assignSimply } from './simple-assignor.ts'
 import { partitionsOf } from './states.ts'
 
@@ -42,31 +40,14 @@ export function renewTarget(draft: Draft): void {
   const members = Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
     instanceId: null,
-    topicIds: topicIdsOf(image.cluster, member),
-    assignment: group.target.get(member.memberId) ?? NO_PARTITIONS,
+    topicIds: topicIdsOf(image.cluster, member.subscribedTopicNames),
+    assignment: targetOf(group, member.memberId),
   }))
   const { initializedTopics } = group.states
   const assigned = assignSimply(members, (topicId) => partitionsOf(initializedTopics, topicId))
-  for (const { memberId } of members) {
-    const before = group.target.get(memberId)
-    const after = assigned.get(memberId) ?? NO_PARTITIONS
-    if (before !== undefined && isSameAssignment(before, after)) continue
-    const value = { topicPartitions: topicPartitionsOf(after) }
-    write(draft, 'ShareGroupTargetAssignmentMember', { memberId }, value)
+  for (const { memberId, topicPartitions } of changedTargets(group, members, assigned)) {
+    write(draft, 'ShareGroupTargetAssignmentMember', { memberId }, { topicPartitions })
   }
   const value = { assignmentEpoch: group.epoch, assignmentTimestamp: now }
   write(draft, 'ShareGroupTargetAssignmentMetadata', {}, value)
-}
-
-/** The ids of its topics that exist. */
-export function topicIdsOf(
-  { topicsByName }: ClusterView,
-  { subscribedTopicNames }: ShareMember,
-): ReadonlySet<Uuid> {
-  const ids = new Set<Uuid>()
-  for (const name of subscribedTopicNames) {
-    const topic = topicsByName.get(name)
-    if (topic !== undefined) ids.add(topic.id)
-  }
-  return ids
 }

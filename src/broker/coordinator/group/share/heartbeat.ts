@@ -4,12 +4,14 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { isSameAssignment, topicPartitionsOf } from '../modern/assignment.ts'
 import { attempt } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
+import { unknownMember } from '../modern/named-member.ts'
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
+import { targetOf, topicIdsOf } from '../modern/target.ts'
 import type { Caller } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
 import { hasGroup, type Turn } from '../shard-state.ts'
-import { renewEpoch, renewTarget, topicIdsOf } from './epoch.ts'
+import { renewEpoch, renewTarget } from './epoch.ts'
 import type {
   ShareGroupExchange,
   ShareHeartbeatRequest,
@@ -124,19 +126,14 @@ function admit(
   return memberEpoch === 0 ? blankMember(memberId) : unknownMember(group.groupId, memberId)
 }
 
-function unknownMember(groupId: string, memberId: string): Refusal {
-  const message = `Member ${memberId} is not a member of group ${groupId}.`
-  return refuse(errors.UNKNOWN_MEMBER_ID, message)
-}
-
 /** The member gets its part of the target at once: nobody has to give up anything for it. */
 function reconcile(draft: Draft, memberId: string, isNewEpoch: boolean): ShareMember {
   const { group, turn } = draft
   const member = group.members.get(memberId)!
   const isThere = member.epoch === group.assignmentEpoch
   if (isThere && !isNewEpoch) return member
-  const topicIds = topicIdsOf(turn.around.image.cluster, member)
-  const target = [...(group.target.get(memberId) ?? [])]
+  const topicIds = topicIdsOf(turn.around.image.cluster, member.subscribedTopicNames)
+  const target = [...targetOf(group, memberId)]
   const assigned = new Map(target.filter(([topicId]) => topicIds.has(topicId)))
   const epochs = { epoch: group.assignmentEpoch, previousEpoch: member.epoch }
   const next = { ...member, ...(isThere ? {} : epochs), assigned }

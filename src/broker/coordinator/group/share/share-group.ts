@@ -6,7 +6,7 @@ import {
   topicPartitionsOf,
 } from '../modern/assignment.ts'
 import { type Draft as ModernDraft, draftOfNew, writeRecord } from '../modern/draft.ts'
-import { FIRST_EPOCH, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
+import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import {
   type KeyOf,
   type ProtocolRecord,
@@ -27,7 +27,7 @@ export interface ShareMember extends ModernMember, MemberMetadata {
   readonly assigned: Assignment
 }
 
-export interface ShareGroup extends ModernGroup {
+export interface ShareGroup extends ModernGroup<Assignment> {
   readonly type: 'share'
   readonly members: Map<string, ShareMember>
   states: StateTopics
@@ -42,12 +42,7 @@ export const NO_STATES: StateTopics = {
 function createShareGroup(groupId: string): ShareGroup {
   return {
     type: 'share',
-    groupId,
-    epoch: FIRST_EPOCH,
-    metadataHash: 0,
-    assignmentEpoch: FIRST_EPOCH,
-    assignmentTimestamp: 0,
-    target: new Map(),
+    ...blankGroup<Assignment>(groupId),
     members: new Map(),
     states: NO_STATES,
   }

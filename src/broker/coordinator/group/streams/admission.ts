@@ -3,13 +3,13 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { retireClassicGroup } from '../consumer/upgrade.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
+import { namedMember, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import { type Turn, append, findGroup, hasGroup } from '../shard-state.ts'
 import { stopTimers } from './sessions.ts'
 import {
   createMember,
   createStreamsGroup,
-  STATIC_LEAVE_EPOCH,
   staticMember,
   type StreamsGroup,
   type StreamsMember,
@@ -35,16 +35,11 @@ export function existingGroup(turn: Turn, groupId: string): StreamsGroup | Refus
 /** The member that the request speaks for. */
 export function existingMember(
   group: StreamsGroup,
-  { groupId, memberId, instanceId }: StreamsHeartbeatRequest,
+  request: StreamsHeartbeatRequest,
 ): StreamsMember | Refusal {
-  const member = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
-  if (member === undefined) {
-    const who = instanceId === null ? `Member ${memberId}` : `Instance ${instanceId}`
-    return refuse(errors.UNKNOWN_MEMBER_ID, `${who} is not a member of group ${groupId}.`)
-  }
-  if (member.memberId === memberId) return member
-  const message = `Instance ${instanceId} is now member ${member.memberId}.`
-  return refuse(errors.FENCED_INSTANCE_ID, message)
+  const { memberId, instanceId } = request
+  const found = instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId)
+  return namedMember(found, request)
 }
 
 export interface Admitted {

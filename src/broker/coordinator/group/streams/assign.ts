@@ -1,5 +1,6 @@
 // The target assignment of a streams group: when it is made anew, and what it gives to a member.
 import { isRunning, startTimer } from '../modern/member-timers.ts'
+import { mayAssign } from '../modern/modern-group.ts'
 import type { TimerName, Turn } from '../shard-state.ts'
 import { activityOf, NO_OFFSETS } from './activity.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
@@ -51,14 +52,14 @@ export function renewTarget(
   plan: Plan,
 ): Target & { readonly delay: GroupStatus | null } {
   const { group, epoch, member, formerId } = plan
-  const { groupId, assignmentEpoch, assignmentTimestamp } = group
+  const { groupId, assignmentEpoch } = group
   if (isRunning(turn, delayOf(groupId))) {
     return { epoch: assignmentEpoch, tasks: NO_TASKS, delay: delayed('more members may join') }
   }
   const before = group.target.get(formerId ?? member.memberId) ?? NO_TASKS
   if (assignmentEpoch >= epoch) return { epoch: assignmentEpoch, tasks: before, delay: null }
   const intervalMs = turn.around.image.configOf(groupId)['streams.assignment.interval.ms']
-  if (assignmentTimestamp > 0 && turn.around.now < assignmentTimestamp + intervalMs) {
+  if (!mayAssign(group, intervalMs, turn.around.now)) {
     return { epoch: assignmentEpoch, tasks: before, delay: delayed('the last one is too new') }
   }
   const members = new Map(group.members)

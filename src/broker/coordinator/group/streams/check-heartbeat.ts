@@ -3,7 +3,7 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
-import { STATIC_LEAVE_EPOCH } from './streams-group.ts'
+import { STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import { invalidTopology } from './topology.ts'
 
 export function checkHeartbeat(request: StreamsHeartbeatRequest): Refusal | undefined {

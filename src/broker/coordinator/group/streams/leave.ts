@@ -1,11 +1,12 @@
 // Members that leave a streams group, by themselves or because their time is up.
 import type { StreamsHeartbeatReply, StreamsHeartbeatRequest } from '../messages.ts'
+import { isPausing, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
 import type { Refusal } from '../modern/refusal.ts'
 import type { Turn } from '../shard-state.ts'
 import { activityOf } from './activity.ts'
 import { existingGroup, existingMember } from './admission.ts'
 import { stopTimers } from './sessions.ts'
-import { STATIC_LEAVE_EPOCH, type StreamsGroup, type StreamsMember } from './streams-group.ts'
+import type { StreamsGroup, StreamsMember } from './streams-group.ts'
 import { writeAssignmentEpoch, writeCurrent, writeEpoch, writeRemoval } from './streams-records.ts'
 import { NO_TASKS } from './tasks.ts'
 
@@ -19,7 +20,7 @@ export function leaveGroup(
   const member = existingMember(group, request)
   if ('errorCode' in member) return member
   if (request.shutdownApplication) activityOf(turn, groupId).shutdownBy ??= memberId
-  if (request.instanceId !== null && memberEpoch === STATIC_LEAVE_EPOCH) pause(turn, group, member)
+  if (isPausing(request)) pause(turn, group, member)
   else removeMember(turn, group, member.memberId)
   return { response: { memberId, memberEpoch }, missingTopics: [] }
 }

@@ -2,6 +2,7 @@
 import { errors } from '../../../../../protocol/errors.ts'
 import { attempt } from '../modern/attempt.ts'
 import { judgeMemberTimer } from '../modern/member-timers.ts'
+import { memberTimerFired, restartSessions, type Sessions } from '../modern/sessions.ts'
 import type { OtherProtocol } from '../other-protocol.ts'
 import type { ShardState, TimerName, Turn } from '../shard-state.ts'
 import { storedGroups } from '../stored-groups.ts'
@@ -10,21 +11,14 @@ import { admissions } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
 import { removeMember } from './leave.ts'
 import { renewSession, watchRevocation } from './sessions.ts'
-import { stateOf, UNREVOKED_TASKS } from './streams-group.ts'
+import { stateOf, type StreamsGroup, type StreamsMember, UNREVOKED_TASKS } from './streams-group.ts'
 import { applyStreamsRecord, streamsGroupOf, writeDeletion } from './streams-records.ts'
 import { readerOf } from './topology.ts'
 
 export const streamsProtocol: OtherProtocol = {
   type: 'streams',
   apply: applyStreamsRecord,
-  loaded(turn) {
-    for (const { groupId, members } of storedGroups(turn.state.hard, 'streams')) {
-      for (const member of members.values()) {
-        renewSession(turn, groupId, member.memberId)
-        watchRevocation(turn, groupId, member)
-      }
-    }
-  },
+  loaded: (turn) => restartSessions(turn, storedGroups(turn.state.hard, 'streams'), SESSIONS),
   timerFired,
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'streams'), (group) => ({
@@ -52,22 +46,24 @@ function isEmpty(state: ShardState, groupId: string): boolean {
   return streamsGroupOf(state, groupId)!.members.size === 0
 }
 
-/** Whoever lets its time pass is out of the group. */
 function timerFired(turn: Turn, timer: TimerName): void {
-  const { kind, groupId, memberId } = timer
-  const verdict = judgeMemberTimer(turn, timer)
-  if (verdict === 'early') return
-  if (kind === 'streams-delay') return assignAfterDelay(turn, groupId)
-  const group = streamsGroupOf(turn.state, groupId)
-  const member = group?.members.get(memberId)
-  if (group === undefined || member === undefined) return
-  if (verdict === 'suspended') {
-    renewSession(turn, groupId, memberId)
-    return watchRevocation(turn, groupId, member)
+  const { kind, groupId } = timer
+  if (kind !== 'streams-delay') {
+    return memberTimerFired(turn, timer, streamsGroupOf(turn.state, groupId), SESSIONS)
   }
-  if (kind === 'streams-rebalance' && member.state !== UNREVOKED_TASKS) return
-  attempt(turn, () => {
-    removeMember(turn, group, memberId)
-    return group
-  })
+  if (judgeMemberTimer(turn, timer) !== 'early') assignAfterDelay(turn, groupId)
+}
+
+const SESSIONS: Sessions<StreamsGroup, StreamsMember> = {
+  restart(turn, groupId, member) {
+    renewSession(turn, groupId, member.memberId)
+    watchRevocation(turn, groupId, member)
+  },
+  isOutdated: ({ kind }, { state }) => kind === 'streams-rebalance' && state !== UNREVOKED_TASKS,
+  expel(turn, group, memberId) {
+    attempt(turn, () => {
+      removeMember(turn, group, memberId)
+      return group
+    })
+  },
 }

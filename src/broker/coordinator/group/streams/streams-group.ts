@@ -1,15 +1,12 @@
 // The hard state of a streams group: what its records say. KIP-1071.
+import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import type { ValueOf } from '../protocol-record.ts'
 import { type AssignedTasks, NO_TASKS, type Tasks } from './tasks.ts'
 import type { Topology } from './topology.ts'
 
-export interface StreamsGroup {
+/** Its epoch grows too when settings change what the assignor would do. */
+export interface StreamsGroup extends ModernGroup<Tasks> {
   readonly type: 'streams'
-  readonly groupId: string
-  /** Grows when members, topics or settings change what the assignor would do. */
-  epoch: number
-  /** Of the topics as the epoch saw them. */
-  metadataHash: number
   /** Epoch of the topology whose topics all fit; -1 while some do not. */
   validatedTopologyEpoch: number
   /** Settings of the assignor as the epoch saw them. */
@@ -18,23 +15,14 @@ export interface StreamsGroup {
    * Kept for it: there are no plug-ins here. */
   storedDescriptionTopologyEpoch: number
   failedDescriptionTopologyEpoch: number
-  /** The epoch for which the target assignment was made; -1 once its record is deleted. */
-  assignmentEpoch: number
-  /** Wall time at which it was made; 0 when unknown. */
-  assignmentTimestamp: number
   topology: Topology | null
   readonly members: Map<string, StreamsMember>
-  /** The target assignment by member id. */
-  readonly target: Map<string, Tasks>
 }
 
 export type MemberMetadata = ValueOf<'StreamsGroupMemberMetadata'>
 
-export interface StreamsMember {
-  readonly memberId: string
+export interface StreamsMember extends ModernMember {
   readonly metadata: MemberMetadata
-  readonly epoch: number
-  readonly previousEpoch: number
   readonly state: number
   readonly assigned: AssignedTasks
   /** The member has to give them up before it gets more. */
@@ -47,28 +35,16 @@ export const UNREVOKED_TASKS = 2
 /** Others still have tasks that the member is to get. */
 export const UNRELEASED_TASKS = 3
 
-/** A static member that will be back before its session ends: nobody gets its tasks. -1 leaves for
- * good. */
-export const STATIC_LEAVE_EPOCH = -2
-
-/** As Apache Kafka starts a group: both epochs at 1, and the first member makes it 2. */
-const FIRST_EPOCH = 1
-
 export function createStreamsGroup(groupId: string): StreamsGroup {
   return {
     type: 'streams',
-    groupId,
-    epoch: FIRST_EPOCH,
-    metadataHash: 0,
+    ...blankGroup<Tasks>(groupId),
     validatedTopologyEpoch: -1,
     assignmentConfigs: new Map(),
     storedDescriptionTopologyEpoch: -1,
     failedDescriptionTopologyEpoch: -1,
-    assignmentEpoch: FIRST_EPOCH,
-    assignmentTimestamp: 0,
     topology: null,
     members: new Map(),
-    target: new Map(),
   }
 }
 

@@ -1,0 +1,52 @@
+// The target assignment of consumer and share groups, which both give partitions to members. Each
+// has assignors and records of its own.
+import type { Uuid } from '../../../../../base/uuid.ts'
+import type { ClusterView } from '../shard-state.ts'
+import {
+  type Assignment,
+  isSameAssignment,
+  NO_PARTITIONS,
+  type TopicPartitions,
+  topicPartitionsOf,
+} from './assignment.ts'
+import type { Candidate } from './assignor.ts'
+import type { ModernGroup } from './modern-group.ts'
+
+export function targetOf({ target }: ModernGroup<Assignment>, memberId: string): Assignment {
+  return target.get(memberId) ?? NO_PARTITIONS
+}
+
+/** Of those topics that exist. */
+export function topicIdsOf(
+  { topicsByName }: ClusterView,
+  names: readonly string[],
+): ReadonlySet<Uuid> {
+  const ids = new Set<Uuid>()
+  for (const name of names) {
+    const topic = topicsByName.get(name)
+    if (topic !== undefined) ids.add(topic.id)
+  }
+  return ids
+}
+
+export interface ChangedTarget {
+  readonly memberId: string
+  readonly topicPartitions: TopicPartitions[]
+}
+
+/** What has to be written of an assignor's result. A member's first target is written even when it
+ * is empty. */
+export function changedTargets(
+  { target }: ModernGroup<Assignment>,
+  members: readonly Candidate[],
+  assigned: ReadonlyMap<string, Assignment>,
+): ChangedTarget[] {
+  const changed: ChangedTarget[] = []
+  for (const { memberId } of members) {
+    const before = target.get(memberId)
+    const after = assigned.get(memberId) ?? NO_PARTITIONS
+    if (before !== undefined && isSameAssignment(before, after)) continue
+    changed.push({ memberId, topicPartitions: topicPartitionsOf(after) })
+  }
+  return changed
+}
