@@ -1,9 +1,7 @@
 // `samsa topics`: list, create, describe and delete.
 import { ownValue } from '../../base/own-value.ts'
+import { createTopics, deleteTopics } from '../client/admin.ts'
 import { withCommandConfig } from './command-config.ts'
-import { ZERO_UUID } from '../../base/uuid.ts'
-import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
-import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../client/index.ts'
@@ -102,16 +100,11 @@ async function list(client: Client, names: readonly string[], wishes: Wishes): P
 
 async function create(client: Client, names: readonly string[], wishes: Wishes): Promise<Outcome> {
   const { numPartitions, replicationFactor, configs, mayExist } = wishes
-  const reply = await client.send(CreateTopics, {
-    topics: names.map((name) => {
-      return { name, numPartitions, replicationFactor, assignments: [], configs }
-    }),
-    timeoutMs: client.requestTimeoutMs,
-    validateOnly: false,
-  })
+  const wanted = names.map((name) => ({ name, numPartitions, replicationFactor, configs }))
+  const outcomes = await createTopics(client, wanted)
   const done: string[] = []
   const failed: string[] = []
-  for (const { name, errorCode, errorMessage, numPartitions: count } of reply.topics) {
+  for (const { name, errorCode, errorMessage, numPartitions: count } of outcomes) {
     if (errorCode === errors.NONE) done.push(`created ${name} with ${plural(count, 'partition')}`)
     else if (errorCode === errors.TOPIC_ALREADY_EXISTS && mayExist) {
       done.push(`${name} was there already`)
@@ -121,14 +114,9 @@ async function create(client: Client, names: readonly string[], wishes: Wishes):
 }
 
 async function remove(client: Client, names: readonly string[]): Promise<Outcome> {
-  const reply = await client.send(DeleteTopics, {
-    topics: names.map((name) => ({ name, topicId: ZERO_UUID })),
-    topicNames: names,
-    timeoutMs: client.requestTimeoutMs,
-  })
   const done: string[] = []
   const failed: string[] = []
-  for (const { name, errorCode, errorMessage } of reply.responses) {
+  for (const { name, errorCode, errorMessage } of await deleteTopics(client, names)) {
     if (errorCode === errors.NONE) done.push(`deleted ${name}`)
     else failed.push(refusal(`Topic ${name} was not deleted`, errorCode, errorMessage))
   }

@@ -2,12 +2,13 @@
 // transaction waits for.
 import { ownValue } from '../../base/own-value.ts'
 import { withCommandConfig } from './command-config.ts'
-import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
-import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
-import { DescribeTransactions } from '../../protocol/api/65-describe-transactions.ts'
-import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
-import type { ResponseOf } from '../../protocol/schema/message.ts'
+import {
+  abortTransaction,
+  type DescribedTransaction,
+  describeTransaction,
+  listTransactions,
+} from '../client/admin.ts'
 import { type Client, KafkaError } from '../client/index.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
@@ -29,8 +30,6 @@ export const transactionsDeclaration = {
     'samsa transactions abort payments',
   ],
 } as const satisfies CommandDeclaration
-
-type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][number]
 
 interface Wishes {
   readonly all: boolean
@@ -72,20 +71,8 @@ export async function transactions(
   )
 }
 
-const OPEN = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
-
 async function list(client: Client, _: readonly string[], wishes: Wishes): Promise<string[]> {
-  const { brokers } = await client.metadata([])
-  const draft = { stateFilters: wishes.all ? [] : OPEN, producerIdFilters: [] }
-  const found: Described[] = []
-  for (const { nodeId: to } of brokers) {
-    const { errorCode, transactionStates } = await client.send(ListTransactions, draft, { to })
-    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'the list of transactions')
-    const transactionalIds = transactionStates.map(({ transactionalId }) => transactionalId)
-    if (transactionalIds.length === 0) continue
-    const reply = await client.send(DescribeTransactions, { transactionalIds }, { to })
-    found.push(...reply.transactionStates.filter(({ errorCode: code }) => code === errors.NONE))
-  }
+  const found = await listTransactions(client, wishes.all ? 'all' : 'open')
   found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
   return found.map((one) => (wishes.json ? jsonOf(one) : sentenceOf(one, wishes.now)))
 }
@@ -108,19 +95,16 @@ async function describe(client: Client, ids: readonly string[], wishes: Wishes):
   return lines
 }
 
-/** As a new producer with that id would: the old one is fenced, and its transaction aborted. */
 async function abort(client: Client, ids: readonly string[]): Promise<string[]> {
   const lines: string[] = []
   for (const transactionalId of ids) {
-    const { transactionState, transactionTimeoutMs } = await describeOne(client, transactionalId)
+    const found = await describeOne(client, transactionalId)
+    const { transactionState } = found
     if (transactionState !== 'Ongoing') {
       throw new StartFailure(`'${transactionalId}' has no open transaction: ${transactionState}.`)
     }
-    const to = await coordinatorOf(client, transactionalId)
-    const draft = { transactionalId, transactionTimeoutMs }
-    const { errorCode } = await client.send(InitProducerId, draft, { to })
-    // Apache Kafka answers before the partitions have their markers.
-    if (errorCode !== errors.NONE && errorCode !== errors.CONCURRENT_TRANSACTIONS) {
+    const errorCode = await abortTransaction(client, found)
+    if (errorCode !== errors.NONE) {
       throw new KafkaError(errorCode, `the transaction of ${transactionalId}`)
     }
     lines.push(`aborted the transaction of '${transactionalId}'; its producer is fenced`)
@@ -128,38 +112,15 @@ async function abort(client: Client, ids: readonly string[]): Promise<string[]> 
   return lines
 }
 
-async function describeOne(client: Client, transactionalId: string): Promise<Described> {
-  const to = await coordinatorOf(client, transactionalId)
-  const draft = { transactionalIds: [transactionalId] }
-  const [found] = (await client.send(DescribeTransactions, draft, { to })).transactionStates
-  if (found?.errorCode === errors.NONE) return found
-  if (found?.errorCode === errors.TRANSACTIONAL_ID_NOT_FOUND) {
-    throw new StartFailure(
-      `There is no transactional id '${transactionalId}': samsa transactions --all lists them.`,
-    )
-  }
-  throw new KafkaError(found?.errorCode ?? errors.UNKNOWN_SERVER_ERROR, transactionalId)
+async function describeOne(client: Client, transactionalId: string): Promise<DescribedTransaction> {
+  const found = await describeTransaction(client, transactionalId)
+  if (found !== undefined) return found
+  throw new StartFailure(
+    `There is no transactional id '${transactionalId}': samsa transactions --all lists them.`,
+  )
 }
 
-const TRANSACTION = 1
-/** The newest version for one key. */
-const ONE_KEY = 3
-const PATIENCE_MS = 10_000
-const PAUSE_MS = 50
-
-async function coordinatorOf(client: Client, key: string): Promise<number> {
-  const end = client.clock.monotonic() + PATIENCE_MS
-  for (;;) {
-    const draft = { key, keyType: TRANSACTION }
-    const { errorCode, nodeId } = await client.send(FindCoordinator, draft, { version: ONE_KEY })
-    if (errorCode === errors.NONE) return nodeId
-    const error = new KafkaError(errorCode, `the coordinator of ${key}`)
-    if (!error.isRetriable || client.clock.monotonic() > end) throw error
-    await client.sleep(PAUSE_MS)
-  }
-}
-
-function sentenceOf(found: Described, now: number): string {
+function sentenceOf(found: DescribedTransaction, now: number): string {
   const { transactionalId: id, transactionTimeoutMs, transactionStartTimeMs } = found
   const places = placesOf(found)
   const age = now - transactionStartTimeMs
@@ -186,7 +147,7 @@ function sentenceOf(found: Described, now: number): string {
   }
 }
 
-function placesOf({ topics }: Described): string[] {
+function placesOf({ topics }: DescribedTransaction): string[] {
   return topics.flatMap(({ topic, partitions }) => partitions.map((one) => `${topic}-${one}`))
 }
 
@@ -194,7 +155,7 @@ function seconds(ms: number): string {
   return `${Math.max(0, Math.round(ms / 1000))} s`
 }
 
-function jsonOf({ errorCode, ...found }: Described): string {
+function jsonOf({ errorCode, ...found }: DescribedTransaction): string {
   return JSON.stringify(
     errorCode === errors.NONE ? found : { ...found, error: errorName(errorCode) },
   )

@@ -53,8 +53,32 @@ const RETRY_MS = 100
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** The offsets that answer `place` (a time, LATEST or EARLIEST) for some partitions; -1: no
- * record is that young. Rejects with KafkaError. */
+ * record is that young. Asks again while a leader changes. Rejects with KafkaError. */
 export async function listOffsets(
+  client: Client,
+  topic: string,
+  partitions: readonly number[],
+  place: number | typeof LAST_STABLE,
+): Promise<Map<number, number>> {
+  const deadline = client.clock.monotonic() + client.requestTimeoutMs
+  for (;;) {
+    try {
+      return await askLeaders(client, topic, partitions, place)
+    } catch (error) {
+      const isPassing = error instanceof KafkaError && LEADER_CHANGES.has(error.errorCode)
+      if (!isPassing || client.clock.monotonic() > deadline) throw error
+      await client.sleep(RETRY_MS)
+    }
+  }
+}
+
+/** A new leader names no end until its high watermark has reached that of the old one. */
+const LEADER_CHANGES: ReadonlySet<number> = new Set([
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.OFFSET_NOT_AVAILABLE,
+])
+
+async function askLeaders(
   client: Client,
   topic: string,
   partitions: readonly number[],

@@ -1,7 +1,6 @@
 // Groups of all protocols, their members and what each of these is assigned. Four requests describe
 // the four protocols; here their answers get one form. Who is told refusals is the caller's affair.
 import { DescribeGroups } from '../../protocol/api/15-describe-groups.ts'
-import { ListGroups } from '../../protocol/api/16-list-groups.ts'
 import { ConsumerGroupDescribe } from '../../protocol/api/69-consumer-group-describe.ts'
 import { ShareGroupDescribe } from '../../protocol/api/77-share-group-describe.ts'
 import { StreamsGroupDescribe } from '../../protocol/api/89-streams-group-describe.ts'
@@ -9,7 +8,7 @@ import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { ConsumerProtocolAssignment } from '../../protocol/state/blobs.ts'
 import { decodeForward } from '../../protocol/state/prefixed.ts'
-import { coordinatorOf } from './admin.ts'
+import { askGroupCoordinator, findGroup } from './admin.ts'
 import type { Client } from './client.ts'
 import { ClientError, KafkaError } from './errors.ts'
 
@@ -102,39 +101,34 @@ export async function describeConsumerGroup(
   client: Client,
   groupId: string,
 ): Promise<DescribedGroup & { readonly coordinator: number }> {
-  const deadline = client.clock.monotonic() + client.requestTimeoutMs
-  let type: GroupType = 'consumer'
-  /** Says more about a group of another type than the classic answer does. */
-  let message: string | null = null
-  for (;;) {
-    const coordinator = await coordinatorOf(client, groupId)
-    const group = await describeOne(client, type, groupId, coordinator)
-    const code = group?.errorCode ?? errors.UNSUPPORTED_VERSION
-    if (group !== undefined && code === errors.NONE) return { ...group, coordinator }
-    if (type === 'consumer' && OTHER_PROTOCOL.has(code)) {
-      type = 'classic'
-      message = group?.errorMessage ?? null
-      continue
-    }
-    const isLate = client.clock.monotonic() > deadline
-    if (isLate || !new KafkaError(code, '').isRetriable) {
-      throw new GroupRefusal(code, groupId, message ?? group?.errorMessage ?? null)
-    }
-    await client.sleep(RETRY_MS)
-  }
+  const ask = (type: GroupType): Promise<{ to: number; group: DescribedGroup | undefined }> =>
+    askGroupCoordinator(client, groupId, {
+      send: async (to) => ({ to, group: await describeOne(client, type, groupId, to) }),
+      errorOf: ({ group }) => group?.errorCode,
+    })
+  const first = await ask('consumer')
+  const isOther = OTHER_PROTOCOL.has(first.group?.errorCode ?? errors.UNSUPPORTED_VERSION)
+  const { to, group } = isOther ? await ask('classic') : first
+  if (group?.errorCode === errors.NONE) return { ...group, coordinator: to }
+  // The first answer says more about a group of another type than the classic one does.
+  const message = first.group?.errorMessage ?? group?.errorMessage ?? null
+  throw new GroupRefusal(group?.errorCode ?? errors.UNSUPPORTED_VERSION, groupId, message)
 }
 
 /** A group of any protocol, with what its coordinator says of it now; undefined where there is
- * none, or no coordinator yet. */
+ * none. */
 export async function describeGroup(
   client: Client,
   groupId: string,
 ): Promise<DescribedGroup | undefined> {
-  const to = await coordinatorOf(client, groupId)
-  const { groups } = await client.send(ListGroups, { statesFilter: [], typesFilter: [] }, { to })
-  const listed = groups.find((group) => group.groupId === groupId)
+  const listed = await findGroup(client, groupId)
   if (listed === undefined) return undefined
-  const [found] = await describeGroups(client, groupTypeOf(listed.groupType), [groupId], to)
+  const [found] = await describeGroups(
+    client,
+    groupTypeOf(listed.groupType),
+    [groupId],
+    listed.node,
+  )
   return found!.errorCode === errors.NONE ? found : undefined
 }
 
@@ -149,7 +143,6 @@ const OTHER_PROTOCOL: ReadonlySet<number> = new Set([
   errors.GROUP_ID_NOT_FOUND,
   errors.UNSUPPORTED_VERSION,
 ])
-const RETRY_MS = 100
 
 /** The coordinator does not describe the group. */
 export class GroupRefusal extends KafkaError {

@@ -3,7 +3,7 @@
 import { DescribeShareGroupOffsets } from '../../protocol/api/90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsets } from '../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
-import { coordinatorOf } from './admin.ts'
+import { askGroupCoordinator } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 import type { GroupOffsets } from './group-offsets.ts'
@@ -57,14 +57,16 @@ export async function moveShareGroup(
   groupId: string,
   offsets: GroupOffsets,
 ): Promise<void> {
-  const to = await coordinatorOf(client, groupId)
   const topics = Array.from(offsets, ([topicName, partitions]) => ({
     topicName,
     partitions: Array.from(partitions, ([partitionIndex, startOffset]) => {
       return { partitionIndex, startOffset }
     }),
   }))
-  const reply = await client.send(AlterShareGroupOffsets, { groupId, topics }, { to })
+  const reply = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(AlterShareGroupOffsets, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
   const refused = [reply, ...reply.responses.flatMap(({ partitions }) => partitions)].find(
     ({ errorCode }) => errorCode !== errors.NONE,
   )

@@ -5,14 +5,14 @@ import { describeClients } from './clients.ts'
 import {
   describeGroup,
   figuresOfGroups,
+  groupEntries,
   groupsOfTopic,
-  listGroups,
   missingCoordinators,
 } from './groups.ts'
 import { describeNodes } from './nodes.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
-import { deleteGroup, planReset, previewReset, reset } from './reset.ts'
+import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
 import { changeSetting, settingsOf } from './settings.ts'
@@ -24,7 +24,7 @@ import {
   figuresOfTopics,
   listTopics,
 } from './topics.ts'
-import { abortTransaction, openTransactions } from './transactions.ts'
+import { abortOpenTransaction, openTransactions } from './transactions.ts'
 
 /** One answer, or a line for each value. The signal is aborted when nobody waits any more. */
 type Answer<Name extends keyof Calls> = Calls[Name] extends { line: unknown }
@@ -56,18 +56,18 @@ export const calls: CallTable = {
   produce: produceRecords,
   write: writeRecords,
   missingCoordinators,
-  groups: listGroups,
+  groups: groupEntries,
   groupFigures: figuresOfGroups,
   group: describeGroup,
   groupsOfTopic,
   previewReset,
   planReset,
   reset,
-  deleteGroup,
+  deleteGroup: deleteIdleGroup,
   segments: segmentsOf,
   clients: describeClients,
   transactions: openTransactions,
-  abortTransaction,
+  abortTransaction: abortOpenTransaction,
   nodes: describeNodes,
   settings: settingsOf,
   changeSetting,

@@ -1,5 +1,5 @@
 // Groups of all kinds: who is in them, what each member reads, and how far behind the group is.
-import { ListGroups } from '../../protocol/api/16-list-groups.ts'
+import { listGroups } from '../client/admin.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type {
@@ -22,25 +22,18 @@ export interface ListedGroup extends GroupEntry {
 }
 
 export async function listedGroups(client: Client): Promise<ListedGroup[]> {
-  const { brokers } = await client.metadata([])
-  const draft = { statesFilter: [], typesFilter: [] }
-  const found = await Promise.all(
-    brokers.map(async ({ nodeId: node }) => {
-      // A node that is down coordinates nothing.
-      const reply = await client.send(ListGroups, draft, { to: node }).catch(() => undefined)
-      return (reply?.groups ?? []).map(({ groupId, groupType, groupState, protocolType }) => ({
-        group: groupId,
-        type: groupTypeOf(groupType),
-        state: groupState,
-        protocol: protocolType,
-        node,
-      }))
-    }),
-  )
-  return found.flat().toSorted((one, other) => (one.group < other.group ? -1 : 1))
+  return (await listGroups(client, 'partial'))
+    .map(({ groupId, groupType, groupState, protocolType, node }) => ({
+      group: groupId,
+      type: groupTypeOf(groupType),
+      state: groupState,
+      protocol: protocolType,
+      node,
+    }))
+    .toSorted((one, other) => (one.group < other.group ? -1 : 1))
 }
 
-export async function listGroups(around: Around): Promise<GroupEntry[]> {
+export async function groupEntries(around: Around): Promise<GroupEntry[]> {
   const listed = await listedGroups(await around.client())
   return listed.map(({ group, type, state, protocol }) => ({ group, type, state, protocol }))
 }

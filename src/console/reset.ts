@@ -1,8 +1,8 @@
 // Moves a group without members to another place. The preview says for each partition where the
 // group is and where it would be; the order names exactly these offsets, so that nothing else can
 // happen.
-import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../protocol/errors.ts'
+import { deleteGroup } from '../client/admin.ts'
 import { type Client, commitOffsets, moveShareGroup, targetOffsets } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { OffsetChange, ResetOrder, ResetPlan, ResetWish } from './contract.ts'
@@ -60,13 +60,12 @@ async function idleGroup(client: Client, name: string): Promise<ListedGroup> {
   )
 }
 
-export async function deleteGroup(
+export async function deleteIdleGroup(
   around: Around,
   { group }: { readonly group: string },
 ): Promise<void> {
   const client = await around.client()
-  const { node: to } = await groupNamed(client, group)
-  const { results } = await client.send(DeleteGroups, { groupsNames: [group] }, { to })
-  const { errorCode, errorMessage } = results[0]!
+  await groupNamed(client, group)
+  const { errorCode, errorMessage } = await deleteGroup(client, group)
   if (errorCode !== errors.NONE) throw refused('The group was not deleted', errorCode, errorMessage)
 }

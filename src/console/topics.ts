@@ -1,11 +1,10 @@
 // Topics as the console lists and changes them. Offsets, sizes and policies come apart from the
 // names: 10,000 topics are there at once, their figures a moment later.
-import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
-import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../protocol/errors.ts'
+import { createTopics, deleteTopics } from '../client/admin.ts'
 import {
   type Client,
   EARLIEST,
@@ -22,7 +21,6 @@ import { refused } from './sentences.ts'
 
 const TOPIC_RESOURCE = 2
 const SET_FOR_TOPIC = 1
-const ZERO_UUID = 'AAAAAAAAAAAAAAAAAAAAAA'
 
 export async function listTopics(around: Around): Promise<TopicEntry[]> {
   const client = await around.client()
@@ -168,12 +166,8 @@ export async function createTopic(
   const client = await around.client()
   const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
   const counts = { numPartitions: partitions ?? -1, replicationFactor: replicas ?? -1 }
-  const reply = await client.send(CreateTopics, {
-    topics: [{ name, ...counts, assignments: [], configs }],
-    timeoutMs: client.requestTimeoutMs,
-    validateOnly: false,
-  })
-  const { errorCode, errorMessage } = reply.topics[0]!
+  const outcomes = await createTopics(client, [{ name, ...counts, configs }])
+  const { errorCode, errorMessage } = outcomes[0]!
   if (errorCode !== errors.NONE) throw refused('The topic was not created', errorCode, errorMessage)
   await known(client, name)
 }
@@ -196,13 +190,7 @@ export async function deleteTopic(
   { topic: name }: { readonly topic: string },
 ): Promise<void> {
   const client = await around.client()
-  const reply = await client.send(DeleteTopics, {
-    topics: [{ name, topicId: ZERO_UUID }],
-    topicNames: [name],
-    timeoutMs: client.requestTimeoutMs,
-  })
-  client.forget(name)
-  const { errorCode, errorMessage } = reply.responses[0]!
+  const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
   if (errorCode !== errors.NONE) throw refused('The topic was not deleted', errorCode, errorMessage)
 }
 

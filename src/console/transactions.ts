@@ -1,25 +1,15 @@
 // Open transactions, and where each of them holds up the readers of committed records.
-import { FindCoordinator } from '../../protocol/api/10-find-coordinator.ts'
-import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { DescribeProducers } from '../../protocol/api/61-describe-producers.ts'
-import { DescribeTransactions } from '../../protocol/api/65-describe-transactions.ts'
-import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { ResponseOf } from '../../protocol/schema/message.ts'
+import { abortTransaction, type DescribedTransaction, listTransactions } from '../client/admin.ts'
 import type { Client } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { TransactionFacts } from './contract.ts'
 import { Refused, refused } from './sentences.ts'
 
-const OPEN = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
-
-type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][number]
-
 export async function openTransactions(around: Around): Promise<TransactionFacts[]> {
   const client = await around.client()
-  const { brokers } = await client.metadata([])
-  const found = await Promise.all(brokers.map(({ nodeId }) => openOn(client, nodeId)))
-  const all = found.flat()
+  const all = await listTransactions(client, 'open', 'partial')
   const starts = await startOffsets(client, all)
   return all
     .map((one): TransactionFacts => ({
@@ -38,24 +28,10 @@ export async function openTransactions(around: Around): Promise<TransactionFacts
     .toSorted((one, other) => one.startedAt - other.startedAt)
 }
 
-async function openOn(client: Client, to: number): Promise<Described[]> {
-  const draft = { stateFilters: OPEN, producerIdFilters: [] }
-  // A node that is down coordinates nothing.
-  const listed = await client.send(ListTransactions, draft, { to }).catch(() => undefined)
-  const transactionalIds = listed?.transactionStates.map((one) => one.transactionalId) ?? []
-  if (transactionalIds.length === 0) return []
-  const { transactionStates } = await client.send(
-    DescribeTransactions,
-    { transactionalIds },
-    { to },
-  )
-  return transactionStates.filter(({ errorCode }) => errorCode === errors.NONE)
-}
-
 /** By topic, partition and producer id. */
 async function startOffsets(
   client: Client,
-  open: readonly Described[],
+  open: readonly DescribedTransaction[],
 ): Promise<ReadonlyMap<string, number>> {
   const starts = new Map<string, number>()
   const names = new Set(open.flatMap(({ topics }) => topics.map(({ topic }) => topic)))
@@ -90,29 +66,16 @@ async function startOffsets(
   return starts
 }
 
-const TRANSACTION = 1
-/** The newest version for one key. */
-const ONE_KEY = 3
-
-/** As a new producer with that id would: the old one is fenced, and its transaction aborted. */
-export async function abortTransaction(
+export async function abortOpenTransaction(
   around: Around,
   { transactionalId }: { readonly transactionalId: string },
 ): Promise<void> {
   const client = await around.client()
-  const open = await openTransactions(around)
+  const open = await listTransactions(client, 'open', 'partial')
   const found = open.find((each) => each.transactionalId === transactionalId)
-  if (found?.state !== 'Ongoing') {
+  if (found?.transactionState !== 'Ongoing') {
     throw new Refused(`${transactionalId} has no open transaction any more.`)
   }
-  const key = { key: transactionalId, keyType: TRANSACTION }
-  const coordinator = await client.send(FindCoordinator, key, { version: ONE_KEY })
-  if (coordinator.errorCode !== errors.NONE) {
-    throw refused('Its coordinator was not found', coordinator.errorCode, coordinator.errorMessage)
-  }
-  const draft = { transactionalId, transactionTimeoutMs: found.timeoutMs }
-  const { errorCode } = await client.send(InitProducerId, draft, { to: coordinator.nodeId })
-  // Apache Kafka answers before the partitions have their markers.
-  if (errorCode === errors.NONE || errorCode === errors.CONCURRENT_TRANSACTIONS) return
-  throw refused('The transaction was not aborted', errorCode, null)
+  const errorCode = await abortTransaction(client, found)
+  if (errorCode !== errors.NONE) throw refused('The transaction was not aborted', errorCode, null)
 }

@@ -1,9 +1,9 @@
 // Retained messages: the last one of each MQTT topic, for whoever subscribes later. They are kept
 // in a compacted topic, from which the next start reads them, and in memory.
 import type { Clock } from '../../base/clock.ts'
-import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import { createTopics } from '../client/admin.ts'
 import { type Client, consume, KafkaError, type Producer } from '../client/index.ts'
 import { QOS_0, qosOf } from './destinations.ts'
 import type { KeptMessage } from './forwarder.ts'
@@ -42,20 +42,9 @@ export class RetainedMessages {
   /** Makes the topic, or reads what it holds. Rejects with KafkaError, PeerError, ClientError. */
   async load(): Promise<void> {
     const { client, clock } = this.#options
-    const reply = await client.send(CreateTopics, {
-      topics: [
-        {
-          name: RETAINED_TOPIC,
-          numPartitions: 1,
-          replicationFactor: -1,
-          assignments: [],
-          configs: [{ name: 'cleanup.policy', value: 'compact' }],
-        },
-      ],
-      timeoutMs: client.requestTimeoutMs,
-      validateOnly: false,
-    })
-    const errorCode = reply.topics[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
+    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+    const [made] = await createTopics(client, [{ name: RETAINED_TOPIC, numPartitions: 1, configs }])
+    const errorCode = made?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
     if (errorCode === errors.NONE) return
     if (errorCode !== errors.TOPIC_ALREADY_EXISTS) {
       throw new KafkaError(errorCode, `create ${RETAINED_TOPIC}`)

@@ -1,11 +1,10 @@
 // kafka-share-groups --delete, --delete-offsets and --reset-offsets: forgets share groups, or where
 // they are in some topics, or lets them start elsewhere.
-import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { askGroupCoordinator, deleteGroup, type ListedGroup } from '../../client/admin.ts'
 import {
   type Client,
-  coordinatorOf,
   type GroupOffsets,
   GroupRefusal,
   KafkaError,
@@ -14,7 +13,6 @@ import {
 import type { CommandContext } from '../context.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'
-import type { ListedGroup } from './list-groups.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { partitionsIn, rowsOf, tableOf } from './reset-offsets.ts'
 import { newOffsets, partitionsOf, targetIn } from './reset-targets.ts'
@@ -33,7 +31,7 @@ export async function deleteShareGroups(
   const deleted: string[] = []
   const failed: string[] = []
   for (const id of new Set(ids)) {
-    const why = refusedAlready(id, listed) ?? (await deleteGroup(client, id))
+    const why = refusedAlready(id, listed) ?? (await failureToDelete(client, id))
     if (why === undefined) deleted.push(id)
     else failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
   }
@@ -54,10 +52,8 @@ function refusedAlready(id: string, listed: readonly ListedGroup[]): string | un
   return javaError(errors.NON_EMPTY_GROUP, `Share group '${id}' is not EMPTY.`)
 }
 
-async function deleteGroup(client: Client, id: string): Promise<string | undefined> {
-  const to = await coordinatorOf(client, id)
-  const { results } = await client.send(DeleteGroups, { groupsNames: [id] }, { to })
-  const { errorCode, errorMessage } = results[0]!
+async function failureToDelete(client: Client, id: string): Promise<string | undefined> {
+  const { errorCode, errorMessage } = await deleteGroup(client, id)
   return errorCode === errors.NONE ? undefined : javaError(errorCode, errorMessage)
 }
 
@@ -76,9 +72,11 @@ export async function deleteShareOffsets(
 ): Promise<void> {
   const groupId = options.one('group')!
   const names = [...new Set(options.all('topic'))]
-  const to = await coordinatorOf(client, groupId)
   const topics = names.map((topicName) => ({ topicName }))
-  const reply = await client.send(DeleteShareGroupOffsets, { groupId, topics }, { to })
+  const reply = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(DeleteShareGroupOffsets, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
   const { errorCode: code, errorMessage } = reply
   const message = errorMessage ?? defaultMessage(code)
   if (OF_GROUP.has(code)) print(`\nError: ${message}\n`)

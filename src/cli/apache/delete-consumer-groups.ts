@@ -1,10 +1,10 @@
 // kafka-consumer-groups --delete and --delete-offsets: forgets groups, or what they committed in
 // some topics, and prints what each broker said.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { type Client, coordinatorOf, KafkaError } from '../../client/index.ts'
+import { askGroupCoordinator, deleteGroup } from '../../client/admin.ts'
+import { type Client, KafkaError } from '../../client/index.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
@@ -16,9 +16,7 @@ export async function deleteGroups(
   const deleted: string[] = []
   const failed: string[] = []
   for (const id of inHashMapOrder(ids, stringHash)) {
-    const to = await coordinatorOf(client, id)
-    const { results } = await client.send(DeleteGroups, { groupsNames: [id] }, { to })
-    const { errorCode, errorMessage } = results[0]!
+    const { errorCode, errorMessage } = await deleteGroup(client, id)
     if (errorCode === errors.NONE) deleted.push(id)
     else {
       const why = javaError(errorCode, errorMessage)
@@ -56,12 +54,14 @@ export async function deleteOffsets(
     if (typeof all === 'number') outcomes.push({ topic, partition: -1, errorCode: all })
     else asked.set(topic, new Set([...(asked.get(topic) ?? []), ...all]))
   }
-  const to = await coordinatorOf(client, groupId)
   const topics = Array.from(asked, ([name, partitions]) => ({
     name,
     partitions: Array.from(partitions, (partitionIndex) => ({ partitionIndex })),
   }))
-  const reply = await client.send(OffsetDelete, { groupId, topics }, { to })
+  const reply = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(OffsetDelete, { groupId, topics }, { to }),
+    errorOf: ({ errorCode }) => errorCode,
+  })
   const found = reply.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: partition, errorCode }) => ({ topic, partition, errorCode })),
   )

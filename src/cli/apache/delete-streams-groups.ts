@@ -1,12 +1,9 @@
 // kafka-streams-groups --delete: forgets groups without members, with their internal topics where
 // that is asked for.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { ZERO_UUID } from '../../../base/uuid.ts'
-import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
-import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
-import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type Client, coordinatorOf } from '../../client/index.ts'
+import { deleteGroup, deleteTopics, findGroup } from '../../client/admin.ts'
+import type { Client } from '../../client/index.ts'
 import { type DescribedStreams, describeStreams } from './describe-streams-groups.ts'
 import { javaError } from './java-error.ts'
 
@@ -20,8 +17,7 @@ export async function deleteStreamsGroups(
   const failed: string[] = []
   const topics = new Map<string, readonly string[]>()
   for (const id of inHashMapOrder(ids, stringHash)) {
-    const to = await coordinatorOf(client, id)
-    const refusal = await refusalOf(client, id, to)
+    const refusal = await refusalOf(client, id)
     if (refusal !== undefined) {
       failed.push(`* Group '${id}' could not be deleted due to: ${refusal}`)
       continue
@@ -30,8 +26,7 @@ export async function deleteStreamsGroups(
       ? internalTopicsOf(await describeStreams(client, id))
       : { names: [], warning: '' }
     print(warning)
-    const { results } = await client.send(DeleteGroups, { groupsNames: [id] }, { to })
-    const { errorCode, errorMessage } = results[0]!
+    const { errorCode, errorMessage } = await deleteGroup(client, id)
     if (errorCode === errors.NONE) {
       deleted.push(id)
       if (internal.length > 0) topics.set(id, internal)
@@ -52,11 +47,9 @@ export async function deleteStreamsGroups(
 }
 
 /** Java's tool looks at the groups before it asks for anything. */
-async function refusalOf(client: Client, id: string, to: number): Promise<string | undefined> {
-  const asked = { statesFilter: [], typesFilter: ['streams'] }
-  const { groups } = await client.send(ListGroups, asked, { to })
-  const group = groups.find(({ groupId }) => groupId === id)
-  if (group === undefined) {
+async function refusalOf(client: Client, id: string): Promise<string | undefined> {
+  const group = await findGroup(client, id)
+  if (group?.groupType.toLowerCase() !== 'streams') {
     const why = `Group '${id}' does not exist or is not a streams group.`
     return `java.lang.IllegalArgumentException: ${why}`
   }
@@ -72,7 +65,7 @@ async function deleteAllTopics(
 ): Promise<readonly string[]> {
   const problems: string[] = []
   for (const [id, names] of topics) {
-    const failures = await deleteTopics(client, names)
+    const failures = await failuresToDelete(client, names)
     for (const { name } of failures) print(`Failed to delete internal topic: ${name}\n`)
     const [first] = failures
     if (first === undefined) continue
@@ -97,20 +90,16 @@ interface TopicFailure {
 }
 
 /** Returns those that are still there, or never were. */
-export async function deleteTopics(
+export async function failuresToDelete(
   client: Client,
   names: readonly string[],
 ): Promise<readonly TopicFailure[]> {
-  const draft = {
-    topics: names.map((name) => ({ name, topicId: ZERO_UUID })),
-    topicNames: names,
-    timeoutMs: client.requestTimeoutMs,
-  }
-  const { responses } = await client.send(DeleteTopics, draft, { to: 'controller' })
-  const failed = responses.flatMap(({ name, errorCode, errorMessage }) => {
-    if (errorCode === errors.NONE || name === null) return []
-    return [{ name, errorCode, why: javaError(errorCode, errorMessage ?? null) }]
-  })
+  const failed = (await deleteTopics(client, names)).flatMap(
+    ({ name, errorCode, errorMessage }) => {
+      if (errorCode === errors.NONE) return []
+      return [{ name, errorCode, why: javaError(errorCode, errorMessage) }]
+    },
+  )
   return inHashMapOrder(failed, ({ name }) => stringHash(name))
 }
 

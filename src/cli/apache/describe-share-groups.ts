@@ -2,6 +2,7 @@
 // tables.
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { askGroupCoordinator } from '../../client/admin.ts'
 import {
   type Client,
   coordinatorOf,
@@ -38,8 +39,10 @@ export async function describeShareGroupsText(
 
 /** Rejects with GroupRefusal. */
 export async function describeShareGroup(client: Client, groupId: string): Promise<DescribedGroup> {
-  const to = await coordinatorOf(client, groupId)
-  const [group] = await describeGroups(client, 'share', [groupId], to)
+  const [group] = await askGroupCoordinator(client, groupId, {
+    send: (to) => describeGroups(client, 'share', [groupId], to),
+    errorOf: ([one]) => one?.errorCode,
+  })
   const { errorCode, errorMessage } = group!
   if (errorCode !== errors.NONE) throw new GroupRefusal(errorCode, groupId, errorMessage)
   return group!
@@ -57,9 +60,11 @@ export interface ShareOffset {
 
 /** Sorted. Rejects with GroupRefusal. */
 export async function shareOffsets(client: Client, groupId: string): Promise<ShareOffset[]> {
-  const to = await coordinatorOf(client, groupId)
   const draft = { groups: [{ groupId, topics: null }] }
-  const { groups } = await client.send(DescribeShareGroupOffsets, draft, { to })
+  const { groups } = await askGroupCoordinator(client, groupId, {
+    send: (to) => client.send(DescribeShareGroupOffsets, draft, { to }),
+    errorOf: (reply) => reply.groups[0]?.errorCode,
+  })
   const { errorCode, errorMessage, topics } = groups[0]!
   if (errorCode !== errors.NONE) throw new GroupRefusal(errorCode, groupId, errorMessage)
   return topics

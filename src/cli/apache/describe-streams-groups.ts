@@ -4,6 +4,7 @@ import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { askGroupCoordinator } from '../../client/admin.ts'
 import {
   type Client,
   committedPlaces,
@@ -18,9 +19,11 @@ export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups']
 
 /** Rejects with BrokerRefusal. */
 export async function describeStreams(client: Client, groupId: string): Promise<DescribedStreams> {
-  const to = await coordinatorOf(client, groupId)
   const asked = { groupIds: [groupId], includeAuthorizedOperations: false }
-  const [group] = (await client.send(StreamsGroupDescribe, asked, { to })).groups
+  const [group] = await askGroupCoordinator(client, groupId, {
+    send: async (to) => (await client.send(StreamsGroupDescribe, asked, { to })).groups,
+    errorOf: ([one]) => one?.errorCode,
+  })
   if (group!.errorCode !== errors.NONE)
     throw new BrokerRefusal(group!.errorCode, group!.errorMessage)
   return group!

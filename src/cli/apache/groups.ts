@@ -1,6 +1,7 @@
 // kafka-groups: lists groups of all kinds, with Apache Kafka's options and text.
+import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
-import { type ListedGroup, listedGroups, typeOf } from './list-groups.ts'
+import { listedGroups, typeOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-client.ts'
 

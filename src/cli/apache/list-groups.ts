@@ -1,11 +1,8 @@
 // Groups as Apache's tools list them: in Java's order, and by type and state where that is asked.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
-import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
-
-export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number]
 
 /** What a consumer may be in. Others share a protocol, such as the workers of Kafka Connect. */
 export const CONSUMER_TYPES: readonly string[] = ['Classic', 'Consumer']
@@ -17,19 +14,11 @@ export async function listedGroups(
   types: readonly string[],
   protocols: 'of consumers' | 'all' = 'of consumers',
 ): Promise<ListedGroup[]> {
-  const { brokers } = await client.metadata([])
-  const replies = await Promise.all(
-    brokers.map(({ nodeId }) =>
-      client.send(ListGroups, { statesFilter: [], typesFilter: [] }, { to: nodeId }),
-    ),
-  )
-  const found = replies
-    .flatMap(({ groups }) => groups)
-    .filter(({ groupType, protocolType }) => {
-      const type = typeOf(groupType)
-      const isShown = protocols === 'all' || type !== 'Classic' || CONSUMERS.has(protocolType)
-      return types.includes(type) && isShown
-    })
+  const found = (await listGroups(client)).filter(({ groupType, protocolType }) => {
+    const type = typeOf(groupType)
+    const isShown = protocols === 'all' || type !== 'Classic' || CONSUMERS.has(protocolType)
+    return types.includes(type) && isShown
+  })
   return inHashMapOrder(found, ({ groupId }) => stringHash(groupId))
 }
 

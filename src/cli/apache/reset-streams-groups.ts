@@ -3,7 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { type Client, committedOffsets, type GroupOffsets } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import { deleteTopics, internalTopicsOf } from './delete-streams-groups.ts'
+import { failuresToDelete, internalTopicsOf } from './delete-streams-groups.ts'
 import { describeStreams } from './describe-streams-groups.ts'
 import { BrokerRefusal } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
@@ -70,7 +70,7 @@ async function deleteInternalTopics(
   const { names, warning } = options.has('delete-all-internal-topics')
     ? internalTopicsOf(await describeStreams(client, groupId))
     : { names: options.all('delete-internal-topic'), warning: '' }
-  const [failure] = names.length === 0 ? [] : await deleteTopics(client, names)
+  const [failure] = names.length === 0 ? [] : await failuresToDelete(client, names)
   if (failure === undefined) return warning
   const isMissing = failure.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   const why = isMissing ? 'because the topics do not exist.' : `due to ${failure.why}`

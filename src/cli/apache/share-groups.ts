@@ -1,10 +1,11 @@
 // kafka-share-groups: lists, describes, resets and deletes share groups, with Apache Kafka's
 // options and text.
+import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
 import { describeShareGroupsText } from './describe-share-groups.ts'
 import { failureOf } from './group-failure.ts'
-import { type ListedGroup, listedGroups, wantedOnes } from './list-groups.ts'
+import { listedGroups, wantedOnes } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { refuseTwoTargets } from './reset-targets.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'

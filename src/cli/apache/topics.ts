@@ -1,12 +1,9 @@
 // kafka-topics: Apache Kafka's options and text over this client.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
-import { ZERO_UUID } from '../../../base/uuid.ts'
-import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
-import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
-import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
+import { createTopics, deleteTopics, growTopics } from '../../client/admin.ts'
 import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
@@ -128,18 +125,10 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
   }
   const configs = [...options.pairs('config')].map(([key, value]) => ({ name: key, value }))
   const assignments = assignmentOf(options.one('replica-assignment'))
-  const byHand = { numPartitions: -1, replicationFactor: -1, assignments }
-  const byCount = { numPartitions, replicationFactor, assignments }
-  const reply = await client.send(
-    CreateTopics,
-    {
-      topics: [{ name, configs, ...(assignments.length > 0 ? byHand : byCount) }],
-      timeoutMs: client.requestTimeoutMs,
-      validateOnly: false,
-    },
-    { to: 'controller' },
-  )
-  const { errorCode, errorMessage } = reply.topics[0]!
+  const shape = assignments.length > 0 ? { assignments } : { numPartitions, replicationFactor }
+  const { errorCode, errorMessage } = (
+    await createTopics(client, [{ name, configs, ...shape }])
+  )[0]!
   if (errorCode === errors.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return
   refuse(errorCode, errorMessage)
   print(`Created topic ${name}.\n`)
@@ -164,22 +153,19 @@ async function alter(client: Client, options: ToolOptions): Promise<void> {
   const found = await existing(client, options)
   const count = countOf(options, 'partitions')
   if (found.length === 0 || count < 0) return
-  const changed = found.map(({ name }) => ({ name: name!, count, assignments: null }))
-  const draft = { topics: changed, timeoutMs: client.requestTimeoutMs, validateOnly: false }
-  const reply = await client.send(CreatePartitions, draft, { to: 'controller' })
-  for (const { errorCode, errorMessage } of reply.results) refuse(errorCode, errorMessage)
+  const outcomes = await growTopics(
+    client,
+    found.map(({ name }) => name!),
+    count,
+  )
+  for (const { errorCode, errorMessage } of outcomes) refuse(errorCode, errorMessage)
 }
 
 async function remove(client: Client, options: ToolOptions): Promise<void> {
   const names = (await existing(client, options)).map(({ name }) => name!)
   if (names.length === 0) return
-  const draft = {
-    topics: names.map((name) => ({ name, topicId: ZERO_UUID })),
-    topicNames: names,
-    timeoutMs: client.requestTimeoutMs,
-  }
-  const reply = await client.send(DeleteTopics, draft, { to: 'controller' })
-  for (const { errorCode, errorMessage } of reply.responses) refuse(errorCode, errorMessage)
+  const outcomes = await deleteTopics(client, names)
+  for (const { errorCode, errorMessage } of outcomes) refuse(errorCode, errorMessage)
 }
 
 function refuse(errorCode: number, message: string | null): void {
