@@ -22,6 +22,8 @@ export class InsideNetwork {
   readonly #sockets = new WeakSet<Socket>()
   /** By port. */
   readonly #listeners = new Map<number, Accept>()
+  /** Also those of listeners that are closed. */
+  readonly #usedPorts = new Set<number>()
 
   constructor(tcp: Network, clock: Clock, firstOutsidePort = FIRST_OUTSIDE_PORT) {
     this.#firstOutsidePort = firstOutsidePort
@@ -39,8 +41,9 @@ export class InsideNetwork {
     this.inner = {
       listen: (address, accept) => this.#memory.listen(address, accept),
       connect: ({ host, port }, events, connected) => {
-        // What a broker advertises is the way for others.
-        const isOwn = this.#listeners.has(port)
+        // What a broker advertises is the way for others. The port of a stopped broker never leads
+        // to another one: the client would keep that connection for the wrong node.
+        const isOwn = this.#usedPorts.has(port)
         const known = isOwn ? port : (this.#outsidePort() ?? port)
         this.#memory.connect({ host, port: known }, events, connected)
       },
@@ -71,6 +74,7 @@ export class InsideNetwork {
       return accept(socket)
     })
     this.#listeners.set(port, accept)
+    this.#usedPorts.add(port)
     return {
       address: { host, port },
       close: async () => {

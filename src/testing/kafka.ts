@@ -1,18 +1,15 @@
 // The fixture that a test holds: one in-memory broker and everything that a test asks of it. Its
 // questions go through memory, so that they neither take a port nor show up among the requests.
 import { staysAwake } from '../../base/clock.ts'
-import { ZERO_UUID } from '../../base/uuid.ts'
-import { ListGroups } from '../../protocol/api/16-list-groups.ts'
-import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
-import { DeleteTopics } from '../../protocol/api/20-delete-topics.ts'
-import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import { createTopics, deleteGroup, deleteTopics, listGroups } from '../client/admin.ts'
 import { Client, type ClientOptions } from '../client/client.ts'
 import { consume } from '../client/consume.ts'
-import { KafkaError } from '../client/errors.ts'
+import { ClientError, KafkaError } from '../client/errors.ts'
 import { produce } from '../client/produce.ts'
 import { usageFailure } from '../config/start-failure.ts'
+import { PeerError } from '../net/peer.ts'
 import { type ClientSettings, type LoginChoice, settingsOf } from './access.ts'
 import { removeClientQuotas } from './client-quotas.ts'
 import {
@@ -45,7 +42,6 @@ export type TopicDeclaration =
 type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
 
 const REQUEST_TIMEOUT_MS = 30_000
-const CREATE_TIMEOUT_MS = 30_000
 /** Of the records that a failed wait shows. */
 const MOST_SHOWN = 10
 
@@ -84,6 +80,7 @@ export class TestKafka {
       this.#client = this.#connect()
       await this.#started.access?.addUsers(this.#client)
       await this.#createTopics(this.#topics)
+      await this.#started.nodes?.agree()
     })
   }
 
@@ -151,6 +148,8 @@ export class TestKafka {
     const checked = records.map(checkRecord)
     await this.#call(`produce('${topic}', ...)`, async () => {
       const client = this.#ownClient()
+      // Its leader may have been stopped.
+      if (this.#running().nodes !== undefined) client.forget(topic)
       const { partitions } = await client.topic(topic, true)
       const now = this.#running().instruments.clock.now()
       const nextTurn = (): number => this.#turn++ % partitions.length
@@ -203,11 +202,14 @@ export class TestKafka {
     const client = this.#connect()
     const patience = new Patience(options)
     patience.whenOver(() => void client.close())
-    const seen: KafkaRecord[] = []
     try {
       while (!patience.isOver) {
-        const found = await this.#follow(client, topic, seen, matches).catch((error: unknown) => {
-          if (patience.isOver || isMissingTopic(error)) return undefined
+        const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
+          // A broker was stopped: the topic is read again, from its next leaders.
+          const isLost = error instanceof PeerError || error instanceof ClientError
+          const hasOthers = this.#started?.nodes !== undefined
+          client.forget(topic)
+          if (patience.isOver || isMissingTopic(error) || (isLost && hasOthers)) return undefined
           throw error
         })
         if (found !== undefined) return found
@@ -229,12 +231,8 @@ export class TestKafka {
     )
   }
 
-  async #follow(
-    client: Client,
-    topic: string,
-    seen: KafkaRecord[],
-    matches: Matches,
-  ): Promise<KafkaRecord | undefined> {
+  async #follow(client: Client, topic: string, matches: Matches): Promise<KafkaRecord | undefined> {
+    const seen: KafkaRecord[] = []
     const options = { codecs: this.#codecs, committed: true, follow: true }
     for await (const batch of consume(client, topic, options)) {
       for (const one of batch) {
@@ -300,9 +298,9 @@ export class TestKafka {
     const client = this.#ownClient()
     traffic.faults.clear()
     await nodes?.restartStopped()
-    const [{ topics }, { groups }] = await Promise.all([
+    const [{ topics }, groups] = await Promise.all([
       client.metadata(null),
-      client.send(ListGroups, { statesFilter: [], typesFilter: [] }),
+      listGroups(client),
       removeClientQuotas(client),
     ])
     const existing = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
@@ -350,7 +348,13 @@ export class TestKafka {
     const started = this.#running()
     const place = new Error(call)
     try {
-      return await staysAwake(run)
+      return await staysAwake(async () => {
+        // With several brokers a call sees what clients did before it, and they see what it did.
+        if (started.nodes !== undefined) await started.nodes.agree()
+        const result = await run()
+        await started.nodes?.agree()
+        return result
+      })
     } catch (error) {
       if (this.#started === started) throw error
       throw unfinished(call, place, error)
@@ -398,13 +402,10 @@ export class TestKafka {
       const { partitions = 1, config = {} } =
         typeof topic === 'number' ? { partitions: topic } : topic
       const configs = Object.entries(config).map(([key, value]) => ({ name: key, value }))
-      return { name, numPartitions: partitions, replicationFactor: -1, assignments: [], configs }
+      return { name, numPartitions: partitions, configs }
     })
     if (asked.length === 0) return
-    const client = this.#ownClient()
-    const reply = await client.send(CreateTopics, { topics: asked, timeoutMs: CREATE_TIMEOUT_MS })
-    for (const { name, errorCode, errorMessage } of reply.topics) {
-      client.forget(name)
+    for (const { name, errorCode, errorMessage } of await createTopics(this.#ownClient(), asked)) {
       if (errorCode === errors.NONE) continue
       const why = errorMessage === null ? '' : ` (${errorMessage})`
       throw new KafkaError(errorCode, `create topic ${name}${why}`)
@@ -413,22 +414,20 @@ export class TestKafka {
 
   async #deleteTopics(names: readonly string[]): Promise<void> {
     if (names.length === 0) return
-    const client = this.#ownClient()
-    const draft = {
-      topics: names.map((name) => ({ name, topicId: ZERO_UUID })),
-      timeoutMs: CREATE_TIMEOUT_MS,
-    }
-    const { responses } = await client.send(DeleteTopics, draft)
-    for (const { name, errorCode } of responses) {
-      client.forget(name!)
+    for (const { name, errorCode } of await deleteTopics(this.#ownClient(), names)) {
       if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) continue
       throw new KafkaError(errorCode, `delete topic ${name}`)
     }
   }
 
   /** One that somebody joins meanwhile stays. */
-  async #deleteGroups(groupsNames: readonly string[]): Promise<void> {
-    if (groupsNames.length > 0) await this.#ownClient().send(DeleteGroups, { groupsNames })
+  async #deleteGroups(names: readonly string[]): Promise<void> {
+    const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
+    for (const name of names) {
+      const { errorCode } = await deleteGroup(this.#ownClient(), name)
+      if ([NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND].some((code) => code === errorCode)) continue
+      throw new KafkaError(errorCode, `delete group ${name}`)
+    }
   }
 
   #timeout(sentence: string): WaitTimeout {

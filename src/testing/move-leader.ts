@@ -9,11 +9,15 @@ import { usageFailure } from '../config/start-failure.ts'
 
 const PREFERRED = 0
 const TIMEOUT_MS = 30_000
+const RETRY_MS = 10
 
-export async function moveLeader(
-  client: Client,
-  { topic, partition, to }: { topic: string; partition: number; to: number },
-): Promise<void> {
+interface Move {
+  readonly topic: string
+  readonly partition: number
+  readonly to: number
+}
+
+export async function moveLeader(client: Client, { topic, partition, to }: Move): Promise<void> {
   client.forget(topic)
   const found = (await client.topic(topic)).partitions.find(
     (one) => one.partitionIndex === partition,
@@ -27,18 +31,29 @@ export async function moveLeader(
   }
   const replicas = [to, ...replicaNodes.filter((id) => id !== to)]
   const partitions = [{ partitionIndex: partition, replicas }]
-  const ordered = await client.send(
-    AlterPartitionReassignments,
-    { topics: [{ name: topic, partitions }], timeoutMs: TIMEOUT_MS },
-    { to: 'controller' },
-  )
+  const ordered = await client.send(AlterPartitionReassignments, {
+    topics: [{ name: topic, partitions }],
+    timeoutMs: TIMEOUT_MS,
+  })
   check(ordered.errorCode || ordered.responses[0]!.partitions[0]!.errorCode, topic, partition)
+  check(await elect(client, { topic, partition, to }), topic, partition)
+  client.forget(topic)
+}
+
+/** Resolves with Kafka's error code. A broker that has just started is not in sync yet. */
+async function elect(client: Client, { topic, partition, to }: Move): Promise<number> {
   const topicPartitions = [{ topic, partitions: [partition] }]
   const draft = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const elected = await client.send(ElectLeaders, draft, { to: 'controller' })
-  const result = elected.replicaElectionResults[0]?.partitionResult[0]
-  check(elected.errorCode || (result?.errorCode ?? errors.NONE), topic, partition)
-  client.forget(topic)
+  const deadline = client.clock.monotonic() + TIMEOUT_MS
+  for (;;) {
+    const reply = await client.send(ElectLeaders, draft)
+    const result = reply.replicaElectionResults[0]?.partitionResult[0]
+    const errorCode = reply.errorCode || (result?.errorCode ?? errors.NONE)
+    if (errorCode !== errors.PREFERRED_LEADER_NOT_AVAILABLE) return errorCode
+    const isRunning = (await client.metadata([])).brokers.some(({ nodeId }) => nodeId === to)
+    if (!isRunning || client.clock.monotonic() > deadline) return errorCode
+    await client.sleep(RETRY_MS)
+  }
 }
 
 function check(errorCode: number, topic: string, partition: number): void {

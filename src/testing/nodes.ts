@@ -7,14 +7,18 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import type { Logger } from '../telemetry/log.ts'
 import { type Access, CLIENTS } from './access.ts'
 import type { Instruments } from './instruments.ts'
+import { until } from './waits.ts'
 
 const MOST_NODES = 7
+const AGREEMENT_MS = 1000
 
 interface Node {
   readonly files: FileSystem
   readonly port: number
   /** undefined while it is stopped. */
   broker: RunningBroker | undefined
+  /** The last offset of the metadata log that it has applied. */
+  readonly metadataOffset: () => number
 }
 
 export interface NodesOptions {
@@ -79,6 +83,18 @@ export class Nodes {
     await Promise.all(stopped.map(([id]) => this.restart(id)))
   }
 
+  /** Resolves when every running broker has the metadata that any of them has now, so that it does
+   * not matter which one a client asks. Without a quorum that may never be: it gives up then. */
+  async agree(): Promise<void> {
+    const offsets = (): number[] =>
+      [...this.#nodes.values()]
+        .filter(({ broker }) => broker !== undefined)
+        .map((node) => node.metadataOffset())
+    const newest = Math.max(...offsets())
+    const haveAll = (): boolean => offsets().every((offset) => offset >= newest)
+    await until(() => Promise.resolve(haveAll() || undefined), { timeoutMs: AGREEMENT_MS })
+  }
+
   async stopAll(): Promise<void> {
     await Promise.all(this.running().map((broker) => broker.stop({ withAll: true })))
   }
@@ -92,10 +108,13 @@ export class Nodes {
   async #start(id: number, files: FileSystem, port: number): Promise<void> {
     const { instruments, log, started } = this.#options
     const config = this.#options.config(this.#settings(id, port))
-    const broker = await instruments.startBroker({ config, log, memory: true }, files)
+    let metadataOffset: Node['metadataOffset'] | undefined
+    const broker = await instruments.startBroker({ config, log, memory: true }, files, (parts) => {
+      metadataOffset = () => parts.metadata.image().offset
+    })
     started(broker)
     const bound = broker.listeners[0]!
-    this.#nodes.set(id, { files, port: bound.port, broker })
+    this.#nodes.set(id, { files, port: bound.port, broker, metadataOffset: metadataOffset! })
   }
 
   /** The one for clients first. Controllers listen in this process only, on the number of their

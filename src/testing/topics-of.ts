@@ -10,12 +10,13 @@ const OF_TOPIC = 1
 
 export async function topicsOf({
   instruments,
+  nodes,
   port,
 }: Started): Promise<Readonly<Record<string, TopicDeclaration>>> {
   const client = await connectClient({
     network: instruments.network.inner,
     clock: instruments.machineClock,
-    bootstrap: [{ host: '127.0.0.1', port }],
+    bootstrap: (nodes?.ports() ?? [port]).map((one) => ({ host: '127.0.0.1', port: one })),
     clientId: 'samsa-testing',
   })
   try {

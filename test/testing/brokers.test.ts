@@ -1,6 +1,10 @@
 // Several brokers in one process: a test stops them and moves leaders under a client.
 import { Kafka, logLevel } from 'kafkajs'
 import { expect, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { listGroups } from '../../src/client/admin.ts'
+import { commitOffsets, connectClient } from '../../src/client/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
 test('records survive the loss of any broker, and clients find the next leader', async () => {
@@ -41,4 +45,60 @@ test('one broker has no others to take over', async () => {
   await expect(kafka.stopBroker(1)).rejects.toThrow('startKafka({ brokers: 3 }) starts several')
   await kafka.stop()
   await expect(startKafka({ brokers: 9 })).rejects.toThrow('allowed is a whole number from 1 to 7')
+})
+
+/** A client that asks this broker alone, as a program with one bootstrap address does. */
+function clientOf(kafka, id: number) {
+  const port = Number(kafka.bootstrapServers.split(',')[id - 1].split(':')[1])
+  const bootstrap = [{ host: '127.0.0.1', port }]
+  const options = { network: tcpNetwork(), clock: systemClock(), bootstrap }
+  return connectClient({ ...options, prefersBootstrap: true })
+}
+
+test('a reset removes the groups of every broker, also of one that was stopped', async () => {
+  const config = { 'offsets.topic.num.partitions': '3' }
+  await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 }, config })
+  const client = await clientOf(kafka, 1)
+  for (const stopped of [undefined, 2]) {
+    for (const group of ['a', 'b', 'c']) {
+      await commitOffsets(client, group, new Map([['orders', new Map([[0, 0]])]]))
+    }
+    expect(new Set((await listGroups(client)).map(({ node }) => node)).size).toBe(3)
+    if (stopped !== undefined) await kafka.stopBroker(stopped)
+    await kafka.reset()
+    expect(await listGroups(client)).toEqual([])
+  }
+  await client.close()
+})
+
+test('the fixture works while any one broker is stopped', async () => {
+  await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
+  const client = await clientOf(kafka, 1)
+  await commitOffsets(client, 'app', new Map([['orders', new Map([[0, 0]])]]))
+  await client.close()
+  for (const id of [1, 2, 3]) {
+    await kafka.moveLeader('orders', 0, id)
+    await kafka.produce('orders', 'before')
+    await kafka.stopBroker(id)
+    await kafka.produce('orders', 'after')
+    await kafka.moveLeader('orders', 0, (id % 3) + 1)
+    await kafka.moveLeader('orders', 0, ((id + 1) % 3) + 1)
+    expect(await kafka.lag('app')).toBe(2 * id)
+    await kafka.createTopic(`without-${id}`)
+    expect(await kafka.records(`without-${id}`)).toEqual([])
+    await kafka.restartBroker(id)
+  }
+})
+
+test('a broker that the fixture has missed is used again when it is back', async () => {
+  await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
+  await kafka.moveLeader('orders', 0, 2)
+  await kafka.produce('orders', 'a')
+  const waited = kafka.waitFor('orders', ({ value }) => value === 'c')
+  await kafka.stopBroker(2)
+  await kafka.produce('orders', 'b')
+  await kafka.restartBroker(2)
+  await kafka.moveLeader('orders', 0, 2)
+  await kafka.produce('orders', 'c')
+  expect(await waited).toMatchObject({ offset: 2 })
 })
