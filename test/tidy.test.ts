@@ -60,6 +60,7 @@ const LAYERS: Record<string, readonly string[]> = {
   'src/registry/formats': ['base'],
   'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
+  'src/rest': ['base', 'src/net', 'src/telemetry'],
   'src/console': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/telemetry'],
   'src/page': [],
   'src/console/page': ['src/page', 'src/console'],

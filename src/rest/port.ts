@@ -1,0 +1,228 @@
+// A port that speaks REST: connections, logins by Basic, limits of bodies, and the form of errors.
+// It refuses web pages of other sites, and does not know what is served.
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Clock } from '../../base/clock.ts'
+import { httpServer } from '../net/http-server.ts'
+import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
+import { isOfBrowser, strangerIn } from '../net/stranger.ts'
+import type { TlsListening } from '../net/tls-server.ts'
+import { ASKS_FOR_TOKEN } from '../net/token.ts'
+import type { Logger } from '../telemetry/log.ts'
+import { RestError, type RestHandler, type RestReply, type RestUser } from './exchange.ts'
+import { SocketStream } from './socket-stream.ts'
+
+export interface Caller {
+  readonly username: string | undefined
+  readonly password: Buffer | undefined
+  /** In DER. */
+  readonly peerCertificate: Uint8Array | undefined
+  readonly host: string
+}
+
+/** Who comes in. */
+export interface RestGuard {
+  readonly tls?: TlsListening | undefined
+  /** undefined: the caller is refused. */
+  identify(caller: Caller): RestUser | undefined | Promise<RestUser | undefined>
+}
+
+export interface RestPortOptions {
+  readonly network: Network
+  readonly clock: Clock
+  readonly log: Logger
+  readonly address: Address
+  /** Without it everybody may do everything. */
+  readonly guard?: RestGuard | undefined
+  /** A name of this machine that browsers may use besides localhost and its addresses. */
+  readonly ownName?: string | undefined
+  readonly mediaType: string
+  readonly mostBodyBytes: number
+}
+
+/** Of all bodies that are being received or served. */
+const MOST_HELD_BYTES = 64 * 1024 * 1024
+/** A connection keeps its login for so long: checking a password of SCRAM takes milliseconds. */
+const LOGIN_MS = 5000
+const EVERYBODY: RestUser = { mayWrite: () => true }
+const LOOPBACK = /^(localhost|::1|127\.[\d.]+)$/
+
+interface Login {
+  readonly authorization: string | undefined
+  readonly until: number
+  readonly user: Promise<RestUser | undefined>
+}
+
+export class RestPort {
+  readonly #options: RestPortOptions
+  readonly #server: Server
+  readonly #sockets = new Map<object, Socket>()
+  readonly #logins = new WeakMap<object, Login>()
+  readonly #handler: Promise<RestHandler>
+  #serve!: (handler: RestHandler) => void
+  #listening!: Listening
+  #heldBytes = 0
+
+  private constructor(options: RestPortOptions) {
+    this.#options = options
+    this.#handler = new Promise((resolve) => {
+      this.#serve = resolve
+    })
+    // Clients send a request on a connection that they have kept, and not all try again.
+    this.#server = httpServer({ clock: options.clock, keepsIdle: true }, (request, response) => {
+      void this.#answer(request, response)
+    })
+  }
+
+  /** Requests wait until `serve`. Rejects with Node's own `code` (EADDRINUSE, ...). */
+  static async open(options: RestPortOptions): Promise<RestPort> {
+    const port = new RestPort(options)
+    const { network, address, guard } = options
+    port.#listening = await network.listen(address, (socket) => port.accept(socket), guard?.tls)
+    return port
+  }
+
+  get listening(): Listening {
+    return this.#listening
+  }
+
+  serve(handler: RestHandler): void {
+    this.#serve(handler)
+  }
+
+  /** Also takes a connection that came to the port of somebody else. */
+  accept(socket: Socket): SocketEvents {
+    const stream = new SocketStream(socket)
+    this.#sockets.set(stream, socket)
+    stream.once('close', () => this.#sockets.delete(stream))
+    this.#server.emit('connection', stream)
+    return stream.events
+  }
+
+  async close(): Promise<void> {
+    for (const socket of this.#sockets.values()) socket.destroy()
+    await this.#listening.close()
+  }
+
+  /** Never rejects. */
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const held = { bytes: 0 }
+    try {
+      this.#refuseStranger(request)
+      const handler = await this.#handler
+      const user = await this.#userOf(request)
+      const body = await this.#bodyOf(request, held)
+      const { method = 'GET', url: target = '/', headers } = request
+      const reply = await handler({ method, target, ...partsOf(target), headers, body, user })
+      this.#send(request, response, reply)
+    } catch (error) {
+      if (request.socket.destroyed) return
+      const { status, errorCode, message } = this.#asRestError(error)
+      if (status === 401) response.setHeaders(new Map(Object.entries(ASKS_FOR_TOKEN)))
+      this.#send(request, response, {
+        status,
+        body: JSON.stringify({ error_code: errorCode, message }),
+      })
+    } finally {
+      this.#heldBytes -= held.bytes
+    }
+  }
+
+  #asRestError(error: unknown): RestError {
+    if (error instanceof RestError) return error
+    const stack = error instanceof Error ? error.stack : String(error)
+    this.#options.log.error('A request over HTTP failed', { error: stack })
+    return new RestError(500, "The request failed: the server's log says why.")
+  }
+
+  /** Programs of other machines know this one by names of which it has never heard. */
+  #refuseStranger(request: IncomingMessage): void {
+    const { address, ownName } = this.#options
+    if (!LOOPBACK.test(address.host) && !isOfBrowser(request)) return
+    const why = strangerIn(request, ownName)
+    if (why !== undefined) throw new RestError(403, why)
+  }
+
+  async #userOf({ socket: stream, headers }: IncomingMessage): Promise<RestUser> {
+    const { guard, clock } = this.#options
+    if (guard === undefined) return EVERYBODY
+    const { authorization } = headers
+    let login = this.#logins.get(stream)
+    const now = clock.monotonic()
+    if (login === undefined || login.authorization !== authorization || now >= login.until) {
+      const socket = this.#sockets.get(stream)
+      if (socket === undefined) throw new RestError(401, 'The connection is closed.')
+      const { peerCertificate, remote } = socket
+      const caller = { ...basicLogin(authorization), peerCertificate, host: remote.host }
+      const user = Promise.resolve(guard.identify(caller))
+      login = { authorization, until: now + LOGIN_MS, user }
+      this.#logins.set(stream, login)
+    }
+    const user = await login.user
+    if (user !== undefined) return user
+    const why =
+      authorization === undefined
+        ? 'Log in by Basic, with the name and password of a Kafka user.'
+        : 'The user or the password is wrong.'
+    throw new RestError(401, why)
+  }
+
+  async #bodyOf(request: IncomingMessage, held: { bytes: number }): Promise<Buffer> {
+    const { mostBodyBytes } = this.#options
+    const chunks: Buffer[] = []
+    let refusal: RestError | undefined
+    // A body that is refused is read to its end: a client that still sends would miss the answer.
+    await new Promise((resolve, reject) => {
+      request.on('data', (chunk: Buffer) => {
+        if (held.bytes + chunk.length > mostBodyBytes) {
+          refusal ??= new RestError(413, `The body is over ${mostBodyBytes} bytes.`)
+        } else if (this.#heldBytes + chunk.length > MOST_HELD_BYTES) {
+          refusal ??= new RestError(503, 'Too many large requests are under way: try again.')
+        }
+        if (refusal !== undefined) return
+        chunks.push(chunk)
+        held.bytes += chunk.length
+        this.#heldBytes += chunk.length
+      })
+      request.once('end', resolve).once('error', reject)
+      if (request.destroyed) reject(new Error('the client has gone'))
+    })
+    if (refusal !== undefined) throw refusal
+    return Buffer.concat(chunks)
+  }
+
+  #send({ headers }: IncomingMessage, response: ServerResponse, reply: RestReply): void {
+    const { mediaType } = this.#options
+    const { accept = '' } = headers
+    const isPlain = accept.includes('application/json') && !accept.includes(mediaType)
+    const { status = 200, body, type = isPlain ? 'application/json' : mediaType } = reply
+    response.writeHead(status, {
+      'content-type': type,
+      ...(status !== 204 && { 'content-length': Buffer.byteLength(body) }),
+      // What users have stored is never taken for a page.
+      'x-content-type-options': 'nosniff',
+      'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
+    })
+    response.end(body)
+  }
+}
+
+/** Not by URL, which would take the segments `.` and `..` for steps. Throws RestError. */
+function partsOf(target: string): { path: string[]; query: URLSearchParams } {
+  const at = target.indexOf('?')
+  const segments = (at === -1 ? target : target.slice(0, at)).split('/')
+  try {
+    return {
+      path: segments.filter((segment) => segment !== '').map(decodeURIComponent),
+      query: new URLSearchParams(at === -1 ? '' : target.slice(at + 1)),
+    }
+  } catch {
+    throw new RestError(400, 'The path has a % that is no escape of UTF-8.')
+  }
+}
+
+function basicLogin(authorization = ''): Pick<Caller, 'username' | 'password'> {
+  const bytes = Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64')
+  const colon = bytes.indexOf(':')
+  if (colon === -1) return { username: undefined, password: undefined }
+  return { username: bytes.toString('utf8', 0, colon), password: bytes.subarray(colon + 1) }
+}

@@ -1,0 +1,118 @@
+import { describe, expect, test } from 'vitest'
+import { VirtualClock } from '../../base/virtual-clock.ts'
+import { memoryNetwork } from '../../src/net/memory-network.ts'
+import { callRest } from '../../src/rest/call.ts'
+import { json, jsonBodyOf, RestError } from '../../src/rest/exchange.ts'
+import { RestPort } from '../../src/rest/port.ts'
+import { router } from '../../src/rest/routes.ts'
+import { silentLogger } from '../../src/telemetry/log.ts'
+import { played } from './played.ts'
+
+const route = router({
+  'GET /things/{name}': (_, values) => json(values[0]),
+  'PUT /things/{name}': (request) => json(jsonBodyOf(request)),
+  'GET /refused': () => {
+    throw new RestError(40403, 'no')
+  },
+  'GET /broken': () => {
+    throw new Error('a secret')
+  },
+  'GET /rights': async ({ user }) => json(await user.mayWrite('orders')),
+})
+
+async function opened(options = {}) {
+  const clock = new VirtualClock()
+  const network = memoryNetwork(clock, { windowBytes: 4096, chunkBytes: 1000 })
+  const errors = []
+  const port = await RestPort.open({
+    network,
+    clock,
+    log: { ...silentLogger, error: (message) => errors.push(message) },
+    address: { host: '127.0.0.1', port: 0 },
+    mediaType: 'application/vnd.things+json',
+    mostBodyBytes: 200_000,
+    ...options,
+  })
+  port.serve((request) => {
+    const { target, values } = route(request)
+    return target(request, values)
+  })
+  const to = { host: 'localhost', port: port.listening.address.port }
+  const call = async (method, target, more = {}) => {
+    const asked = { to, method, target, timeoutMs: 1000, ...more }
+    const reply = await played(clock, callRest({ network, clock }, asked))
+    return { ...reply, body: JSON.parse(reply.body) }
+  }
+  return { call, errors, port }
+}
+
+describe('a REST port', () => {
+  test('decodes segments, and takes dots and escaped slashes as they are', async () => {
+    const { call } = await opened()
+    expect((await call('GET', '/things/a%2Fb%20%C3%A4/')).body).toBe('a/b ä')
+    expect((await call('GET', '//things/..')).body).toBe('..')
+    expect((await call('GET', '/things/%ff')).status).toBe(400)
+  })
+
+  test('answers in its media type, unless only JSON is accepted', async () => {
+    const { call } = await opened()
+    expect((await call('GET', '/things/a')).type).toBe('application/vnd.things+json')
+    const headers = { accept: 'application/json' }
+    expect((await call('GET', '/things/a', { headers })).type).toBe('application/json')
+  })
+
+  test('gives errors a code and a sentence, and keeps a fault of its own in the log', async () => {
+    const { call, errors } = await opened()
+    expect(await call('GET', '/refused')).toMatchObject({
+      status: 404,
+      body: { error_code: 40403, message: 'no' },
+    })
+    expect((await call('GET', '/nothing')).body.error_code).toBe(404)
+    expect((await call('POST', '/things/a')).body.message).toBe(
+      '/things/a takes GET, PUT, not POST.',
+    )
+    expect((await call('PUT', '/things/a', { body: '{' })).status).toBe(400)
+    expect((await call('PUT', '/things/a')).status).toBe(422)
+    const broken = await call('GET', '/broken')
+    expect([broken.status, errors.length]).toEqual([500, 1])
+    expect(broken.body.message).not.toContain('secret')
+  })
+
+  test('carries a body of many pieces in both directions, and refuses one over its limit', async () => {
+    const { call } = await opened()
+    const text = 'ä'.repeat(90_000)
+    const body = JSON.stringify({ text })
+    expect((await call('PUT', '/things/a', { body })).body).toEqual({ text })
+    expect((await call('PUT', '/things/a', { body: body + body })).status).toBe(413)
+  })
+
+  test.each([
+    ['127.0.0.1', { origin: 'http://other.example' }, 403],
+    ['127.0.0.1', { 'sec-fetch-site': 'cross-site' }, 403],
+    ['127.0.0.1', { host: 'other.example' }, 403],
+    ['', { host: 'registry.kafka.svc', 'sec-fetch-mode': 'cors' }, 200],
+    ['', { host: 'other.example', 'user-agent': 'Mozilla/5.0' }, 403],
+    ['', { host: 'own.example:8081', 'user-agent': 'Mozilla/5.0' }, 200],
+    ['', { origin: 'null' }, 403],
+  ])('on the interface %j, a request with %j gets %i', async (host, headers, status) => {
+    const { call } = await opened({ address: { host, port: 0 }, ownName: 'own.example' })
+    expect((await call('GET', '/things/a', { headers })).status).toBe(status)
+  })
+
+  test('lets in whom its guard knows, with their rights', async () => {
+    const identify = ({ username, password }) =>
+      password?.toString() === 'a:b' ? { mayWrite: () => username === 'alice' } : undefined
+    const { call } = await opened({ guard: { identify } })
+    const as = (login) => ({ headers: { authorization: `Basic ${btoa(login)}` } })
+    expect((await call('GET', '/rights')).status).toBe(401)
+    expect((await call('GET', '/rights', as('alice:a'))).status).toBe(401)
+    expect((await call('GET', '/rights', as('alice:a:b'))).body).toBe(true)
+    expect((await call('GET', '/rights', as('bob:a:b'))).body).toBe(false)
+  })
+
+  test('a call fails when the port has closed', async () => {
+    const { call, port } = await opened()
+    await port.close()
+    await expect(call('GET', '/things/a')).rejects.toMatchObject({ code: 'ECONNREFUSED' })
+  })
+})
