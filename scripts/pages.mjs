@@ -12,6 +12,7 @@ const PAGES = {
     source: 'src/lab/page/main.tsx',
     worker: 'src/lab/worker/worker.ts',
     lessons: 'src/lab/lessons',
+    languages: 'src/lab/languages',
     mostKilobytes: 500,
   },
 }
@@ -66,6 +67,29 @@ const FOR_PAGES = {
   logLevel: 'warning',
 }
 
+/** The lab lies on other people's servers. A script that a browser refuses cannot say so itself, and
+ * the page would stay white. */
+const WHY_NOT = `<script>
+addEventListener('error', function (event) {
+  var address = event.target.src || event.target.href || ''
+  var file = /page\\.(js|css)$/.exec(address)
+  if (file === null) return
+  var why = location.protocol === 'file:'
+    ? 'The lab needs a web server: a browser does not run it from the disk. Put this folder on one, or type: npx samsa learn'
+    : 'The lab cannot start: the browser did not get ' + file[0] + ', or refused it. The web server has to send .js files as text/javascript and .css files as text/css.'
+  function show() {
+    var text = document.createElement('p')
+    text.setAttribute('role', 'alert')
+    text.style.cssText = 'max-width: 36em; margin: 20vh auto; padding: 0 20px; font: 17px/1.5 sans-serif'
+    text.textContent = why
+    document.body.replaceChildren(text)
+  }
+  if (document.readyState === 'loading') addEventListener('DOMContentLoaded', show)
+  else show()
+}, true)
+</script>
+`
+
 export async function buildPages(esbuild) {
   for (const [name, page] of Object.entries(PAGES)) {
     const directory = `dist/pages/${name}`
@@ -76,9 +100,11 @@ export async function buildPages(esbuild) {
     }
     mkdirSync(directory, { recursive: true })
     if (page.lessons !== undefined) {
-      const library = lessonsIn(page.lessons)
-      const begin = await beginningOf(esbuild, library.files[0])
-      writeFileSync(`${directory}/lessons.json`, JSON.stringify({ ...library, begin }))
+      const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
+      const [files, languages] = [textsIn(page.lessons), textsIn(page.languages)]
+      const begin = await beginningOf(esbuild, files[0])
+      const library = { version, files, languages, begin }
+      writeFileSync(`${directory}/lessons.json`, JSON.stringify(library))
     }
     writeFileSync(`${directory}/index.html`, documentOf(page))
     const bytes = readdirSync(directory)
@@ -92,15 +118,14 @@ export async function buildPages(esbuild) {
   }
 }
 
-/** Every file of the folder is one; the page reads them. */
-function lessonsIn(folder) {
-  const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
-  const names = readdirSync(folder).filter((name) => name.endsWith('.md'))
-  const textOf = (name) => readFileSync(path.join(folder, name), 'utf8')
-  const files = names
-    .toSorted()
-    .map((name) => ({ name: path.parse(name).name, text: textOf(name) }))
-  return { version, files }
+/** By their names without the ending, so that a lesson stands before its translations. */
+function textsIn(folder) {
+  return readdirSync(folder)
+    .filter((file) => /\.(md|txt)$/.test(file))
+    .map((file) => {
+      return { name: path.parse(file).name, text: readFileSync(path.join(folder, file), 'utf8') }
+    })
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
 }
 
 /** The first moment of the first lesson, so that the page shows it while its own brokers start. They play
@@ -134,15 +159,16 @@ function documentOf({ title, lessons }) {
     lessons === undefined
       ? ''
       : '<link rel="preload" href="./lessons.json" as="fetch" crossorigin>\n'
+  const explains = lessons === undefined ? '' : WHY_NOT
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title>
 <link rel="icon" href="data:,">
-<link rel="stylesheet" href="${root}page.css">
+${explains}<link rel="stylesheet" href="${root}page.css">
 ${early}<script type="module" src="${root}page.js"></script>
-<body><div id="page"></div></body>
+<body><noscript>This page needs JavaScript.</noscript><div id="page"></div></body>
 </html>
 `
 }

@@ -1,12 +1,13 @@
-// `samsa learn`: the lab, a page in which a cluster runs. This process only hands out its files, which
-// came with the package, and lessons that somebody has written.
+// `samsa learn`: the lab, a page in which a cluster runs. This process only hands out its
+// files and a teacher's lessons, or writes them into a folder for another web server.
 import { ownValue } from '../../base/own-value.ts'
 import { spawn } from 'node:child_process'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import path from 'node:path'
-import { readFile } from '../../storage/fs/whole-file.ts'
-import { EXIT_FAILURE, StartFailure } from '../config/start-failure.ts'
-import { BadLesson, readLesson } from '../lab/lesson.ts'
+import { makeDirectory } from '../../storage/fs/durable-directory.ts'
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
+import { type LibraryFile, readLibrary } from '../lab/library.ts'
 import { httpServer } from '../net/http-server.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { builtFiles } from './built-files.ts'
@@ -14,6 +15,8 @@ import { portNumber } from './configuration.ts'
 import { listenNear } from './console-port.ts'
 import { type CommandContext, readText } from './context.ts'
 import { asTyped } from './hints.ts'
+import { bookmarksFile, serveBookmarks } from './lab-bookmarks.ts'
+import { withOwnFiles } from './lab-library.ts'
 
 export const learnDeclaration = {
   name: 'learn',
@@ -27,8 +30,13 @@ export const learnDeclaration = {
       doc: 'Port of the page; 8092 or the next free.',
     },
     'no-open': { type: 'boolean', doc: 'Prints the address and leaves the browser alone.' },
+    site: {
+      type: 'string',
+      value: 'FOLDER',
+      doc: 'Writes the lab there, for any web server, and ends.',
+    },
   },
-  examples: ['samsa learn', 'samsa learn my-lesson.md'],
+  examples: ['samsa learn', 'samsa learn my-lesson.md', 'samsa learn --site public/lab'],
 } as const satisfies CommandDeclaration
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -39,18 +47,27 @@ const TYPES: Readonly<Record<string, string>> = {
   'lessons.json': 'application/json',
 }
 
-interface LessonFile {
-  readonly name: string
-  readonly text: string
-}
-
 export async function learn(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(learnDeclaration, words)
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
-  const own = operands.map((file) => ownLesson(context, file))
-  const page = path.join(builtFiles(), 'pages/lab')
+  const built = JSON.parse(readText(context, builtFile('lessons.json'))) as LibraryFile
+  const library = withOwnFiles(context, built, operands)
+  if (options.site !== undefined) return writeSite(context, options.site, library)
+  const bookmarks = bookmarksFile(context)
+  // Commands in the lessons call this program as it was called.
+  const files = library.files.map(({ name, text }) => {
+    return { name, text: asTyped(text, context.program) }
+  })
+  const served = { ...library, files, keepsBookmarks: bookmarks !== undefined }
   const server = httpServer(context, (request, response) => {
-    serve(request, response, (file) => contentOf(context, path.join(page, file), own))
+    const file = (request.url ?? '/').replace(/^\/|\?.*$/g, '') || 'index.html'
+    if (file === 'bookmarks.json' && bookmarks !== undefined) {
+      return serveBookmarks(context, bookmarks, request, response)
+    }
+    const type = ownValue(TYPES, file)
+    const content = type === undefined ? undefined : contentOf(context, file, served)
+    if (type === undefined || content === undefined) response.writeHead(404).end()
+    else response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content)
   })
   const address = `http://localhost:${await listenNear(server, '127.0.0.1', port)}`
   context.out(`lab  ${address}\n`)
@@ -61,42 +78,38 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   return 0
 }
 
-function ownLesson(context: CommandContext, file: string): LessonFile {
-  const text = readText(context, file)
+function writeSite(context: CommandContext, folder: string, library: LibraryFile): number {
   try {
-    readLesson(text)
+    makeDirectory(context.fs, path.resolve(folder))
+    for (const file of Object.keys(TYPES)) {
+      const content = contentOf(context, file, library)
+      if (content === undefined) throw usageFailure(`${builtFile(file)} is missing.`)
+      writeFile(context.fs, path.resolve(folder, file), content)
+    }
   } catch (error) {
-    if (!(error instanceof BadLesson)) throw error
-    throw new StartFailure(`${file} is no lesson. ${error.message}`, EXIT_FAILURE)
+    if (error instanceof StartFailure || !codeOf(error)) throw error
+    throw new StartFailure(`Cannot write the lab into ${folder}: ${codeOf(error)}.`, EXIT_FAILURE)
   }
-  return { name: path.parse(file).name, text }
+  const { lessons } = readLibrary(library)
+  const first = encodeURIComponent(lessons[0]?.name ?? '')
+  context.out(
+    `${folder}: the lab with ${lessons.length} lessons\n` +
+      'Put the folder on a web server; a browser cannot run it from the disk.\n' +
+      `  a lesson  index.html?lesson=${first}\n` +
+      `  to print  index.html?lesson=${first}&handout\n` +
+      `  to embed  <iframe src="index.html?lesson=${first}&embed"\n` +
+      '              width="100%" height="600" allow="fullscreen"></iframe>\n',
+  )
+  return 0
 }
 
-function serve(
-  request: IncomingMessage,
-  response: ServerResponse,
-  read: (file: string) => Uint8Array | string | undefined,
-): void {
-  const file = (request.url ?? '/').replace(/^\/|\?.*$/g, '') || 'index.html'
-  const type = ownValue(TYPES, file)
-  const content = type === undefined ? undefined : read(file)
-  if (type === undefined || content === undefined) response.writeHead(404).end()
-  else response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content)
+function contentOf({ fs }: CommandContext, file: string, library: LibraryFile): Buffer | undefined {
+  if (file === 'lessons.json') return Buffer.from(JSON.stringify(library))
+  return readFile(fs, builtFile(file))
 }
 
-/** Lessons that were named come first. Their commands call this program as it was called. */
-function contentOf(
-  { fs, program }: CommandContext,
-  file: string,
-  own: readonly LessonFile[],
-): Uint8Array | string | undefined {
-  const bytes = readFile(fs, file)
-  if (bytes === undefined || path.basename(file) !== 'lessons.json') return bytes
-  const library = JSON.parse(Buffer.from(bytes).toString()) as { readonly files: LessonFile[] }
-  const files = [...own, ...library.files].map(({ name, text }) => {
-    return { name, text: asTyped(text, program) }
-  })
-  return JSON.stringify({ ...library, files })
+function builtFile(name: string): string {
+  return path.join(builtFiles(), 'pages/lab', name)
 }
 
 /** The address is printed as well, so it does no harm where there is no browser. */

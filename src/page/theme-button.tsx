@@ -8,10 +8,11 @@ const THEMES: Readonly<Record<Theme, { readonly next: Theme; readonly sign: stri
   dark: { next: 'system', sign: '●' },
 }
 
-export function ThemeButton() {
+/** `labels`: in another language. */
+export function ThemeButton({ labels }: { readonly labels?: Readonly<Record<Theme, string>> }) {
   const [theme, setTheme] = useState(chosenTheme)
   const { next, sign } = THEMES[theme]
-  const label = `Theme: ${theme === 'system' ? 'as this machine' : theme}`
+  const label = labels?.[theme] ?? `Theme: ${theme === 'system' ? 'as this machine' : theme}`
   const change = (): void => {
     showTheme(next)
     setTheme(next)

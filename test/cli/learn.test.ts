@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { parseArguments } from '../../src/cli/arguments.ts'
 import { builtFiles } from '../../src/cli/built-files.ts'
+import { readText } from '../../src/cli/context.ts'
 import { learn, learnDeclaration } from '../../src/cli/learn.ts'
 import { fakeContext } from './fake-context.ts'
 
@@ -29,4 +30,91 @@ test('lessons of your own come first, and commands are named as samsa was called
   expect((await fetch(`${address}//`)).status).toBe(404)
   context.signal('SIGINT')
   expect(await running).toBe(0)
+})
+
+const LESSON = '# Mine\nAbout.\n\n## Do it\nText.\n\ndo: write "a"\ncheck: "a" is committed\n'
+
+function withBuiltLab(more = {}) {
+  const context = fakeContext(more)
+  const files = [{ name: '01-log', text: LESSON }]
+  const folder = `${builtFiles()}/pages/lab`
+  context.addFile(`${folder}/lessons.json`, JSON.stringify({ version: '1', files }))
+  for (const name of ['index.html', 'page.js', 'worker.js', 'page.css']) {
+    context.addFile(`${folder}/${name}`, name)
+  }
+  return context
+}
+
+/** Starts `samsa learn` on a free port, and ends it after `visit`. */
+async function whileServing(context, visit) {
+  const before = context.printed.out.length
+  const { promise, end } = endOfServing()
+  const running = learn({ ...context, stopSignal: () => promise }, ['--port', '0'])
+  const address = await vi.waitFor(() => /http\S+/.exec(context.printed.out.slice(before))![0])
+  try {
+    await visit(`${address}/bookmarks.json`)
+  } finally {
+    end()
+    await running
+  }
+}
+
+function endOfServing() {
+  let end
+  const promise = new Promise<string>((resolve) => {
+    end = resolve
+  })
+  return { promise, end }
+}
+
+const put = async (url, body) => (await fetch(url, { method: 'PUT', body })).status
+
+test('progress is there again on another port, and bad input does not replace it', async () => {
+  const context = withBuiltLab({ environment: { HOME: '/home/ann' } })
+  const bookmarks = { last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
+  await whileServing(context, async (url) => {
+    expect(await (await fetch(url)).json()).toEqual({ steps: {}, finished: [] })
+    expect(await put(url, JSON.stringify(bookmarks))).toBe(204)
+    expect(await put(url, 'null')).toBe(400)
+    expect(await put(url, ' '.repeat(70_000))).toBe(413)
+  })
+  expect(context.fs.readdir('/home/ann/.local/state/samsa')).toEqual(['lab.json'])
+  await whileServing(context, async (url) => {
+    expect(await (await fetch(url)).json()).toEqual(bookmarks)
+  })
+})
+
+test('the lab goes on where progress cannot be written', async () => {
+  const context = withBuiltLab({ environment: { XDG_STATE_HOME: '/state' } })
+  context.addFile('/state/samsa', 'a file, where the folder belongs')
+  await whileServing(context, async (url) => {
+    expect(await put(url, '{"steps":{},"finished":[]}')).toBe(507)
+    expect((await fetch(url.replace('bookmarks', 'lessons'))).status).toBe(200)
+  })
+})
+
+test('a site has the lessons that it counts, with the translations beside them', async () => {
+  const context = withBuiltLab()
+  context.addFile('/class/mine.md', LESSON)
+  context.addFile('/class/mine.de.md', '# Meins\n## Tu es\nText.')
+  context.addFile('/class/mine.fr.md', '# Le mien\n## Fais-le\nenglish: outdated\nTexte.')
+  context.addFile('/class/fr.txt', 'language: Français\nWrite\n  Écrire')
+  expect(await learn(context, ['--site', '/site', '/class/mine.md', '/class/fr.txt'])).toBe(0)
+  expect(context.printed.out).toMatch(/^\/site: the lab with 2 lessons\n[^]*<iframe .*mine&embed/)
+  expect(context.printed.error).toMatch(/mine\.fr\.md lacks ## Do it \(english: \w+\)/)
+  expect(context.fs.readdir('/site')).toHaveLength(5)
+  const { files, languages } = JSON.parse(readText(context, '/site/lessons.json'))
+  expect(files.map(({ name }) => name)).toEqual(['mine', 'mine.de', 'mine.fr', '01-log'])
+  expect(languages.map(({ name }) => name)).toEqual(['fr'])
+})
+
+test.for([
+  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^\/bad\.md is no lesson\. Line 3: /],
+  ['/01-log.de.md', 'Nur Text', /^\/01-log\.de\.md is no lesson\. .*title/],
+  ['/fr.txt', 'language: Français\n  Écrire', /^\/fr\.txt is no phrase book\. Line 2: /],
+] as const)('no site is written with %s', async ([file, text, why]) => {
+  const context = withBuiltLab()
+  context.addFile(file, text)
+  await expect(learn(context, ['--site', '/site', file])).rejects.toThrow(why)
+  expect(context.fs.stat('/site')).toBeUndefined()
 })

@@ -40,7 +40,7 @@ const press = (name: string) => click(`[data-act="${name}"]`)
 const open = (name: string) => click(`[data-open="${name}"]`)
 
 export async function speedUp() {
-  while (!find('[aria-label="Faster"]')!.disabled) await click('[aria-label="Faster"]')
+  while (!find('[data-act="faster"]')!.disabled) await click('[data-act="faster"]')
 }
 
 async function write(act: Extract<Act, { readonly do: 'write' }>) {
@@ -58,7 +58,7 @@ async function write(act: Extract<Act, { readonly do: 'write' }>) {
 async function lose() {
   await click('.message.reply[title^="Produce"]')
   await press('lose')
-  await click('.details [aria-label="Close"]')
+  await click('.details [data-act="close"]')
   await press('play')
 }
 

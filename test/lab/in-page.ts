@@ -68,7 +68,7 @@ async function doStep(step: Step) {
   if (step.checks.length === 0) return
   if (step.does.length > 0 && lesson()['done'] === 'true') throw new Error('it is done before')
   const isCatching = step.does.some((line) => line.startsWith('lose'))
-  if (isCatching) for (let i = 0; i < 3; i++) await click('[aria-label="Slower"]')
+  if (isCatching) for (let i = 0; i < 3; i++) await click('[data-act="slower"]')
   for (const line of step.does) {
     const shown = await until(line, () => onTheStage(line))
     const view = { partitions: topicsOnStage(), messages: new Map([[1, ANSWER]]) }

@@ -1,5 +1,6 @@
 // Two runs that began alike: what is different now.
 import { differencesOf } from '../comparison.ts'
+import { t } from '../language.ts'
 import type { Player } from './player.ts'
 
 const MOST = 9
@@ -9,14 +10,14 @@ export function ComparisonView({ player }: { readonly player: Player }) {
   if (one === undefined || other === undefined) return null
   const differences = differencesOf(one.recording.view, other.recording.view)
   return (
-    <section class="comparison" aria-label="What is different">
+    <section class="comparison" aria-label={t`What is different`}>
       {differences.length === 0 ? (
-        <p class="faint">At this moment both are the same.</p>
+        <p class="faint">{t`At this moment both are the same.`}</p>
       ) : (
         <table>
           <thead>
             <tr>
-              <th scope="col">At this moment</th>
+              <th scope="col">{t`At this moment`}</th>
               <th scope="col">{one.name}</th>
               <th scope="col">{other.name}</th>
             </tr>

@@ -1,83 +1,292 @@
-// Where somebody is in the lessons. A step that the cluster says is done stays done.
-import { useEffect, useMemo, useState } from 'preact/hooks'
+// Where somebody is in the lessons. A step that the cluster says is done stays done, and every step
+// has a way on: the cluster goes to its beginning or its end by playing the lesson's `do:` lines.
 import { holds } from '../conditions.ts'
-import type { LabEvent, Setup } from '../events.ts'
-import { type Library, placeInAddress, simulationInAddress } from './lessons.ts'
-import type { Player } from './player.ts'
+import type { Setup } from '../events.ts'
+import { t } from '../language.ts'
+import type { Lesson, Step } from '../lesson.ts'
+import { indexOfLesson, type Library, type NamedLesson } from '../library.ts'
+import type { BookmarkStore } from './bookmark-store.ts'
+import {
+  addressOf,
+  forgetWishes,
+  NO_LESSON,
+  placeInAddress,
+  simulationInAddress,
+  type Wishes,
+} from './page-address.ts'
+import type { Opening, Player } from './player.ts'
+import type { Run } from './run.ts'
+import { inLanguage, speakOnPage } from './speech.ts'
 
 const FREE: Setup = { seed: 1, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
-const NONE: readonly string[] = []
+/** Virtual time after *Show me*; then the page offers other ways on. */
+const PATIENCE_MS = 20_000
 
-interface Course {
-  /** -1: none. */
-  readonly lesson: number
-  readonly step: number
+export class Course {
+  readonly library: Library
+  readonly bookmarks: BookmarkStore
+  /** Of the lesson; -1: none. */
+  index = -1
+  step = 0
   /** Steps before this one are done. */
-  readonly reached: number
-}
+  reached = 0
+  /** Which checks of the step are true at this moment. */
+  truths: readonly boolean[] = []
+  /** Counts the clusters that were opened: forms and selections end with theirs. */
+  openings = 0
+  language: string
+  /** Why the page shows something else than was asked for. */
+  notice: (() => string) | undefined
+  /** undefined: the answer is open as soon as the step is done. */
+  #showsAnswer: boolean | undefined
+  #shownAt = Infinity
+  /** The run that is on its way to a step. */
+  #jumping: Run | undefined
+  #checked: readonly unknown[] = []
+  readonly #player: Player
+  readonly #isEmbedded: boolean
 
-/** Opens a lesson; with a step it goes on to the moment at which that has just been done. */
-export type Choose = (lesson: number, step?: number) => void
-
-export function useCourse(player: Player, library: Library) {
-  const { lessons } = library
-  const [course, setCourse] = useState<Course>(() => begin(player, library))
-  const { run } = player
-  const { view, events, shown } = run.recording
-  const lesson = lessons[course.lesson]
-  const checks = lesson?.steps[course.step]?.checks ?? NONE
-  const truths = useMemo(
-    () => checks.map((check) => holds(check, view) === true),
-    [run, shown, checks],
-  )
-  const isNewlyDone =
-    course.step === course.reached &&
-    checks.length > 0 &&
-    events.length > 0 &&
-    !run.isComing &&
-    truths.every(Boolean)
-  useEffect(() => {
-    if (isNewlyDone) setCourse({ ...course, reached: course.step + 1 })
-  }, [isNewlyDone, course])
-  const choose: Choose = (index, step) => {
-    const chosen = lessons[index]
-    player.showsQuorum = chosen?.showsQuorum ?? false
-    player.isPlaying = step === undefined
-    const steps = step === undefined ? [] : (chosen?.steps.slice(0, step + 1) ?? [])
-    const setup = chosen?.setup ?? FREE
-    player.open(setup, { steps, first: firstOf(setup, library) })
-    history.replaceState(null, '', location.pathname + location.search)
-    setCourse({ lesson: index, step: step ?? 0, reached: steps.length })
+  constructor(
+    player: Player,
+    library: Library,
+    bookmarks: BookmarkStore,
+    wishes: Wishes & { readonly language: string },
+  ) {
+    this.#player = player
+    this.library = library
+    this.bookmarks = bookmarks
+    this.language = wishes.language
+    this.#isEmbedded = wishes.form === 'embed'
+    this.#begin(wishes)
+    player.listen(() => this.#look())
   }
-  const go = (step: number): void => {
-    const read = checks.length === 0 ? step : 0
-    setCourse({ ...course, step, reached: Math.max(course.reached, read) })
-  }
-  return { course, lesson, truths, choose, go }
-}
 
-/** Opens what the address names: a moment of a run, or else the first lesson. */
-function begin(player: Player, library: Library): Course {
-  const { lessons } = library
-  const simulation = simulationInAddress()
-  if (simulation !== undefined) {
-    player.open({ seed: simulation.seed, topics: [], simulation })
-    return { lesson: -1, step: 0, reached: 0 }
+  /** In the language of the page. */
+  get lesson(): Lesson | undefined {
+    return this.#named && inLanguage(this.#named, this.language)
   }
-  const place = placeInAddress()
-  const named = lessons.findIndex(({ name }) => name === place?.lesson)
-  const lesson = place === undefined ? 0 : named
-  player.showsQuorum = lessons[lesson]?.showsQuorum ?? false
-  const step = Math.min(place?.step ?? 0, (lessons[lesson]?.steps.length ?? 1) - 1)
-  if (place !== undefined) player.isPlaying = false
-  const opening = place === undefined ? {} : { acts: place.acts, until: place.time }
-  const setup = lessons[lesson]?.setup ?? FREE
-  player.open(setup, { ...opening, first: firstOf(setup, library) })
-  return { lesson, step, reached: step }
-}
 
-/** How such a run begins, if that came with the page. */
-function firstOf(setup: Setup, { begin: known }: Library): LabEvent | undefined {
-  return JSON.stringify(known?.setup) === JSON.stringify(setup) ? known?.event : undefined
+  get name(): string {
+    return this.#named?.name ?? ''
+  }
+
+  get isDone(): boolean {
+    return this.step < this.reached || this.#current?.checks.length === 0
+  }
+
+  get isLast(): boolean {
+    return this.step + 1 === this.#named?.steps.length
+  }
+
+  get hasNextLesson(): boolean {
+    return !this.#isEmbedded && this.index + 1 < this.library.lessons.length
+  }
+
+  /** *Show me* has not brought the step to its end. */
+  get seemsStuck(): boolean {
+    return !this.isDone && this.#player.time > this.#shownAt + PATIENCE_MS
+  }
+
+  get showsAnswer(): boolean {
+    return this.#showsAnswer ?? (this.isDone && this.truths.length > 0)
+  }
+
+  get address(): string {
+    const { version } = this.library
+    return addressOf(this.#player, { version, lesson: this.name, step: this.step })
+  }
+
+  /** Opens a lesson at the step where it was left. */
+  choose(index: number): void {
+    const name = this.library.lessons[index]?.name ?? ''
+    const { steps } = this.bookmarks.now
+    this.startAt(Object.hasOwn(steps, name) ? steps[name]! : 0, index)
+  }
+
+  /** A fresh cluster, as it is when the step begins. */
+  startAt(wanted: number, index = this.index): void {
+    const step = this.#within(index, wanted)
+    this.#jump(index, step, step)
+    this.#keepStep()
+  }
+
+  /** A fresh cluster, paused at the moment at which the step has just been done. */
+  see(index: number, step: number): void {
+    this.#jump(index, step, step + 1)
+    this.#player.isPlaying = false
+    this.#player.changed()
+  }
+
+  skip(): void {
+    // Without `do:` lines nothing can play the step: the cluster stays as it is.
+    if (this.#current?.does.length === 0 && this.#player.run.failure === undefined) {
+      this.reached = Math.max(this.reached, this.step + 1)
+    } else this.#jump(this.index, this.step, this.step + 1)
+    this.#keepStep()
+    this.#player.changed()
+  }
+
+  go(step: number): void {
+    if (this.isDone) this.reached = Math.max(this.reached, step)
+    this.#enter(step)
+    this.#player.endDemonstration()
+    this.#keepStep()
+    this.#player.changed()
+  }
+
+  show(): void {
+    this.#shownAt = Math.min(this.#shownAt, this.#player.time)
+    this.#player.demonstrate(this.#current?.does ?? [])
+  }
+
+  showAnswer(isShown: boolean): void {
+    this.#showsAnswer = isShown
+    this.#player.changed()
+  }
+
+  /** The one key of a lecture: shows the step, then its answer, then goes to the next. */
+  forward(): void {
+    const step = this.#current
+    if (step === undefined || this.#player.run.isComing) return
+    if (this.seemsStuck || this.#player.run.failure !== undefined) this.skip()
+    else if (!this.isDone) {
+      if (this.#shownAt === Infinity) this.show()
+      else if (!this.#player.isPlaying) this.#player.toggle()
+    } else if (step.answer !== '' && !this.showsAnswer) this.showAnswer(true)
+    else if (!this.isLast) this.go(this.step + 1)
+    else if (this.hasNextLesson) this.startAt(0, this.index + 1)
+  }
+
+  speak(language: string): void {
+    this.language = language
+    speakOnPage(this.library, language)
+    this.bookmarks.change({ language })
+    forgetWishes('lang')
+    for (const run of this.#player.runs) run.retell()
+    this.#player.changed()
+  }
+
+  /** For the next learner at this machine. */
+  forget(): void {
+    this.bookmarks.change({ steps: {}, finished: [] })
+    this.startAt(0, 0)
+  }
+
+  get #named(): NamedLesson | undefined {
+    return this.library.lessons[this.index]
+  }
+
+  get #current(): Step | undefined {
+    return this.#named?.steps[this.step]
+  }
+
+  /** Opens what the address names, or else the lesson that was open last. */
+  #begin(wishes: Wishes): void {
+    const simulation = simulationInAddress()
+    if (simulation !== undefined) {
+      return this.#player.open({ seed: simulation.seed, topics: [], simulation })
+    }
+    const place = placeInAddress()
+    if (typeof place === 'object') {
+      const index = indexOfLesson(this.library, place.lesson)
+      const step = this.#within(index, place.step)
+      this.#open(index, { acts: place.acts, until: place.time })
+      this.step = this.reached = step
+      this.#player.isPlaying = false
+      const [shared, own] = [place.version, this.library.version]
+      if (index < 0 && place.lesson !== '') this.#lack(place.lesson)
+      else if (shared !== own) {
+        this.notice = () =>
+          t`This moment was shared from Samsa ${shared}; here runs ${own}. It may have gone another way.`
+      }
+      return
+    }
+    const { last = '', steps } = this.bookmarks.now
+    const first = this.library.lessons[0]?.name ?? ''
+    // A lesson that a teacher has just put in front is the one to see.
+    const name = wishes.lesson ?? (Object.hasOwn(steps, first) ? last : first)
+    const found = indexOfLesson(this.library, name)
+    const index = found < 0 && name !== NO_LESSON ? 0 : found
+    if (wishes.step === undefined) this.choose(index)
+    else this.startAt(wishes.step, index)
+    if (index !== found && wishes.lesson !== undefined) this.#lack(wishes.lesson)
+    if (place === 'damaged') {
+      this.notice = () => t`This address was cut on its way: the shared moment cannot be shown.`
+    }
+  }
+
+  #lack(lesson: string): void {
+    this.notice = () => t`There is no lesson “${lesson}” here.`
+  }
+
+  #within(index: number, step: number): number {
+    return Math.min(step, (this.library.lessons[index]?.steps.length ?? 1) - 1)
+  }
+
+  #jump(index: number, step: number, done: number): void {
+    if (this.#isEmbedded) forgetWishes('#')
+    else forgetWishes('lesson', 'step', '#')
+    const steps = this.library.lessons[index]?.steps.slice(0, done) ?? []
+    this.#enter(step)
+    this.reached = done
+    this.#player.isPlaying = true
+    this.#open(index, { steps })
+    if (done > 0) this.#jumping = this.#player.run
+  }
+
+  #open(index: number, opening: Opening): void {
+    this.index = index
+    this.openings++
+    this.notice = this.#jumping = undefined
+    const setup = this.#named?.setup ?? FREE
+    const { begin } = this.library
+    const first = JSON.stringify(begin?.setup) === JSON.stringify(setup) ? begin?.event : undefined
+    this.#player.showsQuorum = this.#named?.showsQuorum ?? false
+    this.#player.open(setup, { ...opening, first })
+  }
+
+  #enter(step: number): void {
+    this.step = step
+    this.#showsAnswer = undefined
+    this.#shownAt = Infinity
+  }
+
+  /** A finished lesson begins at its first step the next time. */
+  #keepStep(): void {
+    const { name, bookmarks } = this
+    if (name === '') return bookmarks.change({ last: NO_LESSON })
+    const { steps, finished } = bookmarks.now
+    const isOver = this.isLast && this.isDone
+    const step = isOver ? 0 : this.#within(this.index, this.reached)
+    bookmarks.change({
+      last: name,
+      steps: { ...steps, [name]: step },
+      finished: isOver ? [...new Set([...finished, name])] : finished,
+    })
+  }
+
+  #look(): void {
+    const { run } = this.#player
+    if (run === this.#jumping && !run.isComing) {
+      this.#jumping = undefined
+      if (run.failure !== undefined) {
+        this.startAt(0)
+        this.notice = () => t`This lesson cannot go to that step by itself, so it begins again.`
+        return
+      }
+    }
+    const { view, events, shown } = run.recording
+    const checks = this.#current?.checks ?? []
+    const checked = [run, shown, this.#current]
+    if (checked.some((part, i) => part !== this.#checked[i])) {
+      this.#checked = checked
+      this.truths = checks.map((check) => holds(check, view) === true)
+    }
+    const isOpen = this.step === this.reached && checks.length > 0
+    if (isOpen && events.length > 0 && !run.isComing && this.truths.every(Boolean)) {
+      this.reached++
+      this.#keepStep()
+    }
+  }
 }

@@ -1,5 +1,6 @@
 // What is known of the thing that was clicked: a message with all its fields, or a record.
 import { useEffect, useState } from 'preact/hooks'
+import { t, translated } from '../language.ts'
 import type { RecordRow } from '../tables.ts'
 import type { Player } from './player.ts'
 import type { Content, Run } from './run.ts'
@@ -20,15 +21,21 @@ export function MessageView({ player }: { readonly player: Player }) {
     player.changed()
   }
   return (
-    <section class="details" aria-label="Message">
+    <section class="details" aria-label={t`Message`}>
       <h2>
-        {api} {isRequest ? 'request' : 'response'}
-        <button type="button" class="button icon plain" aria-label="Close" onClick={close}>
+        {isRequest ? t`${api} request` : t`${api} response`}
+        <button
+          type="button"
+          class="button icon plain"
+          data-act="close"
+          aria-label={t`Close`}
+          onClick={close}
+        >
           ×
         </button>
       </h2>
       <p>
-        From {nameOf(from, run)} to {nameOf(to, run)}: {text}
+        {t`From ${nameOf(from, run)} to ${nameOf(to, run)}: ${translated(text)}`}
         {error !== null && <span class="badge bad">{error}</span>}
       </p>
       {canBeLost && (
@@ -36,22 +43,24 @@ export function MessageView({ player }: { readonly player: Player }) {
           type="button"
           class="button danger"
           data-act="lose"
-          title="The connection breaks before it arrives"
+          title={t`The connection breaks before it arrives`}
           onClick={() => player.act({ do: 'lose', message: message.id }, run)}
         >
-          Lose it
+          {t`Lose it`}
         </button>
       )}
       {content !== undefined && (
         <pre>{JSON.stringify(content.body, null, 1).replaceAll(/^ *[[\]{}],?\n/gm, '')}</pre>
       )}
-      {content !== undefined && <p class="faint">As on the wire, version {content.version}.</p>}
+      {content !== undefined && (
+        <p class="faint">{t`As on the wire, version ${content.version}.`}</p>
+      )}
     </section>
   )
 }
 
 function nameOf(end: number, { recording }: Run): string {
-  return recording.view.clients.get(String(end))?.name ?? (end < 100 ? `node ${end}` : 'a client')
+  return recording.view.clients.get(String(end))?.name ?? (end < 100 ? t`node ${end}` : t`a client`)
 }
 
 interface RecordProps {
@@ -63,25 +72,31 @@ interface RecordProps {
 export function RecordView({ place, record, close }: RecordProps) {
   const [node, partition, offset] = place.split('/')
   return (
-    <section class="details" aria-label="Record">
+    <section class="details" aria-label={t`Record`}>
       <h2>
-        Record {offset} of {partition}
-        <button type="button" class="button icon plain" aria-label="Close" onClick={close}>
+        {t`Record ${offset} of ${partition}`}
+        <button
+          type="button"
+          class="button icon plain"
+          data-act="close"
+          aria-label={t`Close`}
+          onClick={close}
+        >
           ×
         </button>
       </h2>
       {record === undefined ? (
-        <p>Node {node} does not have it at this moment.</p>
+        <p>{t`Node ${node} does not have it at this moment.`}</p>
       ) : (
         <dl>
-          <dt>Key</dt>
-          <dd class="mono">{record.key ?? 'none'}</dd>
-          <dt>Value</dt>
-          <dd class="mono">{record.value ?? 'none: a tombstone'}</dd>
-          <dt>Leader epoch</dt>
+          <dt>{t`Key`}</dt>
+          <dd class="mono">{record.key ?? t`none`}</dd>
+          <dt>{t`Value`}</dt>
+          <dd class="mono">{record.value ?? t`none: a tombstone`}</dd>
+          <dt>{t`Leader epoch`}</dt>
           <dd>{record.epoch}</dd>
-          <dt>Producer id</dt>
-          <dd>{record.producer < 0 ? 'none' : record.producer}</dd>
+          <dt>{t`Producer id`}</dt>
+          <dd>{record.producer < 0 ? t`none` : record.producer}</dd>
         </dl>
       )}
     </section>

@@ -1,21 +1,49 @@
-// The keyboard holds the time: space plays and pauses, the arrows go from one moment to the next.
-import { useEffect } from 'preact/hooks'
+// The keyboard holds the time and leads through a lesson. A button that was clicked keeps the
+// focus, but not the keys: Space after *Write* pauses. One that was reached by Tab has them.
+import type { Course } from './course.ts'
+import { toggleFullScreen } from './full-screen.ts'
 import type { Player } from './player.ts'
 
-const IN_A_FIELD = 'input, select, textarea, button, summary, [contenteditable]'
+const CONTROL = 'input, select, textarea, button, summary, a'
+const FOR_TYPING = 'textarea, input:not([type=checkbox], [type=range])'
+const OF_TIME = new Set([' ', 'ArrowRight', 'ArrowLeft'])
 
-export function useKeys(player: Player): void {
-  useEffect(() => {
-    const press = (event: KeyboardEvent): void => {
-      const isTyping = event.target instanceof Element && event.target.matches(IN_A_FIELD)
-      if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return
-      if (event.key === ' ') player.toggle()
-      else if (event.key === 'ArrowRight') player.step()
-      else if (event.key === 'ArrowLeft') player.back()
-      else return
-      event.preventDefault()
-    }
-    addEventListener('keydown', press)
-    return () => removeEventListener('keydown', press)
-  }, [player])
+export function listenToKeys(player: Player, course: Course): void {
+  const previous = (): void => course.go(Math.max(0, course.step - 1))
+  const keys = new Map([
+    [' ', () => player.toggle()],
+    ['ArrowRight', () => player.step()],
+    ['ArrowLeft', () => player.back()],
+    ['n', () => course.forward()],
+    ['p', previous],
+    ['f', toggleFullScreen],
+  ])
+  let isTabbing = false
+  const isOurs = (key: string, target: EventTarget | null): boolean => {
+    if (!(target instanceof Element) || !target.matches(CONTROL)) return true
+    if (!target.matches(FOR_TYPING))
+      return !isTabbing || (!OF_TIME.has(key) && !target.matches('select'))
+    // Enter has written the record and emptied the field.
+    return OF_TIME.has(key) && target.matches('[name=value]:placeholder-shown')
+  }
+  addEventListener('pointerdown', () => (isTabbing = false), true)
+  addEventListener('keydown', (event) => {
+    if (event.key === 'Tab') isTabbing = true
+    if (event.ctrlKey || event.metaKey || event.altKey) return
+    const paged = document.fullscreenElement === null ? undefined : PRESENTER.get(event.key)
+    const key = paged ?? (event.key.length === 1 ? event.key.toLowerCase() : event.key)
+    if (!keys.has(key) || (paged === undefined && !isOurs(key, event.target))) return
+    event.preventDefault()
+    if (!event.repeat || key.startsWith('Arrow')) keys.get(key)!()
+  })
+  // Firefox clicks a button when the key comes up.
+  addEventListener('keyup', (event) => {
+    if (event.key === ' ' && isOurs(' ', event.target)) event.preventDefault()
+  })
 }
+
+/** The two buttons of a presenter's remote control. */
+const PRESENTER = new Map([
+  ['PageDown', 'n'],
+  ['PageUp', 'p'],
+])

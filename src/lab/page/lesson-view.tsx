@@ -1,145 +1,177 @@
-// One lesson beside the cluster: a step at a time, done when the cluster says so.
-import type { ComponentChildren } from 'preact'
-import { Term } from '../../page/term.tsx'
-import { TERMS, type TermName } from '../../page/terms.ts'
+// One lesson beside the cluster: a step at a time, done when the cluster says so. On a narrow page
+// it is a strip above the cluster.
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
-import type { Player } from './player.ts'
+import type { Course } from './course.ts'
+import { checkText, inline, Paragraph } from './lesson-text.tsx'
+import { StartOver } from './start-over.tsx'
 
 interface LessonProps {
+  readonly course: Course
   readonly lesson: Lesson
-  /** Which checks of the step are true at this moment. */
-  readonly truths: readonly boolean[]
-  readonly player: Player
-  readonly step: number
-  /** Steps before this one are done. */
-  readonly reached: number
-  readonly go: (step: number) => void
-  /** undefined after the last lesson. */
-  readonly next: (() => void) | undefined
+  readonly isDemonstrating: boolean
 }
 
-export function LessonView({ lesson, truths, player, step, reached, go, next }: LessonProps) {
+export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
+  const { step, isDone, seemsStuck, showsAnswer } = course
   const shown = lesson.steps[step]!
-  const isDone = step < reached || shown.checks.length === 0
-  const isLast = step === lesson.steps.length - 1
+  const [isFolded, setIsFolded] = useState(false)
+  const text = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    setIsFolded(false)
+    text.current!.scrollTop = 0
+  }, [shown])
+  useLayoutEffect(() => {
+    if (showsAnswer) text.current!.querySelector('.question')?.scrollIntoView({ block: 'nearest' })
+  }, [showsAnswer])
   return (
-    <section class="lesson" aria-label="Lesson" data-step={step} data-done={isDone}>
-      <ol class="dots" aria-label="Steps">
-        {lesson.steps.map(({ title }, i) => (
-          <li key={title}>
-            <button
-              type="button"
-              aria-label={title}
-              aria-current={i === step ? 'step' : undefined}
-              class={i < reached ? 'done' : ''}
-              disabled={i > reached}
-              onClick={() => go(i)}
-            />
-          </li>
+    <section
+      class={`lesson ${isFolded ? 'folded' : ''}`}
+      aria-label={t`Lesson`}
+      data-step={step}
+      data-done={isDone}
+    >
+      <Dots course={course} lesson={lesson} />
+      <div class="step" ref={text}>
+        <h1>{lesson.title}</h1>
+        {step === 0 && <p class="about">{inline(lesson.about)}</p>}
+        <h2>{shown.title}</h2>
+        {shown.text.map((paragraph, i) => (
+          <Paragraph key={i} text={paragraph} />
         ))}
-      </ol>
-      <h1>{lesson.title}</h1>
-      {step === 0 && <p class="about">{lesson.about}</p>}
-      <h2>{shown.title}</h2>
-      {shown.text.map((paragraph, i) => (
-        <Paragraph key={i} text={paragraph} />
-      ))}
-      {shown.question !== '' && (
-        <Question key={shown.title} step={shown} isOpen={isDone && shown.checks.length > 0} />
+        {shown.question !== '' && <Question course={course} step={shown} />}
+        {shown.checks.length > 0 && <Checks course={course} step={shown} />}
+      </div>
+      {seemsStuck && (
+        <p class="notice warn stuck" role="status">
+          {t`Does it not come to an end? After what has happened, it may never.`}{' '}
+          <button type="button" class="link" data-act="skip" onClick={() => course.skip()}>
+            {t`Skip this step`}
+          </button>
+        </p>
       )}
-      {shown.checks.length > 0 && <Checks {...{ shown, truths, isDone }} />}
-      <p class="lesson-acts">
-        {shown.does.length > 0 && !isDone && (
-          <button
-            type="button"
-            class="button"
-            data-act="show"
-            disabled={player.isDemonstrating}
-            onClick={() => player.demonstrate(shown.does)}
-          >
-            Show me
-          </button>
-        )}
-        {!isLast && (
-          <button
-            type="button"
-            class="button main"
-            data-act="next"
-            disabled={!isDone}
-            onClick={() => go(step + 1)}
-          >
-            Next step
-          </button>
-        )}
-        {isLast && next !== undefined && (
-          <button type="button" class="button main" data-act="next-lesson" onClick={next}>
-            Next lesson
-          </button>
-        )}
-      </p>
+      <div class="lesson-acts">
+        <Acts {...{ course, isDemonstrating }} step={shown} />
+        <StartOver course={course} />
+        <button
+          type="button"
+          class="button icon plain fold"
+          aria-label={t`The text of the step`}
+          aria-expanded={!isFolded}
+          onClick={() => setIsFolded(!isFolded)}
+        >
+          {isFolded ? '▾' : '▴'}
+        </button>
+      </div>
     </section>
   )
 }
 
-function Question({ step, isOpen }: { readonly step: Step; readonly isOpen: boolean }) {
+function Dots({ course, lesson }: Pick<LessonProps, 'course' | 'lesson'>) {
+  const { step, reached } = course
+  return (
+    <ol class="dots" aria-label={t`Steps`}>
+      {lesson.steps.map(({ title }, i) => (
+        <li key={i}>
+          <button
+            type="button"
+            aria-label={title}
+            title={title}
+            aria-current={i === step ? 'step' : undefined}
+            class={i < reached ? 'done' : ''}
+            disabled={i > reached}
+            onClick={() => course.go(i)}
+          />
+        </li>
+      ))}
+    </ol>
+  )
+}
+
+interface StepProps {
+  readonly course: Course
+  readonly step: Step
+}
+
+function Acts({ course, step, isDemonstrating }: StepProps & Pick<LessonProps, 'isDemonstrating'>) {
+  const { isDone, isLast } = course
+  return (
+    <>
+      {step.does.length > 0 && !isDone && (
+        <button
+          type="button"
+          class="button"
+          data-act="show"
+          title="N"
+          disabled={isDemonstrating}
+          onClick={() => course.show()}
+        >
+          {t`Show me`}
+        </button>
+      )}
+      {!isLast && (
+        <button
+          type="button"
+          class="button main"
+          data-act="next"
+          title="N"
+          disabled={!isDone}
+          onClick={() => course.go(course.step + 1)}
+        >
+          {t`Next step`}
+        </button>
+      )}
+      {isLast && course.hasNextLesson && (
+        <button
+          type="button"
+          class="button main"
+          data-act="next-lesson"
+          title="N"
+          onClick={() => course.startAt(0, course.index + 1)}
+        >
+          {t`Next lesson`}
+        </button>
+      )}
+    </>
+  )
+}
+
+function Question({ course, step }: StepProps) {
+  const { showsAnswer } = course
   return (
     <div class="question">
       <p>{inline(step.question)}</p>
-      {step.answer !== '' && (
-        <details open={isOpen}>
-          <summary>{t`The answer`}</summary>
-          <p>{inline(step.answer)}</p>
-        </details>
+      {step.answer !== '' && showsAnswer && <p class="answer">{inline(step.answer)}</p>}
+      {step.answer !== '' && !showsAnswer && (
+        <button
+          type="button"
+          class="link"
+          data-act="answer"
+          onClick={() => course.showAnswer(true)}
+        >
+          {t`Show the answer`}
+        </button>
       )}
     </div>
   )
 }
 
-interface ChecksProps extends Pick<LessonProps, 'truths'> {
-  readonly shown: Step
-  readonly isDone: boolean
-}
-
-function Checks({ shown, truths, isDone }: ChecksProps) {
+/** Behind a question a check would give the answer away, so it appears when it is true. */
+function Checks({ course, step }: StepProps) {
+  const isSecret = step.answer !== '' && !course.showsAnswer
   return (
     <ul class="checks">
-      {shown.checks.map((check, i) => {
-        const isTrue = isDone || truths[i] === true
+      {step.checks.map((check, i) => {
+        const isTrue = course.isDone || course.truths[i] === true
+        if (isSecret && !isTrue) return null
         return (
-          <li key={check} class={isTrue ? 'true' : ''}>
-            <span aria-label={isTrue ? 'done' : 'open'}>{isTrue ? '✓' : '○'}</span>{' '}
-            {check.replaceAll(/"(.+?)"/g, '“$1”')}
+          <li key={i} class={isTrue ? 'true' : ''}>
+            <span aria-label={isTrue ? t`done` : t`not yet`}>{isTrue ? '✓' : '○'}</span>{' '}
+            {checkText(check)}
           </li>
         )
       })}
     </ul>
   )
-}
-
-function Paragraph({ text }: { readonly text: string }) {
-  if (text.startsWith('    ')) {
-    const lines = text.slice(4).split('\n')
-    return (
-      <pre class="program">
-        {lines.map((line, i) => (
-          <span key={i}>{line}</span>
-        ))}
-      </pre>
-    )
-  }
-  return <p>{inline(text)}</p>
-}
-
-/** `code`, *words that stand on the page*, and [terms] with their explanation. */
-function inline(text: string): ComponentChildren[] {
-  return text.split(/(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/).map((part, i) => {
-    const inner = part.slice(1, -1)
-    if (part.startsWith('`')) return <code key={i}>{inner}</code>
-    if (part.startsWith('*')) return <em key={i}>{inner}</em>
-    if (part.startsWith('[') && Object.hasOwn(TERMS, inner)) {
-      return <Term key={i} name={inner as TermName} />
-    }
-    return part
-  })
 }

@@ -5,6 +5,7 @@ import type { Message, View } from '../tables.ts'
 import { colourOf } from './colours.ts'
 import { arc, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
 import { isMain } from './pace.ts'
+import { PRODUCER } from './writer.tsx'
 
 const MOST_LABEL = 26
 /** So that messages stay between the clients and the nodes. */
@@ -136,11 +137,13 @@ function drawLinks(stage: Element, places: ReadonlyMap<number, Point>): void {
 
 function placesIn(stage: Element): Map<number, Point> {
   const origin = stage.getBoundingClientRect()
+  // Rectangles are enlarged in full screen, and lengths in styles are not.
+  const scale = origin.width / stage.clientWidth || 1
   const places = new Map<number, Point>()
   for (const element of stage.querySelectorAll<HTMLElement>('[data-place]')) {
     const { left, top, width, height } = element.getBoundingClientRect()
-    const x = left - origin.left + width / 2
-    places.set(Number(element.dataset['place']), { x, y: top - origin.top + height / 2 })
+    const x = (left - origin.left + width / 2) / scale
+    places.set(Number(element.dataset['place']), { x, y: (top - origin.top + height / 2) / scale })
   }
   return places
 }
@@ -152,7 +155,10 @@ function curveOf(
   const [start, end] = [places.get(from), places.get(to)]
   if (start === undefined || end === undefined) return undefined
   const isBetweenNodes = from < 100 && to < 100
-  return isBetweenNodes ? arc(start, end, Math.min(MOST_BEND_PX, start.x * 0.42)) : line(start, end)
+  if (!isBetweenNodes) return line(start, end)
+  // On a narrow stage the clients stand above the nodes, and not left of them.
+  const gap = start.x - (places.get(PRODUCER)?.x ?? 0)
+  return arc(start, end, Math.min(MOST_BEND_PX, gap > 0 ? gap * 0.85 : start.x * 0.8))
 }
 
 /** How much of its way a message has behind it. What is held up waits before the cut. */

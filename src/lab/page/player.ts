@@ -139,6 +139,10 @@ export class Player {
     this.changed()
   }
 
+  endDemonstration(): void {
+    this.#shows = []
+  }
+
   get isDemonstrating(): boolean {
     return this.#shows.length > 0
   }

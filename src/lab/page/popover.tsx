@@ -1,7 +1,7 @@
 // A button with a small panel that holds what is needed now and then. Escape and a click beside it
 // close it, and so does what it was opened for.
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface PopoverProps {
   readonly label: ComponentChildren
@@ -18,6 +18,9 @@ export function Popover({ label, title, name, side = 'start', children, ...rest 
   const [isOpen, setIsOpen] = useState(false)
   const element = useRef<HTMLDivElement>(null)
   const close = (): void => setIsOpen(false)
+  useLayoutEffect(() => {
+    if (isOpen) keepInside(element.current!.querySelector<HTMLElement>('.panel')!)
+  }, [isOpen])
   useEffect(() => {
     if (!isOpen) return undefined
     const panel = element.current!.querySelector<HTMLElement>('.panel')!
@@ -50,5 +53,36 @@ export function Popover({ label, title, name, side = 'start', children, ...rest 
       </button>
       {isOpen && <div class={`panel ${side}`}>{children(close)}</div>}
     </div>
+  )
+}
+
+const MARGIN_PX = 6
+
+/** Moves a panel sideways where its button stands near the edge of a narrow page. */
+function keepInside(panel: HTMLElement): void {
+  const room = panel.closest<HTMLElement>('.middle, .lesson, .lab')!
+  const [inner, outer] = [panel.getBoundingClientRect(), room.getBoundingClientRect()]
+  // Rectangles are enlarged in full screen, and lengths in styles are not.
+  const scale = inner.width / panel.offsetWidth
+  const roomScale = outer.width / room.offsetWidth
+  const [left, width] = [(inner.left - outer.left) / scale, panel.offsetWidth]
+  const wanted = Math.max(
+    MARGIN_PX,
+    Math.min(left, (room.clientWidth * roomScale) / scale - width - MARGIN_PX),
+  )
+  panel.style.translate = `${wanted - left}px`
+}
+
+interface ItemProps {
+  readonly name: string
+  readonly does: () => void
+  readonly children: ComponentChildren
+}
+
+export function MenuItem({ name, does, children }: ItemProps) {
+  return (
+    <button type="button" class="button plain" data-act={name} onClick={does}>
+      {children}
+    </button>
   )
 }

@@ -1,6 +1,7 @@
 // One run: what is known of it, and the worker that plays it beside the page.
 import type { Act, Done } from '../acts.ts'
 import type { LabEvent, Setup } from '../events.ts'
+import { t } from '../language.ts'
 import type { Step } from '../lesson.ts'
 import type { Heard, Order, Report } from '../orders.ts'
 import { Recording } from '../recording.ts'
@@ -29,8 +30,10 @@ export class Run {
   readonly parent: Run | undefined
   /** When it left its parent. */
   readonly forkedAt: number
+  /** It has acts or steps to play before its first moment. */
+  readonly hasPast: boolean
   readonly recording = new Recording()
-  readonly moments: Moment[] = []
+  moments: Moment[] = []
   /** Nobody went back: what is known beyond the shown moment is a frame or two. */
   isLive = true
   isBusy = true
@@ -53,6 +56,7 @@ export class Run {
     this.setup = setup
     this.parent = parent
     this.forkedAt = until
+    this.hasPast = until > 0 || steps.length > 0
     this.#repeated = acts
     this.#told = told
     this.#send({ kind: 'open', setup, acts, steps, until })
@@ -75,9 +79,9 @@ export class Run {
     return this.recording.acts.slice(this.#repeated.length)
   }
 
-  /** From 0 to 1, while it is coming. */
-  get progress(): number {
-    return Math.min(1, this.recording.end / Math.max(1, this.forkedAt))
+  /** From 0 to 1, while it is coming; unknown for the steps of a lesson. */
+  get progress(): number | undefined {
+    return this.forkedAt === 0 ? undefined : Math.min(1, this.recording.end / this.forkedAt)
   }
 
   play(to: number): void {
@@ -102,6 +106,15 @@ export class Run {
     })
   }
 
+  /** Tells the story again, in the language that the page speaks now. */
+  retell(): void {
+    const book = new Book()
+    this.moments = this.recording.events.flatMap((event) => {
+      book.play(event.changes)
+      return event.number > 0 ? momentsOf(event, book.view) : []
+    })
+  }
+
   /** Returns its worker where another run can have it: the program in it is warm. */
   close(): Worker | undefined {
     this.#closing.abort()
@@ -117,7 +130,11 @@ export class Run {
     const url = new URL('worker.js', import.meta.url)
     const worker = spare ?? new Worker(url, { type: 'module' })
     const hear = ({ data }: MessageEvent<Report>): void => this.#hear(data)
-    const fail = ({ message }: ErrorEvent): void => this.#hear({ kind: 'failed', why: message })
+    // The event has no message where the file was not loaded.
+    const fail = ({ message }: Partial<ErrorEvent>): void => {
+      const why = t`The browser did not get worker.js, or the web server did not send it as text/javascript.`
+      this.#hear({ kind: 'failed', why: message ?? why })
+    }
     worker.addEventListener('message', hear, { signal })
     worker.addEventListener('error', fail, { signal })
     this.#worker = worker

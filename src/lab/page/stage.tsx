@@ -2,6 +2,7 @@
 // its way. What nothing has changed is not drawn anew.
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Act, wordsOf } from '../acts.ts'
+import { t } from '../language.ts'
 import type { Moment } from '../story.ts'
 import { Clients } from './clients.tsx'
 import { Messages } from './messages.tsx'
@@ -39,7 +40,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
   )
   const topics = useMemo(() => <TopicBar view={view} act={act} />, [run, shown])
   return (
-    <section class="stage" aria-label={`Run ${run.name}`} data-run={run.name}>
+    <section class="stage" aria-label={t`Run ${run.name}`} data-run={run.name}>
       {player.other !== undefined && <RunHead player={player} run={run} />}
       <Caption run={run} time={time} />
       {topics}
@@ -64,12 +65,12 @@ export function Stage({ player, run, selected, select }: StageProps) {
 function RunHead({ player, run }: { readonly player: Player; readonly run: Run }) {
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
-  const since = `since ${(forkedAt / 1000).toFixed(2)} s`
+  const since = t`otherwise since ${(forkedAt / 1000).toFixed(2)} s`
   const what = first === undefined ? since : `${since}: ${wordsOf(first.act)}`
   return (
     <header class="run-head">
       <b class="run-name">{run.name}</b>
-      <span>{parent === undefined ? 'as it was' : `otherwise ${what}`}</span>
+      <span>{parent === undefined ? t`as it was` : what}</span>
       <button
         type="button"
         class="button plain"
@@ -78,7 +79,7 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
           player.compare(false)
         }}
       >
-        Only this one
+        {t`Only this one`}
       </button>
     </header>
   )
@@ -87,16 +88,16 @@ function RunHead({ player, run }: { readonly player: Player; readonly run: Run }
 /** The newest thing that people should know of, as under a film. */
 function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   const last = lastOf(run.moments, time)
-  if (run.failure !== undefined) return <pre class="notice bad">{run.failure}</pre>
-  if (run.isComing && time > 0) {
+  if (run.isComing && run.hasPast) {
     return (
       <p class="caption" role="status">
-        The cluster goes to this moment…
-        <progress value={run.progress} aria-label="Plays up to this moment" />
+        {t`The cluster goes to this moment…`}
+        <progress value={run.progress} aria-label={t`Plays up to this moment`} />
       </p>
     )
   }
-  if (last === undefined) return <p class="caption">Three brokers, and nothing has happened yet.</p>
+  if (last === undefined)
+    return <p class="caption">{t`Three brokers, and nothing has happened yet.`}</p>
   const isNews = time - last.at < NEWS_MS
   return (
     <p class={`caption ${last.tone} ${isNews ? 'news' : ''}`} role="status">

@@ -1,5 +1,6 @@
 // What happened up to now, the newest first.
 import { useMemo } from 'preact/hooks'
+import { t } from '../language.ts'
 import type { Player } from './player.ts'
 import type { Run } from './run.ts'
 
@@ -18,13 +19,13 @@ export function StoryView({ player, run }: StoryProps) {
   return useMemo(() => {
     const known = moments.slice(Math.max(0, count - MOST_MOMENTS), count)
     return (
-      <section class="story" aria-label="What happened">
-        <h2>What happened{isAlone ? '' : ` in ${run.name}`}</h2>
-        {count === 0 && <p class="faint">Nothing yet. Write a record, or kill a node.</p>}
+      <section class="story" aria-label={t`What happened`}>
+        <h2>{isAlone ? t`What happened` : t`What happened in ${run.name}`}</h2>
+        {count === 0 && <p class="faint">{t`Nothing yet. Write a record, or kill a node.`}</p>}
         <ol>
           {known.toReversed().map(({ at, text, tone }, i) => (
             <li key={count - i} class={tone}>
-              <button type="button" onClick={() => player.seek(at)} title="Go to this moment">
+              <button type="button" onClick={() => player.seek(at)} title={t`Go to this moment`}>
                 {(at / 1000).toFixed(2)}
               </button>
               <span>{text}</span>

@@ -1,5 +1,6 @@
 // The time of the viewer: play, pause, one step, how fast, and every moment that was seen.
 import { useMemo } from 'preact/hooks'
+import { phrase, t, translated } from '../language.ts'
 import { Popover } from './popover.tsx'
 import { type Player, SPEEDS } from './player.ts'
 import type { Run } from './run.ts'
@@ -23,7 +24,7 @@ export function Timeline({ player }: { readonly player: Player }) {
         ))}
         <input
           type="range"
-          aria-label="Time"
+          aria-label={t`Time`}
           min={0}
           max={end}
           step="any"
@@ -33,7 +34,7 @@ export function Timeline({ player }: { readonly player: Player }) {
       </div>
       <output class="now">{(time / 1000).toFixed(2)} s</output>
       {runs.length > 1 && <Runs player={player} />}
-      <Popover name="view" label="View" side="end">
+      <Popover name="view" label={t`View`} side="end">
         {() => <View {...{ player, change }} />}
       </Popover>
     </footer>
@@ -59,8 +60,8 @@ function Buttons({ player, change }: PartProps) {
         type="button"
         class="button icon"
         data-act="back"
-        aria-label="Back"
-        title="To the last thing that happened (←)"
+        aria-label={t`Back`}
+        title={t`To the last thing that happened (←)`}
         onClick={() => player.back()}
       >
         ←
@@ -69,25 +70,26 @@ function Buttons({ player, change }: PartProps) {
         type="button"
         class="button main"
         data-act="play"
-        title="Space"
+        title={t`Space`}
         onClick={() => player.toggle()}
       >
-        {isPlaying ? 'Pause' : 'Play'}
+        {isPlaying ? t`Pause` : t`Play`}
       </button>
       <button
         type="button"
         class="button"
         data-act="step"
         onClick={() => player.step()}
-        title="To the next thing that happens (→)"
+        title={t`To the next thing that happens (→)`}
       >
-        Step
+        {t`Step`}
       </button>
-      <span class="pace" title="Seconds of the cluster in one of yours">
+      <span class="pace" title={t`Seconds of the cluster in one of yours`}>
         <button
           type="button"
           class="button plain icon"
-          aria-label="Slower"
+          data-act="slower"
+          aria-label={t`Slower`}
           disabled={speed === 0}
           onClick={() => change({ speed: speed - 1 })}
         >
@@ -97,7 +99,8 @@ function Buttons({ player, change }: PartProps) {
         <button
           type="button"
           class="button plain icon"
-          aria-label="Faster"
+          data-act="faster"
+          aria-label={t`Faster`}
           disabled={speed === SPEEDS.length - 1}
           onClick={() => change({ speed: speed + 1 })}
         >
@@ -109,9 +112,9 @@ function Buttons({ player, change }: PartProps) {
 }
 
 const CHOICES = [
-  ['skipsQuiet', 'Hurry while nothing happens'],
-  ['showsQuorum', 'Show the log of the metadata and its messages'],
-  ['showsAll', 'Show heartbeats and empty answers'],
+  ['skipsQuiet', phrase('Hurry while nothing happens')],
+  ['showsQuorum', phrase('Show the log of the metadata and its messages')],
+  ['showsAll', phrase('Show heartbeats and empty answers')],
 ] as const
 
 function View({ player, change }: PartProps) {
@@ -125,7 +128,7 @@ function View({ player, change }: PartProps) {
             checked={player[name]}
             onChange={() => change({ [name]: !player[name] })}
           />{' '}
-          {text}
+          {translated(text)}
         </label>
       ))}
     </div>
@@ -135,7 +138,7 @@ function View({ player, change }: PartProps) {
 function Runs({ player }: { readonly player: Player }) {
   const { run, runs, other } = player
   return (
-    <div class="runs" role="group" aria-label="Runs">
+    <div class="runs" role="group" aria-label={t`Runs`}>
       {runs.map((one) => (
         <button
           key={one.name}
@@ -144,8 +147,8 @@ function Runs({ player }: { readonly player: Player }) {
           aria-pressed={one === run}
           title={
             one.parent === undefined
-              ? 'The first run'
-              : `Left ${one.parent.name} at ${(one.forkedAt / 1000).toFixed(2)} s`
+              ? t`The first run`
+              : t`Left ${one.parent.name} at ${(one.forkedAt / 1000).toFixed(2)} s`
           }
           onClick={() => player.choose(one)}
         >
@@ -159,7 +162,7 @@ function Runs({ player }: { readonly player: Player }) {
           checked={other !== undefined}
           onChange={() => player.compare(other === undefined)}
         />{' '}
-        side by side
+        {t`side by side`}
       </label>
     </div>
   )

@@ -1,74 +1,166 @@
-// Which lesson is shown, the glossary, and an address of this moment for others.
+// Which lesson is shown, the glossary, an address of this moment for others, and the page's menu.
 import { useState } from 'preact/hooks'
 import { Beetle } from '../../page/beetle.tsx'
 import { ThemeButton } from '../../page/theme-button.tsx'
-import type { Choose } from './course.ts'
-import { placeInAddress, type Library } from './lessons.ts'
+import { t } from '../language.ts'
+import { Choice } from './choice.tsx'
+import type { Course } from './course.ts'
+import { toggleFullScreen } from './full-screen.ts'
+import { MenuItem, Popover } from './popover.tsx'
+import { inLanguage } from './speech.ts'
 
 interface BarProps {
-  readonly library: Library
-  /** -1: no lesson. */
-  readonly chosen: number
-  readonly choose: Choose
-  readonly address: () => string
+  readonly course: Course
   readonly toggleGlossary: () => void
 }
 
-export function TopBar({ library, chosen, choose, address, toggleGlossary }: BarProps) {
-  const [shared, setShared] = useState<string>()
-  const version = placeInAddress()?.version ?? library.version
-  const share = (): void => {
-    const text = address()
-    history.replaceState(null, '', text)
-    navigator.clipboard?.writeText(text).then(
-      () => setShared('Copied'),
-      () => setShared('It is in the address bar'),
-    )
-    if (navigator.clipboard === undefined) setShared('It is in the address bar')
-  }
+export function TopBar({ course, toggleGlossary }: BarProps) {
+  const { lessons } = course.library
+  const { finished } = course.bookmarks.now
+  const themes = { system: t`Theme: as this machine`, light: t`Theme: light`, dark: t`Theme: dark` }
   return (
     <header class="top">
       <h1>
-        <Beetle /> Samsa lab
+        <Beetle /> <span>{t`Samsa lab`}</span>
       </h1>
       <select
         class="field"
-        aria-label="Lesson"
-        value={chosen}
-        onChange={({ currentTarget }) => choose(Number(currentTarget.value))}
+        name="lesson"
+        aria-label={t`Lesson`}
+        value={course.index}
+        onChange={({ currentTarget }) => course.choose(Number(currentTarget.value))}
       >
-        {library.lessons.map(({ title }, i) => (
-          <option key={title} value={i}>
-            {i + 1}. {title}
+        {lessons.map((lesson, i) => (
+          <option key={lesson.name} value={i}>
+            {i + 1}. {inLanguage(lesson, course.language).title}
+            {finished.includes(lesson.name) && ' ✓'}
           </option>
         ))}
-        <option value={-1}>Without a lesson</option>
+        <option value={-1}>{t`Without a lesson`}</option>
       </select>
       <span class="room" />
-      <ThemeButton />
+      <span class="if-wide">
+        <FreshCluster course={course} />
+      </span>
       <button type="button" class="button" data-open="glossary" onClick={toggleGlossary}>
-        Glossary
+        {t`Glossary`}
       </button>
-      <button
-        type="button"
-        class="button"
-        data-act="share"
-        onClick={share}
-        onBlur={() => setShared(undefined)}
-      >
-        {shared ?? 'Share this moment'}
-      </button>
-      {library.problems.map((problem) => (
-        <p key={problem} class="notice bad">
-          {problem}
-        </p>
-      ))}
-      {version !== library.version && (
-        <p class="notice warn">
-          This moment was shared from Samsa {version}; here runs {library.version}. It may have gone
-          another way.
-        </p>
-      )}
+      <span class="if-wide">
+        <Share course={course} />
+        <ThemeButton labels={themes} />
+      </span>
+      <Popover name="menu" class="button icon" label="☰" title={t`Menu`} side="end">
+        {(close) => (
+          <div class="menu">
+            <span class="if-narrow">
+              <FreshCluster course={course} />
+              <Share course={course} />
+              <ThemeButton labels={themes} />
+            </span>
+            <Menu course={course} close={close} />
+          </div>
+        )}
+      </Popover>
     </header>
+  )
+}
+
+/** An embedded lab has one lesson, and a way to the whole page. */
+export function EmbeddedBar({ course }: Pick<BarProps, 'course'>) {
+  return (
+    <header class="top">
+      <h1>
+        <Beetle /> {course.lesson?.title ?? t`Samsa lab`}
+      </h1>
+      <span class="room" />
+      <FreshCluster course={course} />
+      <a
+        href="./"
+        target="_blank"
+        onClick={({ currentTarget }) => (currentTarget.href = course.address)}
+      >
+        {t`Open the lab`} ↗
+      </a>
+    </header>
+  )
+}
+
+function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: () => void }) {
+  const { name, language, library } = course
+  const [isAsked, setIsAsked] = useState(false)
+  const handout = `?lang=${language}&handout`
+  return (
+    <>
+      <div class="menu" onClick={close}>
+        {document.fullscreenEnabled && (
+          <MenuItem name="full screen" does={toggleFullScreen}>
+            {t`Full screen`} <kbd>F</kbd>
+          </MenuItem>
+        )}
+        {name !== '' && (
+          <a
+            class="button plain"
+            href={`${handout}&lesson=${encodeURIComponent(name)}`}
+            target="_blank"
+          >
+            {t`Handout of this lesson`}
+          </a>
+        )}
+        <a class="button plain" href={handout} target="_blank">
+          {t`Handout of all lessons`}
+        </a>
+      </div>
+      <div onClick={isAsked ? close : undefined} class="menu">
+        <MenuItem name="forget" does={() => (isAsked ? course.forget() : setIsAsked(true))}>
+          {isAsked ? t`Really? Click again` : t`Forget my progress`}
+        </MenuItem>
+      </div>
+      <div class="settings">
+        <Choice
+          label={t`Language`}
+          name="language"
+          value={language}
+          choose={(code) => course.speak(code)}
+        >
+          {[...library.languages].map(([code, one]) => [code, one.name])}
+        </Choice>
+        <p class="faint">{t`Space: pause. ← and →: through time. N and P: through the lesson.`}</p>
+      </div>
+    </>
+  )
+}
+
+/** A lesson has this button beside its steps. */
+function FreshCluster({ course }: Pick<BarProps, 'course'>) {
+  if (course.index >= 0) return null
+  return (
+    <button type="button" class="button" data-act="start over" onClick={() => course.startAt(0)}>
+      {t`Start over`}
+    </button>
+  )
+}
+
+function Share({ course }: Pick<BarProps, 'course'>) {
+  const [shared, setShared] = useState<string>()
+  const share = (): void => {
+    const { address } = course
+    history.replaceState(null, '', address)
+    setShared(t`It is in the address bar`)
+    // Absent without https, and refused where the user says so.
+    navigator.clipboard?.writeText(address).then(
+      () => setShared(t`Copied`),
+      () => undefined,
+    )
+  }
+  return (
+    <button
+      type="button"
+      class="button"
+      data-act="share"
+      onClick={share}
+      onBlur={() => setShared(undefined)}
+    >
+      {shared ?? t`Share this moment`}
+    </button>
   )
 }

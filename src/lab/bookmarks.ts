@@ -1,0 +1,34 @@
+// How far a learner has come, as it is kept between visits: in a file of `samsa learn`, or in the
+// browser.
+
+export interface Bookmarks {
+  /** The name of the lesson that was open. */
+  readonly last?: string
+  readonly language?: string
+  /** By the name of the lesson: the step that was begun. */
+  readonly steps: Readonly<Record<string, number>>
+  readonly finished: readonly string[]
+}
+
+export const NO_BOOKMARKS: Bookmarks = { steps: {}, finished: [] }
+
+/** undefined where the text is something else. */
+export function readBookmarks(text: string): Bookmarks | undefined {
+  let given
+  try {
+    given = JSON.parse(text) as Partial<Record<keyof Bookmarks, unknown>> | null
+  } catch {
+    return undefined
+  }
+  const { last, language, steps, finished } = given ?? {}
+  if (typeof steps !== 'object' || steps === null || !Array.isArray(finished)) return undefined
+  const counts = Object.entries(steps).flatMap(([name, step]) =>
+    typeof step === 'number' && Number.isInteger(step) && step >= 0 ? [[name, step] as const] : [],
+  )
+  return {
+    ...(typeof last === 'string' && { last }),
+    ...(typeof language === 'string' && { language }),
+    steps: Object.fromEntries(counts),
+    finished: finished.filter((name) => typeof name === 'string'),
+  }
+}

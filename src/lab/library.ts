@@ -1,0 +1,91 @@
+// What lessons.json holds, and how it is read: lessons, their translations, and the phrase books.
+// The page shows the problems found here; `samsa learn` refuses to start with one.
+import type { LabEvent, Setup } from './events.ts'
+import { BadLesson, type Lesson, readLesson } from './lesson.ts'
+import { type Language, readLanguage } from './phrase-book.ts'
+import { translate } from './translation.ts'
+
+export interface NamedText {
+  /** The file's name without its ending: `08-acks`, `08-acks.de`, or `de` for a phrase book. */
+  readonly name: string
+  readonly text: string
+}
+
+export interface LibraryFile {
+  readonly version: string
+  readonly files: readonly NamedText[]
+  readonly languages?: readonly NamedText[]
+  /** How runs with this setup begin, so that the page need not wait for its brokers. */
+  readonly begin?: { readonly setup: Setup; readonly event: LabEvent }
+  /** Set by `samsa learn`, which keeps the bookmarks in a file. */
+  readonly keepsBookmarks?: boolean
+}
+
+export interface NamedLesson extends Lesson {
+  readonly name: string
+  /** By the code of the language. */
+  readonly translations: ReadonlyMap<string, Lesson>
+}
+
+export interface Library extends Omit<LibraryFile, 'files' | 'languages'> {
+  readonly lessons: readonly NamedLesson[]
+  /** By their codes; English is the first. */
+  readonly languages: ReadonlyMap<string, Language>
+  readonly problems: readonly { readonly file: NamedText; readonly why: string }[]
+}
+
+const TRANSLATED = /^(.+)\.([a-z]{2,3}(?:-[A-Z]{2})?)$/
+
+export function readLibrary({ files, languages: books = [], ...rest }: LibraryFile): Library {
+  const problems: Library['problems'][number][] = []
+  const attempt = (file: NamedText, read: () => void): void => {
+    try {
+      read()
+    } catch (error) {
+      if (!(error instanceof BadLesson)) throw error
+      problems.push({ file, why: error.message })
+    }
+  }
+  const languages = new Map<string, Language>([['en', { name: 'English', phrases: new Map() }]])
+  // Earlier files win, and those are the teacher's.
+  for (const file of books.toReversed()) {
+    attempt(file, () => {
+      const { name, phrases } = readLanguage(file.text)
+      const below = languages.get(file.name)?.phrases ?? []
+      languages.set(file.name, { name, phrases: new Map([...below, ...phrases]) })
+    })
+  }
+  const lessons: NamedLesson[] = []
+  const translations = files.filter((file) => isTranslation(file, files))
+  for (const file of files.filter((one) => !translations.includes(one))) {
+    attempt(file, () => {
+      const lesson = readLesson(file.text)
+      const others = new Map<string, Lesson>()
+      lessons.push({ ...lesson, name: unusedName(file.name, lessons), translations: others })
+      for (const other of translations) {
+        const [, name, code = ''] = TRANSLATED.exec(other.name)!
+        if (name !== file.name || others.has(code)) continue
+        attempt(other, () => others.set(code, translate(lesson, other.text).lesson))
+        if (!languages.has(code)) languages.set(code, { name: code, phrases: new Map() })
+      }
+    })
+  }
+  return { ...rest, lessons, languages, problems }
+}
+
+/** By its name, or by the beginning of it: `08` is `08-acks`. -1: there is none. */
+export function indexOfLesson({ lessons }: Library, name: string): number {
+  const exact = lessons.findIndex((lesson) => lesson.name === name)
+  return exact >= 0 ? exact : lessons.findIndex((lesson) => lesson.name.startsWith(`${name}-`))
+}
+
+/** `intro.de` with `do:` or `check:` lines, or without an `intro`, is a lesson by itself. */
+export function isTranslation({ name, text }: NamedText, files: readonly NamedText[]): boolean {
+  const original = TRANSLATED.exec(name)?.[1]
+  return files.some((file) => file.name === original) && !/^(do|check): /m.test(text)
+}
+
+/** Addresses and bookmarks know a lesson by its name. */
+function unusedName(name: string, lessons: readonly NamedLesson[]): string {
+  return lessons.some((lesson) => lesson.name === name) ? unusedName(`${name}+`, lessons) : name
+}

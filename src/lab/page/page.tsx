@@ -1,0 +1,111 @@
+// The frame of the lab: the bar above, the lesson, the clusters, what a click has opened, and time.
+import type { ComponentChild } from 'preact'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { t } from '../language.ts'
+import { ComparisonView } from './comparison-view.tsx'
+import type { Course } from './course.ts'
+import { MessageView, RecordView } from './details.tsx'
+import { Glossary } from './glossary.tsx'
+import './lab.css'
+import './frame.css'
+import { LessonView } from './lesson-view.tsx'
+import type { Player } from './player.ts'
+import { Stage } from './stage.tsx'
+import { Failure } from './start-over.tsx'
+import { Timeline } from './timeline.tsx'
+import { EmbeddedBar, TopBar } from './top-bar.tsx'
+
+interface PageProps {
+  readonly player: Player
+  readonly course: Course
+}
+
+export function Page({ player, course, isEmbedded }: PageProps & { readonly isEmbedded: boolean }) {
+  const [, redraw] = useState(0)
+  const [showsGlossary, setShowsGlossary] = useState(false)
+  useEffect(() => {
+    // The worker may have reported between the first drawing and this effect.
+    redraw((count) => count + 1)
+    return player.listen(() => redraw((count) => count + 1))
+  }, [player])
+  const { lesson, language, index, bookmarks } = course
+  // Time changes in every frame, and these parts do not depend on it.
+  const bar = useMemo(
+    () =>
+      isEmbedded ? (
+        <EmbeddedBar course={course} />
+      ) : (
+        <TopBar course={course} toggleGlossary={() => setShowsGlossary((shows) => !shows)} />
+      ),
+    [language, index, bookmarks.now],
+  )
+  const glossary = useMemo(
+    () => showsGlossary && <Glossary course={course} close={() => setShowsGlossary(false)} />,
+    [showsGlossary, language],
+  )
+  const { step, reached, truths, seemsStuck, showsAnswer } = course
+  const { isDemonstrating } = player
+  const steps = useMemo(
+    () => lesson && <LessonView {...{ course, lesson, isDemonstrating }} />,
+    [lesson, language, step, reached, truths.join(), seemsStuck, showsAnswer, isDemonstrating],
+  )
+  const layout = [
+    'lab',
+    player.run.setup.simulation === undefined ? '' : 'watching',
+    lesson === undefined ? '' : 'with-lesson',
+    player.shown.length > 1 ? 'side-by-side' : '',
+    isEmbedded ? 'embedded' : '',
+  ]
+  return (
+    <div class={layout.join(' ')}>
+      {bar}
+      <main>
+        {steps}
+        <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+      </main>
+      <Timeline player={player} />
+    </div>
+  )
+}
+
+function Clusters({ player, course, glossary }: PageProps & { readonly glossary: ComponentChild }) {
+  const { run, shown, selected } = player
+  const [record, setRecord] = useState<string>()
+  const hasBegun = run.recording.events.length > 0
+  const failure = shown.find((one) => one.failure !== undefined)?.failure
+  return (
+    <>
+      <div class="middle">
+        {course.library.problems.map(({ file, why }) => (
+          <p key={file.name} class="notice bad">
+            {file.name}: {why}
+          </p>
+        ))}
+        {course.notice !== undefined && <p class="notice warn">{course.notice()}</p>}
+        {failure !== undefined && <Failure course={course} why={failure} />}
+        {!hasBegun && failure === undefined && (
+          <p class="waiting">{t`Three brokers start and elect a controller…`}</p>
+        )}
+        {hasBegun && <ComparisonView player={player} />}
+        <div class="stages">
+          {(hasBegun ? shown : []).map((one) => (
+            <Stage key={one.name} player={player} run={one} selected={record} select={setRecord} />
+          ))}
+        </div>
+      </div>
+      {(glossary !== false || selected !== undefined || record !== undefined) && (
+        <aside class="side">
+          <MessageView player={player} />
+          {record !== undefined && (
+            <RecordView
+              place={record}
+              record={run.recording.view.records.get(record)}
+              close={() => setRecord(undefined)}
+            />
+          )}
+          {glossary}
+        </aside>
+      )}
+    </>
+  )
+}

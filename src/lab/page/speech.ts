@@ -1,0 +1,21 @@
+// Which language the page speaks.
+import { speak } from '../language.ts'
+import type { Lesson } from '../lesson.ts'
+import type { Library, NamedLesson } from '../library.ts'
+
+/** The first that the library has: of `wanted`, then of the browser's languages. */
+export function bestLanguage(library: Library, wanted: readonly (string | undefined)[]): string {
+  const codes = [...wanted, ...navigator.languages].flatMap((code) =>
+    code === undefined ? [] : [code, code.split('-')[0]!],
+  )
+  return codes.find((code) => library.languages.has(code)) ?? 'en'
+}
+
+export function speakOnPage(library: Library, code: string): void {
+  speak(library.languages.get(code)!.phrases)
+  document.documentElement.lang = code
+}
+
+export function inLanguage(lesson: NamedLesson, code: string): Lesson {
+  return lesson.translations.get(code) ?? lesson
+}

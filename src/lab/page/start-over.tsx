@@ -1,0 +1,46 @@
+// The ways out of a cluster that no longer does what the lesson says.
+import { t } from '../language.ts'
+import type { Course } from './course.ts'
+import { MenuItem, Popover } from './popover.tsx'
+
+export function StartOver({ course }: { readonly course: Course }) {
+  return (
+    <Popover name="start over" class="button plain" label={t`Start over`}>
+      {(close) => (
+        <div class="menu" onClick={close}>
+          <MenuItem name="step again" does={() => course.startAt(course.step)}>
+            {t`This step again`}
+          </MenuItem>
+          {course.step > 0 && (
+            <MenuItem name="lesson again" does={() => course.startAt(0)}>
+              {t`The whole lesson again`}
+            </MenuItem>
+          )}
+          {!course.isDone && (
+            <MenuItem name="skip" does={() => course.skip()}>
+              {t`Skip this step`}
+            </MenuItem>
+          )}
+        </div>
+      )}
+    </Popover>
+  )
+}
+
+/** The brokers of this run have ended with an error, or their program did not load. */
+export function Failure({ course, why }: { readonly course: Course; readonly why: string }) {
+  return (
+    <div class="notice bad failure" role="alert">
+      <p>{t`This cluster cannot go on.`}</p>
+      <pre>{why}</pre>
+      <button
+        type="button"
+        class="button"
+        data-act="start over"
+        onClick={() => course.startAt(course.step)}
+      >
+        {t`Start over`}
+      </button>
+    </div>
+  )
+}
