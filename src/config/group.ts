@@ -3,7 +3,9 @@
 import { type ConfigLayers, effectiveValue, type Overrides } from './layers.ts'
 import {
   type BrokerKeyName,
+  type BrokerValue,
   brokerKey,
+  brokerKeys,
   type GroupKeyName,
   type GroupValue,
   groupKey,
@@ -22,6 +24,22 @@ export function groupConfig(layers: ConfigLayers, overrides: Overrides): GroupCo
     if (typeof value === 'number') config[name] = clamped(layers, name, value)
   }
   return config as GroupConfig
+}
+
+/** A broker key that begins with one of these is about groups. */
+const PREFIXES = ['group.', 'offset.', 'offsets.', 'samsa.group.'] as const
+type BrokerGroupKeyName = Extract<BrokerKeyName, `${(typeof PREFIXES)[number]}${string}`>
+
+const NAMES = Object.keys(brokerKeys).filter((name): name is BrokerGroupKeyName =>
+  PREFIXES.some((prefix) => name.startsWith(prefix)),
+)
+
+/** Every broker key about groups with its effective value, by Kafka's name. */
+export type BrokerGroupConfig = { readonly [Name in BrokerGroupKeyName]: BrokerValue<Name> }
+
+export function brokerGroupConfig(layers: ConfigLayers): BrokerGroupConfig {
+  const values = NAMES.map((name) => [name, effectiveValue(layers, name)])
+  return Object.fromEntries(values) as BrokerGroupConfig
 }
 
 /** undefined when the values may be set together, otherwise one sentence. */

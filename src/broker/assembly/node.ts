@@ -20,7 +20,7 @@ import { askedMetadata } from './open-metadata.ts'
 import { allocateProducerIds } from './producer-id-blocks.ts'
 import type { ShareStateCalls } from './share-state-calls.ts'
 import { clientQuotas, replicationThrottle } from './quotas.ts'
-import { groupConfigs, shareGroups } from './share-groups.ts'
+import { shareGroups } from './share-groups.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export interface NodeParts {
@@ -103,7 +103,7 @@ export function nodeOf(
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
     configLayers: on.layers,
     certificates,
-    groupConfig: groupConfigs(on.layers, () => parts.metadata.image()),
+    groupConfig: (groupId) => groups.settings().of(groupId),
     diskSpace: () => ({ directory, ...fs.space(directory) }),
     parked: new Set<Parked>(),
     limits: { fetchMaxBytes: config.get('fetch.max.bytes') },

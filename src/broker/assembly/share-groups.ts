@@ -1,8 +1,5 @@
 // What a broker needs to give the records of its partitions to share groups, with the keys that it
 // obeys.
-import { type GroupConfig, groupConfig } from '../../config/group.ts'
-import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
-import { type MetadataImage, RESOURCE_GROUP } from '../controller/image.ts'
 import type { Node } from '../handlers/node.ts'
 import { SharePartitions } from '../share/share-partitions.ts'
 import type { ShareRules } from '../share/share-partition.ts'
@@ -38,7 +35,7 @@ export function shareGroups(
     searches: { add: (steps) => nodeNow().partitions.examinations.add(steps) },
   })
   const limits = () => ({
-    sessions: effectiveValue(nodeNow().configLayers(), 'group.share.max.share.sessions'),
+    sessions: nodeNow().groups.settings().broker['group.share.max.share.sessions'],
     partitions: MAX_SESSION_PARTITIONS,
   })
   const shareSessions = new ShareSessions(limits, {
@@ -60,27 +57,3 @@ function rulesOf(node: Node, groupId: string): ShareRules {
       level >= DEAD_LETTERS_SINCE && config['errors.deadletterqueue.topic.name'] !== '',
   }
 }
-
-/** The settings of groups. They are read for each fetch and acknowledgement, so they are computed
- * once for each published image. */
-export function groupConfigs(
-  layers: () => ConfigLayers,
-  imageNow: () => MetadataImage,
-): (groupId: string) => GroupConfig {
-  let of: MetadataImage | undefined
-  let known = new Map<string, GroupConfig>()
-  return (groupId) => {
-    const image = imageNow()
-    if (of !== image || known.size >= MOST_KNOWN) {
-      of = image
-      known = new Map()
-    }
-    const found = known.get(groupId)
-    if (found !== undefined) return found
-    const config = groupConfig(layers(), image.config(RESOURCE_GROUP, groupId))
-    known.set(groupId, config)
-    return config
-  }
-}
-
-const MOST_KNOWN = 10_000

@@ -1,9 +1,8 @@
 // The group coordinator of this broker: the shards that it leads, one per partition of
 // __consumer_offsets, and which of them a group belongs to.
-import type { GroupConfig } from '../../config/group.ts'
-import type { GroupLimits } from './group/limits.ts'
 import type { Caller, Exchange, GroupRequest } from './group/messages.ts'
 import { groupCodec } from './group/record-codec.ts'
+import type { GroupSettings } from './group/settings.ts'
 import { type ClusterView, type DeletedTopic, timerKey } from './group/shard-state.ts'
 import { type GroupInput, groupMachine, type GroupTypes } from './group/shard.ts'
 import { partitionFor } from './partition-for.ts'
@@ -14,10 +13,9 @@ export type { Outcome } from './shards.ts'
 
 export interface GroupCoordinatorOptions extends ShardSurroundings {
   /** Read at every decision, so that a changed setting counts at once. */
-  limits(): GroupLimits
-  /** As `limits`. */
+  settings(): GroupSettings
+  /** As `settings`. */
   cluster(): ClusterView
-  configOf(groupId: string): GroupConfig
   /** Partitions of __consumer_offsets, or how many it would be created with. */
   partitionCount(): number
 }
@@ -39,16 +37,12 @@ export class GroupCoordinator {
       ...options,
       machine: groupMachine,
       codec: groupCodec,
-      image: () => ({
-        limits: options.limits(),
-        cluster: options.cluster(),
-        configOf: (groupId) => options.configOf(groupId),
-      }),
+      image: () => ({ settings: options.settings(), cluster: options.cluster() }),
     })
   }
 
-  limits(): GroupLimits {
-    return this.#options.limits()
+  settings(): GroupSettings {
+    return this.#options.settings()
   }
 
   elect(partition: number, log: ShardLog): void {

@@ -2,7 +2,7 @@
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
-import { allowsSessionTimeout } from '../coordinator/group/limits.ts'
+import { allowsSessionTimeout } from '../coordinator/group/settings.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { may } from './rights.ts'
@@ -16,7 +16,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
     return failure(version, errors.GROUP_AUTHORIZATION_FAILED, '')
   }
   if (groupId === '') return failure(version, errors.INVALID_GROUP_ID, memberId)
-  if (!allowsSessionTimeout(node.groups.limits(), sessionTimeoutMs)) {
+  if (!allowsSessionTimeout(node.groups.settings(), sessionTimeoutMs)) {
     return failure(version, errors.INVALID_SESSION_TIMEOUT, memberId)
   }
   const later = context.later()

@@ -20,7 +20,7 @@ export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (con
   if (splitTopics(context, 'DESCRIBE', names, (name) => name).refused.length > 0) {
     return refused({ errorCode: errors.TOPIC_AUTHORIZATION_FAILED })
   }
-  const fault = checkHeartbeat(request, version, node.groups.limits().consumer.assignors)
+  const fault = checkHeartbeat(request, version, node.groups.settings().consumerAssignors)
   if (fault !== undefined) return refused(fault)
   const later = context.later()
   const mayDescribe = (topic: string): boolean => has(context, 'DESCRIBE', 'TOPIC', topic)

@@ -8,29 +8,28 @@ import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { CONTROL_TYPES, buildControlBatch } from '../../../protocol/records/control.ts'
-import type { GroupLimits } from '../../../src/broker/coordinator/group/limits.ts'
 import type { OffsetFetchResponseGroup } from '../../../src/broker/coordinator/group/messages.ts'
 import { encodeGroupRecord } from '../../../src/broker/coordinator/group/record-codec.ts'
 import { GroupCoordinator, type Outcome } from '../../../src/broker/coordinator/registry.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 import { MemoryShardLog } from './group/memory-shard-log.ts'
-import { CALLER, groupDefaults, LIMITS, NO_TOPICS } from './group/shard-bench.ts'
+import { CALLER, type Changes, NO_TOPICS, settingsWith } from './group/shard-bench.ts'
 import { subscription } from './group/shard-script.ts'
 
 const COUNT = 4
 
-function setUp(limits: Partial<GroupLimits> = {}) {
+function setUp(changes: Changes = {}) {
   const clock = new ManualClock()
   const failures: unknown[] = []
+  const settings = settingsWith(changes)
   const coordinator = new GroupCoordinator({
     clock,
     deadlines: new Deadlines(clock),
     random: seededRandom(1),
     codecs: new Codecs(),
     decompressedMaxBytes: 1 << 20,
-    limits: () => ({ ...LIMITS, ...limits }),
+    settings: () => settings,
     cluster: () => NO_TOPICS,
-    configOf: groupDefaults,
     partitionCount: () => COUNT,
     maxOpenRequestsPerShard: 10,
     commitTimeoutMs: 5000,
@@ -209,7 +208,7 @@ test('a load of a log that is gone by now does not stop the shard of the next on
 })
 
 test('resigning answers whoever waits', () => {
-  const { coordinator } = setUp({ initialRebalanceDelayMs: 3000 })
+  const { coordinator } = setUp({ 'group.initial.rebalance.delay.ms': 3000 })
   coordinator.elect(coordinator.partitionOf('g'), new MemoryShardLog())
   const settled = join(coordinator, 'g')
   expect(settled).toEqual([])
@@ -229,7 +228,7 @@ test('a failed append answers NOT_COORDINATOR and leaves nothing behind', () => 
 })
 
 test('a shard that holds too many requests refuses more', () => {
-  const { coordinator } = setUp({ initialRebalanceDelayMs: 3000 })
+  const { coordinator } = setUp({ 'group.initial.rebalance.delay.ms': 3000 })
   coordinator.elect(coordinator.partitionOf('g'), new MemoryShardLog())
   const all = Array.from({ length: 11 }, () => join(coordinator, 'g'))
   expect(all.slice(0, 10)).toEqual(Array.from({ length: 10 }, () => []))

@@ -50,7 +50,7 @@ test('a broker that does not coordinate the group says so', () => {
 })
 
 test('version 0 has no rebalance timeout: its session timeout counts', () => {
-  const bench = new GroupBench({ initialRebalanceDelayMs: 3_000 })
+  const bench = new GroupBench({ 'group.initial.rebalance.delay.ms': 3_000 })
   const { rebalanceTimeoutMs: _, ...request } = joinBody()
   const generations: number[] = []
   const join = (): void =>

@@ -6,12 +6,11 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { MetadataImage, TopicImage } from '../../../src/broker/controller/image.ts'
-import type { GroupLimits } from '../../../src/broker/coordinator/group/limits.ts'
 import { GroupCoordinator } from '../../../src/broker/coordinator/registry.ts'
 import type { Handler } from '../../../src/broker/handlers/handler.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { MemoryShardLog } from '../coordinator/group/memory-shard-log.ts'
-import { groupDefaults, LIMITS, NO_TOPICS } from '../coordinator/group/shard-bench.ts'
+import { type Changes, NO_TOPICS, settingsWith } from '../coordinator/group/shard-bench.ts'
 import { ManualClock } from '../machine/manual-clock.ts'
 
 export const ORDERS_ID = 'b3JkZXJzLXRvcGljLWlkMQ'
@@ -24,16 +23,16 @@ export class GroupBench {
   readonly #image: Pick<MetadataImage, 'topicsByName' | 'topicsById'>
 
   /** Knows one topic, orders, with two partitions. */
-  constructor(limits: Partial<GroupLimits> = {}, elected = true) {
+  constructor(changes: Changes = {}, elected = true) {
+    const settings = settingsWith(changes)
     this.coordinator = new GroupCoordinator({
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
       random: seededRandom(1),
       codecs: new Codecs(),
       decompressedMaxBytes: 1 << 20,
-      limits: () => ({ ...LIMITS, ...limits }),
+      settings: () => settings,
       cluster: () => ({ ...NO_TOPICS, ...this.#image }),
-      configOf: groupDefaults,
       partitionCount: () => SHARDS,
       maxOpenRequestsPerShard: 100,
       commitTimeoutMs: 5000,

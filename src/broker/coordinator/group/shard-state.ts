@@ -1,14 +1,13 @@
 // The state of one group shard (a partition of __consumer_offsets) and the surroundings of one
 // decision about it. Hard state is what the log gives back; soft state is rebuilt on load.
-import type { GroupConfig } from '../../../config/group.ts'
 import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, Surroundings } from '../../machine/machine.ts'
 import { createOffsets } from '../offsets/committed-offsets.ts'
 import { type ClassicGroup, createGroup, restoreGroup } from './classic/classic-group.ts'
-import type { GroupLimits } from './limits.ts'
 import type { PatternSearch } from './consumer/patterns.ts'
 import type { GroupReply, Token } from './messages.ts'
 import { type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
+import type { GroupSettings } from './settings.ts'
 import { type HardState, storedGroup } from './stored-groups.ts'
 import type { Activity } from './streams/activity.ts'
 
@@ -51,11 +50,9 @@ export interface MemberPresence {
 
 /** What decisions look at besides the state. */
 export interface ShardImage {
-  readonly limits: GroupLimits
+  readonly settings: GroupSettings
   /** Topics, brokers and feature levels as they were published last. */
   readonly cluster: ClusterView
-  /** The settings of a group, with the broker's where it has none. */
-  configOf(groupId: string): GroupConfig
 }
 
 export type ClusterView = Pick<
@@ -134,13 +131,13 @@ export function append(turn: Turn, record: GroupRecord): void {
 export function fits(turn: Turn, records: readonly GroupRecord[]): boolean {
   let bytes = turn.bytes
   for (const record of records) bytes += sizeBound(record)
-  return bytes + BATCH_HEADER_BYTES <= turn.around.image.limits.maxBatchBytes
+  return bytes + BATCH_HEADER_BYTES <= turn.around.image.settings.maxBatchBytes
 }
 
 /** What could write far more (expiry, deleted topics) stops here and goes on in a later
  * decision. */
 export function isFull(turn: Turn): boolean {
-  return turn.bytes > turn.around.image.limits.maxBatchBytes / 2
+  return turn.bytes > turn.around.image.settings.maxBatchBytes / 2
 }
 
 const BATCH_HEADER_BYTES = 61

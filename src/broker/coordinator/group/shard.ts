@@ -198,7 +198,7 @@ function loaded(turn: Turn): void {
   for (const group of allGroups(turn)) {
     for (const member of group.members.values()) renewSession(turn, group, member)
     // A smaller group.max.size than the group was made with: those who rejoin in time stay.
-    const isTooLarge = group.members.size > turn.around.image.limits.groupMaxSize
+    const isTooLarge = group.members.size > turn.around.image.settings.broker['group.max.size']
     if (isTooLarge || isJustDowngraded(turn.state, group.groupId)) prepareRebalance(turn, group)
   }
   for (const protocol of otherProtocols) protocol.loaded(turn)
@@ -206,8 +206,8 @@ function loaded(turn: Turn): void {
 }
 
 function armExpiry(turn: Turn, delayMs?: number): void {
-  const { offsetsRetentionCheckIntervalMs } = turn.around.image.limits
-  arm(turn, timerKey('expiry'), delayMs ?? offsetsRetentionCheckIntervalMs)
+  const intervalMs = turn.around.image.settings.broker['offsets.retention.check.interval.ms']
+  arm(turn, timerKey('expiry'), delayMs ?? intervalMs)
 }
 
 function apply({ hard }: ShardState, record: GroupRecord, offset: number): void {

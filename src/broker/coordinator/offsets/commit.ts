@@ -55,9 +55,10 @@ interface Common {
 }
 
 function write(turn: Turn, request: Commit, common: Common): OffsetCommitResponseTopic[] {
-  const { offsetMetadataMaxBytes } = turn.around.image.limits
+  // Kafka counts UTF-16 code units, whatever the name of the key says.
+  const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
   const isTooLong = ({ committedMetadata }: Partition): boolean =>
-    (committedMetadata ?? '').length > offsetMetadataMaxBytes
+    (committedMetadata ?? '').length > maxLength
   const records = request.topics.flatMap((topic) =>
     topic.partitions
       .filter((partition) => !isTooLong(partition))

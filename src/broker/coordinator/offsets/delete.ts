@@ -74,6 +74,8 @@ export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void
   arm(turn, timerKey('topics'), 0)
 }
 
+const MINUTE_MS = 60_000
+
 /** When the offsets of a group expire. */
 export interface Aging {
   readonly groupId: string
@@ -104,12 +106,11 @@ export function expireOffsets(turn: Turn, group: Aging): boolean {
   if (!offsets.byGroup.has(groupId)) return !hasPending(offsets, groupId)
   if (agesFrom === null) return false
   const { now, image } = turn.around
+  const retentionMs = image.settings.broker['offsets.retention.minutes'] * MINUTE_MS
   let allExpired = true
   forEachGroupOffset(offsets.byGroup, groupId, (place, stored) => {
     const expiresAt =
-      stored.expireTimestamp === -1
-        ? agesFrom(stored) + image.limits.offsetsRetentionMs
-        : stored.expireTimestamp
+      stored.expireTimestamp === -1 ? agesFrom(stored) + retentionMs : stored.expireTimestamp
     const isKept = group.isSubscribedTo(place.topic) || now < expiresAt || isPending(offsets, place)
     if (isKept || isFull(turn)) allExpired = false
     else pushTombstone(turn, place)

@@ -179,7 +179,7 @@ test.each(KINDS)('a %s group is loaded as itself, and is gone once deleted', (ki
 })
 
 test.each(KINDS)('a %s group expires with its offsets, if it can have any', (kind) => {
-  const bench = new ShardBench({ offsetsRetentionMs: 60_000, offsetsRetentionCheckIntervalMs: 100 })
+  const bench = new ShardBench({ 'offsets.retention.check.interval.ms': 100 })
   for (const [text, log] of logsOf(kind, RECORDS[kind])) {
     load(bench, log).clock.advance(200)
     assert.deepEqual([text, seen(bench)], [text, kind === 'share' ? only(kind) : NOTHING])

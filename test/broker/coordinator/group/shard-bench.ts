@@ -2,17 +2,18 @@
 // clock. Tests speak to it as clients would; it remembers answers and records.
 import { Deadlines } from '../../../../base/deadlines.ts'
 import { seededRandom } from '../../../../base/random.ts'
-import { type GroupConfig, groupConfig } from '../../../../src/config/group.ts'
+import type { BrokerGroupConfig, GroupConfig } from '../../../../src/config/group.ts'
 import { staticLayers } from '../../../../src/config/layers.ts'
 import { loadConfig } from '../../../../src/config/load.ts'
+import { groupSettings } from '../../../../src/broker/assembly/group-settings.ts'
 import type {
   Caller,
   Exchange,
   GroupReply,
   GroupRequest,
 } from '../../../../src/broker/coordinator/group/messages.ts'
-import type { GroupLimits } from '../../../../src/broker/coordinator/group/limits.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
+import type { GroupSettings } from '../../../../src/broker/coordinator/group/settings.ts'
 import type {
   ClusterView,
   ShardState,
@@ -25,27 +26,6 @@ import {
 import { MachineHost, type MachineLog, type Refusal } from '../../../../src/broker/machine/host.ts'
 import { ManualClock } from '../../machine/manual-clock.ts'
 
-export const LIMITS: GroupLimits = {
-  groupMinSessionTimeoutMs: 6_000,
-  groupMaxSessionTimeoutMs: 1_800_000,
-  groupMaxSize: 2 ** 31 - 1,
-  initialRebalanceDelayMs: 0,
-  offsetsRetentionMs: 7 * 24 * 3600 * 1000,
-  offsetsRetentionCheckIntervalMs: 600_000,
-  offsetMetadataMaxBytes: 4096,
-  maxBatchBytes: 1_048_588,
-  ghostEviction: false,
-  share: { maxSize: 200, initializeRetryMs: 30_000 },
-  consumer: {
-    maxSize: 2 ** 31 - 1,
-    assignors: ['uniform', 'range'],
-    patternIntervalMs: 600_000,
-    mayUpgrade: true,
-    mayDowngrade: true,
-  },
-  streams: { maxSize: 2 ** 31 - 1 },
-}
-
 export const NO_TOPICS: ClusterView = {
   brokers: new Map(),
   features: new Map(),
@@ -54,11 +34,20 @@ export const NO_TOPICS: ClusterView = {
   topicsByName: new Map(),
 }
 
-const DEFAULTS = groupConfig(staticLayers(loadConfig({ set: ['samsa.profile=kafka'] })), new Map())
+const DEFAULTS = groupSettings(
+  staticLayers(loadConfig({ set: ['samsa.profile=kafka', 'group.initial.rebalance.delay.ms=0'] })),
+  { brokers: new Map(), config: () => new Map() },
+)
 
-/** Every group has the settings of a broker without configuration. */
-export function groupDefaults() {
-  return DEFAULTS
+/** Keys of the broker, keys of every group, and what is worked out from others. */
+export type Changes = Partial<
+  BrokerGroupConfig & GroupConfig & Pick<GroupSettings, 'ghostEviction' | 'maxBatchBytes'>
+>
+
+/** Apache Kafka's defaults, but that a first rebalance waits for nobody. */
+export function settingsWith(changes: Changes = {}, before = DEFAULTS): GroupSettings {
+  const ofGroups = { ...before.of(''), ...changes }
+  return { ...before, ...changes, broker: { ...before.broker, ...changes }, of: () => ofGroups }
 }
 
 export const CALLER: Caller = {
@@ -73,15 +62,14 @@ type Outcome = { readonly reply: GroupReply } | { readonly refused: Refusal }
 export class ShardBench {
   readonly clock = new ManualClock()
   readonly records: GroupRecord[] = []
-  limits: GroupLimits
   cluster: ClusterView = NO_TOPICS
-  configOf: (groupId: string) => GroupConfig = groupDefaults
+  #settings: GroupSettings
   readonly #host: MachineHost<GroupTypes>
   readonly #waiting = new Map<number, (outcome: Outcome) => void>()
   #nextToken = 1
 
-  constructor(limits: Partial<GroupLimits> = {}, seed = 1) {
-    this.limits = { ...LIMITS, ...limits }
+  constructor(changes: Changes = {}, seed = 1) {
+    this.#settings = settingsWith(changes)
     const records = this.records
     const log: MachineLog<GroupRecord> = {
       append(batch) {
@@ -102,7 +90,7 @@ export class ShardBench {
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
       random: seededRandom(seed),
-      image: () => ({ limits: this.limits, cluster: this.cluster, configOf: this.configOf }),
+      image: () => ({ settings: this.#settings, cluster: this.cluster }),
       answer: (token, reply) => this.#settle(token, { reply }),
       refuse: (token, refused) => this.#settle(token, { refused }),
       unexpected: (error) => {
@@ -114,6 +102,10 @@ export class ShardBench {
       maxOpenRequests: 1000,
     })
     this.#host.lead()
+  }
+
+  configure(changes: Changes): void {
+    this.#settings = settingsWith(changes, this.#settings)
   }
 
   state(): ShardState {

@@ -10,18 +10,19 @@ import {
   type GroupTypes,
 } from '../../../../src/broker/coordinator/group/shard.ts'
 import { conformanceSuite } from '../../machine/conformance.ts'
-import { CALLER, groupDefaults, LIMITS, NO_TOPICS } from './shard-bench.ts'
+import { CALLER, NO_TOPICS, settingsWith } from './shard-bench.ts'
 import { subscription } from './shard-script.ts'
+
+const settings = settingsWith({
+  ghostEviction: true,
+  'offsets.retention.check.interval.ms': 10_000,
+})
 
 conformanceSuite<GroupTypes>(
   'the group shard',
   {
     machine: () => groupMachine,
-    image: () => ({
-      limits: { ...LIMITS, ghostEviction: true, offsetsRetentionCheckIntervalMs: 10_000 },
-      cluster: NO_TOPICS,
-      configOf: groupDefaults,
-    }),
+    image: () => ({ settings, cluster: NO_TOPICS }),
     token: (serial) => serial + 1,
     input: randomInput,
     hard: (state) => state.hard,

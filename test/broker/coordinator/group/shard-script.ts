@@ -3,7 +3,6 @@
 // file is what the last command caused. Member ids appear as m1, m2 ... in order of appearance.
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import type { Caller, Exchange } from '../../../../src/broker/coordinator/group/messages.ts'
-import type { GroupLimits } from '../../../../src/broker/coordinator/group/limits.ts'
 import { protocolRecord } from '../../../../src/broker/coordinator/group/protocol-record.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
 import { createMember } from '../../../../src/broker/coordinator/group/streams/streams-group.ts'
@@ -51,8 +50,8 @@ class Player {
   #dispatch(verb: string, given: Arguments): void {
     const bench = this.#bench
     switch (verb) {
-      case 'limits':
-        return this.#limits(given)
+      case 'configure':
+        return this.#configure(given)
       case 'advance':
         return bench.clock.advance(Number(given.get('who')))
       case 'suspend':
@@ -80,12 +79,12 @@ class Player {
     }
   }
 
-  #limits(given: Arguments): void {
-    const limits: Record<string, unknown> = { ...this.#bench.limits }
+  #configure(given: Arguments): void {
+    const changes: Record<string, unknown> = {}
     for (const [name, value] of given) {
-      limits[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value)
+      changes[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value)
     }
-    this.#bench.limits = limits as unknown as GroupLimits
+    this.#bench.configure(changes)
   }
 
   #request(kind: PlayedKind, given: Arguments): void {

@@ -30,7 +30,7 @@ export function sighted(
   { groupId }: { readonly groupId: string },
   memberId: string,
 ): void {
-  if (!turn.around.image.limits.ghostEviction || !isEvictable(turn, groupId, memberId)) return
+  if (!turn.around.image.settings.ghostEviction || !isEvictable(turn, groupId, memberId)) return
   watch(turn, caller, groupId, memberId)
 }
 
@@ -42,7 +42,7 @@ export function admitted(
   groupId: string,
   { memberId, instanceId }: Pick<ConsumerMember, 'memberId' | 'instanceId'>,
 ): void {
-  if (!turn.around.image.limits.ghostEviction || instanceId !== null) return
+  if (!turn.around.image.settings.ghostEviction || instanceId !== null) return
   watch(turn, caller, groupId, memberId)
 }
 
@@ -129,7 +129,7 @@ function evict(turn: Turn, key: string, present: MemberPresence): void {
 }
 
 function isGhost(turn: Turn, present: MemberPresence): boolean {
-  if (!turn.around.image.limits.ghostEviction || present.connections.size > 0) return false
+  if (!turn.around.image.settings.ghostEviction || present.connections.size > 0) return false
   return isEvictable(turn, present.groupId, present.memberId)
 }
 

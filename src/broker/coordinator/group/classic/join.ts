@@ -62,7 +62,7 @@ export function joinGroup(turn: Turn, join: Join): void {
     return refuse(turn, join, errors.UNKNOWN_MEMBER_ID, memberId)
   const group = found ?? findOrCreateGroup(turn, groupId)
   if (found !== undefined && memberId === '') evictGhostsOf(turn, group, caller)
-  if (!acceptsJoin(group, memberId, turn.around.image.limits.groupMaxSize)) {
+  if (!acceptsJoin(group, memberId, turn.around.image.settings.broker['group.max.size'])) {
     removeMember(group, memberId)
     refuse(turn, join, errors.GROUP_MAX_SIZE_REACHED, '')
   } else if (memberId === '') {

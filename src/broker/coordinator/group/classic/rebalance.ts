@@ -178,7 +178,7 @@ export function syncTimerFired(turn: Turn, group: ClassicGroup): void {
 }
 
 function waitForFirstMembers(turn: Turn, group: ClassicGroup): void {
-  const delayMs = turn.around.image.limits.initialRebalanceDelayMs
+  const delayMs = turn.around.image.settings.broker['group.initial.rebalance.delay.ms']
   if (delayMs === 0) return completeJoin(turn, group)
   const remainingMs = Math.max(rebalanceTimeoutOf(group) - delayMs, 0)
   group.initialDelay = { delayMs, remainingMs }
@@ -190,7 +190,10 @@ function initialDelayPassed(turn: Turn, group: ClassicGroup): void {
   const { delayMs, remainingMs } = group.initialDelay!
   if (!group.newMemberAdded || remainingMs === 0) return completeJoin(turn, group)
   group.newMemberAdded = false
-  const nextMs = Math.min(turn.around.image.limits.initialRebalanceDelayMs, remainingMs)
+  const nextMs = Math.min(
+    turn.around.image.settings.broker['group.initial.rebalance.delay.ms'],
+    remainingMs,
+  )
   group.initialDelay = { delayMs: nextMs, remainingMs: Math.max(remainingMs - delayMs, 0) }
   armJoinTimer(turn, group, nextMs)
 }

@@ -18,7 +18,7 @@ export function checkSize(
   memberId: string,
   instanceId: string | null,
 ): Refusal | undefined {
-  const { maxSize } = turn.around.image.limits.consumer
+  const maxSize = turn.around.image.settings.broker['group.consumer.max.size']
   const hasPlace = group.members.has(memberId) || staticMember(group, instanceId) !== undefined
   if (hasPlace || group.members.size < maxSize) return undefined
   const message = `The group has ${maxSize} members, as many as it may.`

@@ -24,6 +24,7 @@ import { draftOf } from '../modern/draft.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
 import { isRefusal, type Refusal, refuse } from '../modern/refusal.ts'
 import { targetOf } from '../modern/target.ts'
+import { mayMigrate } from '../settings.ts'
 import type { Turn } from '../shard-state.ts'
 import { checkSize, replaceStaticMember } from './admission.ts'
 import {
@@ -96,7 +97,7 @@ function join(turn: Turn, caller: Caller, request: JoinGroupRequest): JoinGroupR
 
 /** One protocol at least has to suit all members that will be left when the new ones are gone. */
 function checkProtocols({ group, turn }: Draft, request: JoinGroupRequest): Refusal | undefined {
-  const { mayUpgrade, mayDowngrade } = turn.around.image.limits.consumer
+  const { settings } = turn.around.image
   const others = [...group.members.values()].flatMap(({ memberId, classicMemberMetadata }) =>
     classicMemberMetadata === null || memberId === request.memberId
       ? []
@@ -105,7 +106,7 @@ function checkProtocols({ group, turn }: Draft, request: JoinGroupRequest): Refu
   const isShared = ({ name }: { readonly name: string }): boolean =>
     others.every((names) => names.has(name))
   const isWelcome =
-    (mayUpgrade || mayDowngrade) &&
+    (mayMigrate(settings, 'UPGRADE') || mayMigrate(settings, 'DOWNGRADE')) &&
     request.protocolType === 'consumer' &&
     request.protocols.some(isShared)
   if (isWelcome) return undefined

@@ -36,13 +36,13 @@ function missing(turn: Turn, groupId: string): DescribedConsumerGroup {
 }
 
 function describe(turn: Turn, group: ConsumerGroup): DescribedConsumerGroup {
-  const { limits, cluster } = turn.around.image
+  const { settings, cluster } = turn.around.image
   return {
     ...blankDescription(group.groupId),
     groupState: stateOf(group),
     groupEpoch: group.epoch,
     assignmentEpoch: group.assignmentEpoch,
-    assignorName: assignorOf(group, limits.consumer.assignors),
+    assignorName: assignorOf(group, settings.consumerAssignors),
     members: Array.from(group.members.values(), (member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,

@@ -12,6 +12,7 @@ import { attempt } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isRefusal } from '../modern/refusal.ts'
 import type { GroupMetadata, PersistedMember } from '../records.ts'
+import { mayMigrate } from '../settings.ts'
 import { append, type ShardState } from '../shard-state.ts'
 import { storedGroup } from '../stored-groups.ts'
 import { type ConsumerMember, usesClassicProtocol } from './consumer-group.ts'
@@ -60,11 +61,11 @@ export function isJustDowngraded({ hard }: ShardState, groupId: string): boolean
 }
 
 function isDowngradeDue({ turn }: Draft, staying: readonly ConsumerMember[]): boolean {
-  const { groupMaxSize, consumer } = turn.around.image.limits
+  const { settings } = turn.around.image
   return (
-    consumer.mayDowngrade &&
+    mayMigrate(settings, 'DOWNGRADE') &&
     staying.length > 0 &&
-    staying.length <= groupMaxSize &&
+    staying.length <= settings.broker['group.max.size'] &&
     staying.every(usesClassicProtocol)
   )
 }

@@ -36,7 +36,7 @@ export function renewTarget(draft: Draft): void {
   const { group, turn, groupId } = draft
   const { image, now } = turn.around
   if (group.assignmentEpoch >= group.epoch) return
-  const intervalMs = image.configOf(groupId)['consumer.assignment.interval.ms']
+  const intervalMs = image.settings.of(groupId)['consumer.assignment.interval.ms']
   if (!mayAssign(group, intervalMs, now)) return
   const members = Array.from(group.members.values(), (member) => candidateOf(draft, member))
   const assign = ASSIGNORS.get(preferredAssignor(draft))!
@@ -51,7 +51,7 @@ export function renewTarget(draft: Draft): void {
 }
 
 export function preferredAssignor({ group, turn }: Draft): string {
-  return assignorOf(group, turn.around.image.limits.consumer.assignors)
+  return assignorOf(group, turn.around.image.settings.consumerAssignors)
 }
 
 /** The configured assignor with the most votes; the first one without a vote. */

@@ -96,7 +96,7 @@ function heartbeat(turn: Turn, caller: Caller, request: ConsumerHeartbeatRequest
   return {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: turn.around.image.configOf(groupId)['consumer.heartbeat.interval.ms'],
+    heartbeatIntervalMs: turn.around.image.settings.of(groupId)['consumer.heartbeat.interval.ms'],
     assignment: isTold ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
 }

@@ -80,7 +80,8 @@ function isDue({ group, turn }: Draft, patterns: ReadonlySet<string>): boolean {
   const { now, image } = turn.around
   const [last] = group.patterns.values()
   if (last === undefined || patterns.size !== group.patterns.size) return true
-  if (now > last.timestamp + image.limits.consumer.patternIntervalMs) return true
+  const intervalMs = image.settings.broker['group.consumer.regex.refresh.interval.ms']
+  if (now > last.timestamp + intervalMs) return true
   return hasNewTopics(turn, last.version)
 }
 

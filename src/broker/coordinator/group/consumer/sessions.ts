@@ -6,7 +6,8 @@ import { type ConsumerMember, UNREVOKED_PARTITIONS } from './consumer-group.ts'
 export function renewSession(turn: Turn, groupId: string, member: ConsumerMember): void {
   const { memberId, classicMemberMetadata: classic } = member
   const timeoutMs =
-    classic?.sessionTimeoutMs ?? turn.around.image.configOf(groupId)['consumer.session.timeout.ms']
+    classic?.sessionTimeoutMs ??
+    turn.around.image.settings.of(groupId)['consumer.session.timeout.ms']
   startTimer(turn, { kind: 'consumer-session', groupId, memberId }, timeoutMs)
 }
 

@@ -10,6 +10,7 @@ import { hasUnassignedPartitions } from '../classic/unassigned.ts'
 import { type Assignment, topicPartitionsOf } from '../modern/assignment.ts'
 import { type Refusal, refuse } from '../modern/refusal.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
+import { mayMigrate } from '../settings.ts'
 import { type Turn, append, cancel, timerKey } from '../shard-state.ts'
 import {
   blankMember,
@@ -54,8 +55,9 @@ function refuseUpgrade(groupId: string, why: string): Refusal {
 }
 
 function faultOf(turn: Turn, { protocolType, members }: ClassicGroup): string | undefined {
-  const { mayUpgrade, maxSize } = turn.around.image.limits.consumer
-  if (!mayUpgrade) return 'group.consumer.migration.policy does not allow it'
+  const { settings } = turn.around.image
+  const maxSize = settings.broker['group.consumer.max.size']
+  if (!mayMigrate(settings, 'UPGRADE')) return 'group.consumer.migration.policy does not allow it'
   if (protocolType !== 'consumer') return 'its members are not consumers'
   return members.size > maxSize ? `it has more than ${maxSize} members` : undefined
 }

@@ -58,11 +58,11 @@ function checkEpoch(turn: Turn, member: Committer, request: Commit): number {
   const epoch = request.generationIdOrMemberEpoch
   if (epoch === member.epoch) return errors.NONE
   if (epoch > member.epoch) return staleFor(member)
-  const { offsetMetadataMaxBytes } = turn.around.image.limits
+  const maxLength = turn.around.image.settings.broker['offset.metadata.max.bytes']
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
       // That one is refused for itself.
-      if ((committedMetadata ?? '').length > offsetMetadataMaxBytes) continue
+      if ((committedMetadata ?? '').length > maxLength) continue
       const since = member.since(name, partitionIndex)
       if (since === undefined || epoch < since) return staleFor(member)
     }

@@ -36,7 +36,7 @@ export function renewTarget(draft: Draft): void {
   const { group, turn, groupId } = draft
   const { image, now } = turn.around
   if (group.assignmentEpoch >= group.epoch) return
-  if (!mayAssign(group, image.configOf(groupId)['share.assignment.interval.ms'], now)) return
+  if (!mayAssign(group, image.settings.of(groupId)['share.assignment.interval.ms'], now)) return
   const members = Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
     instanceId: null,

@@ -94,7 +94,7 @@ function heartbeat(turn: Turn, caller: Caller, request: ShareHeartbeatRequest): 
   const response = {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: turn.around.image.configOf(groupId)['share.heartbeat.interval.ms'],
+    heartbeatIntervalMs: turn.around.image.settings.of(groupId)['share.heartbeat.interval.ms'],
     assignment: isTold ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
   return { response, toMake }
@@ -117,7 +117,7 @@ function admit(
   { memberId, memberEpoch }: ShareHeartbeatRequest,
 ): ShareMember | Refusal {
   const known = group.members.get(memberId)
-  const { maxSize } = turn.around.image.limits.share
+  const maxSize = turn.around.image.settings.broker['group.share.max.size']
   if (known === undefined && group.members.size >= maxSize) {
     const message = `The share group has reached its maximum capacity of ${maxSize} members.`
     return refuse(errors.GROUP_MAX_SIZE_REACHED, message)
@@ -143,7 +143,7 @@ function reconcile(draft: Draft, memberId: string, isNewEpoch: boolean): ShareMe
 }
 
 export function renewSession(turn: Turn, groupId: string, memberId: string): void {
-  const timeoutMs = turn.around.image.configOf(groupId)['share.session.timeout.ms']
+  const timeoutMs = turn.around.image.settings.of(groupId)['share.session.timeout.ms']
   startTimer(turn, { kind: 'share-session', groupId, memberId }, timeoutMs)
 }
 

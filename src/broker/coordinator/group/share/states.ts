@@ -62,9 +62,9 @@ export function writeInitializing(draft: Draft, topics: Topics): void {
 
 /** Until the attempt is over, or its time, nobody else makes the states. */
 export function watchAttempts(turn: Turn, groupId: string, toMake: StatesToMake): void {
-  const { initializeRetryMs } = turn.around.image.limits.share
+  const retryMs = turn.around.image.settings.broker['group.share.initialize.retry.interval.ms']
   for (const { topicId } of toMake) {
-    startTimer(turn, attemptOf(groupId, topicId), initializeRetryMs)
+    startTimer(turn, attemptOf(groupId, topicId), retryMs)
   }
 }
 

@@ -71,7 +71,7 @@ function join(turn: Turn, request: StreamsHeartbeatRequest): Admitted | Refusal 
   if ('errorCode' in group) return group
   const known = group.members.get(memberId)
   const former = instanceId === null ? undefined : staticMember(group, instanceId)
-  const { maxSize } = turn.around.image.limits.streams
+  const maxSize = turn.around.image.settings.broker['group.streams.max.size']
   if (known === undefined && former === undefined && group.members.size >= maxSize) {
     const message = `Group ${groupId} has ${maxSize} members, and may not have more.`
     return refuse(errors.GROUP_MAX_SIZE_REACHED, message)

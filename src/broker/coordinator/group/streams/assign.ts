@@ -16,7 +16,7 @@ export const STANDBY_REPLICAS = 'num.standby.replicas'
 export const RACK_AWARE_TAGS = 'rack.aware.assignment.tags'
 
 export function assignmentConfigs(turn: Turn, groupId: string): ReadonlyMap<string, string> {
-  const config = turn.around.image.configOf(groupId)
+  const config = turn.around.image.settings.of(groupId)
   const configs = new Map([[STANDBY_REPLICAS, String(config['streams.num.standby.replicas'])]])
   const tags = config['streams.rack.aware.assignment.tags']
   if (tags.length > 0) configs.set(RACK_AWARE_TAGS, tags.join(','))
@@ -36,7 +36,7 @@ export interface Plan {
 
 /** The first assignment of an empty group waits for more members. */
 export function delayFirstAssignment(turn: Turn, group: StreamsGroup): void {
-  const delayMs = turn.around.image.configOf(group.groupId)['streams.initial.rebalance.delay.ms']
+  const delayMs = turn.around.image.settings.of(group.groupId)['streams.initial.rebalance.delay.ms']
   const timer = delayOf(group.groupId)
   if (group.members.size > 0 || delayMs === 0 || isRunning(turn, timer)) return
   startTimer(turn, timer, delayMs)
@@ -58,7 +58,7 @@ export function renewTarget(
   }
   const before = group.target.get(formerId ?? member.memberId) ?? NO_TASKS
   if (assignmentEpoch >= epoch) return { epoch: assignmentEpoch, tasks: before, delay: null }
-  const intervalMs = turn.around.image.configOf(groupId)['streams.assignment.interval.ms']
+  const intervalMs = turn.around.image.settings.of(groupId)['streams.assignment.interval.ms']
   if (!mayAssign(group, intervalMs, turn.around.now)) {
     return { epoch: assignmentEpoch, tasks: before, delay: delayed('the last one is too new') }
   }

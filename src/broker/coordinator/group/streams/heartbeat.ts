@@ -205,7 +205,7 @@ function settle(
 type Response = StreamsHeartbeatReply['response']
 
 function intervals(turn: Turn, groupId: string): Partial<Response> {
-  const config = turn.around.image.configOf(groupId)
+  const config = turn.around.image.settings.of(groupId)
   return {
     heartbeatIntervalMs: config['streams.heartbeat.interval.ms'],
     taskOffsetIntervalMs: config['streams.task.offset.interval.ms'],

@@ -4,7 +4,7 @@ import type { Turn } from '../shard-state.ts'
 import { type StreamsMember, UNREVOKED_TASKS } from './streams-group.ts'
 
 export function renewSession(turn: Turn, groupId: string, memberId: string): void {
-  const timeoutMs = turn.around.image.configOf(groupId)['streams.session.timeout.ms']
+  const timeoutMs = turn.around.image.settings.of(groupId)['streams.session.timeout.ms']
   startTimer(turn, { kind: 'streams-session', groupId, memberId }, timeoutMs)
 }
 

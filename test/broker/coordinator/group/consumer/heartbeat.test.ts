@@ -81,7 +81,7 @@ test('a member that does not give up its partitions in time is out', () => {
 })
 
 test('a member whose process is gone need not hold up its group', () => {
-  bench.limits = { ...bench.limits, ghostEviction: true }
+  bench.configure({ ghostEviction: true })
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   settle(bench, [first, second])
   bench.tell({ kind: 'connection-closed', connection: 1 })
@@ -164,7 +164,7 @@ test('a subscription that changes takes its partitions with it at once', () => {
 })
 
 test('a group that is full takes nobody else', () => {
-  bench.limits = { ...bench.limits, consumer: { ...bench.limits.consumer, maxSize: 1 } }
+  bench.configure({ 'group.consumer.max.size': 1 })
   const [first, second] = [new ConsumerClient(bench, 'a'), new ConsumerClient(bench, 'b')]
   first.heartbeat()
   expect(second.heartbeat()).toMatchObject({ errorCode: errors.GROUP_MAX_SIZE_REACHED })
@@ -192,7 +192,7 @@ test('the assignor that most members ask for makes the next assignment', () => {
 })
 
 test('what does not fit in one batch changes nothing', () => {
-  bench.limits = { ...bench.limits, maxBatchBytes: 200 }
+  bench.configure({ maxBatchBytes: 200 })
   const alone = new ConsumerClient(bench, 'a')
   expect(alone.heartbeat()).toMatchObject({ errorCode: errors.UNKNOWN_SERVER_ERROR })
   expect(bench.records).toEqual([])

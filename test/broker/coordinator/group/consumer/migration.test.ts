@@ -142,8 +142,7 @@ test('an empty consumer group makes room for a classic one', () => {
 })
 
 test('a policy against it keeps a running group as it is', () => {
-  const consumer = { ...bench.limits.consumer, mayUpgrade: false, mayDowngrade: false }
-  bench.limits = { ...bench.limits, consumer }
+  bench.configure({ 'group.consumer.migration.policy': 'disabled' })
   const old = new ClassicClient(bench)
   run([old])
   const member = new ConsumerClient(bench, 'a')
@@ -176,38 +175,30 @@ function mixedGroup(options: { isEager?: boolean; instanceId?: string } = {}) {
   return { old, canary }
 }
 
-function setPolicy(mayUpgrade: boolean, mayDowngrade: boolean): void {
-  const consumer = { ...bench.limits.consumer, mayUpgrade, mayDowngrade }
-  bench.limits = { ...bench.limits, consumer }
-}
-
 describe.each([
-  ['bidirectional', true, true],
-  ['downgrade', false, true],
-  ['upgrade', true, false],
-])(
-  'the last member of the consumer protocol under the policy %s',
-  (_, mayUpgrade, mayDowngrade) => {
-    const ways = [true, false].flatMap((isEager) =>
-      [true, false].flatMap((crashes) =>
-        [true, false].map((restarts) => ({ isEager, crashes, restarts })),
-      ),
-    )
-    test.each(ways)('leaves its partitions to the others: %o', ({ isEager, crashes, restarts }) => {
-      const { old, canary } = mixedGroup({ isEager })
-      setPolicy(mayUpgrade, mayDowngrade)
-      if (crashes) canary.forget()
-      else canary.leave()
-      while (isMember('canary')) {
-        for (const client of old) client.step()
-        bench.clock.advance(1000)
-      }
-      if (restarts) bench.restart()
-      run(old)
-      expect([typeOfGroup(), ...sizes(old)]).toEqual([mayDowngrade ? 'classic' : 'consumer', 3, 3])
-    })
-  },
-)
+  ['bidirectional', true],
+  ['downgrade', true],
+  ['upgrade', false],
+])('the last member of the consumer protocol under the policy %s', (policy, mayDowngrade) => {
+  const ways = [true, false].flatMap((isEager) =>
+    [true, false].flatMap((crashes) =>
+      [true, false].map((restarts) => ({ isEager, crashes, restarts })),
+    ),
+  )
+  test.each(ways)('leaves its partitions to the others: %o', ({ isEager, crashes, restarts }) => {
+    const { old, canary } = mixedGroup({ isEager })
+    bench.configure({ 'group.consumer.migration.policy': policy })
+    if (crashes) canary.forget()
+    else canary.leave()
+    while (isMember('canary')) {
+      for (const client of old) client.step()
+      bench.clock.advance(1000)
+    }
+    if (restarts) bench.restart()
+    run(old)
+    expect([typeOfGroup(), ...sizes(old)]).toEqual([mayDowngrade ? 'classic' : 'consumer', 3, 3])
+  })
+})
 
 function isMember(id: string): boolean {
   const [group] = bench.now('consumer-describe', { groups: ['g'] })
@@ -226,7 +217,7 @@ test('a classic group that has rebalanced since its downgrade is not disturbed b
 
 describe('a consumer group of classic members alone', () => {
   test('assigns new partitions', () => {
-    setPolicy(true, false)
+    bench.configure({ 'group.consumer.migration.policy': 'upgrade' })
     const { old, canary } = mixedGroup()
     canary.leave()
     run(old)
@@ -236,7 +227,7 @@ describe('a consumer group of classic members alone', () => {
   })
 
   test('assigns to a member that joined right after the last assignment', () => {
-    setPolicy(true, false)
+    bench.configure({ 'group.consumer.migration.policy': 'upgrade' })
     const { old, canary } = mixedGroup()
     canary.leave()
     const late = [new ClassicClient(bench), new ClassicClient(bench)]
@@ -248,7 +239,7 @@ describe('a consumer group of classic members alone', () => {
 
 test('a downgrade that does not fit into a batch leaves a consumer group that works', () => {
   const { old, canary } = mixedGroup()
-  bench.limits = { ...bench.limits, maxBatchBytes: 1200 }
+  bench.configure({ maxBatchBytes: 1200 })
   expect(canary.leave().errorCode).toBe(errors.NONE)
   run(old)
   expect([typeOfGroup(), ...sizes(old)]).toEqual(['consumer', 3, 3])
@@ -316,7 +307,7 @@ test('a static member that comes back finds owners for what its last life was to
 
 describe('where ghosts are evicted, a classic member of a consumer group', () => {
   function onOwnConnection() {
-    bench.limits = { ...bench.limits, ghostEviction: true }
+    bench.configure({ ghostEviction: true })
     const old = new ClassicClient(bench)
     old.connection = 7
     run([old])
@@ -375,7 +366,7 @@ describe('where ghosts are evicted, a classic member of a consumer group', () =>
 })
 
 test('a member that joins again over a new connection is no ghost of its old one', () => {
-  bench.limits = { ...bench.limits, ghostEviction: true }
+  bench.configure({ ghostEviction: true })
   const member = new ConsumerClient(bench, 'a')
   run([member])
   member.leave()

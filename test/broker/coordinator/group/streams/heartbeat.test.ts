@@ -3,15 +3,11 @@ import { errors } from '../../../../../protocol/errors.ts'
 import { checkHeartbeat } from '../../../../../src/broker/coordinator/group/streams/check-heartbeat.ts'
 import { STATUS } from '../../../../../src/broker/coordinator/group/streams/status.ts'
 import { clusterOf } from '../consumer/topics.ts'
-import { groupDefaults, ShardBench } from '../shard-bench.ts'
+import { ShardBench } from '../shard-bench.ts'
 import { settle, StreamsClient } from './streams-client.ts'
 import { internal, subtopology, topologyOf, WORD_COUNT } from './topologies.ts'
 
 let bench: ShardBench
-
-function configure(config: Partial<ReturnType<typeof groupDefaults>>): void {
-  bench.configOf = () => ({ ...groupDefaults(), ...config })
-}
 
 beforeEach(() => {
   bench = new ShardBench()
@@ -65,7 +61,7 @@ test('a member that missed the news is told again', () => {
 })
 
 test('standby tasks are in other processes, and take over', () => {
-  configure({ 'streams.num.standby.replicas': 1 })
+  bench.configure({ 'streams.num.standby.replicas': 1 })
   const clients = ['a', 'b'].map((name) => new StreamsClient(bench, name))
   settle(bench, clients)
   const [a, b] = clients as [StreamsClient, StreamsClient]
@@ -164,7 +160,7 @@ test('another topology is refused, an older one is told to be stale', () => {
 })
 
 test('members are told which client tags the group wants', () => {
-  configure({ 'streams.rack.aware.assignment.tags': ['zone'] })
+  bench.configure({ 'streams.rack.aware.assignment.tags': ['zone'] })
   const a = new StreamsClient(bench, 'a')
   settle(bench, [a])
   expect(statusOf(a)).toEqual([STATUS.MISSING_CLIENT_TAGS])

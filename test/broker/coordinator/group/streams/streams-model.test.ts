@@ -8,7 +8,7 @@ import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.
 import { seedsOf } from '../../../../support/seeds.ts'
 import { clusterOf } from '../consumer/topics.ts'
 import { storedGroup } from '../../../../../src/broker/coordinator/group/stored-groups.ts'
-import { groupDefaults, ShardBench } from '../shard-bench.ts'
+import { ShardBench } from '../shard-bench.ts'
 import { StreamsClient, type StreamsOptions } from './streams-client.ts'
 
 const SESSION_MS = 45_000
@@ -77,7 +77,7 @@ for (const seed of seedsOf(1, 20)) {
     const random = seededRandom(seed)
     const bench = new ShardBench({}, seed)
     const replicas = below(random, 3)
-    bench.configOf = () => ({ ...groupDefaults(), 'streams.num.standby.replicas': replicas })
+    bench.configure({ 'streams.num.standby.replicas': replicas })
     bench.cluster = clusterOf({ lines: TASKS, words: TASKS, counts: TASKS })
     const seats = seatsOf(bench, random)
     for (let step = 0; step < 400; step++) {

@@ -1,0 +1,53 @@
+// The settings of groups for the coordinator and the leaders of share partitions. Every heartbeat
+// and share fetch reads them, so they are worked out once for each metadata image.
+import { brokerGroupConfig, type GroupConfig, groupConfig } from '../../config/group.ts'
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import { topicConfig } from '../../config/topic.ts'
+import { type MetadataImage, RESOURCE_GROUP, RESOURCE_TOPIC } from '../controller/image.ts'
+import { knownAssignors } from '../coordinator/group/consumer/epoch.ts'
+import type { GroupSettings } from '../coordinator/group/settings.ts'
+import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
+
+type Image = Pick<MetadataImage, 'brokers' | 'config'>
+
+/** `layers` change only with the image. */
+export function currentGroupSettings(source: {
+  image(): Image
+  layers(): ConfigLayers
+}): () => GroupSettings {
+  let known: { readonly image: Image; readonly settings: GroupSettings } | undefined
+  return () => {
+    const image = source.image()
+    if (known?.image !== image) known = { image, settings: groupSettings(source.layers(), image) }
+    return known.settings
+  }
+}
+
+export function groupSettings(layers: ConfigLayers, image: Image): GroupSettings {
+  const broker = brokerGroupConfig(layers)
+  const topic = topicConfig(layers, image.config(RESOURCE_TOPIC, GROUP_METADATA_TOPIC))
+  const eviction = broker['samsa.group.ghost.eviction']
+  const isDevelopment = effectiveValue(layers, 'samsa.profile') === 'development'
+  return {
+    broker,
+    of: groupConfigs(layers, image),
+    maxBatchBytes: topic['max.message.bytes'],
+    // Never with more than one broker: members reach the others over connections not seen here.
+    ghostEviction:
+      image.brokers.size === 1 && (eviction === 'on' || (eviction === 'auto' && isDevelopment)),
+    consumerAssignors: knownAssignors(broker['group.consumer.assignors']),
+  }
+}
+
+/** Groups without values of their own share one, so the image bounds what is kept. */
+function groupConfigs(layers: ConfigLayers, image: Image): GroupSettings['of'] {
+  const common = groupConfig(layers, new Map())
+  const own = new Map<string, GroupConfig>()
+  return (groupId) => {
+    const overrides = image.config(RESOURCE_GROUP, groupId)
+    if (overrides.size === 0) return common
+    let config = own.get(groupId)
+    if (config === undefined) own.set(groupId, (config = groupConfig(layers, overrides)))
+    return config
+  }
+}
