@@ -1,5 +1,6 @@
 // What a viewer can do to the lab, as plain data that an address can hold, and in words.
 import { ownValue } from '../../base/own-value.ts'
+import { t } from './language.ts'
 
 export type Act =
   | {
@@ -13,9 +14,19 @@ export type Act =
       readonly idempotent: boolean
       /** Part of the open transaction of that name. */
       readonly transaction?: string
+      /** Further values with the same key, written at the same moment. */
+      readonly more?: readonly string[]
+    }
+  /** The steady producer writes a record so often from now on; 0: it stops. */
+  | {
+      readonly do: 'flow'
+      readonly topic: string
+      readonly everyMs: number
+      /** Nearly all records have the same key. */
+      readonly hasHotKey: boolean
     }
   | { readonly do: 'begin' | 'commit' | 'abort'; readonly transaction: string }
-  | {
+  | ({
       readonly do: 'consume'
       readonly name: string
       readonly group: string
@@ -24,7 +35,17 @@ export type Act =
       readonly onlyCommitted: boolean
       /** Default: the classic one. */
       readonly protocol?: 'classic' | 'consumer'
-    }
+      /** auto.offset.reset. Default: the oldest record. */
+      readonly startsAt?: 'earliest' | 'latest'
+      /** It hands its records to another thread, and polls again at once. */
+      readonly worksAside?: boolean
+    } & Partial<Pace>)
+  /** Changes the pace of all consumers of a group. */
+  | ({ readonly do: 'tune'; readonly group: string } & Partial<Pace>)
+  /** Sets the committed offsets of a group to the oldest records; lets all its consumers leave. */
+  | { readonly do: 'rewind' | 'dismiss'; readonly group: string }
+  /** Gives a topic so many partitions. */
+  | { readonly do: 'grow'; readonly topic: string; readonly partitions: number }
   /** Leaves its group and ends, or dies. */
   | { readonly do: 'leave' | 'crash'; readonly name: string }
   | { readonly do: NodeAct; readonly node: number }
@@ -53,12 +74,28 @@ export type Act =
     }
   /** Retention and compaction of all logs, now. */
   | { readonly do: 'clean' }
+  /** A `do:` line whose work is done already. */
+  | { readonly do: 'nothing' }
+
+export interface Pace {
+  /** What the application needs for one record. */
+  readonly workMs: number
+  /** max.poll.records. */
+  readonly pollRecords: number
+  /** max.poll.interval.ms. */
+  readonly pollIntervalMs: number
+}
+
+/** Kafka's clients take 500 records a poll and allow five minutes: too much to look at. */
+export const USUAL_PACE: Pace = { workMs: 300, pollRecords: 1, pollIntervalMs: 6000 }
+export const MOST_PARTITIONS = 6
 
 /** Of each key: how many records it has, or the sum of their values. */
 export type Makes = 'count' | 'sum'
 
-/** Before a record is processed (at most once), after it (at least once), or not at all. */
-export type Commits = 'before' | 'after' | 'never'
+/** Before a record is processed (at most once), after it (at least once), every few
+ * seconds (enable.auto.commit), or not at all. */
+export type Commits = 'before' | 'after' | 'by time' | 'never'
 
 const NODE_ACTS = ['kill', 'power', 'stop', 'start', 'pause', 'resume', 'fill', 'free'] as const
 export type NodeAct = (typeof NODE_ACTS)[number]
@@ -71,52 +108,67 @@ export interface Done {
 }
 
 const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
-  kill: (node) => `kill node ${node}`,
-  power: (node) => `node ${node} loses power`,
-  stop: (node) => `stop node ${node}`,
-  start: (node) => `start node ${node}`,
-  pause: (node) => `pause node ${node}`,
-  resume: (node) => `let node ${node} go on`,
-  fill: (node) => `fill the disk of node ${node}`,
-  free: (node) => `free the disk of node ${node}`,
+  kill: (node) => t`kill node ${node}`,
+  power: (node) => t`node ${node} loses power`,
+  stop: (node) => t`stop node ${node}`,
+  start: (node) => t`start node ${node}`,
+  pause: (node) => t`pause node ${node}`,
+  resume: (node) => t`let node ${node} go on`,
+  fill: (node) => t`fill the disk of node ${node}`,
+  free: (node) => t`free the disk of node ${node}`,
 }
 
 export function wordsOf(act: Act): string {
   switch (act.do) {
-    case 'write': {
-      const what = act.value === null ? `delete ${act.key}` : `write ${act.value}`
-      return `${what} (acks=${act.acks})`
-    }
+    case 'write':
+      if (act.value === null) return t`delete ${act.key} (acks=${act.acks})`
+      return t`write ${[act.value, ...(act.more ?? [])].join(', ')} (acks=${act.acks})`
+    case 'flow':
+      if (act.everyMs === 0) return t`stop the steady producer`
+      if (act.hasHotKey) return t`write a record every ${act.everyMs} ms, with a hot key`
+      return t`write a record every ${act.everyMs} ms`
     case 'begin':
+      return t`begin transaction ${act.transaction}`
     case 'commit':
+      return t`commit transaction ${act.transaction}`
     case 'abort':
-      return `${act.do} transaction ${act.transaction}`
-    case 'consume': {
-      const how = act.protocol === 'consumer' ? ' with the consumer protocol' : ''
-      return `${act.name} joins the group ${act.group}${how}`
-    }
+      return t`abort transaction ${act.transaction}`
+    case 'consume':
+      if (act.protocol !== 'consumer') return t`${act.name} joins the group ${act.group}`
+      return t`${act.name} joins the group ${act.group} with the consumer protocol`
+    case 'tune':
+      return t`change the pace of the group ${act.group}`
+    case 'rewind':
+      return t`rewind the group ${act.group}`
+    case 'dismiss':
+      return t`all consumers of ${act.group} leave`
     case 'leave':
-      return `${act.name} leaves`
+      return t`${act.name} leaves`
     case 'crash':
-      return `${act.name} crashes`
+      return t`${act.name} crashes`
     case 'cut':
-      return `cut the link from ${act.from} to ${act.to}`
+      return t`cut the link from ${act.from} to ${act.to}`
     case 'mend':
-      return `mend the link from ${act.from} to ${act.to}`
+      return t`mend the link from ${act.from} to ${act.to}`
     case 'lose':
-      return `lose message ${act.message}`
-    case 'create': {
-      const many = act.partitions === 1 ? '1 partition' : `${act.partitions} partitions`
-      return `create topic ${act.topic}, ${many} on ${act.replicas} nodes`
-    }
+      return t`lose message ${act.message}`
+    case 'create':
+      if (act.partitions === 1) {
+        return t`create topic ${act.topic}, 1 partition on ${act.replicas} nodes`
+      }
+      return t`create topic ${act.topic}, ${act.partitions} partitions on ${act.replicas} nodes`
+    case 'grow':
+      return t`set the partitions of ${act.topic} to ${act.partitions}`
     case 'set':
-      return `set ${act.name}=${act.value} for ${act.topic ?? 'all brokers'}`
-    case 'stream': {
-      const what = act.makes === 'sum' ? 'sums' : 'counts'
-      return `${act.name} starts: it ${what} ${act.from} into ${act.to}`
-    }
+      if (act.topic === null) return t`set ${act.name}=${act.value} for all brokers`
+      return t`set ${act.name}=${act.value} for ${act.topic}`
+    case 'stream':
+      if (act.makes === 'sum') return t`${act.name} starts: it sums ${act.from} into ${act.to}`
+      return t`${act.name} starts: it counts ${act.from} into ${act.to}`
     case 'clean':
-      return 'clean the logs'
+      return t`clean the logs`
+    case 'nothing':
+      return t`nothing`
     default:
       return NODE_WORDS[act.do](act.node)
   }
@@ -127,6 +179,12 @@ const isText: Check = (value) => typeof value === 'string' && value.length <= 10
 const isName: Check = (value) => typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
 const isSmall: Check = (value) => isCount(value) && (value as number) <= 100
+const isMs: Check = (value) => isCount(value) && (value as number) <= 3_600_000
+const isPositive: Check = (value) => isMs(value) && value !== 0
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value)
 const orNull =
   (check: Check): Check =>
   (value) =>
@@ -140,6 +198,11 @@ const oneOf =
 const ofNode = { node: isSmall }
 const ofTransaction = { transaction: isName }
 const ofLink = { from: isSmall, to: isSmall }
+const ofPace = {
+  workMs: optional(isMs),
+  pollRecords: optional(isPositive),
+  pollIntervalMs: optional(isPositive),
+}
 const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
   write: {
     topic: isName,
@@ -147,8 +210,10 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
     value: orNull(isText),
     acks: oneOf('all', '1', '0'),
     idempotent: isFlag,
-    transaction: (value) => value === undefined || isName(value),
+    transaction: optional(isName),
+    more: optional((value) => Array.isArray(value) && isSmall(value.length) && value.every(isText)),
   },
+  flow: { topic: isName, everyMs: isMs, hasHotKey: isFlag },
   begin: ofTransaction,
   commit: ofTransaction,
   abort: ofTransaction,
@@ -156,10 +221,17 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
     name: isName,
     group: isName,
     topic: isName,
-    commits: oneOf('before', 'after', 'never'),
+    commits: oneOf('before', 'after', 'by time', 'never'),
     onlyCommitted: isFlag,
-    protocol: (value) => value === undefined || oneOf('classic', 'consumer')(value),
+    protocol: optional(oneOf('classic', 'consumer')),
+    startsAt: optional(oneOf('earliest', 'latest')),
+    worksAside: optional(isFlag),
+    ...ofPace,
   },
+  tune: { group: isName, ...ofPace },
+  rewind: { group: isName },
+  dismiss: { group: isName },
+  grow: { topic: isName, partitions: isSmall },
   leave: { name: isName },
   crash: { name: isName },
   cut: ofLink,
@@ -169,6 +241,7 @@ const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
   set: { topic: orNull(isName), name: isName, value: isText },
   stream: { name: isName, from: isName, to: isName, makes: oneOf('count', 'sum') },
   clean: {},
+  nothing: {},
   ...(Object.fromEntries(NODE_ACTS.map((name) => [name, ofNode])) as Record<
     NodeAct,
     typeof ofNode

@@ -1,5 +1,7 @@
 // What differs between two moments, in words: for two runs that began alike and then went different
 // ways.
+import { controllerOf } from './conditions.ts'
+import { t } from './language.ts'
 import { isLost } from './loss.ts'
 import { isInternal } from './story.ts'
 import { type NodeRow, type PartitionRow, type View, type WriteRow, UNREACHED } from './tables.ts'
@@ -56,13 +58,16 @@ function stateOf({ state }: NodeRow): Side {
 /** What became of a record that somebody wanted to have written. */
 export function fateOf(write: WriteRow, view: View): Side {
   const { state, error } = write
-  if (state === 'failed')
-    return { text: error === UNREACHED ? 'no answer' : 'refused', tone: 'bad' }
-  if (state === 'sending') {
-    if (error === null) return { text: 'on its way', tone: 'plain' }
-    if (error === UNREACHED) return { text: 'waits for a leader', tone: 'plain' }
-    return { text: 'refused for now', tone: 'bad' }
+  if (state === 'failed') {
+    return { text: error === UNREACHED ? t`no answer` : t`refused`, tone: 'bad' }
   }
-  if (isLost(write, view)) return { text: 'acknowledged, and lost', tone: 'bad' }
-  return { text: 'acknowledged', tone: 'good' }
+  if (state === 'sending') {
+    if (error === null) return { text: t`on its way`, tone: 'plain' }
+    if (error !== UNREACHED) return { text: t`refused for now`, tone: 'bad' }
+    if (controllerOf(view) === undefined) return { text: t`waits: no controller`, tone: 'plain' }
+    return { text: t`waits for an answer`, tone: 'plain' }
+  }
+  if (write.acks === '0') return { text: t`sent, not asked`, tone: 'plain' }
+  if (isLost(write, view)) return { text: t`acknowledged, and lost`, tone: 'bad' }
+  return { text: t`acknowledged`, tone: 'good' }
 }

@@ -1,5 +1,19 @@
 // What a lesson can check: sentences about the state of the cluster. docs/learning.md lists them.
+import { isAborted } from './aborted.ts'
 import {
+  consumersOf,
+  homeOf,
+  isAlive,
+  lagOf,
+  lagsOf,
+  leadersLog,
+  outcomeOf,
+  settingsOf,
+} from './group-facts.ts'
+import { isLost, isOf } from './loss.ts'
+import { isNumber } from './shown-text.ts'
+import {
+  type ClientRow,
   type Message,
   type PartitionRow,
   type RecordRow,
@@ -22,9 +36,46 @@ export function holds(sentence: string, view: View): Verdict {
 type Test = (view: View, ...parts: string[]) => boolean
 
 const PARTITION = '([\\w.-]+-\\d+)'
+const NAME = '([\\w.-]+)'
 const FORMS: readonly (readonly [RegExp, Test])[] = [
-  form('"(.+)" is (committed|not committed)', (view, value, how) => {
-    return isCommitted(view, value) === (how === 'committed')
+  form('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
+    return isReplicated(view, value) === (not === '')
+  }),
+  form('"(.+)" has the key (\\S+)', (view, value, key) =>
+    copiesOf(view, value).some((copy) => copy.record.key === key),
+  ),
+  form('"(.+)" has no key', (view, value) =>
+    copiesOf(view, value).some(({ record }) => record.key === null),
+  ),
+  form('"(.+)" is in an open transaction', (view, value) =>
+    copiesOf(view, value).some(({ record, name, offset }) => {
+      return record.isTransactional && offset >= (leadersLog(view, name)?.lastStable ?? Infinity)
+    }),
+  ),
+  form('"(.+)" is aborted', (view, value) =>
+    copiesOf(view, value).some(({ node, name, offset }) => {
+      return isAborted(view, `${node}/${name}`, offset)
+    }),
+  ),
+  form('"(.+)" is acknowledged with acks=(all|1)', (view, value, acks) =>
+    acknowledged(view, value).some((write) => write.acks === acks),
+  ),
+  form('"(.+)" never reached the disk of node (\\d+)', (view, value, node) =>
+    [...view.logs].some(([key, { unsynced = {} }]) => {
+      return (
+        key.startsWith(`${node}/`) && Object.values(unsynced).some((one) => one.value === value)
+      )
+    }),
+  ),
+  form('key (\\S+) is deleted', (view, key) =>
+    acknowledged(view, null).some((write) => write.key === key),
+  ),
+  form('no write is on its way', (view) =>
+    [...view.writes.values()].every(({ state }) => state !== 'sending'),
+  ),
+  form('"(.+)" is stored once for each write', (view, value) => {
+    const places = new Set(copiesOf(view, value).map(({ name, offset }) => `${name}/${offset}`))
+    return places.size > 0 && places.size === acknowledged(view, value).length
   }),
   form('"(.+)" is on node (\\d+)', (view, value, node) => nodesWith(view, value).has(node)),
   form('"(.+)" is not on node (\\d+)', (view, value, node) => !nodesWith(view, value).has(node)),
@@ -38,18 +89,34 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     [...view.writes.values()].some((write) => write.value === value && isRefused(write)),
   ),
   form('"(.+)" is lost', (view, value) => {
-    const told = [...view.writes.values()].some(
-      (write) => write.value === value && write.state === 'acknowledged',
-    )
-    return told && nodesWith(view, value).size === 0
+    const copies = copiesOf(view, value)
+    const isGone = (write: WriteRow): boolean =>
+      isLost(write, view) && !copies.some(({ record }) => isOf(write, record))
+    return acknowledged(view, value).some((write) => copies.length === 0 || isGone(write))
   }),
   form('"(.+)" and "(.+)" are in the same partition', (view, one, other) => {
-    const [first, second] = [placeOf(view, one), placeOf(view, other)]
-    return first !== undefined && first === second
+    const partitions = new Set(copiesOf(view, one).map(({ name }) => name))
+    return copiesOf(view, other).some(({ name }) => partitions.has(name))
   }),
+  form(`a batch of ${PARTITION} has (\\d+) records or more`, (view, name, count) => {
+    const batches = recordsOf(view, name).map(({ batch }) => batch)
+    return batches.some((batch, i) => batches[i + Number(count) - 1] === batch)
+  }),
+  form(`${NAME} has (\\d+) partitions?( or more)?`, (view, topic, count, more) => {
+    return isSo(partitionsOf(view, topic).length, count, more)
+  }),
+  form(`a key of ${NAME} is in two partitions`, (view, topic) => {
+    const keys = partitionsOf(view, topic).flatMap((name) => [
+      ...new Set(recordsOf(view, name).flatMap(({ key }) => key ?? [])),
+    ])
+    return new Set(keys).size < keys.length
+  }),
+  form('a change of partitions was refused', (view) =>
+    [...view.requests.values()].some(({ kind, state }) => kind === 'grow' && state === 'refused'),
+  ),
   form(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
     const records = recordsOf(view, name).filter(({ marker }) => marker === null).length
-    return more === '' ? records === Number(count) : records >= Number(count)
+    return isSo(records, count, more)
   }),
   form(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
     return (leadersLog(view, name)?.segments.length ?? 0) >= Number(count)
@@ -86,9 +153,21 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     const controller = controllerOf(view)
     return controller !== undefined && view.nodes.get(controller)!.epoch >= Number(term)
   }),
-  form('group ([\\w.-]+) has (\\d+) members?', (view, group, count) => {
-    return Object.keys(view.groups.get(group)?.members ?? {}).length === Number(count)
-  }),
+  form('(\\d+) votes have failed', (view, count) =>
+    [...view.nodes.values()].some(({ failedVotes = 0 }) => failedVotes >= Number(count)),
+  ),
+  form('the steady producer is (writing|stopped)', (view, state) =>
+    [...view.clients.values()].some((one) => one.kind === 'steady' && one.state === state),
+  ),
+  form('the steady producer has a hot key', (view) =>
+    [...view.clients.values()].some(({ flow }) => flow?.hasHotKey === true),
+  ),
+  form(`transaction ${NAME} is open`, (view, name) =>
+    [...view.clients.values()].some((one) => one.name === name && one.state === 'open'),
+  ),
+  form(`a table has the sums of ${NAME}`, hasSums),
+  ...ofGroups(),
+  ...ofConsumers(),
   form(
     `group ([\\w.-]+) has committed (\\d+) or more of ${PARTITION}`,
     (view, group, offset, name) => {
@@ -118,6 +197,136 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   ),
 ]
 
+function ofGroups(): (readonly [RegExp, Test])[] {
+  const group = (text: string, test: Test) => form(`group ${NAME} ${text}`, test)
+  return [
+    group('has (\\d+) members?( or more)?', (view, name, count, more) => {
+      return isSo(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more)
+    }),
+    group('has (\\d+) running consumers?( or more)?', (view, name, count, more) => {
+      return isSo(consumersOf(view, name).filter(isAlive).length, count, more)
+    }),
+    group('has only living members', (view, name) => {
+      const living = new Set(
+        consumersOf(view, name).flatMap((one) => (isAlive(one) ? one.name : [])),
+      )
+      const members = Object.keys(view.groups.get(name)?.members ?? {})
+      return members.length > 0 && members.every((member) => living.has(member))
+    }),
+    group('has another coordinator', (view, name) => {
+      const { epoch = 0, leader = -1 } = homeOf(view, name) ?? {}
+      return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
+    }),
+    group('has read "(.+?)"( twice)?', (view, name, value, twice) => {
+      const seen = consumersOf(view, name).flatMap((one) => one.seen)
+      return seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2)
+    }),
+    group('has not read "(.+?)"', (view, name, value) =>
+      consumersOf(view, name).every(({ seen }) => !seen.includes(value)),
+    ),
+    group('has a lag of (\\d+) or (more|less)', (view, name, count, how) => {
+      const lag = lagOf(view, name)
+      if (how === 'more') return lag >= Number(count)
+      return lagsOf(view, name).size > 0 && lag <= Number(count)
+    }),
+    group('has a lag of (\\d+) or more in one partition', (view, name, count) =>
+      [...lagsOf(view, name).values()].some((lag) => lag >= Number(count)),
+    ),
+    group('has done (\\d+) records? or more', (view, name, count) => {
+      return outcomeOf(view, name).done >= Number(count)
+    }),
+    group('has done a record twice', (view, name) => outcomeOf(view, name).twice > 0),
+    group('has missed a record', (view, name) => outcomeOf(view, name).missed > 0),
+    group('has done a key out of order', (view, name) => outcomeOf(view, name).overtaken > 0),
+    group('has done (\\d+) records? beyond its commit', (view, name, count) => {
+      return outcomeOf(view, name).ahead >= Number(count)
+    }),
+    group('has committed (\\d+) records? too early', (view, name, count) => {
+      return outcomeOf(view, name).owed >= Number(count)
+    }),
+    group('has committed all that it has done', (view, name) => {
+      const { done, ahead } = outcomeOf(view, name)
+      return done > 0 && ahead === 0
+    }),
+    group('was too slow (\\d+) times?', (view, name, count) => {
+      const times = consumersOf(view, name).reduce((sum, { overruns = 0 }) => sum + overruns, 0)
+      return times >= Number(count)
+    }),
+    group('was refused a commit', (view, name) =>
+      consumersOf(view, name).some(({ refusedCommits = 0 }) => refusedCommits > 0),
+    ),
+    group('is rewound', (view, name) =>
+      [...view.requests.values()].some((one) => one.group === name && one.state === 'done'),
+    ),
+  ]
+}
+
+type ConsumerTest = (consumer: ClientRow, view: View, ...parts: string[]) => boolean
+
+function ofConsumers(): (readonly [RegExp, Test])[] {
+  const any = (text: string, test: ConsumerTest) =>
+    form(`a consumer of ${NAME} ${text}`, (view, group, ...parts) =>
+      consumersOf(view, group).some((consumer) => test(consumer, view, ...parts)),
+    )
+  const living = (text: string, test: ConsumerTest) =>
+    any(text, (consumer, ...rest) => isAlive(consumer) && test(consumer, ...rest))
+  return [
+    any('has (crashed|left)', ({ state }, _view, how) => state === (how === 'left' ? how : 'dead')),
+    any('is (reading|working)', ({ state }, _view, wanted) => state === wanted),
+    living('has no partition', ({ name, group }, view) => {
+      return view.groups.get(group!)?.members[name]?.length === 0
+    }),
+    living('commits (before|after|by time|never)', ({ settings }, _view, how) => {
+      return settings?.commits === how
+    }),
+    living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
+    living('works in the background', ({ settings }) => settings?.worksAside === true),
+    living('needs (\\d+) ms', ({ settings }, _view, ms) => settings?.workMs === Number(ms)),
+    living('has ([a-z.]+)=(\\S+)', (consumer, _view, name, value) => {
+      return settingsOf(consumer)[name] === value
+    }),
+    living('stands at the end', ({ reads }, view) => {
+      const places = Object.entries(reads)
+      const isAtEnd = ([name, next]: [string, number]): boolean => {
+        const log = leadersLog(view, name)
+        return log !== undefined && next >= log.highWatermark
+      }
+      return places.length > 0 && places.every(isAtEnd)
+    }),
+    living('waits for a transaction', ({ reads, settings, state }, view) => {
+      const waits = Object.keys(reads).some((name) => {
+        const log = leadersLog(view, name)
+        return log !== undefined && log.lastStable < log.highWatermark
+      })
+      return waits && state === 'reading' && settings?.onlyCommitted === true
+    }),
+  ]
+}
+
+/** A running stream application has, for each key, the sum of the numbers in the topic. */
+function hasSums(view: View, topic: string): boolean {
+  const sums = new Map<string, number>()
+  for (const { key, value } of partitionsOf(view, topic).flatMap((name) => recordsOf(view, name))) {
+    if (key === null || value === null || !isNumber(value)) continue
+    sums.set(key, (sums.get(key) ?? 0) + Number(value))
+  }
+  const tables = [...view.clients.values()].filter(isAlive).map(({ table }) => table)
+  const isThere = ([key, sum]: [string, number]): boolean =>
+    tables.some((table) => table?.[key] === String(sum))
+  return sums.size > 0 && [...sums].every(isThere)
+}
+
+/** `more` is empty, or says that more are as good. */
+function isSo(found: number, wanted: string, more: string): boolean {
+  return more === '' ? found === Number(wanted) : found >= Number(wanted)
+}
+
+function acknowledged(view: View, value: string | null): WriteRow[] {
+  return [...view.writes.values()].filter(
+    (write) => write.value === value && write.state === 'acknowledged',
+  )
+}
+
 function form(text: string, test: Test): readonly [RegExp, Test] {
   return [new RegExp(`^${text}$`), test]
 }
@@ -146,8 +355,8 @@ function partition(view: View, name: string): PartitionRow | undefined {
   return view.partitions.get(name)
 }
 
-function leadersLog(view: View, name: string) {
-  return view.logs.get(`${partition(view, name)?.leader}/${name}`)
+function partitionsOf(view: View, topic: string): string[] {
+  return [...view.partitions].flatMap(([name, row]) => (row.topic === topic ? [name] : []))
 }
 
 function recordsOf(view: View, name: string): RecordRow[] {
@@ -155,24 +364,31 @@ function recordsOf(view: View, name: string): RecordRow[] {
   return [...view.records].flatMap(([key, record]) => (key.startsWith(prefix) ? [record] : []))
 }
 
-/** Of a record that clients wrote: node, partition and offset. */
-function placesOf(view: View, value: string): string[][] {
-  return [...view.records].flatMap(([key, record]) =>
-    record.value === value && !key.includes('/__') ? [key.split('/')] : [],
-  )
+interface Copy {
+  readonly node: string
+  /** Of the partition. */
+  readonly name: string
+  readonly offset: number
+  readonly record: RecordRow
 }
 
-function placeOf(view: View, value: string): string | undefined {
-  return placesOf(view, value)[0]?.[1]
+/** Of the records with this value that clients wrote, on all nodes. */
+function copiesOf(view: View, value: string): Copy[] {
+  const copies: Copy[] = []
+  for (const [key, record] of view.records) {
+    if (record.value !== value || key.includes('/__')) continue
+    const [node = '', name = '', offset] = key.split('/')
+    copies.push({ node, name, offset: Number(offset), record })
+  }
+  return copies
 }
 
 function nodesWith(view: View, value: string): Set<string> {
-  return new Set(placesOf(view, value).map(([node]) => node!))
+  return new Set(copiesOf(view, value).map(({ node }) => node))
 }
 
-function isCommitted(view: View, value: string): boolean {
-  return placesOf(view, value).some(([node, name, offset]) => {
-    const log = view.logs.get(`${node}/${name}`)
-    return log !== undefined && Number(offset) < log.highWatermark
+function isReplicated(view: View, value: string): boolean {
+  return copiesOf(view, value).some(({ node, name, offset }) => {
+    return offset < (view.logs.get(`${node}/${name}`)?.highWatermark ?? 0)
   })
 }

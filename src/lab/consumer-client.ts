@@ -1,22 +1,30 @@
 // A consumer as applications have one: joins its group, reads its partitions record by record, and
-// commits before or after each one. It is made of the client that Samsa's own programs use.
+// commits after each one, or hands them to an application that commits by itself. It is made of the
+// client that Samsa's own programs use.
 import { commitOffsets, committedOffsets } from '../client/group-offsets.ts'
-import { consume, type ConsumedRecord, EARLIEST, listOffsets } from '../client/consume.ts'
+import { consume, type ConsumedRecord, startingOffsets } from '../client/consume.ts'
 import type { Client } from '../client/client.ts'
 import { ConsumerProtocolMember } from '../client/consumer-protocol-member.ts'
 import { GroupMember } from '../client/group-member.ts'
-import type { Commits } from './acts.ts'
 import { codecs } from './batches.ts'
 import { shownText } from './shown-text.ts'
 
 /** What an application does with its records beyond reading them. */
 export interface Work {
-  /** All records are read after each rebalance, not only those that the group has not committed. */
-  readonly rereads: boolean
-  /** The partitions are others now. */
-  begin(): void
-  /** `isRepeated`: it was committed before. */
-  take(record: ConsumedRecord, isRepeated: boolean): Promise<void>
+  /** The partitions are others now. No record is taken before this resolves. */
+  begin?(partitions: readonly number[]): Promise<void>
+  take(record: ConsumedRecord): Promise<void>
+}
+
+/** An application with a poll loop, as on Apache Kafka's Java client. It commits by itself. */
+export interface Polls {
+  /** max.poll.records. */
+  mostRecords(): number
+  /** The records of one poll. Until this resolves the consumer sends heartbeats and does not join
+   * again. After a rejection it joins again and reads from the committed offsets. */
+  take(records: readonly ConsumedRecord[]): Promise<void>
+  /** The last chance to commit for the partitions that the consumer had. Never rejects. */
+  beforeJoin(): Promise<void>
 }
 
 export interface ConsumerOptions {
@@ -24,7 +32,11 @@ export interface ConsumerOptions {
   readonly group: string
   readonly topic: string
   /** After each batch: as most programs do, and too fast to look at. */
-  readonly commits: Commits | 'after each batch'
+  readonly commits: 'after' | 'never' | 'after each batch'
+  /** auto.offset.reset. Default: the oldest record. */
+  readonly startsAt?: 'earliest' | 'latest'
+  /** Gets the records; `commits`, `workMs` and `work` count for nothing then. */
+  readonly polls?: Polls
   readonly onlyCommitted: boolean
   /** In the consumer protocol that is a setting of the group. */
   readonly sessionTimeoutMs: number
@@ -50,10 +62,14 @@ const RETRY_MS = 200
 
 export class LabConsumer {
   readonly #options: ConsumerOptions
-  readonly #member: GroupMember | ConsumerProtocolMember
+  #member: GroupMember | ConsumerProtocolMember
   #now: ConsumerState = { state: 'joining', reads: {}, seen: [] }
   #reading = new AbortController()
   #isLeaving = false
+  /** It has left its group, and joins as a new member. */
+  #isOut = false
+  /** The records that `polls` has just now. */
+  #polled: readonly ConsumedRecord[] | undefined
   /** When it sent the last request of a member that was answered. */
   #heardAt = 0
   /** In the consumer protocol a member reads on what it keeps, while others get the rest. */
@@ -63,16 +79,10 @@ export class LabConsumer {
   /** The record that it works on. */
   #inWork: Promise<void> = Promise.resolve()
   #handover: Promise<void> = Promise.resolve()
-  /** What the group had committed when its partitions were shared out. */
-  #committed: ReadonlyMap<number, number> = new Map()
 
   constructor(options: ConsumerOptions) {
-    const { client, group, topic, sessionTimeoutMs, memberId } = options
     this.#options = options
-    this.#member =
-      memberId === undefined
-        ? new GroupMember(client, group, [topic], { sessionTimeoutMs })
-        : new ConsumerProtocolMember(client, group, { memberId, topics: [topic] })
+    this.#member = memberOf(options)
     void this.#live()
   }
 
@@ -89,6 +99,27 @@ export class LabConsumer {
     this.#change({ state: 'left', reads: {} })
     await this.#member.leave().catch(() => undefined)
     await this.#options.client.close()
+  }
+
+  /** Leaves the group while `polls` still works, as after max.poll.interval.ms. The coordinator
+   * refuses its commits, and the consumer joins again when the poll is over. */
+  async stepOut(): Promise<void> {
+    this.#isOut = true
+    this.#reading.abort()
+    await this.#member.leave().catch(() => undefined)
+  }
+
+  /** The topic has more partitions. In the classic protocol a member has to start the rebalance. */
+  refresh(): void {
+    this.#options.client.forget(this.#options.topic)
+    if (this.#options.memberId === undefined) this.#reading.abort()
+  }
+
+  /** Commits the next offsets, by partition. Rejects with KafkaError. */
+  commit(offsets: ReadonlyMap<number, number>): Promise<void> {
+    const { client, group, topic } = this.#options
+    const all = new Map([[topic, new Map(offsets)]])
+    return commitOffsets(client, group, all, this.#member.committer())
   }
 
   async #live(): Promise<void> {
@@ -114,7 +145,10 @@ export class LabConsumer {
   }
 
   async #join(): Promise<readonly number[]> {
-    const { client, topic } = this.#options
+    const { client, topic, polls } = this.#options
+    if (polls !== undefined) await polls.beforeJoin()
+    if (this.#isOut) this.#member = memberOf(this.#options)
+    this.#isOut = false
     const joinedAt = client.clock.monotonic()
     const assignment = await this.#member.join()
     this.#heard(joinedAt)
@@ -134,7 +168,7 @@ export class LabConsumer {
     if (kept.length === 0) return
     this.#kept = new Set(kept)
     await this.#inWork.catch(() => undefined)
-    if (this.#isLeaving) return
+    if (this.#isLeaving || this.#isOut) return
     const names = kept.map((partition) => `${topic}-${partition}`)
     const reads = Object.entries(this.#now.reads).filter(([name]) => names.includes(name))
     this.#change({ reads: Object.fromEntries(reads) })
@@ -161,21 +195,32 @@ export class LabConsumer {
     reading.abort()
   }
 
+  /** A rebalance waits for a member in a long poll only while that member sends heartbeats. */
+  async #beatDuring(records: readonly ConsumedRecord[]): Promise<void> {
+    const { client, sessionTimeoutMs } = this.#options
+    for (;;) {
+      await client.sleep(sessionTimeoutMs / 3)
+      if (this.#polled !== records || this.#isOut || this.#isLeaving) return
+      const hasEnded = this.#reading.signal.aborted || this.#kept !== undefined
+      if (hasEnded) await this.#member.heartbeat().catch(() => undefined)
+    }
+  }
+
   async #read(partitions: readonly number[], reading: AbortController): Promise<void> {
-    const { client, group, topic, onlyCommitted, commits, work } = this.#options
-    this.#committed = (await committedOffsets(client, group)).get(topic) ?? new Map()
-    const oldest = await listOffsets(client, topic, partitions, EARLIEST)
+    const { client, group, topic, onlyCommitted, commits, work, polls, startsAt } = this.#options
+    const known = (await committedOffsets(client, group)).get(topic)
+    const start = { from: startsAt ?? 'earliest', committed: onlyCommitted }
+    const starts = await startingOffsets(client, topic, partitions, start)
+    if (work?.begin !== undefined) await work.begin(partitions)
     // It left meanwhile, or the partitions are others.
     if (reading.signal.aborted) return
-    const known = work?.rereads === true ? new Map<number, number>() : this.#committed
-    const own = [...oldest].filter(([partition]) => this.#mayRead({ partition }))
+    const own = [...starts].filter(([partition]) => this.#mayRead({ partition }))
     const from = new Map(
-      own.map(([index, start]) => {
-        const next = this.#now.reads[`${topic}-${index}`] ?? known.get(index) ?? 0
-        return [index, Math.max(start, next)]
+      own.map(([index, first]) => {
+        const next = this.#now.reads[`${topic}-${index}`] ?? known?.get(index) ?? first
+        return [index, startsAt === 'latest' ? next : Math.max(first, next)]
       }),
     )
-    work?.begin()
     const reads = Object.fromEntries(
       Array.from(from, ([index, offset]) => [`${topic}-${index}`, offset]),
     )
@@ -186,8 +231,12 @@ export class LabConsumer {
     }
     const { signal } = reading
     const reader = { codecs, from, partitions: [...from.keys()], follow: true, signal }
-    const options = { ...reader, committed: onlyCommitted }
+    const options = { ...reader, committed: onlyCommitted, reset: () => startsAt }
     for await (const records of consume(client, topic, options)) {
+      if (polls !== undefined) {
+        await this.#poll(polls, records, signal)
+        continue
+      }
       for (const record of records) {
         if (!this.#mayRead(record)) break
         await (this.#inWork = this.#take(record))
@@ -199,6 +248,35 @@ export class LabConsumer {
     }
   }
 
+  async #poll(
+    polls: Polls,
+    fetched: readonly ConsumedRecord[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const left = [...fetched]
+    while (left.length > 0 && !signal.aborted) {
+      const records = left.splice(0, polls.mostRecords()).filter((one) => this.#mayRead(one))
+      if (records.length === 0) continue
+      this.#polled = records
+      void this.#beatDuring(records)
+      await (this.#inWork = this.#hand(polls, records))
+    }
+  }
+
+  async #hand(polls: Polls, records: readonly ConsumedRecord[]): Promise<void> {
+    try {
+      await polls.take(records)
+    } finally {
+      this.#polled = undefined
+    }
+    const reads = { ...this.#now.reads }
+    for (const { partition, offset } of records) {
+      const name = `${this.#options.topic}-${partition}`
+      if (name in reads) reads[name] = offset + 1
+    }
+    this.#change({ reads })
+  }
+
   #mayRead({ partition }: Pick<ConsumedRecord, 'partition'>): boolean {
     return this.#kept?.has(partition) ?? true
   }
@@ -206,26 +284,20 @@ export class LabConsumer {
   async #take(record: ConsumedRecord): Promise<void> {
     const { client, commits, topic, workMs, work } = this.#options
     const name = `${topic}-${record.partition}`
-    const isRepeated = record.offset < (this.#committed.get(record.partition) ?? 0)
-    if (!isRepeated) {
-      if (commits === 'before') await this.#commit(record)
-      this.#change({ state: 'working' })
-      await client.sleep(workMs)
-    }
-    await work?.take(record, isRepeated)
+    this.#change({ state: 'working' })
+    await client.sleep(workMs)
+    await work?.take(record)
     const seen = [
       ...this.#now.seen,
       record.value === null ? 'a deletion' : shownText(record.value),
     ].slice(-MOST_SEEN)
     const reads = { ...this.#now.reads, [name]: record.offset + 1 }
     this.#change({ state: 'reading', reads, seen })
-    if (commits === 'after' && !isRepeated) await this.#commit(record)
+    if (commits === 'after') await this.#commit(record)
   }
 
   async #commit({ partition, offset }: ConsumedRecord): Promise<void> {
-    const { client, group, topic } = this.#options
-    const offsets = new Map([[topic, new Map([[partition, offset + 1]])]])
-    await commitOffsets(client, group, offsets, this.#member.committer())
+    await this.commit(new Map([[partition, offset + 1]]))
   }
 
   /** A record that was still in work when it left changes nothing any more. */
@@ -234,4 +306,11 @@ export class LabConsumer {
     this.#now = { ...this.#now, ...what }
     this.#options.changed(this.#now)
   }
+}
+
+function memberOf(options: ConsumerOptions): GroupMember | ConsumerProtocolMember {
+  const { client, group, topic, sessionTimeoutMs, memberId } = options
+  return memberId === undefined
+    ? new GroupMember(client, group, [topic], { sessionTimeoutMs })
+    : new ConsumerProtocolMember(client, group, { memberId, topics: [topic] })
 }

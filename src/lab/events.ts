@@ -24,6 +24,9 @@ export interface Setup {
   readonly topics: readonly TopicSetup[]
   /** Of all brokers, as in a properties file. */
   readonly settings?: readonly string[]
+  /** batch.size of the producer: records without a key stay with one partition for so many bytes.
+   * Default: they take the partitions in turn. */
+  readonly batchBytes?: number
   /** Default: the run begins when all nodes serve and the topics are there. Otherwise it begins
    * with the first start. */
   readonly isReady?: boolean

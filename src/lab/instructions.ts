@@ -1,10 +1,15 @@
 // What a lesson can ask for: its `do:` lines, as acts. docs/learning.md lists them.
-import type { Act, NodeAct } from './acts.ts'
-import { controllerOf, isAnswerToProducer } from './conditions.ts'
+import { type Act, type NodeAct, USUAL_PACE } from './acts.ts'
+import { controllerOf, holds, isAnswerToProducer } from './conditions.ts'
+import { consumersOf, homeOf, isAlive } from './group-facts.ts'
 import type { View } from './tables.ts'
 
 /** undefined: not yet. */
 type Make = (view: View, ...parts: string[]) => Act | undefined
+
+type Options = Partial<Extract<Act, { readonly do: 'consume' }>>
+
+const NOTHING: Act = { do: 'nothing' }
 
 const WRITE = new RegExp(
   [
@@ -13,12 +18,9 @@ const WRITE = new RegExp(
   ].join(''),
 )
 
-const ADD = new RegExp(
-  [
-    '^add ([\\w.-]+) to ([\\w.-]+)( with the consumer protocol)?',
-    '(?:, it commits (before|after|never))?$',
-  ].join(''),
-)
+const ADD = /^add (a consumer|[\w.-]+) to ([\w.-]+)( with the consumer protocol)?((?:, .+)?)$/
+/** Outside of quotation marks. */
+const CONDITION = /^((?:[^"]|"[^"]*")+) (when|unless) (.+)$/
 
 const ACTS: readonly (readonly [RegExp, Make])[] = [
   [
@@ -32,6 +34,27 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
       idempotent: (acks || 'all') === 'all',
       ...(transaction === '' ? {} : { transaction: transaction }),
     }),
+  ],
+  [
+    /^write ("[^"]+"(?:, "[^"]+")+) at once$/,
+    (view, list) => {
+      const [value = '', ...more] = list.slice(1, -1).split('", "')
+      const topic = firstTopic(view)
+      return { do: 'write', topic, key: null, value, acks: 'all', idempotent: true, more }
+    },
+  ],
+  [
+    /^write every ([1-9]\d{2,5}) ms(?: to ([\w.-]+))?( with a hot key)?$/,
+    (view, ms, topic, hot) => ({
+      do: 'flow',
+      topic: topic || firstTopic(view),
+      everyMs: Number(ms),
+      hasHotKey: hot !== '',
+    }),
+  ],
+  [
+    /^stop writing$/,
+    (view) => ({ do: 'flow', topic: firstTopic(view), everyMs: 0, hasHotKey: false }),
   ],
   [
     /^delete key (\S+)$/,
@@ -57,15 +80,43 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
   ],
   [
     ADD,
-    (view, name, group, how, commits) => ({
-      do: 'consume',
-      name: name,
-      group: group,
-      topic: firstTopic(view),
-      commits: (commits || 'after') as 'after',
-      onlyCommitted: true,
-      ...(how === '' ? {} : { protocol: 'consumer' as const }),
-    }),
+    (view, name, group, how, options) =>
+      Object.assign(
+        {
+          do: 'consume',
+          name: name === 'a consumer' ? nextName('consumer', view) : name,
+          group,
+          topic: firstTopic(view),
+          commits: 'after',
+          onlyCommitted: true,
+          ...(how === '' ? {} : { protocol: 'consumer' as const }),
+        } as const,
+        ...options.split(', ').slice(1).map(optionOf),
+      ) as Act,
+  ],
+  [
+    /^(leave|crash) a consumer of ([\w.-]+)$/,
+    (view, how, group) => {
+      const living = consumersOf(view, group).filter(isAlive)
+      const chosen = living.find(({ reads }) => Object.keys(reads).length > 0) ?? living[0]
+      return chosen === undefined ? NOTHING : { do: how as 'crash', name: chosen.name }
+    },
+  ],
+  [/^leave all of ([\w.-]+)$/, (_view, group) => ({ do: 'dismiss', group })],
+  [/^rewind ([\w.-]+)$/, (_view, group) => ({ do: 'rewind', group })],
+  [
+    /^change ([\w.-]+), (.+)$/,
+    (_view, group, options) => {
+      const pace = Object.assign({}, ...options.split(', ').map(optionOf)) as Options
+      if (Object.keys(pace).some((name) => !(name in USUAL_PACE))) {
+        throw new Error('Of running consumers only the speed and max.poll settings can change.')
+      }
+      return { ...pace, do: 'tune', group }
+    },
+  ],
+  [
+    /^give ([\w.-]+) (\d{1,2}) partitions?$/,
+    (_view, topic, count) => ({ do: 'grow', topic, partitions: Number(count) }),
   ],
   [
     /^(leave|crash) ([\w.-]+)$/,
@@ -94,8 +145,11 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     }),
   ],
   [
-    /^run ([\w.-]+), it (sum|count)s ([\w.-]+) into ([\w.-]+)$/,
-    (_view, name, makes, from, to) => ({ do: 'stream', name, from, to, makes: makes as 'sum' }),
+    /^run (an application|[\w.-]+), it (sum|count)s ([\w.-]+) into ([\w.-]+)$/,
+    (view, given, makes, from, to) => {
+      const name = given === 'an application' ? nextName('stream', view) : given
+      return { do: 'stream', name, from, to, makes: makes as 'sum' }
+    },
   ],
   [
     /^lose the answer to the producer$/,
@@ -110,11 +164,49 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
 /** What a `do:` line means at this moment; undefined while it cannot be done yet. Throws where it
  * is none. */
 export function actOf(line: string, view: View): Act | undefined {
+  const [, rest, how, check = ''] = CONDITION.exec(line) ?? []
+  const verdict = holds(check, view)
+  if (rest !== undefined && typeof verdict === 'boolean') {
+    const act = actOf(rest, view)
+    if (how === 'unless') return verdict ? NOTHING : act
+    return verdict ? act : undefined
+  }
   for (const [form, make] of ACTS) {
     const found = form.exec(line)
     if (found !== null) return make(view, ...found.slice(1).map((text) => text ?? ''))
   }
+  if (rest !== undefined && typeof verdict === 'object') throw new Error(verdict.problem)
   throw new Error(`Nobody knows how to “${line}”.`)
+}
+
+/** consumer-1, consumer-2 ... */
+export function nextName(kind: string, view: View): string {
+  const used = new Set([...view.clients.values()].map(({ name }) => name))
+  let number = 1
+  while (used.has(`${kind}-${number}`)) number++
+  return `${kind}-${number}`
+}
+
+const OPTIONS: readonly (readonly [RegExp, (value: string) => Options])[] = [
+  [/^it commits (before|after|by time|never)$/, (how) => ({ commits: how as 'after' })],
+  [/^it needs (\d{1,5}) ms$/, (ms) => ({ workMs: Number(ms) })],
+  [/^it works in the background$/, () => ({ worksAside: true })],
+  [/^it reads ([\w.-]+)$/, (topic) => ({ topic })],
+  [/^auto\.offset\.reset=(earliest|latest)$/, (start) => ({ startsAt: start as 'latest' })],
+  [
+    /^isolation\.level=read_(committed|uncommitted)$/,
+    (level) => ({ onlyCommitted: level === 'committed' }),
+  ],
+  [/^max\.poll\.records=([1-9]\d{0,3})$/, (count) => ({ pollRecords: Number(count) })],
+  [/^max\.poll\.interval\.ms=([1-9]\d{0,5})$/, (ms) => ({ pollIntervalMs: Number(ms) })],
+]
+
+function optionOf(text: string): Options {
+  for (const [form, make] of OPTIONS) {
+    const found = form.exec(text)
+    if (found !== null) return make(found[1] ?? '')
+  }
+  throw new Error(`“${text}” is nothing that a consumer can do.`)
 }
 
 function firstTopic(view: View): string {
@@ -122,15 +214,16 @@ function firstTopic(view: View): string {
   return topics.find((topic) => !topic.startsWith('__')) ?? 'orders'
 }
 
-/** A number, `the controller`, or `the leader of PARTITION`; undefined while there is none. */
+/** A number, `the controller`, `the leader of PARTITION` or `the coordinator of GROUP`; undefined
+ * while there is none. */
 function nodeOf(text: string, view: View): number | undefined {
   if (/^node \d$/.test(text)) return Number(text.slice(5))
   if (text === 'the controller') {
     const controller = controllerOf(view)
     return controller === undefined ? undefined : Number(controller)
   }
-  const [, name] = /^the leader of ([\w.-]+)$/.exec(text) ?? []
+  const [, role, name] = /^the (leader|coordinator) of ([\w.-]+)$/.exec(text) ?? []
   if (name === undefined) throw new Error(`“${text}” is no node.`)
-  const leader = view.partitions.get(name)?.leader ?? -1
+  const leader = (role === 'leader' ? view.partitions.get(name) : homeOf(view, name))?.leader ?? -1
   return leader < 0 ? undefined : leader
 }

@@ -4,28 +4,31 @@
 // wherever it plays.
 import { randomOf } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
-import { produce } from '../client/produce.ts'
-import { Producer } from '../client/producer.ts'
-import { type Act, type Done, wordsOf } from './acts.ts'
+import { type Act, type Done, USUAL_PACE, wordsOf } from './acts.ts'
+import { Application, SESSION_TIMEOUT_MS } from './application.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
 import { Cluster, controllerPort } from './cluster.ts'
 import { LabConsumer } from './consumer-client.ts'
 import type { LabEvent, Setup } from './events.ts'
+import { consumersOf } from './group-facts.ts'
+import { HandProducer } from './hand-producer.ts'
 import { Observer } from './observer.ts'
-import { reasonOf } from './refusals.ts'
+import { SteadyProducer } from './steady-producer.ts'
 import { streamWork } from './stream-app.ts'
-import { Book, type ClientRow, type View, type WriteRow } from './tables.ts'
+import { Book, type ClientRow, type View } from './tables.ts'
 import { TopicAdmin } from './topic-admin.ts'
 import { Traffic } from './traffic.ts'
 import { TransactionClient } from './transaction-client.ts'
+import { WorkTally } from './work-tally.ts'
 
 export const NODES = [1, 2, 3]
 const PRODUCER = 101
+const STEADY_PRODUCER = 102
 const TRANSACTIONS = 150
 const CONSUMERS = 201
 const TOPIC_ADMIN = 100
-/** What an application needs for one record. */
-const WORK_MS = 300
+/** Clients hear of new partitions so much later; Kafka's own take up to five minutes. */
+const METADATA_AGE_MS = 1000
 const MOST_SETUP_EVENTS = 100_000
 
 const SETTINGS = [
@@ -46,6 +49,12 @@ const SETTINGS = [
   'auto.create.topics.enable=false',
 ]
 
+interface Reader {
+  readonly id: number
+  readonly topic: string
+  readonly consumer: Application | LabConsumer
+}
+
 export class Lab {
   readonly #setup: Setup
   readonly #cluster: Cluster
@@ -53,13 +62,13 @@ export class Lab {
   readonly #observer: Observer
   readonly #traffic: Traffic
   readonly #processes = new Map<number, ClientProcess>()
-  #producer: Producer | undefined
-  /** Writes that it has not delivered yet. */
-  readonly #sending = new Set<string>()
+  #producer: HandProducer | undefined
+  #steady: SteadyProducer | undefined
+  /** By group and topic. */
+  readonly #tallies = new Map<string, WorkTally>()
   readonly #transactions = new Map<string, TransactionClient>()
-  readonly #consumers = new Map<string, { readonly id: number; readonly consumer: LabConsumer }>()
+  readonly #consumers = new Map<string, Reader>()
   #admin: TopicAdmin | undefined
-  #writes = 0
   #requests = 0
   #events = 0
   #beganAt = 0
@@ -192,6 +201,8 @@ export class Lab {
     switch (act.do) {
       case 'write':
         return this.#write(act)
+      case 'flow':
+        return this.#flow(act)
       case 'begin':
       case 'commit':
       case 'abort':
@@ -199,6 +210,15 @@ export class Lab {
       case 'consume':
       case 'stream':
         return this.#consume(act)
+      case 'tune':
+        return this.#tune(act)
+      case 'rewind':
+        return this.#request(act, this.#rewind(act.group))
+      case 'dismiss':
+        for (const { name } of consumersOf(this.view, act.group)) this.#endConsumer(name, 'leave')
+        return
+      case 'grow':
+        return this.#request(act, this.#grow(act))
       case 'leave':
       case 'crash':
         return this.#endConsumer(act.name, act.do)
@@ -219,6 +239,8 @@ export class Lab {
       case 'clean':
         for (const id of NODES) void this.#clean(id)
         return
+      case 'nothing':
+        return
       default:
         this.#doTo(act.node, act.do)
     }
@@ -228,11 +250,15 @@ export class Lab {
     const cluster = this.#cluster
     const node = cluster.node(id)
     if (what === 'start') {
-      if (node === undefined || node.state === 'failed') cluster.boot(id)
+      // A process that has given up may still hold its ports and its directory.
+      if (node?.state === 'failed') cluster.killNow(id)
+      if (cluster.node(id) === undefined) this.#boot(id)
     } else if (node === undefined) return
     else if (what === 'kill') cluster.killNow(id)
-    else if (what === 'power') cluster.killNow(id, () => 'synced')
-    else if (what === 'stop') {
+    else if (what === 'power') {
+      cluster.killNow(id, () => 'synced')
+      this.#observer.lookAtDisk(id)
+    } else if (what === 'stop') {
       if (node.state === 'running') cluster.stopLater(id)
     } else if (what === 'pause') cluster.pause(id)
     else if (what === 'resume') cluster.resume(id)
@@ -249,49 +275,52 @@ export class Lab {
     }
   }
 
-  #write(act: Extract<Act, { readonly do: 'write' }>): void {
-    const { topic, key, value, acks, idempotent, transaction } = act
-    const id = String(++this.#writes)
-    const { id: client, client: connection } = this.#process(PRODUCER, 'producer')
-    const about = { client, topic, key, value, acks, partition: -1, offset: -1, error: null }
-    this.#book.set('writes', id, { ...about, state: 'sending' })
-    const change = (now: Partial<WriteRow>): void =>
-      this.#book.set('writes', id, { ...this.#book.get('writes', id)!, ...now })
-    const written = (where: Partial<WriteRow> = {}): void =>
-      change({ ...where, state: 'acknowledged', error: null })
-    const failed = (error: unknown): void => change({ state: 'failed', error: reasonOf(error) })
-    const record = {
-      key: key === null ? null : Buffer.from(key),
-      value: value === null ? null : Buffer.from(value),
-    }
-    if (transaction !== undefined) {
-      this.#transaction(transaction)
-        .write(topic, record)
-        .then(({ partition, baseOffset: offset }) => written({ partition, offset }), failed)
-    } else if (idempotent && acks === 'all') {
-      this.#producer ??= new Producer({ client: connection, trouble: (why) => this.#trouble(why) })
-      const timestamp = connection.clock.now()
-      this.#producer.send(topic, { ...record, timestamp }, (error) => {
-        this.#sending.delete(id)
-        if (error === null) written()
-        else failed(error)
-      })
-      this.#sending.add(id)
-    } else {
-      const options = { acks: acks === 'all' ? (-1 as const) : acks === '1' ? 1 : 0 } as const
-      produce(connection, topic, [record], options).then(
-        ([place]) => written({ partition: place!.partition, offset: place!.baseOffset }),
-        failed,
-      )
-    }
+  /** A node that starts again has room on its disk. */
+  #boot(id: number): void {
+    this.#cluster.boot(id)
+    this.#doTo(id, 'free')
   }
 
-  /** Refused for now, or nobody answers: the producer tries again by itself. */
-  #trouble(why: Error | null): void {
-    for (const id of this.#sending) {
-      const row = this.#book.get('writes', id)!
-      this.#book.set('writes', id, { ...row, error: why === null ? null : reasonOf(why) })
+  #write(act: Extract<Act, { readonly do: 'write' }>): void {
+    const { id, client } = this.#process(PRODUCER, 'producer')
+    const { batchBytes } = this.#setup
+    this.#producer ??= new HandProducer({ id, client, book: this.#book, batchBytes })
+    const { transaction: name } = act
+    this.#producer.write(act, name === undefined ? undefined : this.#transaction(name))
+  }
+
+  #flow(act: Extract<Act, { readonly do: 'flow' }>): void {
+    const { client } = this.#process(STEADY_PRODUCER, 'steady')
+    this.#steady ??= new SteadyProducer(client, (now) => this.#changeClient(STEADY_PRODUCER, now))
+    this.#steady.set(act)
+  }
+
+  async #grow({
+    topic,
+    partitions,
+  }: Extract<Act, { readonly do: 'grow' }>): Promise<string | null> {
+    const refusal = await this.#administrator().grow(topic, partitions)
+    if (refusal === null) {
+      this.#cluster.clock.at(this.#cluster.clock.monotonic() + METADATA_AGE_MS, () => {
+        this.#producer?.refresh(topic)
+        this.#steady?.refresh(topic)
+        for (const { consumer, topic: own } of this.#consumers.values()) {
+          if (own === topic) consumer.refresh()
+        }
+      })
     }
+    return refusal
+  }
+
+  #rewind(group: string): Promise<string | null> {
+    const committed = [...this.view.offsets.keys()].flatMap((key) => {
+      const [owner, name = ''] = key.split('/')
+      return owner === group ? (this.view.partitions.get(name)?.topic ?? []) : []
+    })
+    const read = [...this.view.clients.values()].flatMap(({ settings }) =>
+      settings?.group === group ? [settings.topic] : [],
+    )
+    return this.#administrator().rewind(group, [...new Set([...committed, ...read])])
   }
 
   #transact(name: string, step: 'begin' | 'commit' | 'abort'): void {
@@ -325,29 +354,44 @@ export class Lab {
     if (this.#consumers.has(name)) return
     const id = CONSUMERS + this.#countOf('consumer')
     const { client } = this.#process(id, name)
-    const change = (now: Partial<ClientRow>): void =>
-      this.#book.set('clients', String(id), { ...this.#book.get('clients', String(id))!, ...now })
-    const isStream = act.do === 'stream'
-    const group = isStream ? act.to : act.group
-    const isOfConsumerProtocol = act.do === 'consume' && act.protocol === 'consumer'
-    change({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
+    const changed = (now: Partial<ClientRow>): void => this.#changeClient(id, now)
+    if (act.do === 'stream') {
+      changed({ group: act.to })
+      const consumer = new LabConsumer({
+        client,
+        group: act.to,
+        topic: act.from,
+        commits: 'after',
+        onlyCommitted: true,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        workMs: USUAL_PACE.workMs,
+        work: streamWork({ ...act, client, changed: (table) => changed({ table }) }),
+        changed,
+      })
+      this.#consumers.set(name, { id, consumer, topic: act.from })
+      return
+    }
+    const { group, topic } = act
+    const isOfConsumerProtocol = act.protocol === 'consumer'
+    changed({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
     // It asks again until the cluster has taken the change.
     if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
-    const consumer = new LabConsumer({
-      ...(isOfConsumerProtocol && { memberId: randomUuid(randomOf(this.#setup.seed, name)) }),
-      client,
-      group,
-      topic: isStream ? act.from : act.topic,
-      commits: isStream ? 'after' : act.commits,
-      onlyCommitted: isStream || act.onlyCommitted,
-      sessionTimeoutMs: 3000,
-      workMs: WORK_MS,
-      ...(isStream && {
-        work: streamWork({ ...act, client, changed: (table) => change({ table }) }),
-      }),
-      changed: change,
-    })
-    this.#consumers.set(name, { id, consumer })
+    const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
+    const tally = this.#tallies.get(`${group}/${topic}`) ?? new WorkTally(this.#book, group, topic)
+    this.#tallies.set(`${group}/${topic}`, tally)
+    const consumer = new Application({ client, act, memberId, tally, changed })
+    this.#consumers.set(name, { id, consumer, topic })
+  }
+
+  #tune(act: Extract<Act, { readonly do: 'tune' }>): void {
+    for (const { id, consumer } of this.#consumers.values()) {
+      const isMember = this.#book.get('clients', String(id))?.group === act.group
+      if (isMember && consumer instanceof Application) consumer.tune(act)
+    }
+  }
+
+  #changeClient(id: number, now: Partial<ClientRow>): void {
+    this.#book.set('clients', String(id), { ...this.#book.get('clients', String(id))!, ...now })
   }
 
   #endConsumer(name: string, how: 'leave' | 'crash'): void {
@@ -356,10 +400,7 @@ export class Lab {
     this.#consumers.delete(name)
     if (how === 'leave') return void found.consumer.leave()
     this.#processes.get(found.id)!.kill()
-    const row = this.#book.get('clients', String(found.id))
-    if (row !== undefined) {
-      this.#book.set('clients', String(found.id), { ...row, state: 'dead', reads: {} })
-    }
+    this.#changeClient(found.id, { state: 'dead', reads: {} })
   }
 
   #countOf(kind: ClientRow['kind']): number {
@@ -374,7 +415,8 @@ export class Lab {
   /** What an administrator asks for, and what became of it. */
   #request(act: Act, answer: Promise<string | null>): void {
     const id = String(++this.#requests)
-    const row = { what: wordsOf(act), state: 'sent', error: null } as const
+    const about = { kind: act.do, ...(act.do === 'rewind' && { group: act.group }) }
+    const row = { ...about, what: wordsOf(act), state: 'sent', error: null } as const
     this.#book.set('requests', id, row)
     void answer.then((error) =>
       this.#book.set('requests', id, { ...row, state: error === null ? 'done' : 'refused', error }),
@@ -382,9 +424,11 @@ export class Lab {
   }
 
   async #clean(id: number): Promise<void> {
-    const logs = this.#cluster.node(id)?.broker?.logs
-    if (logs === undefined) return
-    await logs.retain()
+    const node = this.#cluster.node(id)
+    if (node?.state !== 'running' || node.clock.isPaused) return
+    const { logs } = node.broker!
+    // Refused by a node that stops meanwhile.
+    await logs.retain().catch(() => undefined)
     // Refused for topics that are not compacted.
     for (const { name } of this.#cluster.metadata?.topicsByName.values() ?? []) {
       await logs.compact(name).catch(() => undefined)
@@ -398,7 +442,7 @@ export class Lab {
     const made = startClient(this.#cluster, { id, name: name ?? 'admin', nodes: NODES })
     this.#processes.set(id, made)
     if (name !== null) {
-      const kind = id >= CONSUMERS ? 'consumer' : 'producer'
+      const kind = id >= CONSUMERS ? 'consumer' : id === STEADY_PRODUCER ? 'steady' : 'producer'
       const about = { group: null, reads: {}, seen: [], table: null }
       const row = { kind, name, state: 'running', ...about } as const
       this.#book.set('clients', String(id), row)

@@ -56,6 +56,7 @@ class LessonReader {
   #about = ''
   #seed = 1
   #isReady = true
+  #producer: Pick<Setup, 'batchBytes'> = {}
   #showsQuorum = false
   readonly #topics: TopicSetup[] = []
   readonly #settings: string[] = []
@@ -86,6 +87,7 @@ class LessonReader {
         topics: this.#topics,
         settings: this.#settings,
         isReady: this.#isReady,
+        ...this.#producer,
       },
       showsQuorum: this.#showsQuorum,
       steps: this.#steps,
@@ -117,7 +119,9 @@ class LessonReader {
   #readSetup(word: string, rest: string): void {
     if (word === 'topic') this.#topics.push(topicOf(rest))
     else if (word === 'broker') this.#settings.push(rest)
-    else if (word === 'seed' && /^\d{1,9}$/.test(rest)) this.#seed = Number(rest)
+    else if (word === 'producer' && /^batch\.size=[1-9]\d{0,8}$/.test(rest)) {
+      this.#producer = { batchBytes: Number(rest.split('=')[1]) }
+    } else if (word === 'seed' && /^\d{1,9}$/.test(rest)) this.#seed = Number(rest)
     else if (word === 'begin' && rest === 'with the start') this.#isReady = false
     else if (word === 'show' && rest === 'the quorum') this.#showsQuorum = true
     else throw new Error(`Nobody knows the setting “${word}: ${rest}”.`)

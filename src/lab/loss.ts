@@ -1,17 +1,27 @@
 // Records that were acknowledged and that the present leader does not have: the price of acks=1,
-// and of an unclean election.
-import type { View, WriteRow } from './tables.ts'
+// of an unclean election, and of a power loss on all nodes.
+import type { RecordRow, View, WriteRow } from './tables.ts'
 
-/** The log of the present leader has something else in its place, or nothing. */
+/** The log of the present leader has something else in its place, or nothing; or no log has it. */
 export function isLost(write: WriteRow, view: View): boolean {
-  const { topic, partition, offset, value, state } = write
+  const { topic, partition, offset, state } = write
   if (state !== 'acknowledged' || offset < 0) return false
   const name = `${topic}-${partition}`
-  const leader = view.partitions.get(name)?.leader ?? -1
-  const log = view.logs.get(`${leader}/${name}`)
-  if (log === undefined || log.state !== 'leader' || offset < log.start) return false
-  const record = view.records.get(`${leader}/${name}/${offset}`)
-  return offset >= log.end || (record !== undefined && record.value !== value)
+  const lacks = (node: number): boolean => {
+    const log = view.logs.get(`${node}/${name}`)
+    if (log === undefined || offset < log.start) return false
+    const record = view.records.get(`${node}/${name}/${offset}`)
+    return offset >= log.end || (record !== undefined && !isOf(write, record))
+  }
+  const { leader = -1, replicas = [] } = view.partitions.get(name) ?? {}
+  const led = view.logs.get(`${leader}/${name}`)
+  const leads = led?.state === 'leader' && led.unsynced === undefined
+  return leads ? lacks(leader) : replicas.length > 0 && replicas.every(lacks)
+}
+
+export function isOf(write: WriteRow, record: RecordRow): boolean {
+  const { key, value, timestamp = record.timestamp } = write
+  return record.value === value && record.key === key && record.timestamp === timestamp
 }
 
 /** Those of one partition, by the offset that they had. */

@@ -57,14 +57,14 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
       if (count > 0) return { text: records(count), isRoutine: false }
       const watermark = parts[0]?.highWatermark
       if (watermark === undefined) return { text: 'nothing new', isRoutine: true }
-      return { text: `no records; committed up to ${watermark}`, isRoutine: false }
+      return { text: `no records; replicated up to ${watermark}`, isRoutine: false }
     },
   ],
   52: [
     (body: RequestOf<typeof Vote>) => {
       const ask = body.topics[0]?.partitions[0]
       const what = ask?.preVote === true ? 'would you vote for me' : 'vote for me'
-      return { text: `${what} in epoch ${ask?.replicaEpoch ?? '?'}?`, isRoutine: false }
+      return { text: `${what} in term ${ask?.replicaEpoch ?? '?'}?`, isRoutine: false }
     },
     (body: ResponseOf<typeof Vote>) => {
       const isGranted = body.topics[0]?.partitions[0]?.voteGranted === true

@@ -3,10 +3,12 @@
 // brokers' own process, changes nothing, and reads only what is new.
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../broker/controller/image.ts'
 import type { Partition } from '../broker/partition/partition.ts'
+import type { Role } from '../broker/raft/quorum.ts'
 import type { Cluster, SimulatedNode } from './cluster.ts'
+import { endOnDisk } from './disk-end.ts'
 import { bytesOf } from './history.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
-import type { Book, NodeState, PartitionRow } from './tables.ts'
+import type { Book, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
 
 /** The metadata log stands among the others by this name. */
 export const METADATA = '__cluster_metadata-0'
@@ -38,6 +40,8 @@ export class Observer {
   readonly #known = new Map<string, Known>()
   /** By member id, in the consumer protocol. */
   readonly #clientIds = new Map<string, string>()
+  /** By node: when its present round of asking for votes ends. */
+  readonly #rounds = new Map<number, number>()
   #image: unknown
 
   constructor(cluster: Cluster, book: Book, nodes: readonly number[]) {
@@ -49,6 +53,28 @@ export class Observer {
   look(): void {
     this.#lookAtMetadata()
     for (const id of this.#nodes) this.#lookAtNode(id, this.#cluster.node(id))
+  }
+
+  /** After a power loss: the logs of the node end where their files end. */
+  lookAtDisk(id: number): void {
+    const disk = this.#cluster.disk(id)!
+    for (const name of this.#book.view.partitions.keys()) {
+      const key = `${id}/${name}`
+      const [log, known] = [this.#book.get('logs', key), this.#known.get(key)]
+      if (log === undefined || known === undefined) continue
+      const end = Math.max(log.start, endOnDisk(disk, name))
+      if (end >= log.end) continue
+      const unsynced: Record<number, RecordRow> = {}
+      for (let offset = end; offset < log.end; offset++) {
+        const record = this.#book.get('records', `${key}/${offset}`)
+        if (record !== undefined) unsynced[offset] = record
+        this.#book.set('records', `${key}/${offset}`, undefined)
+      }
+      const highWatermark = Math.min(end, log.highWatermark)
+      const segments = log.segments.filter((base) => base <= end)
+      this.#book.set('logs', key, { ...log, end, highWatermark, segments, unsynced })
+      Object.assign(known, { end, bytes: 0, signature: '' })
+    }
   }
 
   #lookAtMetadata(): void {
@@ -88,13 +114,14 @@ export class Observer {
     const driver = parts?.quorum.driver
     const isOpen = state !== 'failed' && driver?.copy.isOpen === true
     if (!isOpen) {
-      const last = before ?? { epoch: 0, votedFor: -1 }
+      const last = { epoch: before?.epoch ?? 0, votedFor: before?.votedFor ?? -1 }
+      this.#rounds.delete(id)
       this.#book.set('nodes', String(id), { ...last, role: 'none', leader: -1, state, diskIsFull })
       return
     }
     const { role, epoch, leaderId: leader, votedId: votedFor, highWatermark } = driver.quorum
     const row = { state, role: role.name, epoch, leader, votedFor, diskIsFull }
-    this.#book.set('nodes', String(id), row)
+    this.#book.set('nodes', String(id), { ...row, ...this.#electionOf(id, role, before) })
     const { copy, quorum } = driver
     const [start, end] = [copy.startOffset, quorum.logEnd.offset]
     const committed = Math.max(0, highWatermark)
@@ -113,6 +140,23 @@ export class Observer {
       })
     }
     for (const partition of parts?.partitions.opened() ?? []) this.#lookAtReplica(id, partition)
+  }
+
+  /** The votes of the last round stay until the node has heard from a controller. */
+  #electionOf(
+    id: number,
+    role: Role,
+    before: NodeRow | undefined,
+  ): Pick<NodeRow, 'votes' | 'failedVotes'> {
+    const round = this.#rounds.get(id)
+    this.#rounds.delete(id)
+    if (role.name === 'leader' || (role.name === 'follower' && role.hasFetched)) return {}
+    if ('votes' in role) this.#rounds.set(id, role.until)
+    const votes = 'votes' in role ? role.votes : before?.votes
+    if (votes === undefined) return {}
+    const hasFailed = round !== undefined && this.#cluster.clock.monotonic() >= round
+    const failedVotes = (before?.failedVotes ?? 0) + Number(hasFailed && role.name !== 'candidate')
+    return { votes, failedVotes }
   }
 
   #lookAtReplica(id: number, partition: Partition): void {
@@ -171,9 +215,10 @@ export class Observer {
         for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
         this.#book.set('records', `${key}/${offset}`, row)
         next = offset + 1
-        if (change?.kind === 'member') {
-          if (log.isLed) this.#changeMember(change)
-        } else if (change !== undefined) this.#changeGroup(change)
+        // A follower that catches up would turn the groups back.
+        if (change === undefined || !log.isLed) continue
+        if (change.kind === 'member') this.#changeMember(change)
+        else this.#changeGroup(change)
       }
     }
     for (; next < log.end; next++) this.#book.set('records', `${key}/${next}`, undefined)

@@ -53,8 +53,6 @@ export class SimulatedReaders {
   #join(name: string, { client }: ClientProcess): LabConsumer {
     const { cluster, topic, group, protocol, random, broken } = this.#options
     const work: Work = {
-      rereads: false,
-      begin: () => undefined,
       take: async ({ partition, value }) => {
         const seen = this.#seen.get(partition) ?? new Set()
         this.#seen.set(partition, seen.add(String(value)))

@@ -51,6 +51,7 @@ export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
       producer: batch.producerId,
       isTransactional: batch.isTransactional,
       timestamp: batch.maxTimestamp,
+      batch: batch.baseOffset,
     }
     if (batch.isControl) {
       const records = controlRecords(batch) ?? []

@@ -16,3 +16,7 @@ export function textIn(bytes: Uint8Array): string | undefined {
   if (NO_TEXT.test(text)) return undefined
   return text.length > MOST_TEXT ? `${text.slice(0, MOST_TEXT)}…` : text
 }
+
+export function isNumber(text: string): boolean {
+  return text.trim() !== '' && Number.isFinite(Number(text))
+}

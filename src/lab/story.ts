@@ -1,10 +1,14 @@
 // What an event means, in sentences for people who learn: who leads now and why, which record is
-// committed, which one is lost.
+// replicated, which one is lost.
 import { wordsOf } from './acts.ts'
+import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
-import { lostFrom } from './loss.ts'
+import { homeOf } from './group-facts.ts'
+import { t, translated } from './language.ts'
+import { isLost, isOf, lostFrom } from './loss.ts'
 import {
   type Change,
+  type ClientRow,
   type GroupRow,
   type LogRow,
   type NodeRow,
@@ -32,7 +36,7 @@ export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] 
   const say: Say = (text, tone = 'plain', isNews = false) => {
     moments.push({ at, text, tone, isNews })
   }
-  if (act !== undefined) say(`You: ${wordsOf(act)}`, 'act')
+  if (act !== undefined && act.do !== 'nothing') say(t`You: ${wordsOf(act)}`, 'act')
   for (const change of changes) {
     const tell = TELLERS[change.table] as Teller | undefined
     tell?.(change, view, say)
@@ -54,66 +58,148 @@ type Rows<Name extends keyof Tables> = {
 }
 
 const TELLERS: Partial<Record<keyof Tables, unknown>> = {
-  nodes: ({ key, before, after }: Rows<'nodes'>, _view: View, say: Say): void => {
+  nodes: ({ key, before, after }: Rows<'nodes'>, view: View, say: Say): void => {
     if (before === undefined || after === undefined) return
-    tellOfNode(key, before, after, say)
+    tellOfNode(key, [before, after], view, say)
   },
   partitions: ({ key, before, after }: Rows<'partitions'>, view: View, say: Say): void => {
-    if (isInternal(key) || after === undefined) return
-    if (before === undefined) say(`${key} is there: node ${after.leader} leads it`)
+    if (after === undefined) return
+    if (isInternal(key)) {
+      if (after.leader !== before?.leader) tellOfCoordinator(after, view, say)
+    } else if (before === undefined) say(t`${key} is there: node ${after.leader} leads it`)
     else tellOfPartition(key, [before, after], view, say)
   },
   logs: ({ key, before, after }: Rows<'logs'>, view: View, say: Say): void => {
     const [, name = ''] = key.split('/')
     if (isInternal(name) || before === undefined || after === undefined) return
-    tellOfLog(key, [before, after], view, say)
+    if (after.unsynced === undefined) tellOfLog(key, [before, after], view, say)
+    else tellOfPowerLoss(key, Object.values(after.unsynced), view, say)
   },
   records: ({ key, before, after }: Rows<'records'>, view: View, say: Say): void => {
     if (before !== undefined) tellOfLoss(key, before, after, { view, say })
   },
   writes: ({ before, after }: Rows<'writes'>, _view: View, say: Say): void => {
-    if (after === undefined) return
-    if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
-      tellOfTrouble(after, after.error, say)
-    }
-    if (after.state === before?.state) return
-    if (after.state === 'acknowledged') {
-      const how = after.acks === '0' ? 'does not ask whether' : 'is told that'
-      say(`The producer ${how} ${named(after)} is written`, 'good')
-    }
-    if (after.state === 'failed') say(`${named(after)} is not written: ${after.error}`, 'bad', true)
+    if (after !== undefined) tellOfWrite(before, after, say)
   },
   requests: ({ after }: Rows<'requests'>, _view: View, say: Say): void => {
-    if (after?.state === 'done') say(`Done: ${after.what}`, 'good')
-    if (after?.state === 'refused')
-      say(`Kafka refuses to ${after.what}: ${after.error}`, 'bad', true)
+    if (after === undefined || after.state === 'sent') return
+    const what = translated(after.what)
+    if (after.error === null) say(t`Done: ${what}`, 'good')
+    else say(t`Kafka refuses to ${what}: ${translated(after.error)}`, 'bad', true)
   },
   lost: ({ after }: Rows<'lost'>, _view: View, say: Say): void => {
-    if (after !== undefined) say(`“${after.text}” never arrives: its connection broke`, 'bad')
+    if (after === undefined) return
+    say(t`“${translated(after.text)}” never arrives: its connection broke`, 'bad')
   },
   groups: ({ key, after }: Rows<'groups'>, _view: View, say: Say): void => {
     const isFirst = after?.generation === 0 || Object.keys(after?.members ?? {}).length === 0
     if (after !== undefined && !isFirst)
-      say(`The group ${key} shares the partitions out: ${sharesOf(after)}`)
+      say(t`The group ${key} shares the partitions out: ${sharesOf(after)}`)
+  },
+  clients: ({ before, after }: Rows<'clients'>, view: View, say: Say): void => {
+    if (before !== undefined && after !== undefined) tellOfClient([before, after], view, say)
+  },
+  work: ({ key, before, after }: Rows<'work'>, view: View, say: Say): void => {
+    if (after === undefined || after.times <= (before?.times ?? 0)) return
+    const [group = '', name = '', offset = ''] = key.split('/')
+    const record = view.records.get(`${view.partitions.get(name)?.leader}/${name}/${offset}`)
+    if (record === undefined) return
+    const what = valueOf(record)
+    if (after.times > 1) say(t`The group ${group} has done ${what} ${after.times} times now`, 'bad')
+    else if (after.isOvertaken) {
+      say(t`The group ${group} does ${what} after a younger record with the same key`, 'bad', true)
+    }
   },
 }
 
-/** It passes: the producer tries again. */
-function tellOfTrouble(write: WriteRow, why: string, say: Say): void {
-  if (why === UNREACHED) say(`${named(write)} waits: ${why}, and tries again`)
-  else say(`${named(write)} is refused for now: ${why}. The producer tries again`, 'bad', true)
+function tellOfWrite(before: WriteRow | undefined, after: WriteRow, say: Say): void {
+  const what = valueOf(after)
+  const why = translated(after.error ?? '')
+  // Trouble passes: the producer tries again.
+  if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
+    if (after.error === UNREACHED)
+      say(t`${what} waits: the producer gets no answer, and tries again`)
+    else say(t`${what} is refused for now: ${why}. The producer tries again`, 'bad', true)
+  }
+  if (after.state === before?.state) return
+  if (after.state === 'acknowledged') {
+    if (after.acks === '0')
+      say(t`The producer has sent ${what}, and does not ask what became of it`)
+    else say(t`The producer is told that ${what} is written`, 'good')
+  }
+  if (after.state !== 'failed') return
+  if (after.error !== UNREACHED) say(t`${what} is not written: ${why}`, 'bad', true)
+  else say(t`The producer gives up on ${what}: no answer came, so it may be written`, 'bad', true)
 }
 
-function tellOfNode(id: string, before: NodeRow, after: NodeRow, say: Say): void {
+function tellOfClient(
+  [before, after]: readonly [ClientRow, ClientRow],
+  view: View,
+  say: Say,
+): void {
+  const { name, settings, state } = after
+  if (after.kind === 'producer' && state !== before.state) {
+    if (state === 'committed')
+      say(t`The transaction ${name} is committed: its records count`, 'good')
+    if (state === 'aborted') say(t`The transaction ${name} is aborted: its records do not count`)
+    if (state === 'failed') say(t`The transaction ${name} has failed: begin again`, 'bad', true)
+  }
+  if (settings === undefined) return
+  if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
+    const ms = settings.pollIntervalMs
+    say(t`${name} has not polled for ${ms} ms, so it is out of its group`, 'bad', true)
+  }
+  if ((after.refusedCommits ?? 0) > (before.refusedCommits ?? 0)) {
+    say(t`The coordinator refuses the commit of ${name}: it is no member any more`, 'bad', true)
+  }
+  for (const [partition, next] of Object.entries(after.reads)) {
+    if (partition in before.reads) continue
+    if (view.offsets.has(`${settings.group}/${partition}`)) {
+      say(t`${name} begins ${partition} at offset ${next}: its group has committed that`)
+    } else if (settings.startsAt === 'latest') {
+      say(t`${name} begins ${partition} at the end, offset ${next}: nothing is committed`)
+    } else say(t`${name} begins ${partition} with the oldest record: nothing is committed`)
+  }
+}
+
+function tellOfCoordinator(partition: PartitionRow, view: View, say: Say): void {
+  const groups = new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))
+  for (const group of groups) {
+    if (homeOf(view, group) !== partition) continue
+    if (partition.leader < 0) say(t`The group ${group} has no coordinator`, 'bad')
+    else say(t`Node ${partition.leader} is the coordinator of the group ${group}`)
+  }
+}
+
+function tellOfNode(
+  id: string,
+  [before, after]: readonly [NodeRow, NodeRow],
+  view: View,
+  say: Say,
+): void {
   if (after.state === 'running' && before.state === 'starting')
-    say(`Node ${id} serves clients now`, 'good')
-  if (after.state === 'failed') say(`Node ${id} gives up`, 'bad')
+    say(t`Node ${id} serves clients now`, 'good')
+  if (after.state === 'failed' && before.state !== 'failed') say(t`Node ${id} gives up`, 'bad')
+  const { failedVotes = 0, votes } = after
+  if (failedVotes > (before.failedVotes ?? 0)) {
+    const [got, all] = [before.votes?.granted.length ?? 1, view.nodes.size]
+    const text =
+      controllerOf(view) === undefined
+        ? t`Node ${id} gets ${got} of ${all} votes: no majority, so nothing can be committed`
+        : t`Node ${id} gets ${got} of ${all} votes: the others have a controller`
+    say(text, 'bad', failedVotes === 1)
+  }
+  if (votes !== undefined && before.votes === undefined) {
+    say(t`Node ${id} hears no controller and asks for votes`)
+  }
   if (after.role === before.role) return
   if (after.role === 'leader') {
-    const why = `a majority voted for it in term ${after.epoch}`
-    say(`Node ${id} is the controller now: ${why}`, 'good', true)
+    const term = after.epoch
+    say(t`Node ${id} is the controller now: a majority voted for it in term ${term}`, 'good', true)
   }
-  if (after.role === 'candidate') say(`Node ${id} hears no controller and asks for votes`)
+  if (after.role === 'resigned' && after.state === 'running') {
+    say(t`Node ${id} hears from no majority, and is no longer the controller`, 'bad', true)
+  }
 }
 
 function tellOfPartition(
@@ -122,37 +208,38 @@ function tellOfPartition(
   view: View,
   say: Say,
 ): void {
-  if (after.leader !== before.leader) {
+  const { leader, epoch } = after
+  if (leader !== before.leader) {
     const why = reasonOf(before.leader, after, view)
-    if (after.leader < 0) {
-      say(`${why}, and nobody else was in sync: ${name} has no leader`, 'bad', true)
-    } else {
-      const what = `the controller makes node ${after.leader} the leader of ${name}`
-      say(`${why}, so ${what}, in epoch ${after.epoch}`, 'good', true)
+    if (leader < 0) say(t`${why}, and nobody else was in sync: ${name} has no leader`, 'bad', true)
+    else {
+      const text = t`${why}, so the controller makes node ${leader} the leader of ${name}, in epoch ${epoch}`
+      say(text, 'good', true)
     }
   }
   for (const node of before.inSync) {
     if (after.inSync.includes(node)) continue
-    say(`Node ${node} is no longer in sync with ${name}: nobody waits for it`, 'bad')
+    say(t`Node ${node} is no longer in sync with ${name}: nobody waits for it`, 'bad')
   }
   for (const node of after.inSync) {
-    if (!before.inSync.includes(node)) say(`Node ${node} is in sync with ${name} again`, 'good')
+    if (!before.inSync.includes(node)) say(t`Node ${node} is in sync with ${name} again`, 'good')
   }
 }
 
 /** Why `leader` does not lead any more. */
 function reasonOf(leader: number, after: PartitionRow, view: View): string {
   const state = view.nodes.get(String(leader))?.state
-  if (state === undefined) return 'A replica that was in sync is back'
-  if (state === 'stopping') return `Node ${leader} is stopping`
+  if (state === undefined) return t`A replica that was in sync is back`
+  if (state === 'stopping') return t`Node ${leader} is stopping`
   const isCut = [...view.cuts.keys()].some((link) => link.startsWith(`${leader}>`))
   if (state === 'running' && !isCut) {
     const isPreferred = after.leader === after.replicas[0]
-    const back = `Node ${after.leader} is first among the replicas, and it is in sync again`
-    return isPreferred ? back : `Node ${leader} gives up its place`
+    const back = t`Node ${after.leader} is first among the replicas, and it is in sync again`
+    return isPreferred ? back : t`Node ${leader} gives up its place`
   }
-  if (state === 'running' || state === 'paused') return `Node ${leader} was silent for too long`
-  return `Node ${leader} is dead`
+  if (state === 'running' || state === 'paused') return t`Node ${leader} was silent for too long`
+  if (state === 'starting') return t`Node ${leader} is starting again`
+  return t`Node ${leader} is dead`
 }
 
 function tellOfLog(
@@ -163,15 +250,43 @@ function tellOfLog(
 ): void {
   const [node = '', name = ''] = key.split('/')
   if (after.start > before.start) {
-    say(`Node ${node} deletes the records of ${name} before offset ${after.start}`)
+    say(t`Node ${node} deletes the records of ${name} before offset ${after.start}`)
   }
   if (after.state === 'leader' && before.state !== 'leader') tellOfLost(node, name, view, say)
   // The leader knows first; the others hear of it.
   if (after.state !== 'leader' || after.highWatermark <= before.highWatermark) return
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)
-  const { length } = view.partitions.get(name)?.inSync ?? []
-  const who = length === 1 ? 'nobody else is in sync' : `all ${length} in sync have it`
-  if (last?.marker === null) say(`${valueOf(last)} is committed: ${who}`, 'good')
+  if (last?.marker !== null) return
+  // The records of the steady producer would drown everything else.
+  if (![...view.writes.values()].some((write) => isOf(write, last))) return
+  const count = view.partitions.get(name)?.inSync.length ?? 0
+  const what = valueOf(last)
+  if (count === 1) say(t`${what} counts as replicated: nobody else is in sync`, 'good')
+  else say(t`${what} is replicated: all ${count} in sync have it`, 'good')
+}
+
+function tellOfPowerLoss(key: string, gone: readonly RecordRow[], view: View, say: Say): void {
+  const [node = ''] = key.split('/')
+  const records = gone.filter(({ marker }) => marker === null)
+  const [only] = records
+  if (only === undefined) return
+  const text =
+    records.length === 1
+      ? t`Node ${node} had ${valueOf(only)} in memory only: it never reached the disk`
+      : t`Node ${node} had ${records.length} records in memory only: they never reached the disk`
+  say(text, 'bad', true)
+  for (const write of view.writes.values()) {
+    const isGone = records.some((record) => isOf(write, record)) && !hasCopy(write, view)
+    if (!isGone || !isLost(write, view)) continue
+    say(t`${valueOf(write)} was acknowledged, and is lost: no disk has it`, 'bad', true)
+  }
+}
+
+function hasCopy(write: WriteRow, view: View): boolean {
+  return [...view.nodes.keys()].some((id) => {
+    const record = view.records.get(`${id}/${write.topic}-${write.partition}/${write.offset}`)
+    return record !== undefined && isOf(write, record)
+  })
 }
 
 /** What the last leader had acknowledged and the new one never got. */
@@ -183,9 +298,10 @@ function tellOfLost(node: string, name: string, view: View, say: Say): void {
   })
   for (const [offset, write] of lostFrom(name, view)) {
     const record = view.records.get(`${last}/${name}/${offset}`)
-    if (record === undefined || record.value !== write.value) continue
-    const cost = `${named(write)} is lost: the producer was told that it is written`
-    say(`${cost}, and node ${node}, which leads now, never got it`, 'bad', true)
+    if (record === undefined || !isOf(write, record)) continue
+    const what = valueOf(write)
+    const text = t`${what} is lost: the producer was told that it is written, and node ${node}, which leads now, never got it`
+    say(text, 'bad', true)
   }
 }
 
@@ -198,34 +314,30 @@ function tellOfLoss(
   const [node = '', name = '', offset = ''] = key.split('/')
   const log = view.logs.get(`${node}/${name}`)
   if (isInternal(name) || before.marker !== null || log === undefined) return
-  if (Number(offset) < log.start) return
+  if (Number(offset) < log.start || log.unsynced !== undefined) return
   const isSame = after !== undefined && after.value === before.value && after.key === before.key
   if (isSame) return
+  const what = valueOf(before)
   if (after === undefined && Number(offset) < log.end) {
-    return say(`Node ${node} compacts ${valueOf(before)} away: its key has a newer record`)
+    if (before.value === null) return say(t`Node ${node} compacts ${what} away`)
+    return say(t`Node ${node} compacts ${what} away: its key has a newer record`)
   }
-  const told = [...view.writes.values()].some(
-    (write) => write.state === 'acknowledged' && write.value === before.value,
+  const told = [...view.writes.values()].find(
+    (write) => write.state === 'acknowledged' && write.acks !== '0' && isOf(write, before),
   )
-  const isLast = [...view.nodes.keys()].every(
-    (id) => view.records.get(`${id}/${name}/${offset}`)?.value !== before.value,
-  )
-  const cost = told && isLast ? '. That was the last copy of it: it is lost for good' : ''
-  const what = `Node ${node} cuts ${valueOf(before)} from the end of its log`
-  say(`${what}, because the leader does not have it${cost}`, 'bad', told)
-}
-
-function named({ key, value }: WriteRow): string {
-  return valueOf({ key, value })
+  const cut = t`Node ${node} cuts ${what} from the end of its log, because the leader does not have it`
+  const isLast = told !== undefined && !hasCopy(told, view)
+  const text = isLast ? t`${cut}. That was the last copy of it: it is lost for good` : cut
+  say(text, 'bad', told !== undefined)
 }
 
 function valueOf({ key, value }: Pick<RecordRow, 'key' | 'value'>): string {
-  return value === null ? `the deletion of “${key}”` : `“${value}”`
+  return value === null ? t`the deletion of “${key}”` : t`“${value}”`
 }
 
 function sharesOf({ members }: GroupRow): string {
   const shares = Object.entries(members).map(([name, partitions]) =>
-    partitions.length === 0 ? `${name} reads nothing` : `${name} reads ${partitions.join(', ')}`,
+    partitions.length === 0 ? t`${name} reads nothing` : t`${name} reads ${partitions.join(', ')}`,
   )
-  return shares.join('; ') || 'nobody is in it'
+  return shares.join('; ')
 }

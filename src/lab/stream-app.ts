@@ -1,14 +1,17 @@
 // A stream application: reads a topic, keeps a table of it, and writes each change of the table to
-// another topic. Its topology runs in the driver that also tests topologies. After a crash the next
-// one builds the same table from the topic again.
+// another topic. Its topology runs in the driver that also tests topologies. That topic is also the
+// table's changelog: after a crash or a rebalance the table is restored from it.
 import { StreamsBuilder } from '../streams/streams-builder.ts'
 import { Serdes } from '../streams/serdes.ts'
 import { type TestOutputTopic, TopologyTestDriver } from '../streams/test-driver.ts'
 import type { Client } from '../client/client.ts'
-import type { ConsumedRecord } from '../client/consume.ts'
+import { consume, type ConsumedRecord } from '../client/consume.ts'
+import { partitionOfKey } from '../client/partitioner.ts'
 import { produce } from '../client/produce.ts'
 import type { Makes } from './acts.ts'
+import { codecs } from './batches.ts'
 import type { Work } from './consumer-client.ts'
+import { isNumber } from './shown-text.ts'
 
 export interface StreamOptions {
   readonly client: Client
@@ -26,15 +29,22 @@ const TEXT = { key: Serdes.string, value: Serdes.string }
 export function streamWork({ client, from, to, makes, changed }: StreamOptions): Work {
   let table = new StreamTable(from, to, makes)
   return {
-    rereads: true,
-    begin() {
+    async begin(partitions) {
       table = new StreamTable(from, to, makes)
+      const count = (await client.topic(from)).partitions.length
+      client.forget(to)
+      for await (const records of consume(client, to, { codecs })) {
+        for (const { key, value } of records) {
+          if (key === null || !partitions.includes(partitionOfKey(key, count))) continue
+          table.restore(Buffer.from(key).toString(), value && Buffer.from(value).toString())
+        }
+      }
       changed(table.rows)
     },
-    async take(record, isRepeated) {
+    async take(record) {
       const changes = table.take(record)
       changed(table.rows)
-      if (isRepeated || changes.length === 0) return
+      if (changes.length === 0) return
       await produce(client, to, changes)
     },
   }
@@ -44,6 +54,8 @@ class StreamTable {
   readonly #from: string
   readonly #driver: TopologyTestDriver
   readonly #output: TestOutputTopic<string, string>
+  /** Rows from the changelog, until a new record moves them into the driver's store. */
+  readonly #restored = new Map<string, number>()
 
   constructor(from: string, to: string, makes: Makes) {
     const builder = new StreamsBuilder()
@@ -52,8 +64,11 @@ class StreamTable {
       .stream(from, TEXT)
       .filter((_key, value) => makes === 'count' || isNumber(value))
       .groupByKey()
-    const add = (_key: string, value: string, sum: number): number =>
-      makes === 'count' ? sum + 1 : sum + Number(value)
+    const add = (key: string, value: string, sum: number): number => {
+      const before = this.#restored.get(key) ?? sum
+      this.#restored.delete(key)
+      return before + (makes === 'count' ? 1 : Number(value))
+    }
     groups
       .aggregate(() => 0, add, how)
       .toStream()
@@ -62,6 +77,12 @@ class StreamTable {
     this.#from = from
     this.#driver = new TopologyTestDriver(builder.build())
     this.#output = this.#driver.createOutputTopic(to, TEXT.key, TEXT.value)
+  }
+
+  /** Takes a record of the changelog. Other writers may have put text there: that is skipped. */
+  restore(key: string, value: string | null): void {
+    if (value === null) this.#restored.delete(key)
+    else if (isNumber(value)) this.#restored.set(key, Number(value))
   }
 
   /** Returns what the record has changed. */
@@ -76,10 +97,10 @@ class StreamTable {
 
   get rows(): Readonly<Record<string, string>> {
     const store = this.#driver.getKeyValueStore(STORE, Serdes.string, Serdes.double)
-    return Object.fromEntries(Array.from(store.all(), ([key, value]) => [key, String(value)]))
+    return Object.fromEntries(
+      [...this.#restored, ...store.all()]
+        .toSorted(([one], [other]) => (one < other ? -1 : 1))
+        .map(([key, value]) => [key, String(value)]),
+    )
   }
-}
-
-function isNumber(text: string): boolean {
-  return text.trim() !== '' && Number.isFinite(Number(text))
 }

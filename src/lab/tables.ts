@@ -1,5 +1,7 @@
 // What is known of a cluster at one moment, as plain rows in a few tables, and how one moment
 // differs from the next. Differences can be taken back, so a history needs no copies.
+import type { Act, Pace } from './acts.ts'
+import { phrase } from './language.ts'
 
 export type NodeState = 'down' | 'starting' | 'running' | 'paused' | 'stopping' | 'failed'
 
@@ -12,6 +14,10 @@ export interface NodeRow {
   readonly leader: number
   readonly votedFor: number
   readonly diskIsFull: boolean
+  /** While it asks for votes: the nodes that have answered, itself among the first. */
+  readonly votes?: { readonly granted: readonly number[]; readonly refused: readonly number[] }
+  /** Its rounds of asking that have ended without a majority, since it last knew a controller. */
+  readonly failedVotes?: number
 }
 
 /** One partition as the controller has committed it. */
@@ -34,6 +40,8 @@ export interface LogRow {
   readonly lastStable: number
   /** Base offsets of the segments, oldest first. */
   readonly segments: readonly number[]
+  /** After a power loss: the records from `end` on that were in memory only, by offset. */
+  readonly unsynced?: Readonly<Record<number, RecordRow>>
 }
 
 export interface RecordRow {
@@ -47,10 +55,12 @@ export interface RecordRow {
   readonly producer: number
   readonly isTransactional: boolean
   readonly timestamp: number
+  /** The offset at which its batch begins. */
+  readonly batch: number
 }
 
 export interface ClientRow {
-  readonly kind: 'producer' | 'consumer'
+  readonly kind: 'producer' | 'steady' | 'consumer'
   readonly name: string
   readonly state: string
   readonly group: string | null
@@ -62,10 +72,31 @@ export interface ClientRow {
   readonly seen: readonly string[]
   /** Of a stream application: the value of each key. */
   readonly table: Readonly<Record<string, string>> | null
+  /** Of a consumer: how it was started, with its pace of now. */
+  readonly settings?: Extract<Act, { readonly do: 'consume' }> & Pace
+  /** How often it has left its group after max.poll.interval.ms. */
+  readonly overruns?: number
+  /** Its commits that the coordinator has refused. */
+  readonly refusedCommits?: number
+  /** Of the steady producer: its orders, and how many records Kafka has acknowledged. */
+  readonly flow?: Extract<Act, { readonly do: 'flow' }> & { readonly written: number }
+}
+
+/** What the applications of one group have done with one record. */
+export interface WorkRow {
+  /** How often its work was finished. */
+  readonly times: number
+  /** The consumer that has polled it and not finished it; that consumer may be dead. */
+  readonly heldBy: string | null
+  /** A younger record with its key was finished first. */
+  readonly isOvertaken: boolean
 }
 
 /** What an administrator has asked for. */
 export interface RequestRow {
+  readonly kind: Act['do']
+  /** Whose offsets are set. */
+  readonly group?: string
   readonly what: string
   readonly state: 'sent' | 'done' | 'refused'
   readonly error: string | null
@@ -78,7 +109,10 @@ export interface WriteRow {
   readonly key: string | null
   readonly value: string | null
   readonly acks: string
+  /** With acks=0 `acknowledged` only means sent. */
   readonly state: 'sending' | 'acknowledged' | 'failed'
+  /** Tells it from other records with the same value; a transaction's records have none. */
+  readonly timestamp?: number
   readonly partition: number
   readonly offset: number
   /** Why it is not written; tried again while it is sending. */
@@ -86,7 +120,7 @@ export interface WriteRow {
 }
 
 /** An `error` with which nobody has refused the record: the producer looks for the leader. */
-export const UNREACHED = 'the producer does not reach the leader'
+export const UNREACHED = phrase('the producer does not reach the leader')
 
 export interface Message {
   readonly id: number
@@ -132,6 +166,8 @@ export interface Tables {
   readonly groups: GroupRow
   /** By group and partition: billing/orders-0. */
   readonly offsets: number
+  /** By group, partition and offset: billing/orders-0/17. */
+  readonly work: WorkRow
   /** Links that are cut, as 1>2. */
   readonly cuts: true
   /** What was set explicitly, by topic and key: `orders retention.ms`; `* KEY` of all brokers. */
@@ -167,6 +203,7 @@ const NAMES: readonly TableName[] = [
   'writes',
   'groups',
   'offsets',
+  'work',
   'cuts',
   'settings',
   'requests',

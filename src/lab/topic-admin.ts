@@ -1,13 +1,17 @@
-// What an administrator asks the cluster for: topics, settings, and a cleaning of the logs. Asks
+// What an administrator asks the cluster for: topics, partitions, settings and offsets. Asks
 // again while nobody can answer, and tells what was refused.
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
+import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import type { Client } from '../client/client.ts'
+import { EARLIEST, listOffsets } from '../client/consume.ts'
 import { KafkaError } from '../client/errors.ts'
+import { commitOffsets, type GroupOffsets } from '../client/group-offsets.ts'
 import { GROUP_VERSION } from '../broker/controller/features.ts'
 import type { TopicSetup } from './events.ts'
+import { phrase } from './language.ts'
 
 const TIMEOUT_MS = 4000
 const RETRY_MS = 200
@@ -65,6 +69,38 @@ export class TopicAdmin {
         validateOnly: false,
       })
       return reply.responses[0]!
+    })
+  }
+
+  /** Resolves with why it was refused, or null when the topic has so many partitions. */
+  grow(name: string, count: number): Promise<string | null> {
+    const topics = [{ name, count, assignments: null }]
+    const draft = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false }
+    return this.#ask(errors.NONE, async () => {
+      const reply = await this.#client.send(CreatePartitions, draft)
+      return reply.results[0]!
+    })
+  }
+
+  /** Commits the oldest offsets for a group. Resolves with why it was refused, or null. */
+  rewind(group: string, topics: readonly string[]): Promise<string | null> {
+    return this.#ask(errors.NONE, async () => {
+      const offsets: GroupOffsets = new Map()
+      for (const topic of topics) {
+        this.#client.forget(topic)
+        const { partitions } = await this.#client.topic(topic)
+        const indexes = partitions.map(({ partitionIndex }) => partitionIndex)
+        offsets.set(topic, await listOffsets(this.#client, topic, indexes, EARLIEST))
+      }
+      try {
+        await commitOffsets(this.#client, group, offsets)
+        return { errorCode: errors.NONE, errorMessage: null }
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error
+        const hasMembers = error.errorCode === errors.UNKNOWN_MEMBER_ID
+        const errorMessage = hasMembers ? phrase('the group still has members') : null
+        return { errorCode: error.errorCode, errorMessage }
+      }
     })
   }
 

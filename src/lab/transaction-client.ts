@@ -11,7 +11,8 @@ import type { Client } from '../client/client.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { partitionOfKey } from '../client/partitioner.ts'
 
-const TIMEOUT_MS = 60_000
+/** The most that brokers allow by default: a viewer reads while a transaction is open. */
+const TIMEOUT_MS = 900_000
 const REQUEST_MS = 3000
 const RETRY_MS = 200
 const TRANSACTION = 1
@@ -27,6 +28,8 @@ export class TransactionClient {
   #producer = { producerId: -1, producerEpoch: -1 }
   readonly #sequences = new Map<string, number>()
   readonly #added = new Set<string>()
+  /** The next transaction begins with a new epoch, which also aborts an open one. */
+  #hasFailed = false
   /** Steps wait for those before them. */
   #last: Promise<unknown> = Promise.resolve()
 
@@ -38,7 +41,9 @@ export class TransactionClient {
   begin(): Promise<void> {
     return this.#next(async () => {
       this.#added.clear()
-      if (this.#producer.producerId >= 0) return
+      if (this.#producer.producerId >= 0 && !this.#hasFailed) return
+      this.#hasFailed = false
+      this.#sequences.clear()
       const draft = { transactionalId: this.#id, transactionTimeoutMs: TIMEOUT_MS }
       await this.#repeat(async () => {
         const reply = await this.#client.send(InitProducerId, draft, {
@@ -52,7 +57,8 @@ export class TransactionClient {
 
   write(topic: string, record: Pick<NewRecord, 'key' | 'value'>): Promise<Written> {
     return this.#next(async () => {
-      const { partitions } = await this.#client.topic(topic)
+      this.#client.forget(topic)
+      const { partitions } = await this.#repeat(() => this.#client.topic(topic))
       const { key } = record
       const partition = key === null ? 0 : partitionOfKey(key, partitions.length)
       await this.#add(topic, partition)
@@ -135,7 +141,10 @@ export class TransactionClient {
         return await run()
       } catch (error) {
         const isClosed = error instanceof ClientError && error.code === 'CLOSED'
-        if (isClosed || (error instanceof KafkaError && !error.isRetriable)) throw error
+        if (isClosed || (error instanceof KafkaError && !error.isRetriable)) {
+          this.#hasFailed = true
+          throw error
+        }
         await this.#client.sleep(RETRY_MS)
       }
     }

@@ -36,8 +36,6 @@ async function consume(memberId, group = 'billing') {
     memberId,
     workMs: 0,
     work: {
-      rereads: false,
-      begin: () => undefined,
       take: async ({ value }) => void values.push(String(value)),
     },
     changed: () => undefined,
