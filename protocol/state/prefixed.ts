@@ -50,6 +50,15 @@ export function decodeForward<S extends Shape>(message: Message<S>, bytes: Uint8
   return reader(message, version)(new Reader(bytes, PREFIX_BYTES))
 }
 
+/** The fields of the first version, whatever the int16 says: kafkajs writes an assignor's own
+ * version there, and later versions only add fields at the end. */
+export function decodeFirstVersion<S extends Shape>(
+  message: Message<S>,
+  bytes: Uint8Array,
+): Read<S> {
+  return reader(message, message.versions.min)(new Reader(bytes, PREFIX_BYTES))
+}
+
 /** The body behind an int16 that was looked at before. */
 export function decodeBehindPrefix<S extends Shape>(
   message: Message<S>,

@@ -1,5 +1,5 @@
 // A small client: finds brokers, speaks the versions they have, and knows who leads what. For the
-// command line, tests and tools. Groups, transactions and retries of a producer are not its affair.
+// command line, tests and tools. Consumer and Producer are built on it.
 import type { Clock } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
@@ -24,6 +24,8 @@ export interface ClientOptions {
   readonly clientId?: string
   /** Default 30,000. */
   readonly requestTimeoutMs?: number
+  /** Time for a new connection to learn the broker's versions. Default: the request timeout. */
+  readonly setupTimeoutMs?: number
 }
 
 export interface SendOptions {
@@ -36,6 +38,19 @@ export interface SendOptions {
 
 export type TopicMetadata = ResponseOf<typeof Metadata>['topics'][number]
 export type ClusterMetadata = ResponseOf<typeof Metadata>
+
+/** What a client and its forks know of the cluster. */
+interface Known {
+  brokers: Map<number, Address>
+  controllerId: number
+  /** The bootstrap address that told of the brokers. */
+  answered: Address | undefined
+  /** Addresses that have led to a broker: one that stops answering later is down. */
+  readonly reached: Set<string>
+  /** Addresses that have failed, the latest last: all others are asked before them. */
+  readonly failed: Set<string>
+  readonly topics: Map<string, TopicMetadata>
+}
 
 /** Replies are at most this long: fetch.max.bytes and what stands around it. */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
@@ -60,15 +75,16 @@ export class Client {
   readonly #links = new Map<string, Promise<Link>>()
   /** Connections that are not closed, also those whose broker has not answered yet. */
   readonly #peers = new Set<Peer>()
-  #brokers = new Map<number, Address>()
-  #controllerId = -1
-  /** The bootstrap address that told of the brokers. */
-  #answered: Address | undefined
-  /** Addresses that have led to a broker: one that stops answering later is down. */
-  readonly #reached = new Set<string>()
-  /** Addresses that have failed last: all others are asked before them. */
-  readonly #failed = new Set<string>()
-  readonly #topics = new Map<string, TopicMetadata>()
+  readonly #forks = new Set<Client>()
+  #parent: Client | undefined
+  #known: Known = {
+    brokers: new Map(),
+    controllerId: -1,
+    answered: undefined,
+    reached: new Set(),
+    failed: new Set(),
+    topics: new Map(),
+  }
   #isClosed = false
 
   constructor(options: ClientOptions) {
@@ -78,20 +94,28 @@ export class Client {
     this.#deadlines = new Deadlines(options.clock)
   }
 
+  /** A client of the same cluster with connections of its own, for requests that wait: a
+   * connection answers in order. It is closed with this one at the latest. */
+  fork(): Client {
+    const fork = new Client(this.#options)
+    fork.#known = this.#known
+    fork.#parent = this
+    fork.#isClosed = this.#isClosed
+    this.#forks.add(fork)
+    return fork
+  }
+
   async bootstrap(): Promise<Link> {
     if (this.#isClosed) throw new ClientError('CLOSED', 'the client is closed')
     const failures: string[] = []
     let turnedAway: unknown
-    const { bootstrap, prefersBootstrap = false } = this.#options
-    const brokers = this.#brokers.values()
-    const known = prefersBootstrap ? [...bootstrap, ...brokers] : [...brokers, ...bootstrap]
-    const hasFailed = (address: Address): number => (this.#failed.has(textOf(address)) ? 1 : 0)
-    for (const address of known.toSorted((one, other) => hasFailed(one) - hasFailed(other))) {
+    for (const address of this.#addresses()) {
       try {
         const link = await this.#link(address)
-        this.#answered ??= address
+        this.#known.answered ??= address
         return link
       } catch (error) {
+        if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
           const what = `${textOf(address)} and this client did not come to terms: ${error.cause.message}`
           throw new ClientError('LOGIN_REFUSED', what, error)
@@ -101,6 +125,29 @@ export class Client {
       }
     }
     throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`, turnedAway)
+  }
+
+  /** In the order in which they are tried for a request that any broker answers. */
+  #addresses(): Address[] {
+    const { bootstrap, prefersBootstrap = false } = this.#options
+    const brokers = this.#known.brokers.values()
+    const known = prefersBootstrap ? [...bootstrap, ...brokers] : [...brokers, ...bootstrap]
+    const failed = [...this.#known.failed]
+    const rank = (address: Address): number => failed.indexOf(textOf(address))
+    return known.toSorted((one, other) => rank(one) - rank(other))
+  }
+
+  /** Requests that any broker answers go to another one from now on. A broker that is cut off from
+   * its controller keeps naming the leaders and coordinators that it knew. */
+  askAnother(): void {
+    if (this.#known.brokers.size < 2 || this.#options.prefersBootstrap === true) return
+    this.#putLast(textOf(this.#addresses()[0]!))
+  }
+
+  #putLast(address: string): void {
+    if (this.#isClosed) return
+    this.#known.failed.delete(address)
+    this.#known.failed.add(address)
   }
 
   /** One request and its reply. Error codes inside the reply are the caller's affair. Rejects with
@@ -123,9 +170,10 @@ export class Client {
   /** The connection to a node; made if it is not there. */
   async link(to: SendOptions['to'] = 'any'): Promise<Link> {
     if (to === 'any') return this.bootstrap()
-    if (!this.#brokers.has(to === 'controller' ? this.#controllerId : to)) await this.#findNodes()
-    const nodeId = to === 'controller' ? this.#controllerId : to
-    const address = this.#brokers.get(nodeId)
+    if (!this.#known.brokers.has(to === 'controller' ? this.#known.controllerId : to))
+      await this.#findNodes()
+    const nodeId = to === 'controller' ? this.#known.controllerId : to
+    const address = this.#known.brokers.get(nodeId)
     if (address === undefined) {
       this.#forgetLeader(nodeId)
       throw new ClientError('NO_BROKER', `no broker has node id ${nodeId}`)
@@ -148,22 +196,25 @@ export class Client {
     const draft = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS }
     const { errorCode, brokers, controllerId } = await this.send(DescribeCluster, draft)
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeCluster')
-    this.#brokers = new Map(brokers.map(({ brokerId, host, port }) => [brokerId, { host, port }]))
-    this.#controllerId = controllerId
+    this.#known.brokers = new Map(
+      brokers.map(({ brokerId, host, port }) => [brokerId, { host, port }]),
+    )
+    this.#known.controllerId = controllerId
   }
 
   /** A broker that is down never answers NOT_LEADER_OR_FOLLOWER: its topics are asked for anew. */
   #forgetLeader(nodeId: number): void {
-    for (const [name, { partitions }] of this.#topics) {
+    for (const [name, { partitions }] of this.#known.topics) {
       if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.forget(name)
     }
   }
 
   /** A broker that answers where it was asked and names an address that does not lead to it. */
   #unreachable(address: Address, error: unknown): unknown {
-    const answered = this.#answered
+    const answered = this.#known.answered
     const isConnecting = error instanceof PeerError && error.code === 'CONNECT_FAILED'
-    if (answered === undefined || !isConnecting || this.#reached.has(textOf(address))) return error
+    if (answered === undefined || !isConnecting || this.#known.reached.has(textOf(address)))
+      return error
     const message =
       `${textOf(answered)} answered, but sends clients to ${textOf(address)} ` +
       `(advertised.listeners), where they find nobody`
@@ -177,12 +228,14 @@ export class Client {
   ): Promise<ClusterMetadata> {
     const named = topics?.map((name) => ({ name })) ?? null
     const reply = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
-    this.#brokers = new Map(reply.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]))
-    this.#controllerId = reply.controllerId
+    this.#known.brokers = new Map(
+      reply.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),
+    )
+    this.#known.controllerId = reply.controllerId
     for (const topic of reply.topics) {
       if (topic.name === null) continue
-      if (topic.errorCode === errors.NONE) this.#topics.set(topic.name, topic)
-      else this.#topics.delete(topic.name)
+      if (topic.errorCode === errors.NONE) this.#known.topics.set(topic.name, topic)
+      else this.#known.topics.delete(topic.name)
     }
     return reply
   }
@@ -190,7 +243,7 @@ export class Client {
   /** A topic whose partitions all have a leader; asks again until the request timeout. Rejects with
    * KafkaError. */
   async topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
-    const known = this.#topics.get(name)
+    const known = this.#known.topics.get(name)
     if (known !== undefined) return known
     const deadline = this.clock.monotonic() + this.requestTimeoutMs
     for (;;) {
@@ -208,7 +261,7 @@ export class Client {
 
   /** What is remembered of a topic was wrong; the next use asks again. */
   forget(topic: string): void {
-    this.#topics.delete(topic)
+    this.#known.topics.delete(topic)
   }
 
   /** Others have their turn: for long work. */
@@ -223,13 +276,16 @@ export class Client {
   /** Closes every connection; requests without a reply fail with CLOSED. */
   async close(): Promise<void> {
     this.#isClosed = true
+    if (this.#parent !== undefined) this.#parent.#forks.delete(this)
     for (const peer of this.#peers) peer.close()
-    await Promise.allSettled(this.#links.values())
+    const forks = Array.from(this.#forks, (fork) => fork.close())
+    await Promise.allSettled([...this.#links.values(), ...forks])
     this.#links.clear()
     this.#deadlines.stop()
   }
 
   #link(address: Address): Promise<Link> {
+    if (this.#isClosed) return Promise.reject(new ClientError('CLOSED', 'the client is closed'))
     const key = textOf(address)
     const known = this.#links.get(key)
     if (known !== undefined) return known
@@ -241,6 +297,7 @@ export class Client {
       address,
       clientId: this.#options.clientId ?? 'samsa',
       requestTimeoutMs: this.requestTimeoutMs,
+      setupTimeoutMs: this.#options.setupTimeoutMs,
       maxFrameBytes: MAX_REPLY_BYTES,
       maxInFlight: 1000,
     }
@@ -251,16 +308,16 @@ export class Client {
     this.#links.set(key, opened)
     opened.then(
       (link) => {
-        this.#reached.add(key)
-        this.#failed.delete(key)
+        this.#known.reached.add(key)
+        this.#known.failed.delete(key)
         link.peer.whenClosed(() => {
           this.#links.delete(key)
-          this.#failed.add(key)
+          this.#putLast(key)
         })
       },
       () => {
         this.#links.delete(key)
-        this.#failed.add(key)
+        this.#putLast(key)
       },
     )
     return opened

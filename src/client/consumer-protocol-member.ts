@@ -5,9 +5,9 @@ import { ConsumerGroupHeartbeat } from '../../protocol/api/68-consumer-group-hea
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { coordinatorOf } from './admin.ts'
+import type { Assignment } from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
-import type { Assignment } from './group-member.ts'
 import type { Committer } from './group-offsets.ts'
 import { isForgotten, JOINING, LEAVING, LEAVING_FOR_A_WHILE } from './member-epochs.ts'
 
@@ -22,9 +22,9 @@ export interface ConsumerProtocolOptions {
   /** Of a static member. */
   readonly instanceId?: string
   /** `uniform` or `range`; default: the first of the broker. */
-  readonly assignor?: string
+  readonly assignor?: string | undefined
   /** How long the member may take to give up partitions. Default 300,000. */
-  readonly rebalanceTimeoutMs?: number
+  readonly rebalanceTimeoutMs?: number | undefined
 }
 
 interface OwnedTopic {
@@ -35,7 +35,7 @@ interface OwnedTopic {
 export class ConsumerProtocolMember {
   readonly #client: Client
   readonly #groupId: string
-  readonly #options: ConsumerProtocolOptions
+  #options: ConsumerProtocolOptions
   readonly #topicNames = new Map<string, string>()
   #coordinator = -1
   #epoch = JOINING
@@ -68,12 +68,20 @@ export class ConsumerProtocolMember {
     return this.#intervalMs
   }
 
-  /** Resolves with what this member is to read from now on. Whoever calls reads nothing any
-   * more: the coordinator is told so, and gives others what they wait for. Rejects with
+  /** The coordinator hears of it with the next heartbeat. */
+  subscribe(topics: readonly string[]): void {
+    this.#options = { ...this.#options, topics }
+    this.#hasToTell = true
+  }
+
+  /** Resolves with what this member is to read from now on. The caller reads nothing any more
+   * but `keeps`: the coordinator is told so, and gives others what they wait for. Rejects with
    * KafkaError. */
-  async join(): Promise<Assignment> {
+  async join(keeps: Assignment = new Map()): Promise<Assignment> {
     do {
       if (this.#wanted !== undefined) {
+        // The caller has to give up more first; the next heartbeat tells it.
+        if (!this.#covers(this.#wanted, keeps)) break
         this.#owned = this.#wanted
         this.#wanted = undefined
         this.#hasToTell = true
@@ -81,6 +89,13 @@ export class ConsumerProtocolMember {
       await this.#beat()
     } while (this.#epoch === JOINING || this.#wanted !== undefined)
     return this.#named()
+  }
+
+  #covers(topics: readonly OwnedTopic[], assignment: Assignment): boolean {
+    return [...assignment].every(([name, partitions]) => {
+      const topic = topics.find(({ topicId }) => this.#topicNames.get(topicId) === name)
+      return partitions.every((partition) => topic?.partitions.includes(partition))
+    })
   }
 
   /** False when the member is to read something else: join again. Rejects with KafkaError. */
@@ -128,10 +143,21 @@ export class ConsumerProtocolMember {
   }
 
   /** A static member may say that it comes back: its partitions wait for it. */
-  async leave({ comesBack = false } = {}): Promise<void> {
-    if (this.#epoch === JOINING || this.#coordinator < 0) return
-    await this.#send(comesBack ? LEAVING_FOR_A_WHILE : LEAVING, false)
+  async leave({ comesBack = false, client = this.#client } = {}): Promise<void> {
+    // Also while it joins: the coordinator may have taken it in already.
+    if (this.#coordinator < 0) return
+    const { memberId, instanceId = null } = this.#options
+    const memberEpoch = comesBack ? LEAVING_FOR_A_WHILE : LEAVING
+    const draft = { groupId: this.#groupId, memberId, memberEpoch, instanceId }
+    this.#beginAgain()
+    await client.send(ConsumerGroupHeartbeat, draft, { to: this.#coordinator })
+  }
+
+  #beginAgain(): void {
     this.#epoch = JOINING
+    this.#owned = []
+    this.#wanted = undefined
+    this.#hasToTell = true
   }
 
   #send(memberEpoch: number, tells: boolean): Promise<ResponseOf<typeof ConsumerGroupHeartbeat>> {
@@ -157,15 +183,14 @@ export class ConsumerProtocolMember {
   #refused({ errorCode, errorMessage }: ResponseOf<typeof ConsumerGroupHeartbeat>): boolean {
     this.#hasToTell = true
     if (isForgotten(errorCode)) {
-      // Others have its partitions: it begins again.
-      this.#epoch = JOINING
-      this.#owned = []
-      this.#wanted = undefined
+      // Others have its partitions.
+      this.#beginAgain()
       return true
     }
     const error = new KafkaError(errorCode, errorMessage ?? `group ${this.#groupId}`)
     if (!error.isRetriable) throw error
     this.#coordinator = -1
+    this.#client.askAnother()
     return false
   }
 

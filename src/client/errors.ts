@@ -1,6 +1,8 @@
 // What a client can fail with beyond the connection itself (PeerError): an answer that is an error
 // code, or no broker that can be asked.
 import { errorFacts, errorName } from '../../protocol/errors.ts'
+import { PeerError } from '../net/peer.ts'
+import { LoginRefused } from '../net/session.ts'
 
 /** A broker answered with an error code. */
 export class KafkaError extends Error {
@@ -33,4 +35,32 @@ export class ClientError extends Error {
     super(message, cause === undefined ? {} : { cause })
     this.code = code
   }
+}
+
+/** The group has no offset in these partitions, and auto.offset.reset is `none`. */
+export class NoOffset extends Error {
+  override readonly name = 'NoOffset'
+  readonly partitions: readonly string[]
+
+  constructor(partitions: readonly string[]) {
+    super(`no offset for ${partitions.join(', ')}`)
+    this.partitions = partitions
+  }
+}
+
+/** Whether trying again may help: the cluster can get over it by itself. */
+export function isPassing(error: unknown): error is KafkaError | ClientError | PeerError {
+  if (error instanceof KafkaError) return error.isRetriable
+  if (error instanceof ClientError) return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
+  if (!(error instanceof PeerError) || error.cause instanceof LoginRefused) return false
+  return error.code !== 'MALFORMED_REPLY' && error.code !== 'CLOSED'
+}
+
+/** Whether a broker answered with one of these codes. */
+export function hasCode(error: unknown, ...codes: readonly number[]): error is KafkaError {
+  return error instanceof KafkaError && codes.includes(error.errorCode)
+}
+
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error))
 }

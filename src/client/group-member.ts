@@ -6,38 +6,57 @@ import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
 import { SyncGroup } from '../../protocol/api/14-sync-group.ts'
-import { errors } from '../../protocol/errors.ts'
+import { errorFacts, errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
+import { Coordinator } from './admin.ts'
 import {
-  ConsumerProtocolAssignment,
-  ConsumerProtocolSubscription,
-} from '../../protocol/state/blobs.ts'
-import { decodeForward, encodeVersioned } from '../../protocol/state/prefixed.ts'
-import { coordinatorOf } from './admin.ts'
+  type Assignment,
+  assignmentBytes,
+  assignmentOf,
+  type Assignor,
+  RANGE,
+  subscriberOf,
+  subscriptionBytes,
+} from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 import type { Committer } from './group-offsets.ts'
 
 const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000
+/** The coordinator answers JoinGroup when the rebalance timeout is over at the latest. */
+const JOIN_LAPSE_MS = 5000
 const RETRY_MS = 100
 
-/** Partitions by topic. */
-export type Assignment = Map<string, readonly number[]>
+/** The group has gone on, or is about to: the member has to join again. */
+export const OF_A_REBALANCE: readonly number[] = [
+  errors.REBALANCE_IN_PROGRESS,
+  errors.ILLEGAL_GENERATION,
+  errors.UNKNOWN_MEMBER_ID,
+]
 
 export interface GroupMemberOptions {
   /** Default 45,000, as of other clients. */
-  readonly sessionTimeoutMs?: number
+  readonly sessionTimeoutMs?: number | undefined
+  /** How long the group waits for this member to join again. Default 300,000. */
+  readonly rebalanceTimeoutMs?: number | undefined
+  /** Default: range. */
+  readonly assignor?: Assignor | undefined
 }
 
 export class GroupMember {
   readonly #client: Client
   readonly #groupId: string
-  readonly #topics: readonly string[]
   readonly #sessionTimeoutMs: number
-  #coordinator = -1
+  readonly #rebalanceTimeoutMs: number
+  readonly #assignor: Assignor
+  readonly #coordinator: Coordinator
+  #topics: readonly string[]
+  #nodeId = -1
   #memberId = ''
   #generationId = -1
+  /** Of a leader: the topics of all members, and their partitions when it shared them out. */
+  #shared: { readonly topics: string[]; readonly counts: ReadonlyMap<string, number> } | undefined
 
   constructor(
     client: Client,
@@ -47,13 +66,16 @@ export class GroupMember {
   ) {
     this.#client = client
     this.#sessionTimeoutMs = options.sessionTimeoutMs ?? SESSION_TIMEOUT_MS
+    this.#rebalanceTimeoutMs = options.rebalanceTimeoutMs ?? REBALANCE_TIMEOUT_MS
+    this.#assignor = options.assignor ?? RANGE
+    this.#coordinator = new Coordinator(client, 'group', groupId)
     this.#groupId = groupId
     this.#topics = topics
   }
 
-  /** The node that gets its heartbeats; -1 while it knows none. */
+  /** The node that got its last request; -1 before the first. */
   get coordinator(): number {
-    return this.#coordinator
+    return this.#nodeId
   }
 
   /** For commits of this member. */
@@ -61,11 +83,15 @@ export class GroupMember {
     return { memberId: this.#memberId, generationId: this.#generationId }
   }
 
+  /** Counts from the next join on. */
+  subscribe(topics: readonly string[]): void {
+    this.#topics = topics
+  }
+
   /** Resolves with what this member is to read, when all members have joined. Rejects with
    * KafkaError. */
   async join(): Promise<Assignment> {
     for (;;) {
-      this.#coordinator = await coordinatorOf(this.#client, this.#groupId)
       const joined = await this.#ask()
       const assignment = joined === undefined ? undefined : await this.#sync(joined)
       if (assignment !== undefined) return assignment
@@ -74,18 +100,17 @@ export class GroupMember {
   }
 
   async #ask(): Promise<ResponseOf<typeof JoinGroup> | undefined> {
-    const metadata = encodeVersioned(ConsumerProtocolSubscription, 0, { topics: this.#topics })
+    const metadata = subscriptionBytes(this.#assignor, this.#topics)
     const draft = {
       groupId: this.#groupId,
       sessionTimeoutMs: this.#sessionTimeoutMs,
-      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
       memberId: this.#memberId,
       protocolType: 'consumer',
-      protocols: [{ name: 'range', metadata }],
+      protocols: [{ name: this.#assignor.name, metadata }],
     }
-    const to = this.#coordinator
-    const timeoutMs = REBALANCE_TIMEOUT_MS
-    const reply = await this.#client.send(JoinGroup, draft, { to, timeoutMs })
+    const timeoutMs = this.#rebalanceTimeoutMs + JOIN_LAPSE_MS
+    const reply = await this.#send((to) => this.#client.send(JoinGroup, draft, { to, timeoutMs }))
     // The first answer gives the id with which to join.
     if (reply.errorCode === errors.MEMBER_ID_REQUIRED) {
       this.#memberId = reply.memberId
@@ -99,6 +124,7 @@ export class GroupMember {
 
   async #sync(joined: ResponseOf<typeof JoinGroup>): Promise<Assignment | undefined> {
     const leads = joined.leader === this.#memberId && !joined.skipAssignment
+    this.#shared = undefined
     const draft = {
       groupId: this.#groupId,
       memberId: this.#memberId,
@@ -107,71 +133,96 @@ export class GroupMember {
       protocolName: joined.protocolName,
       assignments: leads ? await this.#share(joined.members) : [],
     }
-    const reply = await this.#client.send(SyncGroup, draft, { to: this.#coordinator })
-    if (this.#hasToRejoin(reply.errorCode)) return undefined
-    if (reply.assignment.length === 0) return new Map()
-    const { assignedPartitions } = decodeForward(ConsumerProtocolAssignment, reply.assignment)
-    return new Map(assignedPartitions.map(({ topic, partitions }) => [topic, partitions]))
+    const reply = await this.#send((to) => this.#client.send(SyncGroup, draft, { to }))
+    return this.#hasToRejoin(reply.errorCode) ? undefined : assignmentOf(reply.assignment)
   }
 
-  /** The range assignor: of each topic, neighbouring partitions go to one member. */
   async #share(
-    members: ResponseOf<typeof JoinGroup>['members'],
+    joined: ResponseOf<typeof JoinGroup>['members'],
   ): Promise<{ memberId: string; assignment: Uint8Array }[]> {
-    const shares = new Map(members.map(({ memberId }) => [memberId, new Map<string, number[]>()]))
-    const subscribers = new Map<string, string[]>()
-    for (const { memberId, metadata } of members) {
-      for (const topic of decodeForward(ConsumerProtocolSubscription, metadata).topics) {
-        subscribers.set(topic, [...(subscribers.get(topic) ?? []), memberId])
-      }
-    }
-    for (const [topic, ids] of subscribers) {
-      const { partitions } = await this.#client.topic(topic, true)
-      const indexes = partitions.map((each) => each.partitionIndex).sort((a, b) => a - b)
-      const sorted = ids.sort()
-      const least = Math.floor(indexes.length / sorted.length)
-      const more = indexes.length % sorted.length
-      for (const [i, id] of sorted.entries()) {
-        const taken = indexes.splice(0, least + (i < more ? 1 : 0))
-        if (taken.length > 0) shares.get(id)!.set(topic, taken)
-      }
-    }
-    return Array.from(shares, ([memberId, topics]) => {
-      const assignedPartitions = Array.from(topics, ([topic, partitions]) => ({
-        topic,
-        partitions,
-      }))
-      const assignment = encodeVersioned(ConsumerProtocolAssignment, 0, { assignedPartitions })
-      return { memberId, assignment }
+    const members = joined.map(({ memberId, metadata }) => subscriberOf(memberId, metadata))
+    const topics = [...new Set(members.flatMap((member) => member.topics))]
+    const counts = await this.#count(topics)
+    this.#shared = { topics, counts }
+    const shares = await this.#assignor.assign(members, counts)
+    return Array.from(shares, ([memberId, share]) => {
+      return { memberId, assignment: assignmentBytes(this.#assignor, share) }
     })
   }
 
-  /** False when the group shares out anew: join again. Rejects with KafkaError. */
+  async #count(names: readonly string[]): Promise<Map<string, number>> {
+    const { topics } = await this.#client.metadata(names)
+    const found = topics.filter(({ errorCode }) => errorCode === errors.NONE)
+    return new Map(found.map(({ name, partitions }) => [name!, partitions.length]))
+  }
+
+  /** True for a leader that has shared out while a subscribed topic did not exist. */
+  missesTopics(): boolean {
+    return this.#shared !== undefined && this.#shared.counts.size < this.#shared.topics.length
+  }
+
+  /** True for a leader whose group's topics have other partitions by now: it has to join again. */
+  async isOutdated(): Promise<boolean> {
+    if (this.#shared === undefined) return false
+    const { topics, counts } = this.#shared
+    const now = await this.#count(topics)
+    return topics.some((topic) => now.get(topic) !== counts.get(topic))
+  }
+
+  /** False when the group shares out anew: join again. Rejects with KafkaError, and with a
+   * retriable one while no coordinator answers: the member keeps its partitions then. */
   async heartbeat(): Promise<boolean> {
     const draft = {
       groupId: this.#groupId,
       memberId: this.#memberId,
       generationId: this.#generationId,
     }
-    const reply = await this.#client.send(Heartbeat, draft, { to: this.#coordinator })
+    const timeoutMs = Math.min(this.#client.requestTimeoutMs, this.#sessionTimeoutMs)
+    const reply = await this.#send((to) => this.#client.send(Heartbeat, draft, { to, timeoutMs }))
+    if (isRetriable(reply.errorCode))
+      throw new KafkaError(reply.errorCode, `group ${this.#groupId}`)
     return !this.#hasToRejoin(reply.errorCode)
   }
 
-  async leave(): Promise<void> {
+  /** Asks once: a member that cannot say goodbye is expelled when its session ends. `client` is
+   * for a member whose own connection waits for the answer to JoinGroup. */
+  async leave({ client = this.#client } = {}): Promise<void> {
     if (this.#memberId === '') return
-    const memberId = this.#memberId
-    const draft = { groupId: this.#groupId, members: [{ memberId }] }
-    await this.#client.send(LeaveGroup, draft, { to: this.#coordinator })
+    const draft = { groupId: this.#groupId, members: [{ memberId: this.#memberId }] }
+    this.#memberId = ''
+    await client.send(LeaveGroup, draft, { to: this.#nodeId })
+  }
+
+  /** One attempt. After a failure the next one looks the coordinator up again. */
+  async #send<Reply extends { readonly errorCode: number }>(
+    send: (to: number) => Promise<Reply>,
+  ): Promise<Reply> {
+    try {
+      this.#nodeId = await this.#coordinator.find()
+      const reply = await send(this.#nodeId)
+      if (isRetriable(reply.errorCode)) this.#lookAgain()
+      return reply
+    } catch (error) {
+      this.#lookAgain()
+      throw error
+    }
+  }
+
+  #lookAgain(): void {
+    this.#coordinator.forget()
+    this.#client.askAnother()
   }
 
   /** Throws KafkaError for what joining again does not mend. */
   #hasToRejoin(errorCode: number): boolean {
     if (errorCode === errors.NONE) return false
-    const isForgotten =
-      errorCode === errors.UNKNOWN_MEMBER_ID || errorCode === errors.ILLEGAL_GENERATION
-    if (isForgotten) this.#memberId = ''
-    const error = new KafkaError(errorCode, `group ${this.#groupId}`)
-    if (isForgotten || errorCode === errors.REBALANCE_IN_PROGRESS || error.isRetriable) return true
-    throw error
+    // After ILLEGAL_GENERATION the id stays: the group would wait for a member that gave it up.
+    if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#memberId = ''
+    if (OF_A_REBALANCE.includes(errorCode) || isRetriable(errorCode)) return true
+    throw new KafkaError(errorCode, `group ${this.#groupId}`)
   }
+}
+
+function isRetriable(errorCode: number): boolean {
+  return errorFacts(errorCode)?.retriable === true
 }

@@ -1,10 +1,18 @@
 // Public entry of samsa/client.
 export { abortedAmong } from './aborted.ts'
 export { Coordinator, coordinatorOf } from './admin.ts'
+export type { Assignment, Assignor, Subscriber } from './assignor.ts'
 export { Client, connectClient } from './client.ts'
 export type { ClientOptions, ClusterMetadata, SendOptions, TopicMetadata } from './client.ts'
 export { consume, EARLIEST, LAST_STABLE, LATEST, listOffsets } from './consume.ts'
 export type { ConsumedRecord, ConsumeOptions, StartingPoint } from './consume.ts'
+export { Consumer } from './consumer.ts'
+export type {
+  ConsumerOptions,
+  PollOptions,
+  RebalanceListener,
+  TopicPartitionOffset,
+} from './consumer.ts'
 export { ConsumerProtocolMember } from './consumer-protocol-member.ts'
 export type { ConsumerProtocolOptions } from './consumer-protocol-member.ts'
 export {
@@ -20,15 +28,17 @@ export type {
   GroupType,
   TopicPartitions,
 } from './describe-groups.ts'
-export { ClientError, KafkaError } from './errors.ts'
+export { ClientError, hasCode, isPassing, KafkaError, NoOffset } from './errors.ts'
 export { fetchBatches } from './fetch-batches.ts'
 export type { FetchedBatches } from './fetch-batches.ts'
+export type { Polled } from './fetcher.ts'
 export { Follower } from './follower.ts'
 export type { FollowerOptions } from './follower.ts'
-export { type Assignment, GroupMember } from './group-member.ts'
+export { GroupMember, OF_A_REBALANCE } from './group-member.ts'
 export { commitOffsets, committedOffsets, committedPlaces } from './group-offsets.ts'
 export type { CommittedPlace, Committer, GroupOffsets } from './group-offsets.ts'
 export { Link } from './link.ts'
+export type { GroupProtocol, Topics } from './membership.ts'
 export { readMerged } from './merged.ts'
 export type { Merged, MergeOptions, PlacedRecord } from './merged.ts'
 export { partitionOfKey } from './partitioner.ts'
@@ -41,4 +51,5 @@ export type { ResetTarget } from './reset-target.ts'
 export { targetOffsets } from './target-offsets.ts'
 export type { TargetOffset } from './target-offsets.ts'
 export { topicOffsets } from './topic-offsets.ts'
+export type { TopicPartition } from './topic-partition.ts'
 export type { OutgoingRecord, Produced, ProduceOptions } from './produce.ts'

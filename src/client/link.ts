@@ -5,7 +5,7 @@ import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import type { VersionRange } from '../../protocol/schema/versions.ts'
 import { versionsCall } from '../net/negotiation.ts'
-import { Peer } from '../net/peer.ts'
+import { Peer, PeerError } from '../net/peer.ts'
 import type { Call, PeerOptions } from '../net/peer.ts'
 import { ClientError, KafkaError } from './errors.ts'
 
@@ -16,9 +16,15 @@ export interface LinkCall<Q extends Shape, R extends Shape> extends Omit<Call<Q,
   readonly version?: number
 }
 
+export interface LinkOptions extends PeerOptions {
+  /** For connecting and the versions together. */
+  readonly setupTimeoutMs?: number | undefined
+}
+
 export class Link {
   readonly peer: Peer
   readonly #ranges = new Map<number, VersionRange>()
+  #features: ResponseOf<typeof ApiVersions>['finalizedFeatures'] = []
 
   private constructor(peer: Peer) {
     this.peer = peer
@@ -26,14 +32,24 @@ export class Link {
 
   /** Connects and learns the versions. Rejects with PeerError or KafkaError. `begun` is told the
    * connection before it is there, to close it. */
-  static async open(options: PeerOptions, begun?: (peer: Peer) => void): Promise<Link> {
+  static async open(options: LinkOptions, begun?: (peer: Peer) => void): Promise<Link> {
     const link = new Link(new Peer(options))
     begun?.(link.peer)
+    const { clock, address, setupTimeoutMs: ms } = options
+    let late: PeerError | undefined
+    const giveUp = (): void => {
+      const what = `${address.host}:${address.port}: no answer within ${ms} ms`
+      late = new PeerError('REQUEST_TIMED_OUT', what)
+      link.peer.close()
+    }
+    const alarm = ms === undefined ? undefined : clock.at(clock.monotonic() + ms, giveUp)
     try {
       await link.#negotiate()
     } catch (error) {
       link.peer.close()
-      throw error
+      throw late ?? error
+    } finally {
+      alarm?.cancel()
     }
     return link
   }
@@ -45,6 +61,11 @@ export class Link {
   /** What the broker advertises for an API. */
   range(api: { readonly key: number }): VersionRange | undefined {
     return this.#ranges.get(api.key)
+  }
+
+  /** The level of a feature of the cluster when the connection was made; 0 if it has none. */
+  featureLevel(feature: string): number {
+    return this.#features.find(({ name }) => name === feature)?.maxVersionLevel ?? 0
   }
 
   /** The highest version that both sides know, or undefined. */
@@ -83,6 +104,7 @@ export class Link {
       reply = await this.#ask(version)
     }
     if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'ApiVersions')
+    this.#features = reply.finalizedFeatures
     for (const { apiKey, minVersion, maxVersion } of reply.apiKeys) {
       this.#ranges.set(apiKey, { min: minVersion, max: maxVersion })
     }

@@ -1,15 +1,21 @@
 // Offsets of many topics at once: one request for each broker, whatever the number of topics.
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { Client, TopicMetadata } from './client.ts'
+import type { Client } from './client.ts'
 import { LAST_STABLE, LATEST } from './consume.ts'
 import type { GroupOffsets } from './group-offsets.ts'
+
+/** As in the metadata of a topic. */
+interface LedTopic {
+  readonly name: string | null
+  readonly partitions: readonly { readonly partitionIndex: number; readonly leaderId: number }[]
+}
 
 /** The offsets that answer `place` (a time, EARLIEST, LATEST, LAST_STABLE) by topic and partition.
  * Partitions that cannot be asked (no leader, deleted meanwhile) are left out. */
 export async function topicOffsets(
   client: Client,
-  topics: readonly TopicMetadata[],
+  topics: readonly LedTopic[],
   place: number | typeof LAST_STABLE,
 ): Promise<GroupOffsets> {
   const timestamp = place === LAST_STABLE ? LATEST : place

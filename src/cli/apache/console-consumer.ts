@@ -1,10 +1,14 @@
 // kafka-console-consumer: records as lines, with Apache Kafka's options. As there it is a member of
 // a group, of its own where none is named; only with --partition it reads without one.
-import { Codecs } from '../../../protocol/records/index.ts'
-import { type Client, consume, type ConsumedRecord } from '../../client/index.ts'
+import type { ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { formatterOf } from './formatters.ts'
-import { type ConsumerSettings, consumerSettings, readInGroup } from './group-reading.ts'
+import {
+  type ConsumerSettings,
+  consumerSettings,
+  readInGroup,
+  readPartition,
+} from './group-reading.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
 import type { RecordPrinter } from './record-text.ts'
 import { clientProperties, propertiesIn, serversOf, withToolClient } from './tool-client.ts'
@@ -65,14 +69,16 @@ export async function consoleConsumer(
   const printing = new Printing(context, options, printerOf(context, options))
   const clientId = properties.get('client.id') ?? 'console-consumer'
   return withToolClient(context, { servers, clientId }, async (client) => {
+    const reading = { signal: printing.signal, take: printing.take.bind(printing) }
     try {
-      if (from !== undefined) await readPartition(client, options, { from, settings, printing })
-      else {
+      if (from !== undefined) {
+        const place = { topic: options.one('topic')!, partition: options.number('partition')! }
+        await readPartition(context, client, settings, { ...reading, ...place, from })
+      } else {
         await readInGroup(context, client, settings, {
           groupId: named ?? `console-consumer-${Math.floor(context.random.float() * 100_000)}`,
           topics: options.one('topic') ?? topicTest(options.one('include')!, properties),
-          signal: printing.signal,
-          take: (records) => printing.take(records),
+          ...reading,
         })
       }
     } finally {
@@ -170,30 +176,6 @@ function topicTest(
   const matches = includeList(pattern)
   const takesInternal = properties.get('exclude.internal.topics')?.trim().toLowerCase() === 'false'
   return (name, isInternal) => (takesInternal || !isInternal) && matches(name)
-}
-
-interface PartitionReading {
-  readonly from: 'earliest' | 'latest' | number
-  readonly settings: ConsumerSettings
-  readonly printing: Printing
-}
-
-async function readPartition(
-  client: Client,
-  options: ToolOptions,
-  { from, settings, printing }: PartitionReading,
-): Promise<void> {
-  const partition = options.number('partition')!
-  const batches = consume(client, options.one('topic')!, {
-    from: typeof from === 'number' ? new Map([[partition, from]]) : from,
-    partitions: [partition],
-    reset: settings.reset,
-    committed: settings.onlyCommitted,
-    signal: printing.signal,
-    codecs: new Codecs(),
-    follow: true,
-  })
-  for await (const records of batches) await printing.take(records)
 }
 
 /** Prints records, and knows when it is enough. */

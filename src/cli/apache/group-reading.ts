@@ -1,16 +1,34 @@
 // What the properties of Java's consumer mean to the tools that read records.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { GroupReader, type GroupReaderOptions, NoOffset } from '../../client/group-reader.ts'
-import { type Client, ConsumerProtocolMember, GroupMember } from '../../client/index.ts'
+import {
+  type Client,
+  ClientError,
+  type ConsumedRecord,
+  Consumer,
+  type ConsumerOptions,
+  LATEST,
+  listOffsets,
+  NoOffset,
+  type Polled,
+  type StartingPoint,
+  type TopicPartition,
+  type Topics,
+} from '../../client/index.ts'
 import { durationMs } from '../../config/duration.ts'
 import type { CommandContext } from '../context.ts'
 import { ToolFailure, ToolRefusal } from './options.ts'
 
-export interface ConsumerSettings extends Pick<
-  GroupReaderOptions,
-  'reset' | 'commits' | 'onlyCommitted'
-> {
+const COMMIT_MS = 3000
+/** New topics and partitions are looked for so often. */
+const LOOK_MS = 15_000
+
+export interface ConsumerSettings {
+  /** auto.offset.reset; undefined is `none`. */
+  readonly reset: () => StartingPoint | undefined
+  /** enable.auto.commit. */
+  readonly commits: boolean
+  readonly onlyCommitted: boolean
   readonly protocol: 'classic' | 'consumer'
   /** Who shares out the partitions in the consumer protocol: `uniform` or `range`. */
   readonly assignor: string | undefined
@@ -54,31 +72,110 @@ function invalid(name: string, text: string, rule: string): ToolFailure {
   return new ToolFailure(`Invalid value ${text} for configuration ${name}: ${rule}`)
 }
 
-/** Reads until the signal is aborted. */
+export interface Reading {
+  /** Ends the reading. */
+  readonly signal: AbortSignal
+  /** Resolves with how many of the records were taken. Fewer than all only with `signal` aborted. */
+  readonly take: (records: readonly ConsumedRecord[]) => Promise<number>
+}
+
+/** Reads until the signal is aborted. `topics` is one topic, which is created if the brokers allow
+ * it, or a test for all topics. */
 export async function readInGroup(
-  { random, error }: CommandContext,
+  context: CommandContext,
   client: Client,
-  { protocol, assignor, ...settings }: ConsumerSettings,
-  reading: Pick<GroupReaderOptions, 'groupId' | 'topics' | 'signal' | 'take'>,
+  settings: ConsumerSettings,
+  reading: Reading & { readonly groupId: string; readonly topics: string | Topics },
 ): Promise<void> {
-  const reader = new GroupReader(client, {
-    ...settings,
-    ...reading,
-    codecs: new Codecs(),
-    memberFor: (topics) => {
-      if (protocol === 'classic') return new GroupMember(client, reading.groupId, topics)
-      const wish = { memberId: randomUuid(random), topics, ...(assignor && { assignor }) }
-      return new ConsumerProtocolMember(client, reading.groupId, wish)
+  const { groupId, topics } = reading
+  const { protocol, assignor, commits } = settings
+  const options = optionsOf(context, client, settings)
+  const misled = new AbortController()
+  const consumer = new Consumer({
+    ...options,
+    trouble: (error) => {
+      // Before the first assignment that is a wrong advertised.listeners, and no outage.
+      const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
+      if (isUnreachable && consumer.committer().generationId <= 0) misled.abort(error)
+      else options.trouble?.(error)
     },
-    warn: (sentence) => error(`WARN ${sentence}\n`),
+    groupId,
+    protocol:
+      protocol === 'classic'
+        ? { name: protocol }
+        : { name: protocol, memberId: randomUuid(context.random), assignor },
+    createsTopics: true,
+    autoCommitIntervalMs: commits ? COMMIT_MS : undefined,
+    uncommitted: ({ message }) =>
+      context.error(`WARN The offsets of group ${groupId} were not committed: ${message}.\n`),
   })
+  consumer.subscribe(typeof topics === 'string' ? [topics] : topics)
+  await read(consumer, { ...reading, signal: AbortSignal.any([reading.signal, misled.signal]) })
+  misled.signal.throwIfAborted()
+}
+
+/** Reads one partition without a group, until the signal is aborted. */
+export async function readPartition(
+  context: CommandContext,
+  client: Client,
+  settings: ConsumerSettings,
+  reading: Reading & TopicPartition & { readonly from: number | StartingPoint },
+): Promise<void> {
+  const { topic, partition, from } = reading
+  // A consumer would wait for a partition that does not exist.
+  await listOffsets(client, topic, [partition], LATEST)
+  const consumer = new Consumer(optionsOf(context, client, settings))
+  consumer.assign([{ topic, partition }])
+  consumer.seek({ topic, partition }, from)
+  await read(consumer, reading)
+}
+
+function optionsOf(
+  { error }: CommandContext,
+  client: Client,
+  { reset, onlyCommitted }: ConsumerSettings,
+): ConsumerOptions {
+  return {
+    client,
+    codecs: new Codecs(),
+    reset,
+    onlyCommitted,
+    metadataMaxAgeMs: LOOK_MS,
+    trouble: ({ message }) => error(`WARN ${message}. Trying again.\n`),
+  }
+}
+
+async function read(consumer: Consumer, { signal, take }: Reading): Promise<void> {
   try {
-    await reader.read()
+    while (!signal.aborted) {
+      const left = await consumer.poll({ timeoutMs: Infinity, signal })
+      try {
+        await takeAll(left, take)
+      } finally {
+        // Records that were not taken must not be committed.
+        for (const one of left) consumer.seek(one, one.fromOffset)
+      }
+    }
   } catch (failure) {
     if (!(failure instanceof NoOffset)) throw failure
     throw new ToolRefusal(
       'org.apache.kafka.clients.consumer.NoOffsetForPartitionException: Undefined offset with no ' +
         `reset policy for partitions: [${failure.partitions.join(', ')}]`,
     )
+  } finally {
+    await consumer.close()
+  }
+}
+
+/** Removes from `left` what was taken. */
+async function takeAll(left: Polled[], take: Reading['take']): Promise<void> {
+  for (let first = left[0]; first !== undefined; first = left[0]) {
+    const { records } = first
+    const count = records.length === 0 ? 0 : await take(records)
+    if (count < records.length) {
+      left[0] = { ...first, fromOffset: records[count]!.offset }
+      return
+    }
+    left.shift()
   }
 }

@@ -1,0 +1,31 @@
+// Lets a loop sleep until something has happened that it has to look at.
+import type { Clock } from '../../base/clock.ts'
+
+export class Bell {
+  readonly #clock: Clock
+  readonly #waiting = new Set<() => void>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Resolves at the next ring, at `deadline` (monotonic), or when the signal is aborted. */
+  wait(deadline: number, signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted === true) return Promise.resolve()
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        alarm?.cancel()
+        signal?.removeEventListener('abort', wake)
+        this.#waiting.delete(wake)
+        resolve()
+      }
+      const alarm = deadline === Infinity ? undefined : this.#clock.at(deadline, wake)
+      signal?.addEventListener('abort', wake)
+      this.#waiting.add(wake)
+    })
+  }
+
+  ring(): void {
+    for (const wake of this.#waiting) wake()
+  }
+}
