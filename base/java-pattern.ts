@@ -39,6 +39,14 @@ export class JavaPattern {
     return search.match(this.#term, 0, (end) => end === search.text.length)
   }
 
+  /** Whether a part of the text fits. `spend` is told the steps taken. Throws MatchTooCostly. */
+  finds(text: string, spend?: (steps: number) => void): boolean {
+    const search = new Search(text)
+    const isFound = search.all(this.#term).next().done !== true
+    spend?.(search.steps + text.length)
+    return isFound
+  }
+
   /** Replaces every match, an empty one behind another one too. Throws MatchTooCostly. */
   replaceAll(text: string, replacement: (groups: Groups) => string): string {
     const search = new Search(text)
@@ -76,7 +84,7 @@ class Search {
   /** Code points. */
   readonly text: readonly number[]
   captures: (Span | undefined)[] = []
-  #steps = 0
+  steps = 0
   #depth = 0
 
   constructor(text: string) {
@@ -233,6 +241,6 @@ class Search {
   }
 
   #step(): void {
-    if (++this.#steps > MAX_STEPS) throw new MatchTooCostly(`it needs over ${MAX_STEPS} steps`)
+    if (++this.steps > MAX_STEPS) throw new MatchTooCostly(`it needs over ${MAX_STEPS} steps`)
   }
 }

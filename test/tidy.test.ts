@@ -349,6 +349,8 @@ describe('names', () => {
     const wrong = sources.flatMap((file) =>
       patterns
         .filter(([, what]) => what !== 'new Function' || file.path !== 'protocol/schema/compile.ts')
+        // Its enums are Protobuf's, in a text.
+        .filter(([, what]) => !what.startsWith('enum') || !file.path.endsWith('/well-known.ts'))
         .filter(([pattern, what]) =>
           pattern.test(/unfinished|ts-ignore/.test(what) ? file.text : file.code),
         )

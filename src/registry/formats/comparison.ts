@@ -14,6 +14,8 @@ export interface Incompatibility {
 export interface Sides {
   readonly reader: string
   readonly writer: string
+  /** Confluent's compatibilityPolicy LENIENT: optional JSON properties may come and go. */
+  readonly isLenient?: boolean
 }
 
 /** Reasons that one check reports. Further ones would not change its verdict. */

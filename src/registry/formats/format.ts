@@ -5,7 +5,16 @@
 import { avroIncompatibilities } from './avro/compatibility.ts'
 import { type AvroSchema, isNamed, parseAvro } from './avro/schema.ts'
 import { avroText } from './avro/text.ts'
+import { InvalidRecord } from './bytes.ts'
 import { ComparisonTooLarge, type Incompatibility, type Sides } from './comparison.ts'
+import { jsonText } from './json.ts'
+import { jsonIncompatibilities } from './json-schema/compatibility.ts'
+import { JsonSchema } from './json-schema/document.ts'
+import { protobufIncompatibilities } from './protobuf/compatibility.ts'
+import { descriptorOf, readDescriptor, schemaOfDescriptor } from './protobuf/descriptor.ts'
+import { ProtoSchema } from './protobuf/link.ts'
+import { parseProto } from './protobuf/syntax.ts'
+import { protoText } from './protobuf/text.ts'
 import { InvalidSchema, MAX_REFERENCES, MAX_SCHEMA_LENGTH, MAX_TOTAL_LENGTH } from './refusal.ts'
 
 export type { Incompatibility, Sides }
@@ -42,14 +51,20 @@ export type Schema = {
   formatted(format: string): string
   /** Of the record, the first message, or the title: what RecordNameStrategy uses. */
   readonly name: string | undefined
-} & { readonly type: 'AVRO'; readonly model: AvroSchema }
+} & (
+  | { readonly type: 'AVRO'; readonly model: AvroSchema }
+  | { readonly type: 'JSON'; readonly model: JsonSchema }
+  | { readonly type: 'PROTOBUF'; readonly model: ProtoSchema }
+)
 
-/** Throws InvalidSchema, and nothing else. */
+/** Throws InvalidSchema. So do `normalized` and `formatted`, if their text would be too large. */
 export function parseSchema(source: SchemaSource, { isNew = false }: ParseOptions = {}): Schema {
   const { type, text, references = [] } = source
   checkSize(text, references)
-  if (type !== 'AVRO') throw new InvalidSchema(`Schemas of type ${type} are not supported.`)
-  return avro(text, references, isNew)
+  const schema = { AVRO: avro, JSON: json, PROTOBUF: protobuf }[type](text, references, isNew)
+  // The stored text can be the longer one, and has to be accepted when it is read again.
+  checkSize(schema.canonical, references)
+  return schema
 }
 
 /**
@@ -62,7 +77,17 @@ export function incompatibilities(
   sides: Sides = { reader: "the reader's schema", writer: "the writer's schema" },
 ): Incompatibility[] {
   try {
-    return avroIncompatibilities(reader.model.root, writer.model.root, sides)
+    if (reader.type === 'AVRO' && writer.type === 'AVRO') {
+      return avroIncompatibilities(reader.model.root, writer.model.root, sides)
+    }
+    if (reader.type === 'JSON' && writer.type === 'JSON') {
+      return jsonIncompatibilities(reader.model, writer.model, sides)
+    }
+    if (reader.type === 'PROTOBUF' && writer.type === 'PROTOBUF') {
+      return protobufIncompatibilities(reader.model, writer.model, sides)
+    }
+    const message = `The format is ${reader.type} in ${sides.reader} and ${writer.type} in ${sides.writer}.`
+    return [{ code: 'SCHEMA_TYPE_CHANGED', path: '', message }]
   } catch (error) {
     if (!(error instanceof ComparisonTooLarge)) throw error
     const message = `Comparing ${sides.reader} with ${sides.writer} ${error.message}.`
@@ -82,6 +107,59 @@ function avro(text: string, references: readonly ResolvedReference[], isNew: boo
     normalized: () => avroText(model, 'normalized'),
     formatted: (format) => (format === 'resolved' ? avroText(model, 'resolved') : canonical),
   }
+}
+
+function json(text: string, references: readonly ResolvedReference[], isNew: boolean): Schema {
+  const model = new JsonSchema(text, references, isNew)
+  const canonical = jsonText(model.root)
+  const title = model.root instanceof Map ? model.root.get('title') : undefined
+  return {
+    type: 'JSON',
+    model,
+    canonical,
+    name: typeof title === 'string' ? title : undefined,
+    normalized: () => jsonText(model.root, { isSorted: true }),
+    formatted: () => canonical,
+  }
+}
+
+function protobuf(text: string, references: readonly ResolvedReference[]): Schema {
+  const files = new Map(
+    references.map(({ name, text: other }) => {
+      const bytes = descriptorIn(other)
+      return [name, bytes === undefined ? parseProto(other) : readDescriptor(bytes)]
+    }),
+  )
+  const bytes = descriptorIn(text)
+  const model =
+    bytes === undefined
+      ? new ProtoSchema(parseProto(text), files)
+      : schemaOfDescriptor(bytes, files)
+  const canonical = protoText(model, false)
+  // What is stored has to be read again, and a descriptor can hold what no text can say.
+  if (bytes !== undefined) parseProto(canonical)
+  const [first] = model.file.messages
+  const serialized = () => {
+    try {
+      return descriptorOf(model).toString('base64')
+    } catch (error) {
+      if (!(error instanceof InvalidRecord)) throw error
+      throw new InvalidSchema(`The schema has no descriptor. ${error.message}`)
+    }
+  }
+  return {
+    type: 'PROTOBUF',
+    model,
+    canonical,
+    name: first === undefined ? undefined : model.typeOf(first).fullName,
+    normalized: () => protoText(model, true),
+    formatted: (format) => (format === 'serialized' ? serialized() : canonical),
+  }
+}
+
+/** No .proto file with a declaration consists of the letters of base64 alone. */
+function descriptorIn(text: string): Buffer | undefined {
+  return /^[A-Za-z\d+/]+={0,2}$/.test(text.trim()) ? Buffer.from(text, 'base64') : undefined
 }
 
 function checkSize(text: string, references: readonly ResolvedReference[]): void {

@@ -1,0 +1,228 @@
+// What the binary encodings of Avro and Protobuf share: variable-length integers, numbers from and
+// to JSON with all their digits, and the error for a record that does not fit its schema.
+import { describeJson, type Json, JsonNumber } from './json.ts'
+import { MAX_NESTING, shortened } from './refusal.ts'
+
+/** Values in one record. A few bytes can stand for billions of nulls or defaults. */
+export const MAX_RECORD_VALUES = 2_000_000
+
+/** The message names the field. */
+export class InvalidRecord extends Error {
+  override readonly name = 'InvalidRecord'
+}
+
+/** The place in a record that is being read or written, and the bounds of that work. */
+export class Walk {
+  readonly #path: (string | number)[]
+  #values = 0
+
+  constructor(root: string) {
+    this.#path = [root]
+  }
+
+  enter(step: string | number): void {
+    this.#path.push(step)
+    if (this.#path.length > MAX_NESTING) this.#giveUp(`more than ${MAX_NESTING} levels of nesting`)
+    this.count()
+  }
+
+  leave(): void {
+    this.#path.pop()
+  }
+
+  /** Returns the error of a try that failed, and goes on from the same place. */
+  attempt(work: () => void): InvalidRecord | undefined {
+    const depth = this.#path.length
+    try {
+      work()
+      return undefined
+    } catch (error) {
+      if (!(error instanceof InvalidRecord)) throw error
+      this.#path.length = depth
+      // An error with its stack costs as much as a hundred values.
+      this.count(100)
+      return error
+    }
+  }
+
+  count(values = 1): void {
+    this.#values += values
+    if (this.#values > MAX_RECORD_VALUES) this.#giveUp(`more than ${MAX_RECORD_VALUES} values`)
+  }
+
+  /** `says` continues a sentence that begins with the path. */
+  sentence(says: string): string {
+    const [root, ...steps] = this.#path
+    const step = (each: string | number) =>
+      typeof each === 'number' ? `[${each}]` : `.${shortened(each)}`
+    return `${root}${steps.map(step).join('')} ${says}.`
+  }
+
+  fail(says: string): never {
+    throw new InvalidRecord(this.sentence(says))
+  }
+
+  expected(what: string, found: Json | undefined): never {
+    this.fail(`must be ${what} and is ${describeJson(found)}`)
+  }
+
+  #giveUp(what: string): never {
+    throw new InvalidRecord(`The record has ${what}.`)
+  }
+}
+
+export class ByteReader {
+  readonly bytes: Buffer
+  at = 0
+  readonly #walk: Walk
+
+  constructor(bytes: Uint8Array, walk: Walk) {
+    this.bytes = asBuffer(bytes)
+    this.#walk = walk
+  }
+
+  get left(): number {
+    return this.bytes.length - this.at
+  }
+
+  /** Unsigned, of 64 bits. */
+  varint(): bigint {
+    let value = 0n
+    for (let shift = 0n; shift < 70n; shift += 7n) {
+      const byte = this.bytes[this.at++] ?? this.#walk.fail('is cut off')
+      if (byte < 0x80 && shift === 0n) return BigInt(byte)
+      value |= BigInt(byte & 0x7f) << shift
+      if (byte < 0x80) return BigInt.asUintN(64, value)
+    }
+    this.#walk.fail('has a number of more than ten bytes')
+  }
+
+  zigzag(): bigint {
+    const value = this.varint()
+    return (value >> 1n) ^ -(value & 1n)
+  }
+
+  /** A view, no copy. */
+  take(length: number): Buffer {
+    if (length < 0 || length > this.left) this.#walk.fail('is cut off')
+    this.at += length
+    return this.bytes.subarray(this.at - length, this.at)
+  }
+}
+
+export class ByteWriter {
+  #bytes = Buffer.allocUnsafe(64)
+  #length = 0
+
+  /** A negative number takes ten bytes. */
+  varint(value: bigint | number): void {
+    this.#reserve(10)
+    let rest = BigInt.asUintN(64, BigInt(value))
+    for (; rest > 0x7fn; rest >>= 7n) this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80
+    this.#bytes[this.#length++] = Number(rest)
+  }
+
+  zigzag(value: bigint | number): void {
+    this.varint((BigInt(value) << 1n) ^ (BigInt(value) >> 63n))
+  }
+
+  put(bytes: Uint8Array): void {
+    this.#reserve(bytes.length)
+    this.#bytes.set(bytes, this.#length)
+    this.#length += bytes.length
+  }
+
+  /** Little-endian. */
+  fixed(value: bigint, size: 4 | 8): void {
+    this.#reserve(8)
+    this.#bytes.writeBigUInt64LE(BigInt.asUintN(64, value), this.#length)
+    this.#length += size
+  }
+
+  float(value: number, size: 4 | 8): void {
+    this.#reserve(size)
+    if (size === 4) this.#bytes.writeFloatLE(value, this.#length)
+    else this.#bytes.writeDoubleLE(value, this.#length)
+    this.#length += size
+  }
+
+  get length(): number {
+    return this.#length
+  }
+
+  truncate(length: number): void {
+    this.#length = length
+  }
+
+  finish(): Buffer {
+    return this.#bytes.subarray(0, this.#length)
+  }
+
+  #reserve(more: number): void {
+    if (this.#length + more <= this.#bytes.length) return
+    const larger = Buffer.allocUnsafe(2 * (this.#length + more))
+    this.#bytes.copy(larger, 0, 0, this.#length)
+    this.#bytes = larger
+  }
+}
+
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
+
+export function integerJson(value: bigint | number): JsonNumber {
+  return new JsonNumber(String(value))
+}
+
+/** With the fewest digits that give the same number of that size. JSON has no NaN: a string. */
+export function floatJson(value: number, size: 4 | 8): Json {
+  if (!Number.isFinite(value)) return String(value)
+  if (Object.is(value, -0)) return new JsonNumber('-0.0')
+  // Written out, a large one would pass for an exact integer.
+  const spelled = (number: number) =>
+    new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential())
+  if (size === 8) return spelled(value)
+  for (let digits = 1; digits <= 9; digits++) {
+    const short = Number(value.toPrecision(digits))
+    if (Math.fround(short) === value) return spelled(short)
+  }
+  return spelled(value)
+}
+
+/** Also of a string, in which other programs put what a double cannot hold. */
+export function floatOf(json: Json | undefined, size: 4 | 8): number | undefined {
+  const text = json instanceof JsonNumber ? json.text : json
+  if (typeof text !== 'string') return undefined
+  if (/^(NaN|-?Infinity)$/.test(text)) return Number(text)
+  const value = DECIMAL.test(text) ? Number(text) : NaN
+  return Number.isFinite(size === 4 ? Math.fround(value) : value) ? value : undefined
+}
+
+const DECIMAL = /^(-?\d{1,1000})(?:\.(\d{1,1000}))?(?:[eE]([+-]?\d{1,3}))?$/
+
+/** The number times 10 to the power of `scale`, if that is whole. Also of a string. */
+export function scaledInteger(json: Json | undefined, scale = 0): bigint | undefined {
+  const text = json instanceof JsonNumber ? json.text : json
+  const [, whole, fraction = '', exponent = '0'] =
+    (typeof text === 'string' ? DECIMAL.exec(text) : null) ?? []
+  if (whole === undefined) return undefined
+  const digits = BigInt(whole + fraction)
+  const shift = scale + Number(exponent) - fraction.length
+  if (shift === 0) return digits
+  const power = 10n ** BigInt(Math.abs(shift))
+  if (shift > 0) return digits * power
+  return digits % power === 0n ? digits / power : undefined
+}
+
+/** The reverse: 1250 with the scale 2 is 12.50. */
+export function scaledText(value: bigint, scale: number): string {
+  if (scale === 0) return String(value)
+  const digits = String(value < 0n ? -value : value).padStart(scale + 1, '0')
+  return `${value < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
+}
+
+/** Either alphabet, with or without padding. */
+export function fromBase64(json: Json | undefined): Buffer | undefined {
+  if (typeof json !== 'string' || !/^[\w+/-]*={0,2}$/.test(json)) return undefined
+  return json.replaceAll('=', '').length % 4 === 1 ? undefined : Buffer.from(json, 'base64')
+}

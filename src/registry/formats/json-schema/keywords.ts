@@ -1,0 +1,125 @@
+// Compares the keywords of two JSON Schemas of one kind that hold no further schema: bounds,
+// patterns, lists of values. The reader may only allow more.
+import type { Effort, Finding, Sides } from '../comparison.ts'
+import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
+import { shortened } from '../refusal.ts'
+import type { Shape } from './shape.ts'
+import { compareNumbers, identityOf, isMultiple } from './values.ts'
+
+const BOUNDS: Partial<Record<Shape['kind'], readonly string[]>> = {
+  string: ['maxLength', 'minLength'],
+  number: ['maximum', 'minimum', 'exclusiveMaximum', 'exclusiveMinimum'],
+  object: ['maxProperties', 'minProperties'],
+  array: ['maxItems', 'minItems', 'maxContains', 'minContains'],
+}
+
+export function compareKeywords(
+  reader: Shape,
+  writer: Shape,
+  sides: Sides,
+  effort: Effort,
+): Finding[] {
+  const found: Finding[] = []
+  const [read, written, { kind }] = [reader.keywords, writer.keywords, reader]
+  const report = (code: string, says: string) => found.push({ code, path: '', says })
+  const changed = (
+    key: string,
+    change: string,
+    code = key.replaceAll(/[A-Z]/g, '_$&').toUpperCase(),
+  ) => {
+    const [now, before] = [read, written].map((each) =>
+      each.has(key) ? textOf(each.get(key)!, effort) : 'none',
+    )
+    const says = `has the ${key} ${now} in ${sides.reader} and ${before} in ${sides.writer}`
+    report(`${code}_${written.has(key) ? change : 'ADDED'}`, says)
+  }
+  for (const key of BOUNDS[kind] ?? []) {
+    const [now, before] = [read.get(key), written.get(key)]
+    if (!(now instanceof JsonNumber)) continue
+    const isUpper = /max/i.test(key)
+    if (before instanceof JsonNumber && compareNumbers(now, before) !== (isUpper ? -1 : 1)) continue
+    changed(key, isUpper ? 'DECREASED' : 'INCREASED')
+  }
+  if (kind === 'string' && read.has('pattern') && read.get('pattern') !== written.get('pattern')) {
+    changed('pattern', 'CHANGED')
+  }
+  if (kind === 'array' && read.get('uniqueItems') === true && written.get('uniqueItems') !== true) {
+    changed('uniqueItems', 'ADDED')
+  }
+  if (kind === 'number') {
+    const [now, before] = [read.get('multipleOf'), written.get('multipleOf')] as (
+      | JsonNumber
+      | undefined
+    )[]
+    effort.spend(now === undefined ? 0 : 20)
+    if (now !== undefined && (before === undefined || !isMultiple(before, now))) {
+      changed(
+        'multipleOf',
+        before !== undefined && isMultiple(now, before) ? 'EXPANDED' : 'CHANGED',
+      )
+    }
+    if (reader.isInteger === true && writer.isInteger !== true) {
+      report('TYPE_NARROWED', `is integer in ${sides.reader} and number in ${sides.writer}`)
+    }
+  }
+  if (kind === 'enum' || kind === 'const') return compareValues(reader, writer, sides, effort)
+  return kind === 'object' ? [...found, ...compareNeeds(read, written, sides, effort)] : found
+}
+
+function compareValues(reader: Shape, writer: Shape, sides: Sides, effort: Effort): Finding[] {
+  const [now, before] = [valuesOf(reader, effort), valuesOf(writer, effort)]
+  const lost = [...before].find(([identity]) => !now.has(identity))
+  if (lost === undefined) return []
+  const change = [...now.keys()].every((each) => before.has(each)) ? 'NARROWED' : 'CHANGED'
+  const says = `can be ${textOf(lost[1], effort)} in ${sides.writer} and not in ${sides.reader}`
+  return [{ code: `ENUM_ARRAY_${change}`, path: '', says }]
+}
+
+function compareNeeds(
+  reader: JsonObject,
+  writer: JsonObject,
+  sides: Sides,
+  effort: Effort,
+): Finding[] {
+  const before = dependentNames(writer, effort)
+  return [...dependentNames(reader, effort)].flatMap(([name, needs]) => {
+    const more = [...needs].find((other) => before.get(name)?.has(other) !== true)
+    if (more === undefined) return []
+    return {
+      code: `DEPENDENCY_ARRAY_${before.has(name) ? 'EXTENDED' : 'ADDED'}`,
+      path: `.${shortened(name)}`,
+      says: `needs ${shortened(more)} beside it in ${sides.reader} and not in ${sides.writer}`,
+    }
+  })
+}
+
+export function namesOf(list: Json | undefined): ReadonlySet<string> {
+  return new Set(list as string[] | undefined)
+}
+
+function textOf(value: Json, effort: Effort): string {
+  const text = jsonText(value)
+  effort.spend(text.length / 32)
+  return shortened(text)
+}
+
+function valuesOf({ kind, keywords }: Shape, effort: Effort): Map<string, Json> {
+  const values = kind === 'enum' ? (keywords.get('enum') as Json[]) : [keywords.get('const')!]
+  const entry = (value: Json) => {
+    const identity = identityOf(value)
+    effort.spend(1 + identity.length / 32)
+    return [identity, value] as const
+  }
+  return new Map(values.map(entry))
+}
+
+function dependentNames(schema: JsonObject, effort: Effort): Map<string, ReadonlySet<string>> {
+  const found = new Map<string, ReadonlySet<string>>()
+  for (const key of ['dependencies', 'dependentRequired']) {
+    for (const [name, value] of (schema.get(key) as JsonObject | undefined) ?? []) {
+      effort.spend(Array.isArray(value) ? 1 + value.length : 1)
+      if (Array.isArray(value)) found.set(name, namesOf(value))
+    }
+  }
+  return found
+}

@@ -1,0 +1,334 @@
+// Protobuf's binary encoding to and from its JSON mapping. Two things differ from what Google's
+// printers do by default, and every parser accepts both: fields have their declared names, and
+// 64-bit integers are numbers. Fields without presence are shown with their default.
+import { ByteReader, ByteWriter, floatJson, floatOf, fromBase64 } from '../bytes.ts'
+import { integerJson, scaledInteger, Walk } from '../bytes.ts'
+import { type Json, JsonNumber, type JsonObject } from '../json.ts'
+import { MAX_NESTING, quoted } from '../refusal.ts'
+import type { EnumType, LinkedField, MessageType, ProtoSchema } from './link.ts'
+import { mapEntryOf } from './link.ts'
+import { hasOwnForm, ownForm, plainForm } from './well-known-json.ts'
+
+/** What the codec needs of a schema besides the message: extensions, and the types in an Any. */
+export type Surroundings = Pick<ProtoSchema, 'extensions' | 'find'>
+
+/** Throws InvalidRecord. Fields that the schema does not have are left out. */
+export function decodeProtobuf(schema: Surroundings, type: MessageType, bytes: Uint8Array): Json {
+  return new Decoder(schema, new Walk(type.declaration.name)).message(type, bytes)
+}
+
+/**
+ * As the text format has a message, for descriptors: only the fields that are set, no forms of
+ * well-known types, a map as its entries, bytes as characters, and a symbol as a bare word, which
+ * a JsonNumber holds.
+ */
+export function decodeLiterally(
+  schema: Surroundings,
+  type: MessageType,
+  bytes: Uint8Array,
+): JsonObject {
+  return new Decoder(schema, new Walk(type.declaration.name), true).message(
+    type,
+    bytes,
+  ) as JsonObject
+}
+
+/** Throws InvalidRecord. */
+export function encodeProtobuf(schema: Surroundings, type: MessageType, json: Json): Buffer {
+  return new Encoder(schema, new Walk(type.declaration.name)).message(type, json)
+}
+
+const [VARINT, FIXED64, LENGTH, GROUP, GROUP_END, FIXED32] = [0, 1, 2, 3, 4, 5]
+const ANY = 'google.protobuf.Any'
+const NULL_VALUE = 'google.protobuf.NullValue'
+
+class Decoder {
+  readonly #schema: Surroundings
+  readonly #walk: Walk
+  readonly #isLiteral: boolean
+
+  constructor(schema: Surroundings, walk: Walk, isLiteral = false) {
+    this.#schema = schema
+    this.#walk = walk
+    this.#isLiteral = isLiteral
+  }
+
+  message(type: MessageType, bytes: Uint8Array): Json {
+    const found = this.#scan(type, new ByteReader(bytes, this.#walk))
+    const json: JsonObject = new Map()
+    this.#walk.count(type.fields.size)
+    for (const field of new Set([...type.fields.values(), ...found.keys()])) {
+      const parts = found.get(field)
+      if (parts === undefined && (this.#isLiteral || (field.hasPresence && !type.isMapEntry)))
+        continue
+      this.#walk.enter(field.name)
+      json.set(field.name, this.#field(field, parts ?? []))
+      this.#walk.leave()
+    }
+    if (this.#isLiteral) return json
+    return type.fullName === ANY ? this.#any(json) : ownForm(type.fullName, json)
+  }
+
+  /** The bytes of each occurrence of each known field. Of a oneof, only the last field counts. */
+  #scan(type: MessageType, reader: ByteReader): Map<LinkedField, Buffer[]> {
+    const found = new Map<LinkedField, Buffer[]>()
+    const chosen = new Map<unknown, LinkedField>()
+    const extensions = this.#schema.extensions.get(type.fullName)
+    while (reader.left > 0) {
+      const tag = Number(reader.varint())
+      const [number, wire] = [Math.floor(tag / 8), tag % 8]
+      if (number === 0) this.#walk.fail('is not Protobuf: it has a field with the number 0')
+      const bytes = this.#take(reader, wire, 0)
+      const field = type.fields.get(number) ?? extensions?.get(number)
+      if (field === undefined) continue
+      const expected = wireTypeOf(field)
+      if (wire !== expected && !(wire === LENGTH && field.isRepeated)) {
+        this.#walk.fail(`has another type in the field ${field.name} than its schema`)
+      }
+      const { oneof } = field.declaration
+      if (oneof !== undefined) {
+        const before = chosen.get(oneof)
+        if (before !== undefined && before !== field) found.delete(before)
+        chosen.set(oneof, field)
+      }
+      if (found.get(field)?.push(bytes) === undefined) found.set(field, [bytes])
+    }
+    return found
+  }
+
+  #take(reader: ByteReader, wire: number, depth: number): Buffer {
+    const start = reader.at
+    if (wire === LENGTH) return reader.take(Number(reader.varint()))
+    if (wire === FIXED32 || wire === FIXED64) return reader.take(wire === FIXED32 ? 4 : 8)
+    if (wire === VARINT) {
+      reader.varint()
+      return reader.bytes.subarray(start, reader.at)
+    }
+    if (wire !== GROUP || depth > MAX_NESTING) this.#walk.fail('is not Protobuf')
+    for (;;) {
+      const end = reader.at
+      const inner = Number(reader.varint() & 7n)
+      if (inner === GROUP_END) return reader.bytes.subarray(start, end)
+      this.#walk.count()
+      this.#take(reader, inner, depth + 1)
+    }
+  }
+
+  #field(field: LinkedField, parts: readonly Buffer[]): Json {
+    const { type } = field
+    if (typeof type !== 'string' && type.kind === 'message') {
+      // Occurrences of a single message are merged, which is what reading them in a row does.
+      if (!field.isRepeated)
+        return this.message(type, parts.length === 1 ? parts[0]! : Buffer.concat(parts))
+      const items = parts.map((bytes, index) => {
+        this.#walk.enter(index)
+        const item = this.message(type, bytes)
+        this.#walk.leave()
+        return item
+      })
+      if (!type.isMapEntry || this.#isLiteral) return items
+      return new Map(items.map((entry) => pairOf(type, entry as JsonObject)))
+    }
+    if (type === 'string' || type === 'bytes') {
+      const encoding = type === 'string' ? 'utf8' : this.#isLiteral ? 'latin1' : 'base64'
+      const texts = parts.map((bytes) => bytes.toString(encoding))
+      return field.isRepeated ? texts : (texts.at(-1) ?? '')
+    }
+    const values: Json[] = []
+    for (const bytes of parts) {
+      for (const reader = new ByteReader(bytes, this.#walk); reader.left > 0; this.#walk.count()) {
+        const value = readNumber(type, reader)
+        values.push(this.#isLiteral && typeof value === 'string' ? new JsonNumber(value) : value)
+      }
+    }
+    if (field.isRepeated) return values
+    return values.length > 0 ? values.at(-1)! : readNumber(type, new ByteReader(ZEROS, this.#walk))
+  }
+
+  /** With the fields of its content, if the schema knows that type. */
+  #any(plain: JsonObject): Json {
+    const [url, value] = [plain.get('type_url'), plain.get('value')]
+    if (typeof url !== 'string' || typeof value !== 'string') return plain
+    const type = this.#schema.find(url.slice(url.lastIndexOf('/') + 1))
+    const json: JsonObject = new Map([['@type', url]])
+    if (type?.kind !== 'message') return json.set('value', value)
+    this.#walk.enter('value')
+    const content = this.message(type, Buffer.from(value, 'base64'))
+    this.#walk.leave()
+    return hasOwnForm(type.fullName)
+      ? json.set('value', content)
+      : new Map([...json, ...(content as JsonObject)])
+  }
+}
+
+const ZEROS = new Uint8Array(8)
+
+function pairOf(type: MessageType, entry: JsonObject): [string, Json] {
+  const [key, value] = [1, 2].map((number) => entry.get(type.fields.get(number)!.name) ?? null)
+  if (key instanceof JsonNumber) return [key.text, value!]
+  return [typeof key === 'string' ? key : String(key === true), value!]
+}
+
+function readNumber(type: string | EnumType, reader: ByteReader): Json {
+  if (typeof type !== 'string') {
+    const number = Number(BigInt.asIntN(32, reader.varint()))
+    return type.fullName === NULL_VALUE ? null : (type.names.get(number) ?? integerJson(number))
+  }
+  if (type === 'bool') return reader.varint() !== 0n
+  if (type === 'float') return floatJson(reader.take(4).readFloatLE(), 4)
+  if (type === 'double') return floatJson(reader.take(8).readDoubleLE(), 8)
+  if (type.endsWith('fixed32'))
+    return integerJson(narrowed(type, BigInt(reader.take(4).readUInt32LE())))
+  if (type.endsWith('fixed64')) return integerJson(narrowed(type, reader.take(8).readBigUInt64LE()))
+  return integerJson(narrowed(type, type.startsWith('sint') ? reader.zigzag() : reader.varint()))
+}
+
+function narrowed(type: string, value: bigint): bigint {
+  const bits = type.endsWith('32') ? 32 : 64
+  return type[0] === 'u' || type[0] === 'f'
+    ? BigInt.asUintN(bits, value)
+    : BigInt.asIntN(bits, value)
+}
+
+function wireTypeOf({ type, isGroup }: LinkedField): number {
+  if (typeof type !== 'string') return type.kind === 'enum' ? VARINT : isGroup ? GROUP : LENGTH
+  if (type === 'string' || type === 'bytes') return LENGTH
+  if (type === 'float' || type.endsWith('fixed32')) return FIXED32
+  return type === 'double' || type.endsWith('fixed64') ? FIXED64 : VARINT
+}
+
+class Encoder {
+  readonly #schema: Surroundings
+  readonly #walk: Walk
+
+  constructor(schema: Surroundings, walk: Walk) {
+    this.#schema = schema
+    this.#walk = walk
+  }
+
+  message(type: MessageType, given: Json): Buffer {
+    const json =
+      type.fullName === ANY ? this.#any(given) : plainForm(type.fullName, given, this.#walk)
+    if (!(json instanceof Map)) this.#walk.expected('an object', json)
+    const values = this.#valuesOf(type, json)
+    const writer = new ByteWriter()
+    for (const field of [...values.keys()].sort((a, b) => a.number - b.number)) {
+      this.#walk.enter(field.name)
+      this.#field(field, values.get(field)!, writer, field.hasPresence || type.isMapEntry)
+      this.#walk.leave()
+    }
+    return writer.finish()
+  }
+
+  #valuesOf(type: MessageType, json: JsonObject): Map<LinkedField, Json> {
+    const values = new Map<LinkedField, Json>()
+    const taken = new Map<unknown, string>()
+    for (const [name, value] of json) {
+      const field = type.names.get(name) ?? this.#schema.extensions.get(type.fullName)?.get(name)
+      if (field === undefined) this.#walk.fail(`has no field ${quoted(name)}`)
+      if (value === null && !holdsNull(field)) continue
+      const place = field.declaration.oneof ?? field
+      if (taken.has(place)) this.#walk.fail(`can have only one of ${taken.get(place)} and ${name}`)
+      taken.set(place, name)
+      values.set(field, value)
+    }
+    this.#walk.count(type.fields.size)
+    for (const field of type.fields.values()) {
+      if (field.declaration.label !== 'required' || values.has(field)) continue
+      this.#walk.fail(`lacks the required field ${field.name}`)
+    }
+    return values
+  }
+
+  #field(field: LinkedField, json: Json, writer: ByteWriter, keepsDefault: boolean): void {
+    if (!field.isRepeated) {
+      const bytes = this.#value(field, json)
+      const isDefault =
+        wireTypeOf(field) === LENGTH ? bytes.length === 0 : bytes.every((byte) => byte === 0)
+      if (keepsDefault || !isDefault) put(writer, field.number, wireTypeOf(field), bytes)
+      return
+    }
+    const entry = mapEntryOf(field)
+    const items = entry === undefined ? json : this.#entries(entry, json)
+    if (!Array.isArray(items)) this.#walk.expected('an array', json)
+    const parts = items.map((item, index) => {
+      this.#walk.enter(index)
+      const bytes = this.#value(field, item)
+      this.#walk.leave()
+      return bytes
+    })
+    if (field.isPacked && parts.length > 0) put(writer, field.number, LENGTH, Buffer.concat(parts))
+    else for (const bytes of parts) put(writer, field.number, wireTypeOf(field), bytes)
+  }
+
+  #entries(entry: MessageType, json: Json): Json[] {
+    // Options in a .proto file spell a map as its entries.
+    if (Array.isArray(json)) return json
+    if (!(json instanceof Map)) this.#walk.expected('an object', json)
+    const [key, value] = [entry.fields.get(1)!, entry.fields.get(2)!]
+    return [...json].map(([name, each]) => {
+      const isTruth = key.type === 'bool' && (name === 'true' || name === 'false')
+      return new Map<string, Json>()
+        .set(key.name, isTruth ? name === 'true' : name)
+        .set(value.name, each)
+    })
+  }
+
+  #value({ type }: LinkedField, json: Json): Buffer {
+    const walk: Walk = this.#walk
+    if (typeof type !== 'string' && type.kind === 'message') return this.message(type, json)
+    if (type === 'string')
+      return typeof json === 'string' ? Buffer.from(json) : walk.expected('a string', json)
+    if (type === 'bytes') return fromBase64(json) ?? walk.expected('bytes in base64', json)
+    const writer = new ByteWriter()
+    if (typeof type !== 'string') {
+      const named = typeof json === 'string' ? type.numbers.get(json) : undefined
+      const number =
+        json === null && type.fullName === NULL_VALUE ? 0 : (named ?? integerIn('int32', json))
+      writer.varint(number ?? walk.expected(`a value of ${type.fullName}`, json))
+    } else if (type === 'bool') {
+      writer.varint(typeof json === 'boolean' ? Number(json) : walk.expected('true or false', json))
+    } else if (type === 'float' || type === 'double') {
+      const size = type === 'float' ? 4 : 8
+      writer.float(floatOf(json, size) ?? walk.expected(`a ${type}`, json), size)
+    } else {
+      const value = integerIn(type, json) ?? walk.expected(`a whole number (${type})`, json)
+      if (type.includes('fixed')) writer.fixed(value, type.endsWith('32') ? 4 : 8)
+      else if (type.startsWith('sint')) writer.zigzag(value)
+      else writer.varint(value)
+    }
+    return writer.finish()
+  }
+
+  #any(json: Json): Json {
+    const url = json instanceof Map ? json.get('@type') : undefined
+    if (!(json instanceof Map) || typeof url !== 'string') return json
+    const type = this.#schema.find(url.slice(url.lastIndexOf('/') + 1))
+    const rest = new Map([...json].filter(([name]) => name !== '@type'))
+    if (type?.kind !== 'message') return rest.set('type_url', url)
+    this.#walk.enter('value')
+    const bytes = this.message(type, hasOwnForm(type.fullName) ? (rest.get('value') ?? null) : rest)
+    this.#walk.leave()
+    return new Map<string, Json>().set('type_url', url).set('value', bytes.toString('base64'))
+  }
+}
+
+function holdsNull({ type, isRepeated }: LinkedField): boolean {
+  return (
+    !isRepeated &&
+    typeof type !== 'string' &&
+    [NULL_VALUE, 'google.protobuf.Value'].includes(type.fullName)
+  )
+}
+
+function integerIn(type: string, json: Json): bigint | undefined {
+  const value = scaledInteger(json)
+  return value !== undefined && narrowed(type, value) === value ? value : undefined
+}
+
+function put(writer: ByteWriter, number: number, wire: number, bytes: Buffer): void {
+  writer.varint(number * 8 + wire)
+  if (wire === LENGTH) writer.varint(bytes.length)
+  writer.put(bytes)
+  if (wire === GROUP) writer.varint(number * 8 + GROUP_END)
+}

@@ -1,0 +1,182 @@
+// Whether one Protobuf schema reads what another wrote, by the rules of Confluent's registry.
+// Fields are matched by number and messages by name; enums may change freely.
+import type { Finding, Incompatibility, Sides } from '../comparison.ts'
+import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
+import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
+import type { Container } from './syntax.ts'
+import { grouped } from './text.ts'
+
+export function protobufIncompatibilities(
+  reader: ProtoSchema,
+  writer: ProtoSchema,
+  sides: Sides,
+): Incompatibility[] {
+  const found: Finding[] = []
+  if (reader.file.package !== writer.file.package) {
+    const [read, written] = [reader, writer].map(({ file }) => file.package || 'absent')
+    const says = `is ${read} in ${sides.reader} and ${written} in ${sides.writer}`
+    found.push({ code: 'PACKAGE_CHANGED', path: 'package', says })
+  }
+  addBelow(found, '', new Comparison(reader, writer, sides).nested(reader.file, writer.file, ''))
+  return asIncompatibilities('', found)
+}
+
+/** Types with the same encoding. Any other scalar type stands alone. */
+const ENCODINGS = new Map([
+  ...['int32', 'int64', 'uint32', 'uint64', 'bool'].map((type) => [type, 'varint'] as const),
+  ['sint64', 'sint32'],
+  ['bytes', 'string'],
+  ['sfixed32', 'fixed32'],
+  ['sfixed64', 'fixed64'],
+])
+
+class Comparison {
+  readonly #reader: ProtoSchema
+  readonly #writer: ProtoSchema
+  readonly #sides: Sides
+  readonly #effort = new Effort()
+  readonly #seen = new Map<MessageType, Set<MessageType>>()
+
+  constructor(reader: ProtoSchema, writer: ProtoSchema, sides: Sides) {
+    this.#reader = reader
+    this.#writer = writer
+    this.#sides = sides
+  }
+
+  nested(reader: Container, writer: Container, dot = '.'): Finding[] {
+    const found: Finding[] = []
+    const read = new Map(reader.messages.map((message) => [message.name, message]))
+    for (const message of writer.messages) {
+      const [written, same] = [this.#writer.typeOf(message), read.get(message.name)]
+      if (written.isMapEntry) continue
+      const below =
+        same === undefined
+          ? [this.#missing('MESSAGE_REMOVED', '')]
+          : this.#message(this.#reader.typeOf(same), written)
+      addBelow(found, dot + message.name, below)
+    }
+    return found
+  }
+
+  /** Each pair is reported once, where it is first met. */
+  #message(reader: MessageType, writer: MessageType): Finding[] {
+    const seen = this.#seen.get(reader) ?? new Set()
+    if (seen.has(writer)) return []
+    this.#seen.set(reader, seen.add(writer))
+    return this.#effort.descend(() => {
+      this.#effort.spend(reader.fields.size + writer.fields.size)
+      const found = this.#oneofs(reader, writer)
+      for (const [number, written] of writer.fields) {
+        const read = reader.fields.get(number)
+        if (read !== undefined) addBelow(found, `.${read.name}`, this.#field(read, written))
+        else if (written.declaration.label === 'required') {
+          addBelow(found, `.${written.name}`, [
+            this.#missing('REQUIRED_FIELD_REMOVED', 'required '),
+          ])
+        }
+      }
+      for (const [number, read] of reader.fields) {
+        if (writer.fields.has(number) || read.declaration.label !== 'required') continue
+        const says = `is required in ${this.#sides.reader} and missing from ${this.#sides.writer}`
+        found.push({ code: 'REQUIRED_FIELD_ADDED', path: `.${read.name}`, says })
+      }
+      addBelow(found, '', this.nested(reader.declaration, writer.declaration))
+      return found
+    })
+  }
+
+  #oneofs(reader: MessageType, writer: MessageType): Finding[] {
+    const found: Finding[] = []
+    const oneofOf = (field: LinkedField) => field.declaration.oneof?.name
+    const read = grouped(reader.fields.values(), oneofOf)
+    for (const [name, fields] of read) {
+      const known = fields.flatMap(({ number }) => writer.fields.get(number) ?? [])
+      const origins = [...grouped(known, (field) => oneofOf(field) ?? field).values()]
+      if (name === undefined || origins.length < 2) continue
+      const moved = known.filter((field) => oneofOf(field) === undefined).length
+      found.push({
+        code: moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
+        path: `.${origins[1]![0]!.name}`,
+        says:
+          `shares a oneof with ${origins[0]![0]!.name} in ${this.#sides.reader}, ` +
+          `and ${this.#sides.writer} can set both`,
+      })
+    }
+    for (const [name, fields] of grouped(writer.fields.values(), oneofOf)) {
+      const gone = fields.filter(({ number }) => !reader.fields.has(number))
+      // A oneof may be removed as a whole.
+      if (name === undefined || (gone.length === fields.length && !read.has(name))) continue
+      for (const field of gone) {
+        addBelow(found, `.${field.name}`, [
+          this.#missing('ONEOF_FIELD_REMOVED', 'part of a oneof '),
+        ])
+      }
+    }
+    return found
+  }
+
+  #field(reader: LinkedField, writer: LinkedField): Finding[] {
+    const { reader: reading, writer: writing } = this.#sides
+    const differs = (code: string, read = typeText(reader), written = typeText(writer)) => [
+      { code, path: '', says: `is ${read} in ${reading} and ${written} in ${writing}` },
+    ]
+    const [read, written] = [messageOf(reader), messageOf(writer)]
+    if (read === undefined && written === undefined) {
+      if (encodingOf(reader) !== encodingOf(writer)) return differs('FIELD_SCALAR_KIND_CHANGED')
+      const [now, before] = [reader.declaration.label, writer.declaration.label]
+      const isFree = now === before || now === undefined || before === undefined
+      return isFree || encodingOf(reader) === 'string'
+        ? []
+        : differs('FIELD_NUMERIC_LABEL_CHANGED', now, before)
+    }
+    const isMap = mapEntryOf(reader) !== undefined
+    if (
+      read === undefined ||
+      written === undefined ||
+      isMap !== (mapEntryOf(writer) !== undefined)
+    ) {
+      return differs('FIELD_KIND_CHANGED')
+    }
+    if (isMap) {
+      const found: Finding[] = []
+      for (const [number, step] of [
+        [1, '.key'],
+        [2, '.value'],
+      ] as const) {
+        const [a, b] = [read.fields.get(number)!, written.fields.get(number)!]
+        addBelow(
+          found,
+          step,
+          this.#effort.descend(() => this.#field(a, b)),
+        )
+      }
+      return found
+    }
+    if (localName(read) !== localName(written)) return differs('FIELD_NAMED_TYPE_CHANGED')
+    // The messages of the two files themselves are compared where they are declared.
+    const isOwn = read.file === this.#reader.file && written.file === this.#writer.file
+    return isOwn && !reader.isGroup ? [] : this.#message(read, written)
+  }
+
+  #missing(code: string, role: string): Finding {
+    const says = `is ${role}in ${this.#sides.writer} and missing from ${this.#sides.reader}`
+    return { code, path: '', says }
+  }
+}
+
+function messageOf({ type }: LinkedField): MessageType | undefined {
+  return typeof type !== 'string' && type.kind === 'message' ? type : undefined
+}
+
+function encodingOf({ type }: LinkedField): string {
+  return typeof type === 'string' ? (ENCODINGS.get(type) ?? type) : 'varint'
+}
+
+function localName({ fullName, file }: MessageType): string {
+  return file.package === '' ? fullName : fullName.slice(file.package.length + 1)
+}
+
+function typeText(field: LinkedField): string {
+  if (mapEntryOf(field) !== undefined) return 'a map'
+  return typeof field.type === 'string' ? field.type : `${field.type.kind} ${field.type.fullName}`
+}

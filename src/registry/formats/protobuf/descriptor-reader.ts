@@ -1,0 +1,206 @@
+// Turns a decoded FileDescriptorProto into the declarations that its .proto file would give. Every
+// name is checked, because it is written into that file's text.
+import { type Json, JsonNumber, type JsonObject } from '../json.ts'
+import { InvalidSchema, quoted } from '../refusal.ts'
+import { camelCase } from './link.ts'
+import type { Enum, Extend, Field, Message, Oneof, Option, OptionValue } from './syntax.ts'
+import { MAX_DECLARATION_DEPTH, type ProtoFile, type Range, type Reserved } from './syntax.ts'
+import { grouped } from './text.ts'
+import { unescaped } from './tokens.ts'
+
+export function fileOfDescriptor(json: JsonObject): ProtoFile {
+  const syntax = textOf(json, 'syntax')
+  const isEdition = syntax === 'editions'
+  if (!/^(proto[23]|editions|)$/.test(syntax ?? '')) fail(`has the syntax ${quoted(syntax!)}`)
+  const reader = new Reader(isEdition ? 'editions' : syntax === 'proto3' ? syntax : 'proto2')
+  const publics = new Set(
+    listOf<JsonNumber>(json, 'public_dependency').map(({ text }) => Number(text)),
+  )
+  const side = (rpc: JsonObject, type: string, stream: string) => {
+    return { type: nameOf(rpc, type, DOTTED), isStream: rpc.get(stream) === true }
+  }
+  return {
+    syntax: isEdition || syntax === '' ? undefined : syntax,
+    edition: isEdition ? (textOf(json, 'edition') ?? '2023').replace('EDITION_', '') : undefined,
+    package:
+      (textOf(json, 'package') ?? '') === '' ? '' : nameOf(json, 'package', /^(?!\.)[\w.]+$/),
+    imports: listOf<string>(json, 'dependency').map((path, i) => ({
+      path,
+      isPublic: publics.has(i),
+    })),
+    ...reader.container(json, 'message_type', 0),
+    services: listOf(json, 'service').map((service) => ({
+      name: nameOf(service),
+      options: optionsOf(service),
+      rpcs: listOf(service, 'method').map((rpc) => ({
+        name: nameOf(rpc),
+        request: side(rpc, 'input_type', 'client_streaming'),
+        response: side(rpc, 'output_type', 'server_streaming'),
+        options: optionsOf(rpc),
+      })),
+    })),
+  }
+}
+
+const NAME = /^[A-Za-z_]\w*$/
+const DOTTED = /^[\w.]+$/
+
+class Reader {
+  readonly #syntax: string
+
+  constructor(syntax: string) {
+    this.#syntax = syntax
+  }
+
+  container(json: JsonObject, key: string, depth: number, fields?: Field[]) {
+    const nested = new Map(
+      listOf(json, key).map((each) => [nameOf(each), this.#message(each, depth + 1)]),
+    )
+    // The message of a group is declared with its field.
+    const take = (name: string): Message | undefined => {
+      const group = nested.get(name)
+      nested.delete(name)
+      return group
+    }
+    const oneofs = listOf(json, 'oneof_decl').map((each) => ({
+      name: nameOf(each),
+      options: optionsOf(each),
+    }))
+    for (const field of listOf(json, 'field')) fields?.push(this.#field(field, oneofs, take))
+    const extensions = grouped(listOf(json, 'extension'), (field) =>
+      nameOf(field, 'extendee', DOTTED),
+    )
+    const extended = [...extensions].map(([type, same]): Extend => {
+      return { type, fields: same.map((field) => this.#field(field, [], take)) }
+    })
+    const enums = listOf(json, 'enum_type').map(enumOf)
+    return { messages: [...nested.values()], enums, extends: extended, options: optionsOf(json) }
+  }
+
+  #message(json: JsonObject, depth: number): Message {
+    if (depth >= MAX_DECLARATION_DEPTH)
+      fail(`has ${MAX_DECLARATION_DEPTH} or more levels of nesting`)
+    const fields: Field[] = []
+    return {
+      name: nameOf(json),
+      ...this.container(json, 'nested_type', depth, fields),
+      fields,
+      reserved: reservedOf(json, 1),
+      extensions: listOf(json, 'extension_range').map((range) => ({
+        ranges: [rangeOf(range, 1)],
+        options: [],
+      })),
+    }
+  }
+
+  #field(
+    json: JsonObject,
+    oneofs: readonly Oneof[],
+    take: (name: string) => Message | undefined,
+  ): Field {
+    const name = nameOf(json)
+    const kind = textOf(json, 'type')?.replace('TYPE_', '').toLowerCase()
+    const type = json.has('type_name')
+      ? nameOf(json, 'type_name', DOTTED)
+      : (kind ?? fail(`gives ${name} no type`))
+    const isOptional = json.get('proto3_optional') === true
+    const oneof =
+      json.has('oneof_index') && !isOptional ? oneofs[numberOf(json, 'oneof_index')] : undefined
+    const label = textOf(json, 'label')?.replace('LABEL_', '').toLowerCase() ?? 'optional'
+    const isSaid = label !== 'optional' || isOptional || this.#syntax === 'proto2'
+    const group =
+      kind === 'group' && this.#syntax === 'proto2' ? take(type.split('.').at(-1)!) : undefined
+    const options = optionsOf(json)
+    const [given, jsonName] = [textOf(json, 'default_value'), textOf(json, 'json_name')]
+    if (given !== undefined) {
+      const isText = kind === 'string' || kind === 'bytes' || !/^[\w.+-]+$/.test(given)
+      const text = kind === 'bytes' ? unescaped(given) : given
+      options.push({ name: ['default'], value: { kind: isText ? 'string' : 'word', text } })
+    }
+    // Some compilers fill in every JSON name, which makes no other schema.
+    if (jsonName !== undefined && jsonName !== camelCase(name)) {
+      options.push({ name: ['json_name'], value: { kind: 'string', text: jsonName } })
+    }
+    return {
+      label: isSaid && oneof === undefined ? label : undefined,
+      type: group?.name ?? type,
+      mapKey: undefined,
+      name,
+      number: numberOf(json, 'number'),
+      options,
+      oneof,
+      group,
+    }
+  }
+}
+
+function enumOf(json: JsonObject): Enum {
+  const values = listOf(json, 'value').map((value) => {
+    return { name: nameOf(value), number: numberOf(value, 'number'), options: optionsOf(value) }
+  })
+  return { name: nameOf(json), values, reserved: reservedOf(json, 0), options: optionsOf(json) }
+}
+
+function reservedOf(json: JsonObject, beyond: number): Reserved[] {
+  const ranges = listOf(json, 'reserved_range').map((range) => rangeOf(range, beyond))
+  return [...ranges, ...listOf<string>(json, 'reserved_name')].map((item) => [item])
+}
+
+function rangeOf(json: JsonObject, beyond: number): Range {
+  return [numberOf(json, 'start'), numberOf(json, 'end') - beyond]
+}
+
+/** The decoder has spelled them as the text format does. */
+function optionsOf(json: JsonObject): Option[] {
+  const options = (json.get('options') ?? new Map()) as JsonObject
+  return [...options].flatMap(([key, value]) => {
+    const name = [key.replace(/^\[(.*)\]$/, '($1)')]
+    if (key === 'features' && value instanceof Map) {
+      return [...value].map(([feature, each]) => ({
+        name: [key, feature.replace(/^\[(.*)\]$/, '($1)')],
+        value: valueOf(each),
+      }))
+    }
+    return (Array.isArray(value) ? value : [value]).map((each) => ({ name, value: valueOf(each) }))
+  })
+}
+
+function valueOf(json: Json): OptionValue {
+  if (Array.isArray(json)) return { kind: 'list', items: json.map(valueOf) }
+  if (json instanceof Map) {
+    return {
+      kind: 'message',
+      entries: new Map([...json].map(([key, each]) => [key, valueOf(each)])),
+    }
+  }
+  if (typeof json === 'string') return { kind: 'string', text: json }
+  return { kind: 'word', text: json instanceof JsonNumber ? json.text : String(json) }
+}
+
+function listOf<Item extends Json = JsonObject>(json: JsonObject, key: string): Item[] {
+  return (json.get(key) ?? []) as Item[]
+}
+
+function textOf(json: JsonObject, key: string): string | undefined {
+  const value = json.get(key)
+  return value instanceof JsonNumber ? value.text : (value as string | undefined)
+}
+
+function numberOf(json: JsonObject, key: string): number {
+  return Number(textOf(json, key) ?? 0)
+}
+
+function nameOf(json: JsonObject, key = 'name', pattern = NAME): string {
+  const name = textOf(json, key) ?? ''
+  const isWhole =
+    pattern === NAME ||
+    name
+      .replace(/^\./, '')
+      .split('.')
+      .every((part) => NAME.test(part))
+  return pattern.test(name) && isWhole ? name : fail(`has ${quoted(name)} as a name`)
+}
+
+function fail(says: string): never {
+  throw new InvalidSchema(`The descriptor ${says}.`)
+}

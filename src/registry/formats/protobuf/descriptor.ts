@@ -1,0 +1,247 @@
+// A .proto file to and from its FileDescriptorProto: the form in which Python's, Go's and
+// JavaScript's serializers send and ask for a schema, and in which protoc writes descriptor files.
+import { floatOf, integerJson, InvalidRecord } from '../bytes.ts'
+import { type Json, JsonNumber, type JsonObject } from '../json.ts'
+import { InvalidSchema, quoted } from '../refusal.ts'
+import { decodeLiterally, encodeProtobuf, type Surroundings } from './codec.ts'
+import { fileOfDescriptor } from './descriptor-reader.ts'
+import { type LinkedField, mapEntryOf, messagesIn, type MessageType, ProtoSchema } from './link.ts'
+import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
+import { integerOf, optionText, type Range, type Reserved, type RpcGroup } from './syntax.ts'
+import { grouped, merged, nestedValue } from './text.ts'
+import { escaped } from './tokens.ts'
+import { wellKnownFile } from './well-known.ts'
+
+/** The options of the schema's own are found with the schema, so it may be read twice. */
+export function schemaOfDescriptor(
+  bytes: Uint8Array,
+  references: ReadonlyMap<string, ProtoFile>,
+): ProtoSchema {
+  const schema = new ProtoSchema(readDescriptor(bytes), references)
+  const hasOptions = [...schema.extensions.keys()].some((name) =>
+    name.startsWith('google.protobuf.'),
+  )
+  return hasOptions ? new ProtoSchema(readDescriptor(bytes, schema), references) : schema
+}
+
+export function readDescriptor(bytes: Uint8Array, around: Surroundings = descriptors()): ProtoFile {
+  return fileOfDescriptor(decode(around, 'FileDescriptorProto', bytes))
+}
+
+/** The files of a FileDescriptorSet, by their paths. */
+export function readDescriptorSet(bytes: Uint8Array): Map<string, ProtoFile> {
+  const files = (decode(descriptors(), 'FileDescriptorSet', bytes).get('file') ??
+    []) as JsonObject[]
+  return new Map(
+    files.map((file, i) => [(file.get('name') ?? `${i}`) as string, fileOfDescriptor(file)]),
+  )
+}
+
+/** Options that no import declares are left out, as in Confluent's registry. */
+export function descriptorOf(schema: ProtoSchema): Buffer {
+  return encodeProtobuf(schema, descriptorType('FileDescriptorProto'), new Writer(schema).file())
+}
+
+let linked: ProtoSchema | undefined
+
+function descriptors(): ProtoSchema {
+  return (linked ??= new ProtoSchema(wellKnownFile('google/protobuf/descriptor.proto')!, new Map()))
+}
+
+function descriptorType(name: string): MessageType {
+  return descriptors().find(`google.protobuf.${name}`) as MessageType
+}
+
+function decode(around: Surroundings, name: string, bytes: Uint8Array): JsonObject {
+  try {
+    return decodeLiterally(around, descriptorType(name), bytes)
+  } catch (error) {
+    if (!(error instanceof InvalidRecord)) throw error
+    throw new InvalidSchema(`The bytes are not a Protobuf descriptor: ${quoted(error.message)}`)
+  }
+}
+
+function object(members: Readonly<Record<string, Json | number | undefined>>): JsonObject {
+  const json: JsonObject = new Map()
+  for (const [key, value] of Object.entries(members)) {
+    if (value !== undefined) json.set(key, typeof value === 'number' ? integerJson(value) : value)
+  }
+  return json
+}
+
+class Writer {
+  readonly #schema: ProtoSchema
+
+  constructor(schema: ProtoSchema) {
+    this.#schema = schema
+  }
+
+  file(): JsonObject {
+    const { file } = this.#schema
+    const edition = `EDITION_${file.edition}`
+    const isKnown = /^EDITION_202[34]$/.test(edition)
+    return object({
+      // Confluent's name for it. Clients replace it.
+      name: 'default',
+      package: file.package === '' ? undefined : file.package,
+      dependency: file.imports.map(({ path }) => path),
+      public_dependency: file.imports.flatMap(({ isPublic }, i) =>
+        isPublic ? integerJson(i) : [],
+      ),
+      message_type: messagesIn(file).map((message) => this.#message(message, message)),
+      enum_type: file.enums.map((type) => this.#enum(type, file)),
+      service: file.services.map((service) => this.#service(service)),
+      extension: this.#extensions(file),
+      options: this.#options('File', file.options, file),
+      syntax: file.edition === undefined ? file.syntax : 'editions',
+      edition: isKnown ? edition : undefined,
+    })
+  }
+
+  /** `scope` differs for the entry of a map, which has none of its own. */
+  #message(message: Message, scope: Container): JsonObject {
+    const isProto3 = this.#schema.file.syntax === 'proto3'
+    const oneofs = [...new Set(message.fields.flatMap(({ oneof }) => oneof ?? []))]
+    const indexes = new Map(oneofs.map((oneof, index) => [oneof, index]))
+    const fields = message.fields.map((field) => {
+      const json = this.#field(field, scope)
+      if (field.oneof !== undefined) json.set('oneof_index', integerJson(indexes.get(field.oneof)!))
+      else if (isProto3 && field.label === 'optional') {
+        const index = oneofs.push({ name: `_${field.name}`, options: [] }) - 1
+        json.set('oneof_index', integerJson(index)).set('proto3_optional', true)
+      }
+      return json
+    })
+    const maps = message.fields.filter(({ mapKey }) => mapKey !== undefined)
+    return object({
+      name: message.name,
+      field: fields,
+      nested_type: [
+        ...messagesIn(message).map((nested) => this.#message(nested, nested)),
+        ...maps.map((map) =>
+          this.#message(mapEntryOf(this.#schema.fieldOf(map))!.declaration, scope),
+        ),
+      ],
+      enum_type: message.enums.map((type) => this.#enum(type, scope)),
+      extension_range: message.extensions.flatMap(({ ranges }) =>
+        ranges.map((range) => rangeOf(range, 1)),
+      ),
+      extension: this.#extensions(message),
+      options: this.#options('Message', message.options, scope),
+      oneof_decl: oneofs.map(({ name, options }) =>
+        object({ name, options: this.#options('Oneof', options, scope) }),
+      ),
+      ...reservedOf(message.reserved, 1),
+    })
+  }
+
+  #field(field: Field, scope: Container): JsonObject {
+    const { type, isRepeated } = this.#schema.fieldOf(field)
+    const kind = typeof type === 'string' ? type : field.group === undefined ? type.kind : 'group'
+    const given = optionText(field.options, 'default')
+    const isInteger = given !== undefined && /(32|64)$/.test(kind)
+    return object({
+      name: field.name,
+      number: field.number,
+      label: `LABEL_${(isRepeated ? 'repeated' : (field.label ?? 'optional')).toUpperCase()}`,
+      type: `TYPE_${kind.toUpperCase()}`,
+      type_name: typeof type === 'string' ? undefined : `.${type.fullName}`,
+      default_value: isInteger
+        ? String(integerOf(given) ?? given)
+        : kind === 'bytes'
+          ? given && escaped(given)
+          : given,
+      options: this.#options('Field', field.options, scope),
+      json_name: optionText(field.options, 'json_name'),
+    })
+  }
+
+  #extensions(container: Container): Json[] {
+    return container.extends.flatMap(({ type, fields }) => {
+      const extendee = `.${this.#schema.resolve(type, container).fullName}`
+      return fields.map((field) => this.#field(field, container).set('extendee', extendee))
+    })
+  }
+
+  #enum(type: Enum, scope: Container): JsonObject {
+    return object({
+      name: type.name,
+      value: type.values.map(({ name, number, options }) => {
+        return object({ name, number, options: this.#options('EnumValue', options, scope) })
+      }),
+      options: this.#options('Enum', type.options, scope),
+      ...reservedOf(type.reserved, 0),
+    })
+  }
+
+  #service({ name, rpcs, options }: RpcGroup): JsonObject {
+    const { file } = this.#schema
+    const method = rpcs.map((rpc) =>
+      object({
+        name: rpc.name,
+        input_type: `.${this.#schema.resolve(rpc.request.type, file).fullName}`,
+        output_type: `.${this.#schema.resolve(rpc.response.type, file).fullName}`,
+        options: this.#options('Method', rpc.options, file),
+        client_streaming: rpc.request.isStream || undefined,
+        server_streaming: rpc.response.isStream || undefined,
+      }),
+    )
+    return object({ name, method, options: this.#options('Service', options, file) })
+  }
+
+  #options(kind: string, options: readonly Option[], scope: Container): JsonObject | undefined {
+    if (options.length === 0) return undefined
+    const type = descriptorType(`${kind}Options`)
+    const fieldOf = ({ name: [first = ''] }: Option) =>
+      first.startsWith('(')
+        ? this.#schema.resolveExtension(first.slice(1, -1), scope)
+        : type.names.get(first)
+    const json: JsonObject = new Map()
+    for (const [field, same] of grouped(options, fieldOf)) {
+      if (field === undefined) continue
+      const value = this.#value(merged(same.map(nestedValue), field), field)
+      try {
+        encodeProtobuf(this.#schema, type, new Map([[field.name, value]]))
+        json.set(field.name, value)
+      } catch (error) {
+        // A value that does not fit its option is left out like an unknown option.
+        if (!(error instanceof InvalidRecord)) throw error
+      }
+    }
+    return json.size === 0 ? undefined : json
+  }
+
+  #value(value: OptionValue, field: LinkedField | undefined, isItem = false): Json {
+    if (value.kind === 'list') return value.items.map((item) => this.#value(item, field, true))
+    if (field?.isRepeated === true && !isItem) return [this.#value(value, field, true)]
+    const type = field?.type
+    if (value.kind === 'message') {
+      const message = typeof type === 'object' && type.kind === 'message' ? type : undefined
+      const extensions = this.#schema.extensions.get(message?.fullName ?? '')
+      const member = (key: string) => message?.names.get(key) ?? extensions?.get(key)
+      return new Map([...value.entries].map(([key, each]) => [key, this.#value(each, member(key))]))
+    }
+    const { kind, text } = value
+    if (kind === 'string')
+      return type === 'bytes' ? Buffer.from(text, 'latin1').toString('base64') : text
+    if (type === 'bool') return /^(true|True|t|1)$/.test(text)
+    const number =
+      integerOf(text) ?? floatOf(text.replace(/inf$/, 'Infinity').replace(/^nan$/, 'NaN'), 8)
+    return number === undefined ? text : new JsonNumber(String(number))
+  }
+}
+
+/** `beyond` is 1 where the end of a range is the first number behind it. */
+function rangeOf([start, to]: Range, beyond: number): JsonObject {
+  return object({ start, end: Math.min(to + beyond, 2 ** 31 - 1) })
+}
+
+function reservedOf(reserved: readonly Reserved[], beyond: number): Record<string, Json> {
+  const items = reserved.flat()
+  return {
+    reserved_range: items.flatMap((item) =>
+      typeof item === 'string' ? [] : rangeOf(item, beyond),
+    ),
+    reserved_name: items.filter((item) => typeof item === 'string'),
+  }
+}

@@ -1,0 +1,329 @@
+// Gives the declarations of a .proto file and of its imports their meaning: each name of a type is
+// resolved, and each field knows how it is encoded. Refuses what protoc would not compile, as far
+// as records depend on it.
+import { InvalidSchema, quoted } from '../refusal.ts'
+import type { Container, Enum, Field, Message, ProtoFile } from './syntax.ts'
+import { MAX_FIELD_NUMBER, optionText } from './syntax.ts'
+import { wellKnownFile } from './well-known.ts'
+
+const SCALARS = new Set(
+  'double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes'.split(
+    ' ',
+  ),
+)
+/** As in protoc. Every type repeats the names around it in its full name. */
+const MAX_NAME_LENGTH = 512
+const MAX_PACKAGE_PARTS = 32
+
+export interface MessageType {
+  readonly kind: 'message'
+  readonly fullName: string
+  readonly file: ProtoFile
+  readonly declaration: Message
+  readonly isMapEntry: boolean
+  /** In the order of their declaration. */
+  readonly fields: Map<number, LinkedField>
+  /** By the declared name and by the JSON name. */
+  readonly names: Map<string, LinkedField>
+}
+export interface EnumType {
+  readonly kind: 'enum'
+  readonly fullName: string
+  readonly first: number
+  readonly names: ReadonlyMap<number, string>
+  readonly numbers: ReadonlyMap<string, number>
+}
+export interface LinkedField {
+  readonly declaration: Field
+  /** Of an extension `[full.name]`. */
+  readonly name: string
+  readonly number: number
+  /** A string is the name of a scalar type. */
+  readonly type: string | MessageType | EnumType
+  readonly isRepeated: boolean
+  readonly isPacked: boolean
+  readonly isGroup: boolean
+  /** A record tells the default value from an absent one. */
+  readonly hasPresence: boolean
+}
+
+/** A package or a type, with the names that are declared in it. */
+export interface Scope {
+  readonly fullName: string
+  readonly parent: Scope | undefined
+  children?: Map<string, Scope>
+  type?: MessageType | EnumType
+  extension?: LinkedField
+}
+
+/** `references` are by import path. Well-known files need none. */
+export class ProtoSchema {
+  readonly file: ProtoFile
+  /** By the full name of the extended message; there by number and by `[full.name]`. */
+  readonly extensions = new Map<string, Map<number | string, LinkedField>>()
+  readonly #root: Scope = { fullName: '', parent: undefined }
+  readonly #scopes = new Map<Container, Scope>()
+  readonly #types = new Map<Message, MessageType>()
+  readonly #fields = new Map<Field, LinkedField>()
+  readonly #missing: string[] = []
+  readonly #features = new Map<ProtoFile, Map<string, string | undefined>>()
+  readonly #declared = new Map<Scope, ProtoFile>()
+
+  constructor(file: ProtoFile, references: ReadonlyMap<string, ProtoFile>) {
+    this.file = file
+    const files = new Set([file, ...references.values()])
+    for (const { imports } of files) {
+      for (const { path } of imports) {
+        const imported = references.get(path) ?? wellKnownFile(path)
+        if (imported === undefined) this.#missing.push(path)
+        else files.add(imported)
+      }
+    }
+    // The file itself comes last, so that its types win over imported ones of the same name.
+    const ordered = [...files].reverse()
+    for (const each of ordered) {
+      const parts = each.package === '' ? [] : each.package.split('.')
+      if (parts.length > MAX_PACKAGE_PARTS)
+        fail(`The package has more than ${MAX_PACKAGE_PARTS} parts`)
+      this.#declare(each, parts.reduce(childOf, this.#root), each)
+    }
+    for (const each of ordered) this.#link(each, each)
+    for (const { request, response } of file.services.flatMap(({ rpcs }) => rpcs)) {
+      for (const { type } of [request, response]) this.resolve(type, file)
+    }
+  }
+
+  typeOf(message: Message): MessageType {
+    return this.#types.get(message)!
+  }
+
+  fieldOf(field: Field): LinkedField {
+    return this.#fields.get(field)!
+  }
+
+  /** By its full name, without a leading dot. */
+  find(fullName: string): MessageType | EnumType | undefined {
+    return below(this.#root, fullName.split('.'))?.type
+  }
+
+  /** The type that `name` means within `container`. */
+  resolve(name: string, container: Container): MessageType | EnumType {
+    const found = this.#lookUp(name, container, 'type')
+    if (found !== undefined) return found
+    const [path] = this.#missing
+    const hint =
+      path === undefined ? '' : `, and the import ${quoted(path)} is not among the references`
+    return fail(`The type ${quoted(name)} is not defined${hint}`)
+  }
+
+  resolveExtension(name: string, container: Container): LinkedField | undefined {
+    return this.#lookUp(name, container, 'extension')
+  }
+
+  #lookUp<Key extends 'type' | 'extension'>(
+    name: string,
+    from: Container,
+    key: Key,
+  ): Scope[Key] | undefined {
+    const parts = name.split('.')
+    if (parts[0] === '') return below(this.#root, parts.slice(1))?.[key]
+    for (let scope = this.#scopes.get(from); scope !== undefined; scope = scope.parent) {
+      const found = below(scope, parts)?.[key]
+      if (found !== undefined) return found
+    }
+    return undefined
+  }
+
+  #declare(container: Container, scope: Scope, file: ProtoFile): void {
+    this.#scopes.set(container, scope)
+    const place = (name: string): Scope => {
+      const child = childOf(scope, name)
+      if (this.#declared.get(child) === file) fail(`${quoted(child.fullName)} is defined twice`)
+      this.#declared.set(child, file)
+      return child
+    }
+    for (const declaration of container.enums) {
+      const child = place(declaration.name)
+      child.type = enumType(child.fullName, declaration)
+    }
+    for (const declaration of messagesIn(container)) {
+      const child = place(declaration.name)
+      child.type = messageType(child.fullName, declaration, file)
+      this.#types.set(declaration, child.type)
+      this.#declare(declaration, child, file)
+    }
+  }
+
+  #link(container: Container, file: ProtoFile): void {
+    for (const { type, fields } of container.extends) {
+      const extended = this.resolve(type, container).fullName
+      const known = this.extensions.get(extended) ?? new Map<number | string, LinkedField>()
+      this.extensions.set(extended, known)
+      for (const field of fields) {
+        const scope = childOf(this.#scopes.get(container)!, field.name)
+        const linked = this.#field(field, container, file)
+        scope.extension = { ...linked, name: `[${scope.fullName}]`, hasPresence: true }
+        known.set(field.number, scope.extension).set(scope.extension.name, scope.extension)
+      }
+    }
+    for (const message of messagesIn(container)) {
+      const type = this.typeOf(message)
+      for (const field of message.fields) addField(type, this.#field(field, message, file))
+      for (const field of type.fields.values()) {
+        const name = optionText(field.declaration.options, 'json_name') ?? camelCase(field.name)
+        if (!type.names.has(name)) type.names.set(name, field)
+      }
+      if (type.isMapEntry && !(type.fields.has(1) && type.fields.has(2))) {
+        fail(`The map entry ${type.fullName} needs a key and a value`)
+      }
+      this.#link(message, file)
+    }
+  }
+
+  #field(field: Field, container: Container, file: ProtoFile): LinkedField {
+    const { name, number, label, mapKey } = field
+    const refuse = (says: string) => fail(`The field ${quoted(name)} ${says}`)
+    if (name.length > MAX_NAME_LENGTH) refuse(`has more than ${MAX_NAME_LENGTH} characters`)
+    if (number < 1 || number > MAX_FIELD_NUMBER || (number >= 19_000 && number < 20_000)) {
+      refuse(`cannot have the number ${number}`)
+    }
+    if (label === 'required' && file.syntax === 'proto3') refuse('cannot be required in proto3')
+    if (label !== undefined && (field.oneof ?? mapKey) !== undefined) refuse(`cannot be ${label}`)
+    const type =
+      mapKey !== undefined
+        ? this.#mapEntry(field, container, file)
+        : SCALARS.has(field.type)
+          ? field.type
+          : this.resolve(field.type, container)
+    const feature = (key: string) =>
+      file.edition === undefined
+        ? undefined
+        : (optionText(field.options, key) ?? this.#featureOf(file, key))
+    const isMessage = typeof type !== 'string' && type.kind === 'message'
+    const isRepeated = label === 'repeated' || mapKey !== undefined
+    const isPackedUnlessSaid =
+      file.edition === undefined
+        ? file.syntax === 'proto3'
+        : feature('features.repeated_field_encoding') !== 'EXPANDED'
+    const isImplicit = file.syntax === 'proto3' || feature('features.field_presence') === 'IMPLICIT'
+    const isDelimited =
+      isMessage && mapKey === undefined && feature('features.message_encoding') === 'DELIMITED'
+    const isPacked = (optionText(field.options, 'packed') ?? String(isPackedUnlessSaid)) === 'true'
+    const linked: LinkedField = {
+      declaration: field,
+      name,
+      number,
+      type,
+      isRepeated,
+      isPacked: isPacked && isRepeated && !isMessage && type !== 'string' && type !== 'bytes',
+      isGroup: field.group !== undefined || isDelimited,
+      hasPresence:
+        !isRepeated && (!isImplicit || isMessage || (label ?? field.oneof) !== undefined),
+    }
+    this.#fields.set(field, linked)
+    return linked
+  }
+
+  #featureOf(file: ProtoFile, key: string): string | undefined {
+    const known = this.#features.get(file) ?? new Map<string, string | undefined>()
+    if (!known.has(key)) this.#features.set(file, known.set(key, optionText(file.options, key)))
+    return known.get(key)
+  }
+
+  /** On the wire a map is a repeated message with the fields `key` and `value`. */
+  #mapEntry(field: Field, container: Container, file: ProtoFile): MessageType {
+    const key = field.mapKey!
+    if (!SCALARS.has(key) || /^(double|float|bytes)$/.test(key) || field.oneof !== undefined) {
+      fail(`The map ${quoted(field.name)} needs integers, bool or string as keys, and no oneof`)
+    }
+    const plain = { ...field, mapKey: undefined, options: [] }
+    const declaration: Message = {
+      name: `${camelCase(`_${field.name}`)}Entry`,
+      fields: [
+        { ...plain, name: 'key', number: 1, type: key },
+        { ...plain, name: 'value', number: 2 },
+      ],
+      options: [{ name: ['map_entry'], value: { kind: 'word', text: 'true' } }],
+      messages: [],
+      enums: [],
+      extends: [],
+      reserved: [],
+      extensions: [],
+    }
+    const { fullName } = this.#scopes.get(container)!
+    const entry = messageType(`${fullName}.${declaration.name}`, declaration, file)
+    for (const each of declaration.fields) addField(entry, this.#field(each, container, file))
+    return entry
+  }
+}
+
+/** Those of groups too. */
+export function messagesIn(container: Container): readonly Message[] {
+  const own = 'fields' in container ? (container as Message).fields : []
+  const fields = [...own, ...container.extends.flatMap((extend) => extend.fields)]
+  return [...container.messages, ...fields.flatMap(({ group }) => group ?? [])]
+}
+
+/** The message of the entries, if the field is a map. */
+export function mapEntryOf({ type, isRepeated }: LinkedField): MessageType | undefined {
+  return isRepeated && typeof type !== 'string' && type.kind === 'message' && type.isMapEntry
+    ? type
+    : undefined
+}
+
+export function camelCase(name: string): string {
+  return name.replaceAll(/_+(.?)/g, (_, letter: string) => letter.toUpperCase())
+}
+
+function childOf(parent: Scope, name: string): Scope {
+  let child = parent.children?.get(name)
+  if (child !== undefined) return child
+  child = { parent, fullName: parent.fullName === '' ? name : `${parent.fullName}.${name}` }
+  if (child.fullName.length > MAX_NAME_LENGTH) {
+    fail(`The name ${quoted(child.fullName)} has more than ${MAX_NAME_LENGTH} characters`)
+  }
+  parent.children = (parent.children ?? new Map<string, Scope>()).set(name, child)
+  return child
+}
+
+function below(scope: Scope, parts: readonly string[]): Scope | undefined {
+  let found: Scope | undefined = scope
+  for (let i = 0; i < parts.length && found !== undefined; i++)
+    found = found.children?.get(parts[i]!)
+  return found
+}
+
+function messageType(fullName: string, declaration: Message, file: ProtoFile): MessageType {
+  const isMapEntry = optionText(declaration.options, 'map_entry') === 'true'
+  return {
+    kind: 'message',
+    fullName,
+    file,
+    declaration,
+    isMapEntry,
+    fields: new Map(),
+    names: new Map(),
+  }
+}
+
+function addField(type: MessageType, field: LinkedField): void {
+  const other = type.fields.get(field.number)
+  if (other !== undefined) {
+    fail(`${type.fullName} gives the number ${field.number} to ${other.name} and to ${field.name}`)
+  }
+  if (type.names.has(field.name)) fail(`${type.fullName} has the field ${field.name} twice`)
+  type.fields.set(field.number, field)
+  type.names.set(field.name, field)
+}
+
+function enumType(fullName: string, { values }: Enum): EnumType {
+  const first = values[0]?.number ?? fail(`The enum ${fullName} has no values`)
+  const numbers = new Map(values.map(({ name, number }) => [name, number]))
+  if (numbers.size < values.length) fail(`The enum ${fullName} has a name twice`)
+  const names = new Map(values.toReversed().map(({ name, number }) => [number, name]))
+  return { kind: 'enum', fullName, first, names, numbers }
+}
+
+function fail(problem: string): never {
+  throw new InvalidSchema(`${problem}.`)
+}

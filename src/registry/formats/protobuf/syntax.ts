@@ -1,0 +1,366 @@
+// Reads a .proto file (proto2, proto3, editions) into its declarations, with names as they are
+// written. What the names mean is the business of link.ts.
+import { Tokens } from './tokens.ts'
+
+export const MAX_FIELD_NUMBER = 536_870_911
+export const MAX_ENUM_NUMBER = 2_147_483_647
+/** Messages within messages, as in protoc; also brackets within the value of an option. */
+export const MAX_DECLARATION_DEPTH = 32
+
+export type OptionValue =
+  /** A word is a number, a boolean or a symbol of an enum. */
+  | { readonly kind: 'string' | 'word'; readonly text: string }
+  | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
+  | { readonly kind: 'message'; readonly entries: ReadonlyMap<string, OptionValue> }
+export interface Option {
+  /** `(a.b).c` has the parts `(a.b)` and `c`. */
+  readonly name: readonly string[]
+  readonly value: OptionValue
+}
+export interface Field {
+  readonly label: string | undefined
+  /** Of a map, the type of its values. */
+  readonly type: string
+  readonly mapKey: string | undefined
+  readonly name: string
+  readonly number: number
+  readonly options: readonly Option[]
+  readonly oneof: Oneof | undefined
+  readonly group: Message | undefined
+}
+export interface Oneof {
+  readonly name: string
+  readonly options: Option[]
+}
+/** Both ends belong to it. */
+export type Range = readonly [from: number, to: number]
+export type Reserved = readonly (Range | string)[]
+export interface Extend {
+  readonly type: string
+  readonly fields: Field[]
+}
+/** A file or a message. */
+export interface Container {
+  readonly messages: Message[]
+  readonly enums: Enum[]
+  readonly extends: Extend[]
+  readonly options: Option[]
+}
+export interface Message extends Container {
+  readonly name: string
+  /** Those of the oneofs too. */
+  readonly fields: Field[]
+  readonly reserved: Reserved[]
+  readonly extensions: { readonly ranges: readonly Range[]; readonly options: readonly Option[] }[]
+}
+export interface Enum {
+  readonly name: string
+  readonly values: { name: string; number: number; options: readonly Option[] }[]
+  readonly reserved: Reserved[]
+  readonly options: Option[]
+}
+export interface Rpc {
+  readonly name: string
+  readonly request: { readonly type: string; readonly isStream: boolean }
+  readonly response: Rpc['request']
+  readonly options: Option[]
+}
+export interface RpcGroup {
+  readonly name: string
+  readonly rpcs: Rpc[]
+  readonly options: Option[]
+}
+export interface ProtoFile extends Container {
+  syntax: string | undefined
+  edition: string | undefined
+  package: string
+  readonly imports: { readonly path: string; readonly isPublic: boolean }[]
+  readonly services: RpcGroup[]
+}
+
+export function parseProto(source: string): ProtoFile {
+  return new Parser(source).file()
+}
+
+export function optionText(options: readonly Option[], name: string): string | undefined {
+  const value = options.findLast((option) => option.name.join('.') === name)?.value
+  return value !== undefined && 'text' in value ? value.text : undefined
+}
+
+/** Decimal, hexadecimal or octal. undefined for any other word. */
+export function integerOf(word: string): bigint | undefined {
+  const [, sign, digits] =
+    /^(-?)(0[xX][\da-fA-F]{1,32}|0[0-7]{0,32}|[1-9]\d{0,32})$/.exec(word) ?? []
+  if (digits === undefined) return undefined
+  const value = BigInt(digits.replace(/^0(?=\d)/, '0o'))
+  return sign === '-' ? -value : value
+}
+
+const LABELS = new Set(['optional', 'required', 'repeated'])
+const NO_OPTIONS: readonly Option[] = []
+
+function emptyContainer(): Container {
+  return { messages: [], enums: [], extends: [], options: [] }
+}
+
+class Parser {
+  readonly #tokens: Tokens
+  #depth = 0
+
+  constructor(source: string) {
+    this.#tokens = new Tokens(source)
+  }
+
+  file(): ProtoFile {
+    const tokens: Tokens = this.#tokens
+    const head = { syntax: undefined, edition: undefined, package: '' }
+    const file: ProtoFile = { ...head, imports: [], services: [], ...emptyContainer() }
+    if (tokens.is('syntax') || tokens.is('edition')) {
+      const key = tokens.advance() as 'syntax' | 'edition'
+      tokens.expect('=')
+      if (key === 'syntax' && !/^proto[23]$/.test(tokens.text)) tokens.expected('proto2 or proto3')
+      file[key] = tokens.take('string')
+      tokens.expect(';')
+    }
+    while (tokens.kind !== 'end') {
+      if (tokens.takes(';') || this.#declares(file)) continue
+      if (file.package === '' && tokens.takes('package')) {
+        file.package = this.#dotted()
+        tokens.expect(';')
+      } else if (tokens.takes('import')) {
+        const isPublic = tokens.takes('public')
+        tokens.takes('weak')
+        file.imports.push({ path: tokens.take('string'), isPublic })
+        tokens.expect(';')
+      } else if (tokens.takes('service')) file.services.push(this.#service())
+      else tokens.expected('a declaration such as "message"')
+    }
+    return file
+  }
+
+  #declares(container: Container): boolean {
+    const tokens = this.#tokens
+    if (tokens.takes('message')) container.messages.push(this.#message(tokens.take('name')))
+    else if (tokens.takes('enum')) container.enums.push(this.#enum())
+    else if (tokens.takes('extend')) {
+      const extend: Extend = { type: this.#typeName(), fields: [] }
+      this.#block(() => extend.fields.push(this.#field(undefined)))
+      container.extends.push(extend)
+    } else return this.#takesOption(container.options)
+    return true
+  }
+
+  #block(statement: () => unknown): void {
+    this.#tokens.expect('{')
+    this.#nested(() => {
+      while (!this.#tokens.takes('}')) if (!this.#tokens.takes(';')) statement()
+    })
+  }
+
+  #nested(read: () => void): void {
+    if (++this.#depth > MAX_DECLARATION_DEPTH) {
+      this.#tokens.fail(`There are more than ${MAX_DECLARATION_DEPTH} levels of nesting`)
+    }
+    read()
+    this.#depth--
+  }
+
+  #message(name: string): Message {
+    const tokens = this.#tokens
+    const message: Message = { name, fields: [], reserved: [], extensions: [], ...emptyContainer() }
+    this.#block(() => {
+      if (this.#declares(message)) return
+      if (tokens.takes('reserved')) message.reserved.push(this.#reserved(MAX_FIELD_NUMBER))
+      else if (tokens.takes('extensions')) {
+        const ranges = this.#list(() => this.#range(MAX_FIELD_NUMBER))
+        message.extensions.push({ ranges, options: this.#bracketed() })
+        tokens.expect(';')
+      } else if (tokens.takes('oneof')) {
+        const oneof: Oneof = { name: tokens.take('name'), options: [] }
+        this.#block(
+          () => this.#takesOption(oneof.options) || message.fields.push(this.#field(oneof)),
+        )
+      } else message.fields.push(this.#field(undefined))
+    })
+    return message
+  }
+
+  #field(oneof: Oneof | undefined): Field {
+    const tokens = this.#tokens
+    const label = tokens.kind === 'name' && LABELS.has(tokens.text) ? tokens.advance() : undefined
+    let type = this.#typeName()
+    let mapKey: string | undefined
+    if (type === 'map' && tokens.takes('<')) {
+      mapKey = tokens.take('name')
+      tokens.expect(',')
+      type = this.#typeName()
+      tokens.expect('>')
+    }
+    const name = tokens.take('name')
+    tokens.expect('=')
+    const [number, options] = [this.#integer(), this.#bracketed()]
+    if (type === 'group' && tokens.is('{')) {
+      const group = this.#message(name)
+      return { label, type: name, mapKey, name: name.toLowerCase(), number, options, oneof, group }
+    }
+    tokens.expect(';')
+    return { label, type, mapKey, name, number, options, oneof, group: undefined }
+  }
+
+  #enum(): Enum {
+    const tokens = this.#tokens
+    const type: Enum = { name: tokens.take('name'), values: [], reserved: [], options: [] }
+    this.#block(() => {
+      if (this.#takesOption(type.options)) return
+      if (tokens.takes('reserved')) type.reserved.push(this.#reserved(MAX_ENUM_NUMBER))
+      else {
+        const name = tokens.take('name')
+        tokens.expect('=')
+        type.values.push({ name, number: this.#integer(), options: this.#bracketed() })
+        tokens.expect(';')
+      }
+    })
+    return type
+  }
+
+  #service(): RpcGroup {
+    const tokens = this.#tokens
+    const service: RpcGroup = { name: tokens.take('name'), rpcs: [], options: [] }
+    const side = () => {
+      tokens.expect('(')
+      const found = { isStream: tokens.takes('stream'), type: this.#typeName() }
+      tokens.expect(')')
+      return found
+    }
+    this.#block(() => {
+      if (this.#takesOption(service.options)) return
+      tokens.expect('rpc')
+      const [name, request] = [tokens.take('name'), side()]
+      tokens.expect('returns')
+      const rpc: Rpc = { name, request, response: side(), options: [] }
+      if (!tokens.is('{')) tokens.expect(';')
+      else this.#block(() => this.#takesOption(rpc.options) || tokens.expected('"option"'))
+      service.rpcs.push(rpc)
+    })
+    return service
+  }
+
+  #reserved(max: number): Reserved {
+    const tokens = this.#tokens
+    const isName = () => tokens.kind === 'string' || tokens.kind === 'name'
+    const reserved = this.#list(() => (isName() ? tokens.advance() : this.#range(max)))
+    tokens.expect(';')
+    return reserved
+  }
+
+  #range(max: number): Range {
+    const from = this.#integer()
+    if (!this.#tokens.takes('to')) return [from, from]
+    return [from, this.#tokens.takes('max') ? max : this.#integer()]
+  }
+
+  #integer(): number {
+    const tokens: Tokens = this.#tokens
+    const sign = tokens.takes('-') ? '-' : ''
+    const value = tokens.kind === 'number' ? integerOf(sign + tokens.text) : undefined
+    if (value === undefined || BigInt.asIntN(32, value) !== value) {
+      tokens.expected('a whole number of 32 bits')
+    }
+    tokens.advance()
+    return Number(value)
+  }
+
+  #takesOption(options: Option[]): boolean {
+    if (!this.#tokens.takes('option')) return false
+    options.push(this.#option())
+    this.#tokens.expect(';')
+    return true
+  }
+
+  #bracketed(): readonly Option[] {
+    if (!this.#tokens.takes('[')) return NO_OPTIONS
+    const options = this.#list(() => this.#option())
+    this.#tokens.expect(']')
+    return options
+  }
+
+  #option(): Option {
+    const tokens = this.#tokens
+    const name = this.#list(() => {
+      if (!tokens.takes('(')) return tokens.take('name')
+      const extension = this.#typeName()
+      tokens.expect(')')
+      return `(${extension})`
+    }, '.')
+    if (name.length > MAX_DECLARATION_DEPTH) tokens.fail('The name of an option is too long')
+    tokens.expect('=')
+    return { name, value: this.#value() }
+  }
+
+  #value(): OptionValue {
+    const tokens = this.#tokens
+    if (tokens.takes('{')) return this.#entries('}')
+    if (tokens.takes('<')) return this.#entries('>')
+    if (tokens.takes('[')) {
+      let items: OptionValue[] = []
+      if (!tokens.is(']')) this.#nested(() => (items = this.#list(() => this.#value())))
+      tokens.expect(']')
+      return { kind: 'list', items }
+    }
+    if (tokens.kind === 'string') {
+      let text = ''
+      while (tokens.kind === 'string') text += tokens.advance()
+      return { kind: 'string', text }
+    }
+    const sign = tokens.takes('-') ? '-' : ''
+    tokens.takes('+')
+    return {
+      kind: 'word',
+      text: sign + (tokens.kind === 'number' ? tokens.advance() : this.#dotted()),
+    }
+  }
+
+  /** A message in Protobuf's text format. The values of a name that is repeated become a list. */
+  #entries(closing: string): OptionValue {
+    const tokens = this.#tokens
+    const found = new Map<string, OptionValue[]>()
+    this.#nested(() => {
+      while (!tokens.takes(closing)) {
+        const isExtension = tokens.takes('[')
+        const key = isExtension
+          ? `[${this.#list(() => this.#dotted(), '/').join('/')}]`
+          : tokens.take('name')
+        if (isExtension) tokens.expect(']')
+        tokens.takes(':')
+        const value = this.#value()
+        if (found.get(key)?.push(value) === undefined) found.set(key, [value])
+        if (!tokens.takes(',')) tokens.takes(';')
+      }
+    })
+    const entries = new Map<string, OptionValue>()
+    for (const [key, values] of found) entries.set(key, asOne(values))
+    return { kind: 'message', entries }
+  }
+
+  #typeName(): string {
+    return (this.#tokens.takes('.') ? '.' : '') + this.#dotted()
+  }
+
+  #dotted(): string {
+    return this.#list(() => this.#tokens.take('name'), '.').join('.')
+  }
+
+  #list<Item>(item: () => Item, separator = ','): Item[] {
+    const items = [item()]
+    while (this.#tokens.takes(separator)) items.push(item())
+    return items
+  }
+}
+
+export function asOne(values: readonly OptionValue[]): OptionValue {
+  if (values.length === 1) return values[0]!
+  return {
+    kind: 'list',
+    items: values.flatMap((each) => (each.kind === 'list' ? each.items : each)),
+  }
+}

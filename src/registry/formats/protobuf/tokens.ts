@@ -1,0 +1,119 @@
+// The words of a .proto file: names, numbers, strings and single signs. Comments are dropped, as
+// Confluent's registry drops them.
+import { placeIn } from '../json.ts'
+import { InvalidSchema, quoted } from '../refusal.ts'
+
+const NAME = /[A-Za-z_]\w*/y
+const NUMBER = /0[xX][\da-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[fF]?/y
+const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U(00[\da-fA-F]{6})|(.))/g
+/** The letter behind a backslash, and the character at the same place that it stands for. */
+const [LETTERS, CONTROLS] = ['abfnrtv', '\x07\b\f\n\r\t\v']
+
+export class Tokens {
+  kind: 'name' | 'number' | 'string' | 'sign' | 'end' = 'end'
+  /** Of a string, its value. */
+  text = ''
+  readonly #source: string
+  #start = 0
+  #at = 0
+
+  constructor(source: string) {
+    this.#source = source
+    this.advance()
+  }
+
+  /** Returns the text of the current token. */
+  advance(): string {
+    const taken = this.text
+    this.#skipSpace()
+    this.#start = this.#at
+    const char = this.#source[this.#at]
+    if (char === undefined) [this.kind, this.text] = ['end', '']
+    else if (char === '"' || char === "'") this.#string(char)
+    else if (!this.#matches(NAME, 'name') && !this.#matches(NUMBER, 'number')) {
+      this.kind = 'sign'
+      this.text = char
+      this.#at++
+    }
+    return taken
+  }
+
+  is(word: string): boolean {
+    return this.text === word && this.kind !== 'string'
+  }
+
+  takes(word: string): boolean {
+    if (!this.is(word)) return false
+    this.advance()
+    return true
+  }
+
+  expect(word: string): void {
+    if (!this.takes(word)) this.expected(`"${word}"`)
+  }
+
+  take(kind: 'name' | 'number' | 'string'): string {
+    return this.kind === kind ? this.advance() : this.expected(`a ${kind}`)
+  }
+
+  expected(what: string): never {
+    this.fail(`Expected ${what} and found ${this.kind === 'end' ? 'the end' : quoted(this.text)}`)
+  }
+
+  fail(problem: string): never {
+    throw new InvalidSchema(`${problem} at ${placeIn(this.#source, this.#start)}.`)
+  }
+
+  #matches(pattern: RegExp, kind: 'name' | 'number'): boolean {
+    pattern.lastIndex = this.#at
+    if (!pattern.test(this.#source)) return false
+    this.kind = kind
+    this.text = this.#source.slice(this.#at, pattern.lastIndex)
+    this.#at = pattern.lastIndex
+    return true
+  }
+
+  #skipSpace(): void {
+    const source = this.#source
+    for (;;) {
+      const code = source.charCodeAt(this.#at)
+      if (code <= 0x20 || code === 0xfeff) this.#at++
+      else if (source.startsWith('//', this.#at)) {
+        this.#at = source.indexOf('\n', this.#at) + 1 || source.length
+      } else if (source.startsWith('/*', this.#at)) {
+        const end = source.indexOf('*/', this.#at + 2)
+        this.#start = this.#at
+        this.#at = end === -1 ? this.fail('A comment without an end begins') : end + 2
+      } else return
+    }
+  }
+
+  #string(quote: string): void {
+    const source = this.#source
+    let end = this.#at + 1
+    for (; source[end] !== quote; end += source[end] === '\\' ? 2 : 1) {
+      if (end >= source.length || source[end] === '\n') this.fail('A string without an end begins')
+    }
+    this.kind = 'string'
+    this.text = unescaped(source.slice(this.#at + 1, end))
+    this.#at = end + 1
+  }
+}
+
+/** An octal or hexadecimal escape gives the character with that number. */
+export function unescaped(text: string): string {
+  return text.replaceAll(ESCAPE, (_, ...groups: (string | undefined)[]) => {
+    const [octal, hex, short, long, other] = groups
+    if (other !== undefined) return CONTROLS[LETTERS.indexOf(other)] ?? other
+    const code = octal === undefined ? parseInt((hex ?? short ?? long)!, 16) : parseInt(octal, 8)
+    return String.fromCodePoint(code > 0x10ffff ? 0xfffd : code)
+  })
+}
+
+export function escaped(text: string): string {
+  // oxlint-disable-next-line no-control-regex -- control characters are what is escaped
+  return text.replaceAll(/[\0-\x1f\\'"]/g, (char) => {
+    if (char >= ' ') return `\\${char}`
+    return `\\${LETTERS[CONTROLS.indexOf(char)] ?? char.charCodeAt(0).toString(8).padStart(3, '0')}`
+  })
+}

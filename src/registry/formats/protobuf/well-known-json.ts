@@ -1,0 +1,126 @@
+// The messages of google.protobuf that have a JSON form of their own: a Timestamp is a text, a
+// Struct is any object. The plain form is the object with their fields, as for any other message.
+import { integerJson, scaledInteger, scaledText, type Walk } from '../bytes.ts'
+import { instantText, parseInstant } from '../calendar.ts'
+import { type Json, JsonNumber, type JsonObject } from '../json.ts'
+import { camelCase } from './link.ts'
+
+interface Form {
+  /** For messages about a wrong value. */
+  readonly looks: string
+  /** undefined if the value has no such form, as a time in the year 10,000. */
+  own(plain: JsonObject): Json | undefined
+  plain(own: Json): JsonObject | undefined
+}
+
+const SECOND = 1_000_000_000n
+
+const single = (field: string): Form => ({
+  looks: 'its value',
+  own: (plain) => plain.get(field),
+  plain: (own) => new Map([[field, own]]),
+})
+
+const TIMESTAMP: Form = {
+  looks: 'a time such as "2030-01-31T12:00:00Z"',
+  own: (plain) => {
+    const text = instantText(nanosOf(plain), 9)
+    return text === undefined ? undefined : `${trimmed(text)}Z`
+  },
+  plain: (own) => {
+    const count = typeof own === 'string' ? parseInstant(own, 9) : undefined
+    return count === undefined ? undefined : split(count, ((count % SECOND) + SECOND) % SECOND)
+  },
+}
+
+const DURATION: Form = {
+  looks: 'seconds such as "1.5s"',
+  own: (plain) => `${trimmed(scaledText(nanosOf(plain), 9))}s`,
+  plain: (own) => {
+    const count =
+      typeof own === 'string' && own.endsWith('s') ? scaledInteger(own.slice(0, -1), 9) : undefined
+    return count === undefined ? undefined : split(count, count % SECOND)
+  },
+}
+
+const FIELD_MASK: Form = {
+  looks: 'paths with commas between them',
+  own: (plain) => {
+    const paths = plain.get('paths')
+    if (!Array.isArray(paths) || !paths.every((path) => typeof path === 'string')) return undefined
+    return paths.map(camelCase).join(',')
+  },
+  plain: (own) => {
+    if (typeof own !== 'string') return undefined
+    const paths = own.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+    return new Map([['paths', paths === '' ? [] : paths.split(',')]])
+  },
+}
+
+const VALUE: Form = {
+  looks: 'any value',
+  own: (plain) => [...plain.values()][0] ?? null,
+  plain: (own) => new Map([[`${kindOf(own)}_value`, own]]),
+}
+
+const WRAPPERS = [
+  'Double',
+  'Float',
+  'Int64',
+  'UInt64',
+  'Int32',
+  'UInt32',
+  'Bool',
+  'String',
+  'Bytes',
+]
+const FORMS = new Map<string, Form>([
+  ['google.protobuf.Timestamp', TIMESTAMP],
+  ['google.protobuf.Duration', DURATION],
+  ['google.protobuf.FieldMask', FIELD_MASK],
+  ['google.protobuf.Value', VALUE],
+  ['google.protobuf.Struct', single('fields')],
+  ['google.protobuf.ListValue', single('values')],
+  ...WRAPPERS.map((name) => [`google.protobuf.${name}Value`, single('value')] as const),
+])
+
+export function hasOwnForm(fullName: string): boolean {
+  return FORMS.has(fullName) || fullName === 'google.protobuf.Any'
+}
+
+export function ownForm(fullName: string, plain: JsonObject): Json {
+  const own = FORMS.get(fullName)?.own(plain)
+  return own === undefined ? plain : own
+}
+
+export function plainForm(fullName: string, json: Json, walk: Walk): Json {
+  const form = FORMS.get(fullName)
+  if (form === undefined) return json
+  const isPlain = json instanceof Map && !/\.(Value|Struct)$/.test(fullName)
+  return isPlain ? json : (form.plain(json) ?? walk.expected(form.looks, json))
+}
+
+function nanosOf(plain: JsonObject): bigint {
+  return (
+    (scaledInteger(plain.get('seconds')) ?? 0n) * SECOND + (scaledInteger(plain.get('nanos')) ?? 0n)
+  )
+}
+
+function split(count: bigint, nanos: bigint): JsonObject {
+  return new Map([
+    ['seconds', integerJson((count - nanos) / SECOND)],
+    ['nanos', integerJson(nanos)],
+  ])
+}
+
+/** To 0, 3, 6 or 9 places behind the second. */
+function trimmed(text: string): string {
+  return text.replace(/(\.0{9}|0{6}|0{3})$/, '')
+}
+
+function kindOf(json: Json): string {
+  if (json === null) return 'null'
+  if (json instanceof JsonNumber) return 'number'
+  if (typeof json === 'object') return Array.isArray(json) ? 'list' : 'struct'
+  return typeof json === 'boolean' ? 'bool' : 'string'
+}
