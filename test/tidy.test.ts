@@ -58,6 +58,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/client': ['base', 'protocol', 'src/net'],
   'src/registry/formats': ['base'],
+  'src/registry/serde': ['base', 'src/net', 'src/rest', 'src/registry/formats'],
   'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/rest': ['base', 'src/net', 'src/telemetry'],

@@ -16,6 +16,10 @@ export function avroIncompatibilities(
   return asIncompatibilities(isNamed(reader) ? reader.name : 'value', found)
 }
 
+export function promotes(written: AvroType['kind'], read: AvroType['kind']): boolean {
+  return ownValue(PROMOTIONS, read)?.includes(written) === true
+}
+
 /** For each type of a reader, the other types that it reads. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   long: ['int'],
@@ -47,7 +51,7 @@ class Comparison {
       } else if (reader.kind === 'map' && writer.kind === 'map') {
         addBelow(found, '{}', this.compare(reader.values, writer.values))
       } else if (reader.kind !== writer.kind) {
-        if (ownValue(PROMOTIONS, reader.kind)?.includes(writer.kind) === true) return NONE
+        if (promotes(writer.kind, reader.kind)) return NONE
         return [this.#differs('TYPE_MISMATCH', 'is', label(reader), label(writer))]
       } else if (isNamed(reader) && isNamed(writer)) return this.#once(reader, writer)
       return found

@@ -1,0 +1,167 @@
+// JSON to Avro's binary encoding. A field that is left out gets its default, or null if it may be.
+import { ByteWriter, floatOf, fromBase64, scaledInteger, Walk } from '../bytes.ts'
+import type { Json } from '../json.ts'
+import { quoted, shortened } from '../refusal.ts'
+import { decimalBytes, decimalOf, isFixedUuid, timeFormOf, uuidBytes } from './logical.ts'
+import { type AvroRecord, type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
+import { readings } from './unions.ts'
+
+export interface AvroSpelling {
+  /**
+   * Avro's own JSON encoding, in which defaults are written too: bytes as one character each, and
+   * no logical types. Otherwise bytes are base64.
+   */
+  readonly isStandard?: boolean
+}
+
+/** Throws InvalidRecord. */
+export function encodeAvro(
+  type: AvroType,
+  json: Json,
+  { isStandard = false }: AvroSpelling = {},
+): Buffer {
+  const writer = new ByteWriter()
+  new Encoder(writer, walkOf(type), isStandard).value(type, json)
+  return writer.finish()
+}
+
+export function walkOf(type: AvroType): Walk {
+  return new Walk(isNamed(type) ? type.name : 'The value')
+}
+
+class Encoder {
+  readonly #writer: ByteWriter
+  readonly #walk: Walk
+  readonly #isStandard: boolean
+
+  constructor(writer: ByteWriter, walk: Walk, isStandard: boolean) {
+    this.#writer = writer
+    this.#walk = walk
+    this.#isStandard = isStandard
+  }
+
+  value(type: AvroType, json: Json): void {
+    const walk: Walk = this.#walk
+    const writer = this.#writer
+    switch (type.kind) {
+      case 'null':
+        return json === null ? undefined : walk.expected('null', json)
+      case 'boolean':
+        return writer.varint(
+          typeof json === 'boolean' ? Number(json) : walk.expected('true or false', json),
+        )
+      case 'int':
+      case 'long':
+        return writer.zigzag(this.#integer(type, json))
+      case 'float':
+      case 'double': {
+        const size = type.kind === 'float' ? 4 : 8
+        return writer.float(floatOf(json, size) ?? walk.expected(`a ${type.kind}`, json), size)
+      }
+      case 'string':
+        return this.#sized(
+          Buffer.from(typeof json === 'string' ? json : walk.expected('a string', json)),
+        )
+      case 'bytes':
+        return this.#sized(this.#bytes(type, json, undefined))
+      case 'fixed':
+        return writer.put(this.#bytes(type, json, type.size))
+      case 'enum': {
+        const index = typeof json === 'string' ? type.indexes.get(json) : undefined
+        return writer.zigzag(
+          index ?? walk.expected(`one of ${shortened(type.symbols.join(', '))}`, json),
+        )
+      }
+      case 'array':
+        return this.#block(
+          type.items,
+          Array.isArray(json) ? [...json.entries()] : walk.expected('an array', json),
+        )
+      case 'map':
+        return this.#block(
+          type.values,
+          json instanceof Map ? [...json] : walk.expected('an object', json),
+        )
+      case 'record':
+        return this.#record(type, json)
+      case 'union':
+        return this.#union(type, json)
+    }
+  }
+
+  #integer(type: AvroType, json: Json): bigint {
+    const form = this.#isStandard ? undefined : timeFormOf(type)
+    const value = scaledInteger(json) ?? (typeof json === 'string' ? form?.parse(json) : undefined)
+    if (value !== undefined && BigInt.asIntN(type.kind === 'int' ? 32 : 64, value) === value)
+      return value
+    this.#walk.expected(form?.looks ?? `a whole number (${type.kind})`, json)
+  }
+
+  #bytes(type: AvroType, json: Json, size: number | undefined): Buffer {
+    const decimal = this.#isStandard ? undefined : decimalOf(type)
+    if (decimal !== undefined) return decimalBytes(json, decimal, size, this.#walk)
+    if (!this.#isStandard && isFixedUuid(type))
+      return uuidBytes(json) ?? this.#walk.expected('a UUID', json)
+    const isNarrow = typeof json === 'string' && !/[\u0100-\uffff]/.test(json)
+    const bytes = !this.#isStandard
+      ? fromBase64(json)
+      : isNarrow
+        ? Buffer.from(json, 'latin1')
+        : undefined
+    if (bytes !== undefined && bytes.length === (size ?? bytes.length)) return bytes
+    const how = this.#isStandard ? 'as one character each' : 'in base64'
+    this.#walk.expected(`${size === undefined ? '' : `${size} `}bytes ${how}`, json)
+  }
+
+  #sized(bytes: Buffer): void {
+    // Defaults are written again and again, whatever the size of the JSON.
+    this.#walk.count(bytes.length / 64)
+    this.#writer.zigzag(bytes.length)
+    this.#writer.put(bytes)
+  }
+
+  #block(type: AvroType, entries: readonly (readonly [string | number, Json])[]): void {
+    if (entries.length > 0) this.#writer.zigzag(entries.length)
+    for (const [key, json] of entries) {
+      if (typeof key === 'string') this.#sized(Buffer.from(key))
+      this.#walk.enter(key)
+      this.value(type, json)
+      this.#walk.leave()
+    }
+    this.#writer.zigzag(0)
+  }
+
+  #record(type: AvroRecord, json: Json): void {
+    const walk: Walk = this.#walk
+    if (!(json instanceof Map)) walk.expected('an object', json)
+    for (const name of json.keys())
+      if (!type.fields.has(name)) walk.fail(`has no field ${quoted(name)}`)
+    for (const field of type.fields.values()) {
+      walk.enter(field.name)
+      if (json.has(field.name)) this.value(field.type, json.get(field.name)!)
+      else if (field.default !== undefined)
+        new Encoder(this.#writer, walk, true).value(field.type, field.default)
+      else if (field.type.kind === 'union' && readings(field.type, null).length > 0)
+        this.value(field.type, null)
+      else walk.fail('is missing and has no default')
+      walk.leave()
+    }
+  }
+
+  #union(type: AvroUnion, json: Json): void {
+    const start = this.#writer.length
+    const candidates = readings(type, json)
+    let first: Error | undefined
+    for (const [index, value] of candidates) {
+      const error = this.#walk.attempt(() => {
+        this.#writer.zigzag(index)
+        this.value(type.branches[index]!, value)
+      })
+      if (error === undefined) return
+      this.#writer.truncate(start)
+      first ??= error
+    }
+    if (first !== undefined) throw first
+    this.#walk.expected(shortened(type.branches.map(branchName).join(' or ')), json)
+  }
+}

@@ -1,0 +1,115 @@
+// Avro's logical types as people write them: a decimal as a number with its digits, days and times
+// in ISO 8601, a UUID with its dashes. A value that has no such form stays what its type stores.
+import { scaledInteger, scaledText, type Walk } from '../bytes.ts'
+import { dayText, instantText, parseDay, parseInstant, parseTime, timeText } from '../calendar.ts'
+import { type Json, JsonNumber } from '../json.ts'
+import type { AvroType } from './schema.ts'
+
+export interface TimeForm {
+  readonly looks: string
+  text(count: bigint): string | undefined
+  parse(text: string): bigint | undefined
+}
+
+const instant = (digits: number, zone: string): TimeForm => ({
+  looks: `a time such as "2030-01-31T12:00:00${zone}"`,
+  text: (count) => instantText(count, digits)?.concat(zone),
+  parse: (text) => parseInstant(text, digits),
+})
+const timeOfDay = (digits: number): TimeForm => ({
+  looks: 'a time of day such as "12:00:00"',
+  text: (count) => timeText(count, digits),
+  parse: (text) => parseTime(text, digits),
+})
+const DAY: TimeForm = {
+  looks: 'a day such as "2030-01-31"',
+  text: (count) => dayText(Number(count)),
+  parse: (text) => scaledInteger(String(parseDay(text))),
+}
+
+const TIME_FORMS = new Map<string, TimeForm>([
+  ['int date', DAY],
+  ['int time-millis', timeOfDay(3)],
+  ['long time-micros', timeOfDay(6)],
+  ...['millis', 'micros', 'nanos'].flatMap((unit, i) => [
+    [`long timestamp-${unit}`, instant(3 * i + 3, 'Z')] as const,
+    [`long local-timestamp-${unit}`, instant(3 * i + 3, '')] as const,
+  ]),
+])
+
+export function timeFormOf({ kind, properties }: AvroType): TimeForm | undefined {
+  const name = properties.get('logicalType')
+  return typeof name === 'string' ? TIME_FORMS.get(`${kind} ${name}`) : undefined
+}
+
+export interface Decimal {
+  readonly precision: number
+  readonly scale: number
+}
+
+/** Digits of a decimal. Those of PostgreSQL end there too. */
+const MAX_PRECISION = 1000
+const MAX_DECIMAL_BYTES = 416
+
+/** As the specification says, a logical type with wrong attributes is ignored. */
+export function decimalOf(type: AvroType): Decimal | undefined {
+  const { kind, properties } = type
+  if (properties.get('logicalType') !== 'decimal' || (kind !== 'bytes' && kind !== 'fixed'))
+    return undefined
+  const [precision, scale] = ['precision', 'scale'].map((key) =>
+    Number(scaledInteger(properties.get(key)) ?? 0),
+  )
+  const isValid =
+    precision! > 0 && precision! <= MAX_PRECISION && scale! >= 0 && scale! <= precision!
+  const isShort = type.kind !== 'fixed' || type.size <= MAX_DECIMAL_BYTES
+  return isValid && isShort ? { precision: precision!, scale: scale! } : undefined
+}
+
+export function decimalJson(bytes: Buffer, { scale }: Decimal, walk: Walk): Json {
+  if (bytes.length > MAX_DECIMAL_BYTES) walk.fail(`has more than ${MAX_PRECISION} digits`)
+  walk.count((bytes.length + scale) / 8)
+  const value = BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`))
+  return new JsonNumber(scaledText(value, scale))
+}
+
+/** Two's complement, big-endian, in `size` bytes or in the fewest. */
+export function decimalBytes(
+  json: Json,
+  { precision, scale }: Decimal,
+  size: number | undefined,
+  walk: Walk,
+): Buffer {
+  const value = scaledInteger(json, scale)
+  const fewest =
+    value === undefined ? 0 : ((value < 0n ? ~value : value).toString(2).length >> 3) + 1
+  if (
+    value === undefined ||
+    String(value < 0n ? -value : value).length > precision ||
+    fewest > (size ?? fewest)
+  ) {
+    walk.expected(
+      `a number of at most ${precision} digits, ${scale} of them behind the point,`,
+      json,
+    )
+  }
+  const length = size ?? fewest
+  return Buffer.from(
+    BigInt.asUintN(8 * length, value)
+      .toString(16)
+      .padStart(2 * length, '0'),
+    'hex',
+  )
+}
+
+export function isFixedUuid(type: AvroType): boolean {
+  return type.kind === 'fixed' && type.size === 16 && type.properties.get('logicalType') === 'uuid'
+}
+
+export function uuidText(bytes: Buffer): string {
+  return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+export function uuidBytes(json: Json): Buffer | undefined {
+  const isUuid = typeof json === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(json)
+  return isUuid ? Buffer.from(json.replaceAll('-', ''), 'hex') : undefined
+}

@@ -1,0 +1,113 @@
+// Records in Confluent's wire format to and from JSON, by the schemas of a registry. A Protobuf
+// record also says, behind the id, which message of its schema it is.
+import type { AvroSpelling } from '../formats/avro/encoder.ts'
+import { ByteReader, ByteWriter, InvalidRecord, Walk } from '../formats/bytes.ts'
+import type { SchemaType } from '../formats/format.ts'
+import { type Json, jsonText } from '../formats/json.ts'
+import type { ProtoSchema } from '../formats/protobuf/link.ts'
+import type { Container, Message } from '../formats/protobuf/syntax.ts'
+import type { CodecOptions, ValueCodec } from './record-codec.ts'
+import { chooseMessage, messageCodec, messagesOf, readJson, valueCodec } from './record-codec.ts'
+import type { RegisteredSchema, RegistryClient } from './registry-client.ts'
+import { idPrefix, prefixLength, schemaKeyOf } from './wire.ts'
+
+export interface DecodedRecord {
+  readonly id: number
+  readonly type: SchemaType
+  /** Of the record, the message, or the title. */
+  readonly name: string | undefined
+  readonly json: string
+}
+
+export interface RecordWriter {
+  /** With the prefix. Throws InvalidRecord, with a sentence that names the field. */
+  encode(json: string): Buffer
+}
+
+export class SchemaRecords {
+  readonly registry: RegistryClient
+  readonly #spelling: AvroSpelling
+
+  constructor(registry: RegistryClient, spelling: AvroSpelling = {}) {
+    this.registry = registry
+    this.#spelling = spelling
+  }
+
+  /**
+   * undefined for bytes that name no schema. `header` is the record's `__value_schema_id` or
+   * `__key_schema_id`. Rejects with RegistryError, InvalidSchema or InvalidRecord.
+   */
+  async decode(bytes: Uint8Array, header?: Uint8Array | null): Promise<DecodedRecord | undefined> {
+    const key = schemaKeyOf(bytes, header)
+    return key === undefined
+      ? undefined
+      : this.#decode(await this.registry.schema(key), bytes, header)
+  }
+
+  /** The same without waiting; undefined too if `registry.schema` has not fetched its schema. */
+  decodeKnown(bytes: Uint8Array, header?: Uint8Array | null): DecodedRecord | undefined {
+    const key = schemaKeyOf(bytes, header)
+    const known = key === undefined ? undefined : this.registry.known(key)
+    return known === undefined ? undefined : this.#decode(known, bytes, header)
+  }
+
+  /** `message` chooses among Protobuf's; the default is the first. Throws InvalidSchema. */
+  writer(registered: RegisteredSchema, message?: string): RecordWriter {
+    const encode = framedEncoder(registered, message, this.#spelling)
+    return { encode: (json) => encode(readJson(json)) }
+  }
+
+  #decode(
+    registered: RegisteredSchema,
+    bytes: Uint8Array,
+    header?: Uint8Array | null,
+  ): DecodedRecord {
+    const { name, value } = decodeFramed(registered, bytes, { ...this.#spelling, header })
+    return { id: registered.id, type: registered.schema.type, name, json: jsonText(value) }
+  }
+}
+
+export function decodeFramed(
+  { schema }: RegisteredSchema,
+  bytes: Uint8Array,
+  options: CodecOptions & { readonly header?: Uint8Array | null | undefined },
+): { name: string | undefined; value: Json } {
+  const prefix = new ByteReader(options.header ?? bytes, new Walk('The prefix of the record'))
+  prefix.take(prefixLength(schemaKeyOf(bytes, options.header)!))
+  const codec =
+    schema.type === 'PROTOBUF' ? indexedCodec(schema.model, prefix) : valueCodec(schema, options)
+  return {
+    name: codec.name,
+    value: codec.decode(options.header ? bytes : bytes.subarray(prefix.at)),
+  }
+}
+
+export function framedEncoder(
+  { id, schema }: RegisteredSchema,
+  message: string | undefined,
+  options: CodecOptions,
+): (json: Json) => Buffer {
+  const prefix = new ByteWriter()
+  prefix.put(idPrefix(id))
+  let codec: ValueCodec
+  if (schema.type === 'PROTOBUF') {
+    const { type, indexes } = chooseMessage(messagesOf(schema.model), message)
+    const isFirst = indexes.length === 1 && indexes[0] === 0
+    for (const number of isFirst ? [0] : [indexes.length, ...indexes]) prefix.zigzag(number)
+    codec = messageCodec(schema.model, type)
+  } else codec = valueCodec(schema, options)
+  return (json) => Buffer.concat([prefix.finish(), codec.encode(json)])
+}
+
+/** A count and as many indexes. The count 0 stands for the first message. */
+function indexedCodec(schema: ProtoSchema, prefix: ByteReader): ValueCodec {
+  const count = Number(prefix.zigzag())
+  let container: Container | undefined = count === 0 ? schema.file.messages[0] : schema.file
+  for (let i = 0; i < count && container !== undefined; i++) {
+    container = container.messages[Number(prefix.zigzag())]
+  }
+  if (container === undefined || count < 0) {
+    throw new InvalidRecord('The record names a message that its schema does not have.')
+  }
+  return messageCodec(schema, schema.typeOf(container as Message))
+}

@@ -1,0 +1,37 @@
+// How a record names its schema in Confluent's wire format: a zero byte and an id of four bytes
+// before the data. Newer serializers can put that, or a one and a GUID of sixteen, in a header.
+
+/** An id, or a GUID. */
+export type SchemaKey = number | string
+
+export const SCHEMA_HEADERS = { key: '__key_schema_id', value: '__value_schema_id' } as const
+
+/** undefined if the record names none. Other binary data can begin in the same way. */
+export function schemaKeyOf(bytes: Uint8Array, header?: Uint8Array | null): SchemaKey | undefined {
+  const prefix = header ?? bytes
+  if (prefix[0] === 0 && prefix.length >= 5) {
+    const id = (prefix[1]! << 24) | (prefix[2]! << 16) | (prefix[3]! << 8) | prefix[4]!
+    return id > 0 ? id : undefined
+  }
+  if (prefix === bytes || prefix[0] !== 1 || prefix.length < 17) return undefined
+  const digits = Buffer.from(prefix.subarray(1, 17)).toString('hex')
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+/** The last header that names the schema of the key or of the value. */
+export function schemaHeader(
+  headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
+  of: 'key' | 'value',
+): Uint8Array | undefined {
+  return headers.findLast(({ key }) => key === SCHEMA_HEADERS[of])?.value ?? undefined
+}
+
+export function prefixLength(key: SchemaKey): number {
+  return typeof key === 'number' ? 5 : 17
+}
+
+export function idPrefix(id: number): Buffer {
+  const prefix = Buffer.alloc(5)
+  prefix.writeInt32BE(id, 1)
+  return prefix
+}
