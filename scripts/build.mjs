@@ -60,27 +60,47 @@ const entryPoints = {
   'testing-remote': 'src/testing/remote.ts',
   'testing-vitest': 'src/testing/vitest.ts',
 }
+/** Files of their own, so that a start does not read them. What they need from npm is in them. */
+const APART = {
+  console: 'src/console/index.ts',
+  formats: 'src/registry/bundled-formats.ts',
+  registry: 'src/registry/index.ts',
+}
+const published = Object.keys({
+  ...manifest.dependencies,
+  ...manifest.optionalDependencies,
+  ...manifest.peerDependencies,
+})
+/** Imports of those files load them from `folder`. Fails for a package that users would lack. */
+const apart = (folder) => ({
+  name: 'apart',
+  setup(build) {
+    build.onResolve({ filter: /^\..*\/(index|bundled-formats)\.ts$/ }, (asked) => {
+      if (asked.kind === 'entry-point') return undefined
+      const file = path.resolve(asked.resolveDir, asked.path)
+      const name = Object.keys(APART).find((each) => path.resolve(APART[each]) === file)
+      return name === undefined ? undefined : { path: `${folder}/${name}.cjs`, external: true }
+    })
+    if (build.initialOptions.packages === 'bundle') return
+    build.onResolve({ filter: /^(avsc|ajv|protobufjs)(\/|$)/ }, ({ path: name }) => {
+      return { errors: [{ text: `${name} is not installed with Samsa: import ${APART.formats}` }] }
+    })
+  },
+})
 await esbuild.build({
   ...common,
+  plugins: [apart('.')],
   entryPoints,
   format: 'esm',
   splitting: true,
   outdir: 'dist',
 })
-const consoleApart = {
-  name: 'console-apart',
-  setup(build) {
-    build.onResolve({ filter: /\/console\/index\.ts$/ }, () => {
-      return { path: './console.cjs', external: true }
-    })
-  },
-}
 // One file for the program: finding and linking thirty chunks costs a start 20 ms. CommonJS, because
 // only its compiled code can be kept for the next start (docs/decisions/0006).
 await esbuild.build({
   ...common,
   ...commonJs,
-  plugins: [consoleApart],
+  plugins: [apart('.')],
   entryPoints: { cli: 'src/cli/main.ts' },
   outdir: 'dist',
 })
@@ -88,13 +108,13 @@ await esbuild.build({
 // letters as escapes, but not in regular expressions.
 const far = /.*[^\0-\x7f].*/.exec(readFileSync('dist/cli.cjs', 'latin1'))
 if (far !== null) throw new Error(`write this with \\u escapes: ${far[0].trim()}`)
-// The console is a program of its own, so that a start does not read it. What it needs from npm is in it.
 await esbuild.build({
   ...common,
   ...commonJs,
   packages: 'bundle',
-  external: Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }),
-  entryPoints: { console: 'src/console/index.ts' },
+  external: published,
+  plugins: [apart('.')],
+  entryPoints: APART,
   outdir: 'dist',
 })
 /** What the helpers of test runners are made of is in testing.cjs, once. */
@@ -111,7 +131,7 @@ const fromTesting = {
 await esbuild.build({
   ...common,
   ...commonJs,
-  plugins: [fromTesting],
+  plugins: [fromTesting, apart('..')],
   entryPoints,
   outdir: 'dist/cjs',
 })

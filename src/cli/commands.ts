@@ -72,6 +72,13 @@ const COMMANDS: readonly Command[] = [
     help: async () => helpText((await import('./transactions.ts')).transactionsDeclaration),
   },
   {
+    name: 'schema-registry',
+    summary: 'Runs a schema registry for any Kafka cluster',
+    run: async (context, words) =>
+      (await import('./schema-registry.ts')).schemaRegistry(context, words),
+    help: async () => helpText((await import('./schema-registry.ts')).schemaRegistryDeclaration),
+  },
+  {
     name: 'console',
     summary: 'Shows any Kafka cluster in the browser',
     run: async (context, words) => (await import('./console.ts')).runConsole(context, words),

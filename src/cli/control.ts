@@ -7,12 +7,13 @@ import { Clusters } from '../testing/clusters.ts'
 import { type ControlPort, type ControlTarget, openControlPort } from '../testing/control-port.ts'
 import { Instruments } from '../testing/instruments.ts'
 import { TestKafka } from '../testing/kafka.ts'
+import type { StartedRegistry } from '../testing/started.ts'
 import type { OwnBroker } from './own-broker.ts'
 import { version } from './version.ts'
 
 export interface Controlled extends ControlPort, OwnBroker {
   /** After the start: requests that have come are served. `port` is the one for clients. */
-  serve(port: number): Promise<void>
+  serve(port: number, registry?: StartedRegistry): Promise<void>
 }
 
 /** Opens the port, so that it is there when the broker is. Callers have to bring the token, if
@@ -42,8 +43,10 @@ export async function openControlled(address: Address, token?: string): Promise<
     },
     network: instruments.network.inner,
     parts: () => parts,
-    serve: async (port) => {
-      const kafka = new TestKafka({}, () => Promise.resolve({ broker, instruments, port }))
+    serve: async (port, registry) => {
+      const kafka = new TestKafka({}, () =>
+        Promise.resolve({ broker, instruments, port, registry }),
+      )
       await kafka.start()
       clusters = new Clusters(kafka)
       ready({ clusters })

@@ -3,7 +3,6 @@
 // of connections.
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { errors } from '../../protocol/errors.ts'
-import { readFile } from '../../storage/fs/whole-file.ts'
 import { ALL_RIGHTS, type Guard } from '../mqtt/guard.ts'
 import type { BrokerParts } from '../broker/broker.ts'
 import { KafkaError } from '../client/index.ts'
@@ -11,49 +10,24 @@ import { staticLayers } from '../config/layers.ts'
 import type { Listener } from '../config/listeners.ts'
 import { listenerValues } from '../config/listener-values.ts'
 import type { BrokerConfig } from '../config/load.ts'
-import { usageFailure } from '../config/start-failure.ts'
-import { scramKey } from '../broker/controller/access.ts'
 import type { Answer } from '../broker/controller/active-controller.ts'
 import { CLUSTER_NAME } from '../broker/controller/authorizer.ts'
 import type { ReplyTo } from '../broker/controller/calls.ts'
 import type { Client } from '../broker/controller/envelope.ts'
 import { askerOf } from '../broker/handlers/ask-controller.ts'
 import { javaAddress } from '../net/java-address.ts'
-import { ANONYMOUS } from '../net/session.ts'
-import type { TlsListening } from '../net/tls-server.ts'
-import { distinguishedName, principalMapping } from '../security/certificate-principal.ts'
-import { PasswordLogin } from '../security/password-login.ts'
-import { plainUsers } from '../security/plain.ts'
-import { loginModule, SaslError } from '../security/sasl-listener.ts'
-import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../security/scram.ts'
-import { StoreError } from '../security/stores.ts'
-import type { CommandContext } from './context.ts'
-import { storedTls } from './stored-tls.ts'
+import { SCRAM_TYPES } from '../security/scram.ts'
+import { entrance, type GuardSurroundings } from './entrance.ts'
 
 /** In the log, and in keys such as listener.name.mqtt.max.connections. */
 const LISTENER_NAME = 'MQTT'
 
-export interface GuardSurroundings {
-  readonly context: CommandContext
-  readonly config: BrokerConfig
-  readonly refused: TlsListening['refused']
-  /** Of the broker; undefined before it starts. */
-  readonly parts: () => BrokerParts | undefined
-}
-
-/** The one whose interface, TLS and users the MQTT port has: where some listeners are open and
- * others are not, devices come in by the door that is locked. */
-export function listenerOfDevices(config: BrokerConfig): Listener | undefined {
-  const all = config.listeners.filter(({ isController }) => !isController)
-  return all.find(({ protocol }) => protocol !== 'PLAINTEXT') ?? all[0]
-}
-
-/** Rejects with StartFailure. */
-export async function mqttGuard(listener: Listener, around: GuardSurroundings): Promise<Guard> {
+/** Throws StartFailure. */
+export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard {
   // The port asks these when the broker has started.
   const broker = (): BrokerParts => around.parts()!
   return {
-    ...(await entrance(listener, around)),
+    ...entrance(listener, around, { option: '--mqtt-port', who: 'devices' }),
     ...loginTime(listener, around.config),
     rightsOf: rightsBy(around),
     creatorOf: (principal, host, clientId) => (topic) =>
@@ -118,67 +92,4 @@ async function controllerLetsCreate(
   if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) return false
   if (PERMITTED.has(errorCode)) return true
   throw new KafkaError(errorCode, `create ${name}`)
-}
-
-async function entrance(
-  { name, protocol }: Listener,
-  around: GuardSurroundings,
-): Promise<Pick<Guard, 'tls' | 'identify'>> {
-  if (protocol === 'PLAINTEXT') return { tls: undefined, identify: () => ANONYMOUS }
-  const { context, config, refused } = around
-  const value = listenerValues(staticLayers(config), name)
-  const read = (path: string): Buffer | undefined => readFile(context.fs, path)
-  try {
-    const hasTls = protocol.endsWith('SSL')
-    const tls = hasTls ? { tls: storedTls(context, config, name), refused } : undefined
-    if (protocol === 'SSL') {
-      const map = principalMapping(value('ssl.principal.mapping.rules'))
-      return { tls, identify: ({ peerCertificate }) => certified(peerCertificate, map) }
-    }
-    const path = config.get('samsa.jaas.file')
-    const jaasFile = path === null ? undefined : read(path)?.toString('utf8')
-    const mechanisms = value('sasl.enabled.mechanisms')
-    const plain = mechanisms.includes('PLAIN')
-      ? plainUsers(loginModule(name, 'PLAIN', value, jaasFile).options)
-      : new Map<string, string>()
-    const scram = Object.keys(SCRAM_TYPES).filter((mechanism) => mechanisms.includes(mechanism))
-    if (plain.size === 0 && scram.length === 0) {
-      throw new SaslError('devices log in with a password: it needs PLAIN or SCRAM.')
-    }
-    const find = scram.map((mechanism) => {
-      return [
-        mechanism as ScramMechanism,
-        credentials(mechanism as ScramMechanism, around),
-      ] as const
-    })
-    const login = new PasswordLogin({ plain, scram: new Map(find) }, context.random)
-    return {
-      tls,
-      identify({ username, password }) {
-        if (username === undefined || password === undefined) return undefined
-        return login.isRight(username, password) ? { type: 'User', name: username } : undefined
-      },
-    }
-  } catch (error) {
-    if (!(error instanceof StoreError || error instanceof SaslError)) throw error
-    throw usageFailure(`--mqtt-port lets devices in as ${name} (${protocol}): ${error.message}`)
-  }
-}
-
-function certified(
-  peerCertificate: Uint8Array | undefined,
-  map: (name: string) => string,
-): ReturnType<Guard['identify']> {
-  if (peerCertificate === undefined) return ANONYMOUS
-  try {
-    return { type: 'User', name: map(distinguishedName(peerCertificate)) }
-  } catch {
-    // No rule names this certificate.
-    return undefined
-  }
-}
-
-function credentials(mechanism: ScramMechanism, { parts }: GuardSurroundings): FindCredential {
-  return (name) =>
-    parts()?.metadata.image().scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
 }

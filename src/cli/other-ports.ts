@@ -12,9 +12,11 @@ import type { RouteOptions } from './mqtt-routes.ts'
 import type { OwnBroker } from './own-broker.ts'
 import type { PortToken } from './port-token.ts'
 import type { MqttDoor } from './start-mqtt.ts'
+import type { RegistryDoor } from './start-registry.ts'
 
 export interface PortOptions extends RouteOptions {
   readonly 'mqtt-port': string | undefined
+  readonly 'schema-registry-port'?: string | undefined
   readonly 'control-port': string | undefined
 }
 
@@ -29,9 +31,11 @@ export interface PortSurroundings {
 export class OtherPorts {
   readonly #mqtt: MqttDoor | undefined
   readonly #control: Controlled | undefined
+  readonly #registry: RegistryDoor | undefined
   readonly #own: OwnBroker | undefined
 
-  private constructor({ mqtt, control, own }: Taken) {
+  private constructor({ mqtt, control, registry, own }: Taken) {
+    this.#registry = registry
     this.#mqtt = mqtt
     this.#control = control
     this.#own = own
@@ -40,13 +44,16 @@ export class OtherPorts {
   /** Loads only what there is a port for. Rejects with StartFailure. */
   static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
     const control = await takeControl(around, options['control-port'])
+    let registry: RegistryDoor | undefined
     try {
-      const hasDevices = options['mqtt-port'] !== undefined
-      const own = hasDevices
+      const hasClients = (options['mqtt-port'] ?? options['schema-registry-port']) !== undefined
+      const own = hasClients
         ? (control ?? (await import('./own-broker.ts')).ownBroker())
         : undefined
-      return new OtherPorts({ mqtt: await takeMqtt(around, options, own), control, own })
+      registry = await takeRegistry(around, options['schema-registry-port'], own)
+      return new OtherPorts({ mqtt: await takeMqtt(around, options, own), control, registry, own })
     } catch (error) {
+      await registry?.stop()
       await control?.stop()
       throw error
     }
@@ -65,14 +72,21 @@ export class OtherPorts {
     return this.#control?.address
   }
 
+  /** Its URL. */
+  get registry(): string | undefined {
+    return this.#registry?.url
+  }
+
   /** The broker has started, and `listener` is its one for clients. */
   async serve(listener: Address): Promise<void> {
     await this.#mqtt?.serve(listener)
-    await this.#control?.serve(listener.port)
+    const registry = this.#registry?.serve(listener)
+    await this.#control?.serve(listener.port, registry)
   }
 
   async stop(): Promise<void> {
     await this.#mqtt?.stop()
+    await this.#registry?.stop()
     await this.#control?.stop()
   }
 }
@@ -80,7 +94,18 @@ export class OtherPorts {
 interface Taken {
   readonly mqtt: MqttDoor | undefined
   readonly control: Controlled | undefined
+  readonly registry: RegistryDoor | undefined
   readonly own: OwnBroker | undefined
+}
+
+async function takeRegistry(
+  around: PortSurroundings,
+  port: string | undefined,
+  own: OwnBroker | undefined,
+): Promise<RegistryDoor | undefined> {
+  if (port === undefined || own === undefined) return undefined
+  const number = portNumber('--schema-registry-port', port)
+  return (await import('./start-registry.ts')).takeRegistryPort({ ...around, own }, number)
 }
 
 async function takeMqtt(

@@ -3,7 +3,9 @@
 import { systemClock } from '../../base/clock.ts'
 import type { BrokerParts } from '../broker/broker.ts'
 import { startBroker } from '../broker/local-broker.ts'
-import type { Network } from '../net/network.ts'
+import { interBrokerListener } from '../config/inter-broker.ts'
+import type { BrokerConfig } from '../config/load.ts'
+import type { Address, Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { InsideNetwork } from '../testing/inside-network.ts'
 import type { StartBroker } from './start.ts'
@@ -30,4 +32,42 @@ export function ownBroker(): OwnBroker {
     network: network.inner,
     parts: () => parts,
   }
+}
+
+const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
+
+/** How a client in this process reaches every broker of the cluster, beginning `here`. `listener`
+ * is the started broker's one for clients. */
+export function toOwnCluster(
+  own: OwnBroker,
+  config: BrokerConfig,
+  { host, port }: Address,
+): { readonly here: Address; readonly connect: Network['connect'] } {
+  const here = { host: WILDCARDS.includes(host) ? 'localhost' : host, port }
+  return {
+    here,
+    connect: (advertised, events, connected) => {
+      const parts = own.parts()!
+      const other = advertised === here ? undefined : otherBroker(parts, config, advertised)
+      // The own broker advertises an address for others, which may lead nowhere from here.
+      if (other === undefined) own.network.connect(here, events, connected)
+      else parts.toBrokers.connect(other, events, connected)
+    },
+  }
+}
+
+/** Where this node reaches the broker that advertises an address to clients: on the listener
+ * between brokers, for which it has a login. undefined: no other broker advertises it. */
+function otherBroker(
+  { id, metadata }: BrokerParts,
+  config: BrokerConfig,
+  { host, port }: Address,
+): Address | undefined {
+  const found = [...metadata.image().brokers].filter(([, { endpoints }]) =>
+    [...endpoints.values()].some((one) => one.host === host && one.port === port),
+  )
+  if (found.some(([brokerId]) => brokerId === id)) return undefined
+  // A broker that has gone stays registered, and another one may have its address by now.
+  const [, broker] = found.find(([, { fenced }]) => !fenced) ?? found[0] ?? []
+  return broker && (broker.endpoints.get(interBrokerListener(config)) ?? { host, port })
 }

@@ -3,7 +3,7 @@ import { usageFailure } from '../config/start-failure.ts'
 import { createLogger } from '../telemetry/log.ts'
 import { Clusters } from '../testing/clusters.ts'
 import { type ControlTarget, openControlPort } from '../testing/control-port.ts'
-import type { TopicDeclaration } from '../testing/kafka.ts'
+import type { TestKafka, TopicDeclaration } from '../testing/kafka.ts'
 import { createKafka, type StartKafkaOptions } from '../testing/start-kafka.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { CONFIGURATION_OPTIONS } from './configuration.ts'
@@ -37,6 +37,10 @@ export const runDeclaration = {
       type: 'boolean',
       doc: 'Clients connect over TLS; KAFKA_SSL_CA_LOCATION is what they trust.',
     },
+    'schema-registry': {
+      type: 'boolean',
+      doc: 'Also starts a schema registry; the command finds it in SCHEMA_REGISTRY_URL.',
+    },
     shared: {
       type: 'boolean',
       doc: 'Gives parallel test workers one broker; otherwise each has its own.',
@@ -63,6 +67,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
     brokers: Number(options.brokers ?? 1),
     ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
     ...(options.tls && { tls: true }),
+    ...(options['schema-registry'] && { schemaRegistry: true }),
     // The terminal is the command's.
     log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
   }
@@ -89,6 +94,7 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
         BOOTSTRAP_SERVERS: servers,
         KAFKA_BROKERS: servers,
         ...login.variables,
+        ...(options['schema-registry'] && registryVariables(kafka)),
         SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
       })
     } finally {
@@ -98,6 +104,14 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
     }
   } finally {
     await kafka.stop()
+  }
+}
+
+function registryVariables(kafka: TestKafka): Record<string, string> {
+  const { 'sasl.username': user, 'sasl.password': password } = kafka.clientSettings().librdkafka
+  return {
+    SCHEMA_REGISTRY_URL: kafka.schemaRegistryUrl,
+    ...(user !== undefined && { SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: `${user}:${password}` }),
   }
 }
 

@@ -2,8 +2,6 @@
 import { descriptorShares } from '../broker/assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../mqtt/port.ts'
 import { loadPacketFormat, MissingPackage } from '../mqtt/packets.ts'
-import type { BrokerParts } from '../broker/broker.ts'
-import { interBrokerListener } from '../config/inter-broker.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { StartFailure } from '../config/start-failure.ts'
 import type { Address, Network, Socket } from '../net/network.ts'
@@ -12,9 +10,10 @@ import type { TlsListening } from '../net/tls-server.ts'
 import type { Logger } from '../telemetry/log.ts'
 import { type Accept, type Porter, sharedPorts } from '../testing/shared-port.ts'
 import type { CommandContext } from './context.ts'
-import { listenerOfDevices, mqttGuard } from './mqtt-guard.ts'
+import { guardingListener } from './entrance.ts'
+import { mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from './mqtt-routes.ts'
-import type { OwnBroker } from './own-broker.ts'
+import { type OwnBroker, toOwnCluster } from './own-broker.ts'
 
 export interface MqttDoor {
   readonly address: Address
@@ -43,13 +42,13 @@ export async function takeMqttPort(
   }
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
-  const listener = listenerOfDevices(config)
+  const listener = guardingListener(config)
   const address = { host: listener?.host ?? '', port }
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
   const guard =
     listener === undefined
       ? undefined
-      : await mqttGuard(listener, {
+      : mqttGuard(listener, {
           context,
           config,
           parts: () => own.parts(),
@@ -63,20 +62,14 @@ export async function takeMqttPort(
   let running: RunningMqttPort | undefined
   return {
     address: listening.address,
-    async serve({ host, port: number }) {
-      const here = { host: WILDCARDS.includes(host) ? 'localhost' : host, port: number }
+    async serve(forClients) {
+      const { here, connect } = toOwnCluster(own, config, forClients)
       if (listener !== undefined) {
         own?.parts()?.certificates?.watch(listener.name, (tls) => listening.renew?.(tls))
       }
       running = await openMqttPort({
         network: {
-          connect: (advertised, events, connected) => {
-            const parts = own.parts()!
-            const other = advertised === here ? undefined : otherBroker(parts, config, advertised)
-            // The own broker advertises an address for others, which may lead nowhere from here.
-            if (other === undefined) own.network.connect(here, events, connected)
-            else parts.toBrokers.connect(other, events, connected)
-          },
+          connect,
           listen: (_, accept) => {
             accepting.resolve(accept)
             return Promise.resolve(listening)
@@ -101,22 +94,6 @@ export async function takeMqttPort(
   }
 }
 
-/** Where this node reaches the broker that advertises an address to clients: on the listener
- * between brokers, for which it has a login. undefined: no other broker advertises it. */
-function otherBroker(
-  { id, metadata }: BrokerParts,
-  config: BrokerConfig,
-  { host, port }: Address,
-): Address | undefined {
-  const found = [...metadata.image().brokers].filter(([, { endpoints }]) =>
-    [...endpoints.values()].some((one) => one.host === host && one.port === port),
-  )
-  if (found.some(([brokerId]) => brokerId === id)) return undefined
-  // A broker that has gone stays registered, and another one may have its address by now.
-  const [, broker] = found.find(([, { fenced }]) => !fenced) ?? found[0] ?? []
-  return broker && (broker.endpoints.get(interBrokerListener(config)) ?? { host, port })
-}
-
 /** Until the broker counts them, devices must not take the descriptors with which it starts. */
 function waitingRoom(
   served: Promise<Accept>,
@@ -134,8 +111,6 @@ function waitingRoom(
     left: (socket) => void waiting.delete(socket),
   }
 }
-
-const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
 
 async function listenOn(
   network: Network,

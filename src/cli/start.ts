@@ -66,6 +66,11 @@ export const startDeclaration = {
       doc: 'Lets MQTT devices connect to this port; their messages become records.',
     },
     ...ROUTE_OPTIONS,
+    'schema-registry-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Serves a schema registry at this port; 8081 is the usual one.',
+    },
     'control-port': {
       type: 'string',
       value: 'N',
@@ -80,6 +85,7 @@ export const startDeclaration = {
     'samsa start config/server.properties --port 19092',
     'samsa start --memory --set num.partitions=3',
     'samsa start --secure',
+    'samsa start --schema-registry-port 8081',
     "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
   ],
 } as const satisfies CommandDeclaration
@@ -135,8 +141,8 @@ export async function start(
     await broker.stop()
     throw error
   }
-  const { mqtt, control } = ports
-  announce(context, config, broker, { log, mqtt, control, console: console?.port, token })
+  const { mqtt, control, registry } = ports
+  announce(context, config, broker, { log, mqtt, control, registry, console: console?.port, token })
   secure?.announce(broker.listeners, log)
   context.ready?.((question) => reportOf(broker, question))
   const signal = await Promise.race([stopSignal, failure])
@@ -227,6 +233,8 @@ interface Announced {
   readonly log: Logger
   readonly mqtt: Address | undefined
   readonly control: Address | undefined
+  /** Its URL. */
+  readonly registry: string | undefined
   /** Its port. */
   readonly console: number | undefined
   readonly token: PortToken | undefined
@@ -236,7 +244,7 @@ function announce(
   context: CommandContext,
   config: BrokerConfig,
   broker: RunningBroker,
-  { log, mqtt, control, console, token }: Announced,
+  { log, mqtt, control, registry, console, token }: Announced,
 ): void {
   const hasPages = control !== undefined || console !== undefined
   const password = token?.isNew === true && hasPages ? token.text : undefined
@@ -258,6 +266,7 @@ function announce(
     log.info('Ready', {
       listeners,
       ...ports,
+      schemaRegistryUrl: registry,
       token: password,
       nodeId,
       clusterId,
@@ -271,6 +280,7 @@ function announce(
     `\n${nameAndVersion()} is ready after ${took} ms.\n` +
       `  listening  ${addresses.join(', ')}\n` +
       (mqtt === undefined ? '' : `  MQTT       ${shown(mqtt.host)}:${mqtt.port}\n`) +
+      (registry === undefined ? '' : `  schemas    ${registry}\n`) +
       (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
       (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
       (password === undefined ? '' : `  password   ${password} (SAMSA_TOKEN sets another)\n`) +

@@ -89,7 +89,7 @@ function keyOf(variable: string): string | undefined {
 }
 
 /** One underscore is a dot, two are an underscore, three are a dash. */
-function dotted(text: string): string {
+export function dotted(text: string): string {
   return text
     .toLowerCase()
     .replace(/___|__|_/g, (run) => (run.length === 3 ? '-' : run.length === 2 ? '_' : '.'))

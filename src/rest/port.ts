@@ -13,7 +13,7 @@ import { SocketStream } from './socket-stream.ts'
 
 export interface Caller {
   readonly username: string | undefined
-  readonly password: Buffer | undefined
+  readonly password: string | undefined
   /** In DER. */
   readonly peerCertificate: Uint8Array | undefined
   readonly host: string
@@ -128,7 +128,8 @@ export class RestPort {
   }
 
   #asRestError(error: unknown): RestError {
-    if (error instanceof RestError) return error
+    // By name: a guard may come from another built file, with a class of its own.
+    if (error instanceof Error && error.name === 'RestError') return error as RestError
     const stack = error instanceof Error ? error.stack : String(error)
     this.#options.log.error('A request over HTTP failed', { error: stack })
     return new RestError(500, "The request failed: the server's log says why.")
@@ -224,5 +225,5 @@ function basicLogin(authorization = ''): Pick<Caller, 'username' | 'password'> {
   const bytes = Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64')
   const colon = bytes.indexOf(':')
   if (colon === -1) return { username: undefined, password: undefined }
-  return { username: bytes.toString('utf8', 0, colon), password: bytes.subarray(colon + 1) }
+  return { username: bytes.toString('utf8', 0, colon), password: bytes.toString('utf8', colon + 1) }
 }

@@ -3,6 +3,9 @@
 /** By which brokers know the console. */
 export const CONSOLE_CLIENT_ID = 'samsa-console'
 
+/** Of the schema registry, in a broker or alone. */
+export const REGISTRY_CLIENT_ID = 'samsa-registry'
+
 /** Brokers and controllers ask each other too. */
 export function isOfNode(clientId: string | null): boolean {
   return clientId !== null && /^(node|broker)-\d+(-|$)/.test(clientId)
@@ -10,5 +13,5 @@ export function isOfNode(clientId: string | null): boolean {
 
 /** What it asks and is refused is no news for anybody. */
 export function isOwn(clientId: string | null): boolean {
-  return clientId === CONSOLE_CLIENT_ID || isOfNode(clientId)
+  return clientId === CONSOLE_CLIENT_ID || clientId === REGISTRY_CLIENT_ID || isOfNode(clientId)
 }

@@ -77,6 +77,11 @@ export class Access {
     return this.#tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'
   }
 
+  /** The key with its certificates, in PEM. undefined: not encrypted. */
+  get keyStore(): string | undefined {
+    return this.#tls?.broker
+  }
+
   /** key=value, for the listener CLIENTS. */
   settings(): string[] {
     const set = this.#tls === undefined ? [] : [`ssl.keystore.key=${this.#tls.broker}`]

@@ -14,6 +14,8 @@ export interface Cluster {
   readonly kafka: TestKafka
   /** Takes a connection that came to the port of another one. */
   accept(socket: Socket): SocketEvents | undefined
+  /** The same for the port of its schema registry. */
+  acceptAtRegistry(socket: Socket): SocketEvents | undefined
 }
 
 export class Clusters {
@@ -89,5 +91,9 @@ async function started(options: StartKafkaOptions): Promise<Cluster> {
     await kafka.stop()
     throw error
   }
-  return { kafka, accept: (socket) => brokers!.instruments.network.accept(socket) }
+  return {
+    kafka,
+    accept: (socket) => brokers!.instruments.network.accept(socket),
+    acceptAtRegistry: (socket) => brokers!.registry?.accept(socket),
+  }
 }

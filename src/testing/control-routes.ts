@@ -84,7 +84,8 @@ const newRecord = object(
   },
   [],
 )
-const cluster = object({ name: text, bootstrapServers: text, controlUrl: text })
+const schemaRegistryUrl = { ...text, description: 'Where there is a schema registry' }
+const cluster = object({ name: text, bootstrapServers: text, controlUrl: text, schemaRegistryUrl })
 const fault = object({ id: count, fired: count, rule: { $ref: '#/components/schemas/Rule' } })
 
 export const ruleSchema = object(
@@ -114,8 +115,8 @@ export const routes: readonly Route[] = [
     method: 'GET',
     path: '/status',
     summary: 'Where clients connect, and the time of the broker',
-    answer: object({ bootstrapServers: text, now: count }),
-    run: (kafka) => ({ bootstrapServers: kafka.bootstrapServers, now: kafka.clock.now() }),
+    answer: object({ bootstrapServers: text, schemaRegistryUrl, now: count }),
+    run: (kafka) => ({ ...addressesOf(kafka), now: kafka.clock.now() }),
   },
   {
     method: 'GET',
@@ -323,12 +324,13 @@ export const routes: readonly Route[] = [
           description: 'Who may log in, with their passwords',
         },
         tls: { type: 'boolean' },
+        schemaRegistry: { type: 'boolean' },
       },
       ['name'],
     ),
     answer: cluster,
     run: async (_, { body, clusters, origin }) => {
-      const known = ['name', 'topics', 'brokers', 'config', 'users', 'tls']
+      const known = ['name', 'topics', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
       const { name, ...options } = fields(body, known)
       const { kafka } = await clusters.start(textIn(name, 'name'), options)
       return clusterOut(origin, textIn(name, 'name'), kafka)
@@ -353,9 +355,14 @@ export const routes: readonly Route[] = [
 function clusterOut(
   origin: string,
   name: string,
-  { bootstrapServers }: TestKafka,
+  kafka: TestKafka,
 ): Readonly<Record<string, string>> {
-  return { name, bootstrapServers, controlUrl: `${origin}/clusters/${name}` }
+  return { name, ...addressesOf(kafka), controlUrl: `${origin}/clusters/${name}` }
+}
+
+function addressesOf(kafka: TestKafka): Readonly<Record<string, string>> {
+  const registry = kafka.hasSchemaRegistry && { schemaRegistryUrl: kafka.schemaRegistryUrl }
+  return { bootstrapServers: kafka.bootstrapServers, ...registry }
 }
 
 async function* each(values: readonly unknown[]): AsyncGenerator {

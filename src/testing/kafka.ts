@@ -92,6 +92,20 @@ export class TestKafka {
       .join(',')
   }
 
+  /** Whether it was started with a schema registry. */
+  get hasSchemaRegistry(): boolean {
+    return this.#running().registry !== undefined
+  }
+
+  /** Of the registry that `schemaRegistry: true` starts: 'http://127.0.0.1:54321'. */
+  get schemaRegistryUrl(): string {
+    const { registry } = this.#running()
+    if (registry !== undefined) return registry.url
+    throw usageFailure(
+      'There is no schema registry: startKafka({ schemaRegistry: true }) starts one.',
+    )
+  }
+
   /**
    * How clients connect, ready for their libraries: `new Kafka(kafka.clientSettings().kafkajs)`.
    * Where `users` log in it is the first of them, or the one that is named.
@@ -285,8 +299,9 @@ export class TestKafka {
 
   /**
    * As after the start: the declared topics are empty and begin at offset 0, other topics,
-   * committed offsets, groups without members, client quotas, faults and the list of requests are
-   * gone. Clients stay connected; consumers begin again by their own auto.offset.reset.
+   * committed offsets, groups without members, client quotas, subjects, faults and the list of
+   * requests are gone. Clients stay connected; consumers begin again by their own
+   * auto.offset.reset, and the ids of schemas stay valid.
    */
   async reset(): Promise<void> {
     await this.#call('reset()', () => this.#reset())
@@ -320,6 +335,7 @@ export class TestKafka {
     if (nodes === undefined) await broker.logs.clear()
     const missing = Object.entries(this.#topics).filter(([name]) => !left.has(name))
     await this.#createTopics(Object.fromEntries(missing))
+    this.#running().registry?.reset()
     traffic.hasChangedTopics = false
     traffic.requests.clear()
     this.#turn = 0
@@ -333,6 +349,7 @@ export class TestKafka {
     await staysAwake(async () => {
       await this.#client?.close()
       this.#client = undefined
+      await started.registry?.stop()
       await (started.nodes?.stopAll() ?? started.broker.stop())
       started.instruments.clock.stop()
     })

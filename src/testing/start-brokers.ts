@@ -30,6 +30,18 @@ export async function startBrokers(
   options: StartKafkaOptions,
   network?: Network,
 ): Promise<Started> {
+  const started = await startCluster(options, network)
+  if (options.schemaRegistry !== true) return started
+  try {
+    const { startRegistry } = await import('./start-registry.ts')
+    return { ...started, registry: await startRegistry(started, options, network) }
+  } catch (error) {
+    await (started.nodes?.stopAll() ?? started.broker.stop())
+    throw error
+  }
+}
+
+async function startCluster(options: StartKafkaOptions, network?: Network): Promise<Started> {
   const { brokers: count = 1, port = 0, log = silentLogger } = options
   const given = Object.entries(options.config ?? {}).map(([name, value]) => `${name}=${value}`)
   const configOf = (more: readonly string[], port?: number): BrokerConfig => {

@@ -22,6 +22,8 @@ export interface StartKafkaOptions {
   readonly users?: Users
   /** Clients connect over TLS, to a certificate that is made for them. Default: false. */
   readonly tls?: boolean
+  /** Also starts a schema registry, at `schemaRegistryUrl`. Default: false. */
+  readonly schemaRegistry?: boolean
   /** Receives the broker's log lines. Default: none are written. */
   readonly log?: Logger
 }
@@ -33,6 +35,7 @@ const OPTIONS = {
   config: 'object',
   users: 'object',
   tls: 'boolean',
+  schemaRegistry: 'boolean',
   log: 'object',
 } as const satisfies Record<keyof StartKafkaOptions, string>
 

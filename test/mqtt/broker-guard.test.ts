@@ -9,7 +9,8 @@ import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { MAX_UNTAKEN_ANSWERS } from '../../src/mqtt/limits.ts'
 import { openMqttPort } from '../../src/mqtt/port.ts'
 import { parseRoute } from '../../src/mqtt/routes.ts'
-import { listenerOfDevices, mqttGuard } from '../../src/cli/mqtt-guard.ts'
+import { guardingListener } from '../../src/cli/entrance.ts'
+import { mqttGuard } from '../../src/cli/mqtt-guard.ts'
 import { Producer } from '../../src/client/index.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { fakeContext } from '../cli/fake-context.ts'
@@ -45,7 +46,7 @@ async function start(more: string[] = [], messageMs = 0) {
   allow(READ)
   allow(WRITE)
   for (const topic of ['a1', 'b1']) createTopic(admin, topic)
-  const guard = await mqttGuard(listenerOfDevices(config)!, around)
+  const guard = mqttGuard(guardingListener(config)!, around)
   // On the port's clock each message takes `messageMs` to serve.
   let spentMs = 0
   const partitionsToCreate = (topic) => {

@@ -101,7 +101,7 @@ describe('a REST port', () => {
 
   test('lets in whom its guard knows, with their rights', async () => {
     const identify = ({ username, password }) =>
-      password?.toString() === 'a:b' ? { mayWrite: () => username === 'alice' } : undefined
+      password === 'a:b' ? { mayWrite: () => username === 'alice' } : undefined
     const { call } = await opened({ guard: { identify } })
     const as = (login) => ({ headers: { authorization: `Basic ${btoa(login)}` } })
     expect((await call('GET', '/rights')).status).toBe(401)

@@ -42,6 +42,7 @@ export function brokerForEach(
         hasRecords: requests.isWhole && requests.all('Produce').length > 0,
       }
     },
+    registryPort: () => started?.registry?.port,
     say,
   })
   return { clusters, kafkaOf: (connection) => workers.kafkaOf(connection) }

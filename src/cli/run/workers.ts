@@ -39,6 +39,8 @@ export interface WorkersOptions {
   readonly own: StartKafkaOptions
   /** Asked once, before the first worker is served. */
   before(): Promise<Before>
+  /** Of the first broker's schema registry, behind which each worker finds its own too. */
+  readonly registryPort?: () => number | undefined
   /** A line for people. */
   readonly say: (sentence: string) => void
 }
@@ -73,7 +75,9 @@ export class Workers implements Porter {
     const programs = await looking
     const home = await this.#homeOf(programs)
     if (home === undefined) this.#warnOf(programs)
-    return home === undefined ? undefined : (accepted) => home.accept(accepted)
+    if (home === undefined) return undefined
+    const isForSchemas = connection.to === this.#options.registryPort?.()
+    return (accepted) => (isForSchemas ? home.acceptAtRegistry(accepted) : home.accept(accepted))
   }
 
   left(socket: Socket): void {

@@ -1,0 +1,269 @@
+// Everything that a registry knows: the state over the records of `_schemas`, with its indexes.
+// Only `apply` and `forget` change it. It parses no schema and refuses no request.
+import type { Change, StoredSchema } from './changes.ts'
+import type { Config, Level, Mode } from './config.ts'
+import { asUuid, type Content, guidOf, isSameContent, type Reference } from './content.ts'
+import {
+  contextOf,
+  DEFAULT_CONTEXT,
+  GLOBAL_CONTEXT,
+  isInScope,
+  joined,
+  qualified,
+} from './subject-names.ts'
+
+export interface Version extends StoredSchema {
+  readonly subject: string
+  readonly version: number
+  readonly guid: string
+  /** Time of its record, in milliseconds. */
+  readonly ts: number
+}
+
+/** In place of a version number. */
+export const LATEST = -1
+
+export class Catalog {
+  readonly #defaultLevel: Level
+  /** Soft-deleted versions too, in the order of their numbers. */
+  readonly #subjects = new Map<string, Version[]>()
+  readonly #byId = new Index()
+  readonly #byGuid = new Index()
+  readonly #byReference = new Index()
+  readonly #configs = new Map<string, Config>()
+  readonly #modes = new Map<string, Mode>()
+  readonly #contexts = new Set<string>()
+  readonly #maxIds = new Map<string, number>()
+  /** What `forget` has left of the versions, by id and by GUID. */
+  readonly #forgotten = new Index()
+
+  constructor(defaultLevel: Level) {
+    this.#defaultLevel = defaultLevel
+  }
+
+  /** False: the change would give an id a second schema, and is skipped by every reader. */
+  apply(change: Change, ts: number): boolean {
+    switch (change.kind) {
+      case 'SCHEMA': {
+        const { subject, version, stored } = change
+        if (stored === undefined) this.#remove(subject, version)
+        else if (!this.#mayHaveId(subject, stored)) return false
+        else {
+          const guid = stored.md5 === undefined ? guidOf(stored) : asUuid(stored.md5)
+          this.#put({ ...stored, subject, version, guid, ts })
+        }
+        break
+      }
+      case 'CONFIG':
+        setOrDelete(this.#configs, change.scope, change.config)
+        break
+      case 'MODE':
+        setOrDelete(this.#modes, change.scope, change.mode)
+        break
+      case 'DELETE_SUBJECT':
+        for (const one of this.versions(change.subject)) {
+          if (one.version <= change.version) this.#put({ ...one, deleted: true })
+        }
+        break
+      case 'CLEAR_SUBJECT':
+        for (const one of this.inScope(change.scope)) {
+          if (one.deleted) this.#remove(one.subject, one.version)
+        }
+        break
+      case 'CONTEXT':
+        if (change.exists) this.#contexts.add(change.context)
+        else this.#contexts.delete(change.context)
+        break
+      case 'NOOP':
+        for (const [context, id] of Object.entries(change.maxIds)) this.#countId(context, id)
+    }
+    return true
+  }
+
+  /** Empties the catalog, but ids keep their meaning: serializers have cached them, and a schema
+   * under the id of another one would be decoded wrongly. */
+  forget(): void {
+    for (const one of [...this.#subjects.values()].flat()) {
+      const keys = [idKey(contextOf(one.subject), one.id), one.guid, versionKey(one)]
+      for (const key of keys) {
+        for (const old of this.#forgotten.get(key)) {
+          if (old.id === one.id && old.subject === one.subject) this.#forgotten.delete(key, old)
+        }
+        this.#forgotten.add(key, one)
+      }
+      this.#remove(one.subject, one.version)
+    }
+    for (const settings of [this.#configs, this.#modes, this.#contexts]) settings.clear()
+  }
+
+  /** In alphabetical order; also those whose versions are all soft-deleted. */
+  subjects(): string[] {
+    return [...this.#subjects.keys()].sort()
+  }
+
+  versions(subject: string, withDeleted = false): Version[] {
+    return (this.#subjects.get(subject) ?? []).filter(({ deleted }) => withDeleted || !deleted)
+  }
+
+  version(subject: string, number: number, withDeleted = false): Version | undefined {
+    return this.#subjects
+      .get(subject)
+      ?.findLast(
+        ({ version, deleted }) =>
+          (number === LATEST || version === number) && (withDeleted || !deleted),
+      )
+  }
+
+  /** With the soft-deleted ones. */
+  inScope(scope: string): Version[] {
+    const subjects = this.subjects().filter((subject) => isInScope(subject, scope))
+    return subjects.flatMap((subject) => this.versions(subject, true))
+  }
+
+  /** The versions that have the id, the oldest first; soft-deleted ones too. */
+  withId(context: string, id: number): Version[] {
+    return this.#byId.get(idKey(context, id))
+  }
+
+  withGuid(guid: string): Version[] {
+    return this.#byGuid.get(guid)
+  }
+
+  /** What an id, a GUID or a version number stood for before `forget`. */
+  forgotten(key: string): Version | undefined {
+    return this.#forgotten.get(key).at(-1)
+  }
+
+  /** The id that this content has in the context, under any subject. */
+  idOf(context: string, content: Content): number | undefined {
+    const guid = guidOf(content)
+    const isFree = ({ id }: Version): boolean => this.withId(context, id).length === 0
+    return [...this.#byGuid.get(guid), ...this.#forgotten.get(guid).filter(isFree)].find(
+      (one) => contextOf(one.subject) === context && isSameContent(one, content),
+    )?.id
+  }
+
+  maxId(context: string): number {
+    return this.#maxIds.get(context) ?? 0
+  }
+
+  /** The record that keeps the highest ids. */
+  noop(): Change {
+    return { kind: 'NOOP', maxIds: Object.fromEntries(this.#maxIds) }
+  }
+
+  /** The versions that refer to this one; soft-deleted ones too. */
+  referrers(target: Version): Version[] {
+    return this.#byReference.get(versionKey(target))
+  }
+
+  /** The default context first. */
+  contexts(): string[] {
+    return [DEFAULT_CONTEXT, ...[...this.#contexts].sort()]
+  }
+
+  ownConfig(scope: string): Config | undefined {
+    return this.#configs.get(scope)
+  }
+
+  /** Each field from the nearest scope that sets it. */
+  config(scope: string): Config & { readonly compatibilityLevel: Level } {
+    const [own, ...wider] = scopesOf(scope).map((each) => this.#configs.get(each))
+    const { alias: _, ...inherited } = { ...wider[1], ...wider[0] }
+    return { compatibilityLevel: this.#defaultLevel, ...inherited, ...own }
+  }
+
+  ownMode(scope: string): Mode | undefined {
+    return this.#modes.get(scope)
+  }
+
+  scopesWithMode(): string[] {
+    return [...this.#modes.keys()]
+  }
+
+  mode(scope: string): Mode {
+    const modes = scopesOf(scope).map((each) => this.#modes.get(each))
+    if (modes.includes('READONLY_OVERRIDE')) return 'READONLY_OVERRIDE'
+    return modes.find((mode) => mode !== undefined) ?? 'READWRITE'
+  }
+
+  #mayHaveId(subject: string, { id, schema }: StoredSchema): boolean {
+    const other = this.#byId.first(idKey(contextOf(subject), id))
+    return other === undefined || other.schema === schema
+  }
+
+  #put(one: Version): void {
+    this.#remove(one.subject, one.version)
+    const versions = this.#subjects.get(one.subject) ?? []
+    versions.splice(versions.findLastIndex(({ version }) => version < one.version) + 1, 0, one)
+    this.#subjects.set(one.subject, versions)
+    for (const [index, key] of this.#entriesOf(one)) index.add(key, one)
+    this.#countId(contextOf(one.subject), one.id)
+  }
+
+  #remove(subject: string, version: number): void {
+    const versions = this.#subjects.get(subject) ?? []
+    const at = versions.findLastIndex((one) => one.version === version)
+    if (at === -1) return
+    const [one] = versions.splice(at, 1) as [Version]
+    if (versions.length === 0) this.#subjects.delete(subject)
+    for (const [index, key] of this.#entriesOf(one)) index.delete(key, one)
+  }
+
+  #entriesOf({ subject, id, guid, references }: Version): (readonly [Index, string])[] {
+    const targets = references.map((reference) => versionKey(targetOf(subject, reference)))
+    return [
+      [this.#byId, idKey(contextOf(subject), id)],
+      [this.#byGuid, guid],
+      ...targets.map((key) => [this.#byReference, key] as const),
+    ]
+  }
+
+  #countId(context: string, id: number): void {
+    this.#maxIds.set(context, Math.max(id, this.maxId(context)))
+  }
+}
+
+/** The reference of a schema of `subject`, with the subject as it is stored. */
+export function targetOf(subject: string, reference: Reference): Reference {
+  return { ...reference, subject: qualified(reference.subject, contextOf(subject)) }
+}
+
+export function idKey(context: string, id: number): string {
+  return `id ${id} ${context}`
+}
+
+export function versionKey({ subject, version }: Pick<Version, 'subject' | 'version'>): string {
+  return `version ${version} ${subject}`
+}
+
+/** From the narrowest to the widest. */
+function scopesOf(scope: string): string[] {
+  return [scope, joined(contextOf(scope), ''), joined(GLOBAL_CONTEXT, '')]
+}
+
+function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | undefined): void {
+  if (value === undefined) map.delete(key)
+  else map.set(key, value)
+}
+
+class Index {
+  readonly #sets = new Map<string, Set<Version>>()
+
+  get(key: string): Version[] {
+    return [...(this.#sets.get(key) ?? [])]
+  }
+
+  first(key: string): Version | undefined {
+    return this.#sets.get(key)?.values().next().value
+  }
+
+  add(key: string, one: Version): void {
+    this.#sets.set(key, (this.#sets.get(key) ?? new Set<Version>()).add(one))
+  }
+
+  delete(key: string, one: Version): void {
+    const set = this.#sets.get(key)
+    if (set?.delete(one) === true && set.size === 0) this.#sets.delete(key)
+  }
+}

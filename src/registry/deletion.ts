@@ -1,0 +1,111 @@
+// Soft and permanent deletes of versions and subjects, and of contexts: which records they write.
+import { type Catalog, LATEST, type Version } from './catalog.ts'
+import type { Change } from './changes.ts'
+import { noSubject, noVersion, refusal } from './refusals.ts'
+import { refuseReadOnly } from './settings.ts'
+import { DEFAULT_CONTEXT, joined } from './subject-names.ts'
+
+export interface Deleted {
+  readonly versions: readonly number[]
+  readonly changes: readonly Change[]
+}
+
+const THEN = 'permanent=true deletes it for good'
+const FIRST = 'has to be soft-deleted first, by the same request without permanent=true'
+
+/** Throws RestError. */
+export function deleteVersion(
+  catalog: Catalog,
+  subject: string,
+  number: number,
+  isPermanent: boolean,
+): Deleted {
+  const all = catalog.versions(subject, true)
+  if (all.length === 0) throw noSubject(subject)
+  const live = number === LATEST && !isPermanent ? catalog.version(subject, LATEST) : undefined
+  const one = live ?? catalog.version(subject, number, true)
+  if (one === undefined) throw noVersion(number)
+  const { version } = one
+  const what = `Version ${version} of '${subject}'`
+  if (one.deleted && !isPermanent) {
+    throw refusal('versionSoftDeleted', `${what} is soft-deleted already: ${THEN}.`)
+  }
+  refuseReadOnly(catalog, subject)
+  refuseReferred(catalog, [one], isPermanent)
+  if (!isPermanent) {
+    const stored = { ...one, deleted: true }
+    return { versions: [version], changes: [{ kind: 'SCHEMA', subject, version, stored }] }
+  }
+  if (!one.deleted) throw refusal('versionNotSoftDeleted', `${what} ${FIRST}.`)
+  const settings = all.length === 1 ? withoutSettings(catalog, subject) : []
+  return { versions: [version], changes: [...removalOf(catalog, [one]), ...settings] }
+}
+
+/** Throws RestError. */
+export function deleteSubject(catalog: Catalog, subject: string, isPermanent: boolean): Deleted {
+  if (catalog.version(subject, LATEST, true) === undefined) throw noSubject(subject)
+  const all = catalog.versions(subject, isPermanent)
+  if (all.length === 0) {
+    throw refusal(
+      'subjectSoftDeleted',
+      `The subject '${subject}' is soft-deleted already: ${THEN}.`,
+    )
+  }
+  refuseReadOnly(catalog, subject)
+  refuseReferred(catalog, all, isPermanent)
+  const versions = all.map(({ version }) => version)
+  if (!isPermanent) {
+    return { versions, changes: [{ kind: 'DELETE_SUBJECT', subject, version: versions.at(-1)! }] }
+  }
+  if (all.some(({ deleted }) => !deleted)) {
+    throw refusal('subjectNotSoftDeleted', `The subject '${subject}' ${FIRST}.`)
+  }
+  return { versions, changes: [...removalOf(catalog, all), ...withoutSettings(catalog, subject)] }
+}
+
+/** Throws RestError. */
+export function deleteContext(catalog: Catalog, context: string): Change[] {
+  if (catalog.inScope(joined(context, '')).length > 0) {
+    throw refusal('contextNotEmpty', `The context ${context} has subjects, perhaps soft-deleted.`)
+  }
+  return context === DEFAULT_CONTEXT ? [] : [{ kind: 'CONTEXT', context, exists: false }]
+}
+
+/** What makes room for an import: the soft-deleted versions go. Throws RestError. */
+export function clearForImport(catalog: Catalog, scope: string): Change[] {
+  const all = catalog.inScope(scope)
+  if (all.some(({ deleted }) => !deleted)) {
+    throw refusal('notPermitted', 'There are schemas already: force=true imports beside them.')
+  }
+  refuseReferred(catalog, all, true)
+  return all.length === 0 ? [] : removalOf(catalog, all)
+}
+
+function removalOf(catalog: Catalog, versions: readonly Version[]): Change[] {
+  const tombstones = versions.toReversed().map(({ subject, version }) => {
+    return { kind: 'SCHEMA', subject, version, stored: undefined } as const
+  })
+  return [catalog.noop(), ...tombstones]
+}
+
+function withoutSettings(catalog: Catalog, scope: string): Change[] {
+  const changes: Change[] = []
+  if (catalog.ownMode(scope)) changes.push({ kind: 'MODE', scope, mode: undefined })
+  if (catalog.ownConfig(scope)) changes.push({ kind: 'CONFIG', scope, config: undefined })
+  return changes
+}
+
+/** Records of a soft-deleted schema are still read, so its references stay as long as it does. */
+function refuseReferred(catalog: Catalog, going: readonly Version[], isPermanent: boolean): void {
+  const all = new Set(going)
+  for (const one of going) {
+    const referrer = catalog
+      .referrers(one)
+      .find((other) => !all.has(other) && (isPermanent || !other.deleted))
+    if (referrer === undefined) continue
+    const named = ({ subject, version }: Version): string => `version ${version} of '${subject}'`
+    const state = referrer.deleted ? ', which is only soft-deleted,' : ''
+    const why = `${named(referrer)}${state} has a reference to it`
+    throw refusal('referenceExists', `The schema in ${named(one)} stays: ${why}.`)
+  }
+}

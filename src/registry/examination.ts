@@ -1,0 +1,76 @@
+// The work that needs a parsed schema, as jobs of plain values, so that a thread can do it. Knows
+// neither subjects nor the topic.
+import {
+  incompatibilities,
+  InvalidSchema,
+  parseSchema,
+  type Schema,
+  type SchemaSource,
+} from './formats/format.ts'
+
+export interface Earlier {
+  readonly version: number
+  readonly source: SchemaSource
+}
+
+export type Job =
+  /** Answered with one text. `form` is 'canonical', 'normalized', or a value of `format=`. */
+  | {
+      readonly kind: 'spell'
+      readonly source: SchemaSource
+      readonly form: string
+      readonly isNew: boolean
+    }
+  /** Answered with the reasons against the first earlier version that has any. */
+  | {
+      readonly kind: 'compare'
+      readonly source: SchemaSource
+      readonly earlier: readonly Earlier[]
+      readonly isBackward: boolean
+      readonly isForward: boolean
+    }
+
+export type Outcome = { readonly texts: readonly string[] } | { readonly invalid: string }
+
+/** Does jobs, in their order. */
+export interface Examiner {
+  /** Rejects with RestError where the job could not be done. */
+  examine(job: Job): Outcome | Promise<Outcome>
+  close(): void
+}
+
+const MOST_REASONS = 50
+
+export function examine(job: Job): Outcome {
+  try {
+    if (job.kind === 'compare') return { texts: reasonsOf(job) }
+    const schema = parseSchema(job.source, { isNew: job.isNew })
+    return { texts: [job.form === 'normalized' ? schema.normalized() : schema.formatted(job.form)] }
+  } catch (error) {
+    if (error instanceof InvalidSchema) return { invalid: error.message }
+    throw error
+  }
+}
+
+function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
+  const next = parseSchema(job.source)
+  const own = 'the new schema'
+  for (const { version, source } of job.earlier) {
+    const other = `version ${version}`
+    let old: Schema
+    try {
+      old = parseSchema(source)
+    } catch (error) {
+      if (!(error instanceof InvalidSchema)) throw error
+      return [`Version ${version} cannot be parsed, so nothing is compared: ${error.message}`]
+    }
+    const found = [
+      ...(job.isBackward ? incompatibilities(next, old, { reader: own, writer: other }) : []),
+      ...(job.isForward ? incompatibilities(old, next, { reader: other, writer: own }) : []),
+    ]
+    const reasons = found.slice(0, MOST_REASONS).map(({ code, message }) => `${code}: ${message}`)
+    if (found.length > MOST_REASONS) reasons.push(`And ${found.length - MOST_REASONS} more.`)
+    if (reasons.length > 0) return reasons
+  }
+  return []
+}

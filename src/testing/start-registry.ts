@@ -1,0 +1,64 @@
+// The schema registry of a test: in memory, with the users and the certificate of its brokers.
+import { isSameSecret } from '../../base/same-secret.ts'
+import { tcpNetwork } from '../net/tcp-network.ts'
+import type { Network } from '../net/network.ts'
+import { examine } from '../registry/bundled-formats.ts'
+import { memoryStore, openRegistryPort, Registry } from '../registry/index.ts'
+import type { RestGuard } from '../rest/port.ts'
+import { clientTls } from '../security/configured-stores.ts'
+import { serverTls } from '../security/listener-tls.ts'
+import { silentLogger } from '../telemetry/log.ts'
+import { isTestRunner } from '../test-runner.ts'
+import type { StartKafkaOptions } from './start-kafka.ts'
+import type { Started, StartedRegistry } from './started.ts'
+
+export async function startRegistry(
+  { broker, instruments, access }: Started,
+  { users = {}, log = silentLogger }: StartKafkaOptions,
+  network: Network = tcpNetwork(),
+): Promise<StartedRegistry> {
+  const clock = instruments.machineClock
+  const keyStore = access?.keyStore
+  const port = await openRegistryPort({
+    network,
+    clock,
+    log,
+    address: { host: '127.0.0.1', port: 0 },
+    guard: {
+      identify: identifying(new Map(Object.entries(users))),
+      tls: keyStore === undefined ? undefined : tlsWith(keyStore),
+    },
+  })
+  if (isTestRunner()) port.listening.unref()
+  // A thread would cost each test file its start, and only the test's own schemas come here.
+  const examiner = { examine, close: () => undefined }
+  const registry = new Registry(memoryStore(clock, broker.clusterId), examiner, 'test')
+  port.serve((request) => registry.serve(request))
+  const number = port.listening.address.port
+  return {
+    url: keyStore === undefined ? `http://127.0.0.1:${number}` : `https://localhost:${number}`,
+    port: number,
+    accept: (socket) => port.accept(socket),
+    reset: () => registry.reset(),
+    stop: async () => {
+      await port.close()
+      await registry.close()
+    },
+  }
+}
+
+function identifying(users: ReadonlyMap<string, string>): RestGuard['identify'] {
+  return ({ username = '', password = '' }) => {
+    const expected = users.get(username)
+    const isRight = expected !== undefined && isSameSecret(password, expected)
+    return users.size === 0 || isRight ? { mayWrite: () => true } : undefined
+  }
+}
+
+function tlsWith(keyStore: string): RestGuard['tls'] {
+  const stores = clientTls(
+    (name) => (name === 'ssl.keystore.key' ? keyStore : null),
+    () => undefined,
+  )
+  return { tls: serverTls({ ...stores, clientCertificate: 'none' }), refused: () => undefined }
+}

@@ -1,0 +1,202 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { deleteTopics } from '../../src/client/admin.ts'
+import { passed, played } from '../rest/played.ts'
+import { avro, onKafka, withDefault } from './bench.ts'
+
+const ONE = avro('id')
+const TWO = avro('id', withDefault('note'))
+
+function recorded(name: string) {
+  const text = readFileSync(new URL(`karapace-${name}.jsonl`, import.meta.url), 'utf8')
+  return text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+}
+
+describe('the topic', () => {
+  test("has the records of Confluent's registry, and a new registry reads them", async () => {
+    const kafka = await onKafka()
+    const first = await kafka.start()
+    await first.register('a', { schema: '"string"' })
+    await first.register(':.eu:b', { schema: '"int"', metadata: { properties: { k: 'v' } } })
+    await first.ask('PUT /config', { compatibility: 'FULL' })
+    await first.ask('PUT /mode/c', { mode: 'READONLY' })
+    await first.ask('DELETE /subjects/a')
+    await first.ask('DELETE /subjects/a?permanent=true')
+    expect(await kafka.records()).toEqual([
+      [
+        '{"keytype":"SCHEMA","subject":"a","version":1,"magic":1}',
+        '{"subject":"a","version":1,"id":1,"schema":"\\"string\\"","deleted":false}',
+      ],
+      [
+        '{"keytype":"CONTEXT","tenant":"default","context":".eu","magic":0}',
+        '{"tenant":"default","context":".eu"}',
+      ],
+      [
+        '{"keytype":"SCHEMA","subject":":.eu:b","version":1,"magic":1}',
+        '{"subject":":.eu:b","version":1,"id":1,"metadata":{"properties":{"k":"v"}},"schema":"\\"int\\"","deleted":false}',
+      ],
+      ['{"keytype":"CONFIG","magic":0}', '{"compatibilityLevel":"FULL"}'],
+      ['{"keytype":"MODE","subject":"c","magic":0}', '{"subject":"c","mode":"READONLY"}'],
+      ['{"keytype":"DELETE_SUBJECT","subject":"a","magic":0}', '{"subject":"a","version":1}'],
+      ['{"keytype":"NOOP","magic":0}', '{"maxIds":{".":1,".eu":1}}'],
+      ['{"keytype":"SCHEMA","subject":"a","version":1,"magic":1}', null],
+    ])
+    const questions = [
+      'GET /schemas?subjectPrefix=:*:',
+      'GET /config',
+      'GET /mode/c',
+      'GET /contexts',
+    ]
+    const second = await kafka.start(8082)
+    for (const line of questions) expect(await second.ask(line)).toEqual(await first.ask(line))
+  })
+
+  test('keeps the highest id when compaction has removed its schema', async () => {
+    const before = await onKafka()
+    const { ask, register } = await before.start()
+    await register('a', ONE)
+    for (const query of ['', '?permanent=true']) await ask(`DELETE /subjects/a${query}`)
+    const last = new Map((await before.records()).map(([key, value]) => [key, value]))
+    const after = await onKafka()
+    await after.create()
+    await after.write([...last].filter(([, value]) => value !== null))
+    expect(await (await after.start()).register('b', TWO)).toBe(2)
+  })
+
+  test('of Karapace is continued, whatever its spelling of schemas', async () => {
+    const kafka = await onKafka()
+    await kafka.create()
+    await kafka.write(recorded('schemas-topic').map(({ key, payload }) => [key, payload || null]))
+    const { ask, register } = await kafka.start()
+    expect(await ask('GET /subjects?deleted=true')).toEqual([
+      'common.proto',
+      'orders-value',
+      'pay-value',
+    ])
+    expect(await ask('GET /subjects/common.proto/versions/1/referencedby')).toEqual([5])
+    const fields = [{ name: 'id', type: 'long' }, withDefault('note')]
+    expect(await register('orders-value', avro(...fields))).toBe(2)
+    expect(await register('orders-value', avro(...fields, withDefault('more')))).toBe(6)
+  })
+
+  test('may have records that are damaged, unknown, or claim the id of another schema', async () => {
+    const kafka = await onKafka()
+    await kafka.create()
+    const schema = (subject, text) => [
+      JSON.stringify({ keytype: 'SCHEMA', subject, version: 1, magic: 1 }),
+      JSON.stringify({ subject, version: 1, id: 1, schema: text }),
+    ]
+    const unknown = ['{"keytype":"ASSOC","magic":0}', '{}']
+    await kafka.write([['{', 'x'], unknown, schema('a', '"int"'), schema('b', '"long"')])
+    expect(await (await kafka.start()).ask('GET /subjects')).toEqual(['a'])
+    expect(kafka.lines.filter((line) => line.includes('Skipped'))).toHaveLength(2)
+  })
+
+  test.each([
+    [{ numPartitions: 2 }, '2 partitions'],
+    [{ configs: [] }, 'cleanup.policy=delete'],
+  ])('is refused where it would lose schemas: %j', async (topic, words) => {
+    const kafka = await onKafka()
+    await kafka.create(topic)
+    const { body } = await (await kafka.start()).whole('GET /subjects')
+    expect(body).toEqual({ error_code: 50001, message: expect.stringContaining(words) })
+  })
+
+  test('refuses a schema over its limit, and takes the next', async () => {
+    const kafka = await onKafka(['message.max.bytes=2000'])
+    const { register } = await kafka.start()
+    expect(await register('a', avro({ name: 'id', type: 'int', doc: 'x'.repeat(3000) }))).toBe(
+      42209,
+    )
+    expect(await register('a', ONE)).toBe(1)
+  })
+
+  test('is made again when somebody deletes it, and ids go on', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    await register('a', ONE)
+    await played(kafka.clock, deleteTopics(kafka.client, ['_schemas']))
+    expect(await register('b', TWO)).toBe(2)
+    expect(await ask('GET /subjects')).toEqual(['b'])
+  })
+
+  test('away: look-ups go on, a change fails, and the next works when it is back', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    await register('a', ONE)
+    await kafka.broker.stop()
+    expect([await register('a', ONE), await ask('GET /schemas/ids/9')]).toEqual([1, 40403])
+    expect(await register('a', TWO)).toBe(50001)
+    await kafka.broker.start()
+    expect(await register('a', TWO)).toBe(2)
+  })
+})
+
+describe('several registries', () => {
+  test('give each schema its own id, and each reads what any has answered', async () => {
+    const kafka = await onKafka()
+    const all = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]
+    const one = async (i: number) => {
+      const schema = avro(`field${i}`)
+      const { body } = await all[i % 3].send(`POST /subjects/s${i}/versions`, schema)
+      expect((await all[(i + 1) % 3].send(`GET /schemas/ids/${body.id}`)).body).toMatchObject(
+        schema,
+      )
+      return body.id
+    }
+    const ids = await played(kafka.clock, Promise.all(Array.from({ length: 12 }, (_, i) => one(i))))
+    expect(new Set(ids).size).toBe(12)
+    expect(await all[2].register('s0', avro('other'))).toBe(40901)
+    await all[2].ask('DELETE /subjects/s0')
+    expect(await all[2].ask('GET /subjects')).not.toContain('s0')
+  })
+
+  test('the next one writes at once when the leader stops, and after its session when it dies', async () => {
+    const kafka = await onKafka()
+    const [a, b, c] = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]
+    await c.register('x', ONE)
+    await passed(kafka.clock, 3000)
+    const took = async (subject: string, id: number) => {
+      const from = kafka.clock.monotonic()
+      expect(await c.register(subject, avro(subject))).toBe(id)
+      return kafka.clock.monotonic() - from
+    }
+    await a.stop()
+    expect(await took('y', 2)).toBeLessThan(3000)
+    b.cut()
+    await b.port.close()
+    expect(await took('z', 3)).toBeGreaterThan(8000)
+  })
+
+  test('one that was killed writes at once after its restart', async () => {
+    const kafka = await onKafka()
+    const first = await kafka.start()
+    await first.register('a', ONE)
+    first.cut()
+    await first.port.close()
+    const from = kafka.clock.monotonic()
+    expect(await (await kafka.start()).register('a', TWO)).toBe(2)
+    expect(kafka.clock.monotonic() - from).toBeLessThan(1000)
+  })
+
+  test('one that is not eligible does not write', async () => {
+    const kafka = await onKafka()
+    const follower = await kafka.start(8081, {}, { isEligible: false })
+    expect((await follower.whole('PUT /config', {})).body.message).toContain('none is eligible')
+    await kafka.start(8082)
+    expect(await follower.register('a', ONE)).toBe(1)
+  })
+
+  test('of two with one URL the older stops writing, and says why', async () => {
+    const kafka = await onKafka()
+    const older = await kafka.start(8081)
+    await older.register('a', ONE)
+    const newer = await kafka.start(8082, {}, { port: 8081 })
+    await passed(kafka.clock, 2000)
+    expect((await older.whole('PUT /config', {})).body.message).toContain('the same URL')
+    expect(await newer.register('a', TWO)).toBe(2)
+  })
+})

@@ -1,0 +1,329 @@
+import { createHash } from 'node:crypto'
+import { describe, expect, test } from 'vitest'
+import { avro, inMemory, withDefault } from './bench.ts'
+
+const ONE = avro('id')
+const TWO = avro('id', withDefault('note'))
+const BREAKING = avro('id', 'price')
+const MONEY = {
+  schema: '{"type":"record","name":"Money","fields":[{"name":"cents","type":"long"}]}',
+}
+const paying = (subject = 'money', version = 1) => ({
+  ...avro({ name: 'sum', type: 'Money' }),
+  references: [{ name: 'Money', subject, version }],
+})
+
+describe('registering', () => {
+  test('a schema has one id under all subjects and in all spellings', async () => {
+    const { ask, register } = await inMemory()
+    const spaced = { schema: JSON.stringify(JSON.parse(ONE.schema), null, 2) }
+    expect([await register('a', ONE), await register('a', spaced)]).toEqual([1, 1])
+    expect([await register('a', TWO), await register('b', spaced)]).toEqual([2, 1])
+    expect(await register('a', ONE)).toBe(1)
+    expect(await ask('GET /subjects/a/versions')).toEqual([1, 2])
+    expect(await ask('GET /schemas/ids/1/subjects')).toEqual(['a', 'b'])
+    expect(await ask('GET /schemas/ids/1?subject=b')).toMatchObject({ ...ONE, subject: 'b' })
+    expect((await ask('GET /schemas/ids/1?fetchMaxId=true')).maxId).toBe(2)
+    expect(await ask('GET /schemas/ids/2/schema')).toEqual(JSON.parse(TWO.schema))
+    expect(await ask('POST /subjects/a', spaced)).toMatchObject({ id: 1, version: 1 })
+    expect(await ask('GET /schemas?latestOnly=true&offset=1')).toMatchObject([{ subject: 'b' }])
+  })
+
+  test('a schema that clients send again and again is parsed once', async () => {
+    const { register, jobs } = await inMemory()
+    const spaced = { schema: ` ${ONE.schema}` }
+    for (const body of [ONE, spaced]) await register('a', body)
+    const before = jobs.length
+    for (const body of [ONE, spaced, ONE, spaced]) await register('a', body)
+    expect(jobs.length).toBe(before)
+  })
+
+  test('the refusal of an incompatible schema names level, version and field', async () => {
+    const { whole, register } = await inMemory()
+    await register('a', ONE)
+    const { status, body } = await whole('POST /subjects/a/versions', BREAKING)
+    expect([status, body.error_code]).toEqual([409, 40901])
+    expect(body.message).toMatch(/BACKWARD.*price.*/)
+    expect(body.message).toContain('version 1')
+  })
+
+  // The second version gives `id` a default, and the third changes one thing.
+  const thirds = {
+    'needs a field that only version 2 has': avro(withDefault('id'), 'note'),
+    'lacks a field that only version 1 needs': avro(withDefault('note')),
+    'needs a new field': avro(withDefault('id'), withDefault('note'), 'price'),
+  }
+  test.each([
+    ['NONE', [true, true, true]],
+    ['BACKWARD', [true, true, false]],
+    ['BACKWARD_TRANSITIVE', [false, true, false]],
+    ['FORWARD', [true, true, true]],
+    ['FORWARD_TRANSITIVE', [true, false, true]],
+    ['FULL', [true, true, false]],
+    ['FULL_TRANSITIVE', [false, false, false]],
+  ])('%s', async (compatibility, expected) => {
+    const { ask, register } = await inMemory()
+    await ask('PUT /config', { compatibility: compatibility.toLowerCase() })
+    for (const [i, third] of Object.values(thirds).entries()) {
+      await register(`s${i}`, ONE)
+      await register(`s${i}`, avro(withDefault('id'), withDefault('note')))
+      const tested = await ask(`POST /compatibility/subjects/s${i}/versions`, third)
+      expect(tested).toEqual({ is_compatible: expected[i] })
+      expect((await register(`s${i}`, third)) !== 40901).toBe(expected[i])
+    }
+  })
+
+  test('a test of compatibility names a version, and says why when asked', async () => {
+    const { ask, register } = await inMemory()
+    const path = 'POST /compatibility/subjects/a/versions'
+    expect(await ask(`${path}/latest`, ONE)).toEqual({ is_compatible: true })
+    await register('a', ONE)
+    expect(await ask(`${path}/2`, ONE)).toBe(40402)
+    expect((await ask(`${path}/1?verbose=True`, BREAKING)).messages[0]).toContain('price')
+    expect(await ask(`${path}/1`, { schema: '{' })).toBe(42201)
+    expect((await ask(`${path}/1?verbose=true`, { schema: '{' })).is_compatible).toBe(false)
+  })
+
+  test('normalize, in the request or the config, makes one schema of two', async () => {
+    const { ask, register } = await inMemory()
+    const withProperties = (more) => avro({ name: 'id', type: 'string', ...more })
+    const [ab, ba] = [withProperties({ a: 1, b: 2 }), withProperties({ b: 2, a: 1 })]
+    expect([await register('x', ab), await register('x', ba)]).toEqual([1, 2])
+    expect(await register('y', ba, '?normalize=true')).toBe(1)
+    await ask('PUT /config/z', { normalize: true })
+    expect(await register('z', ba)).toBe(1)
+  })
+
+  test.each([
+    [{}, 42201],
+    [{ schema: '"string"', schemaType: 'XML' }, 42201],
+    [{ schema: { type: 'string' } }, 400],
+    [{ schema: '"string"', references: [{ name: 'x' }] }, 400],
+    [{ schema: '"string"', id: 7 }, 42205],
+    [{ schema: '"string"', version: 3 }, 42201],
+    [{ schema: `"${'x'.repeat(1024 * 1024)}"` }, 42209],
+    [{ schema: '"string"', ruleSet: { domainRules: [{ name: 'no type' }] } }, 42210],
+    [paying(), 42201],
+  ])('bad request %#', async (body, code) => {
+    const { ask, register } = await inMemory()
+    expect(await register('a', body)).toBe(code)
+    expect(await ask('GET /subjects?deleted=true')).toEqual([])
+  })
+
+  test('text stays text, in subjects, schemas and properties', async () => {
+    const { ask, register } = await inMemory()
+    const text = '</script>${process.exit(1)}\u2028"\\ 😀'
+    const properties = JSON.parse('{"__proto__":"x","constructor":"y"}')
+    const body = {
+      ...avro({ name: '__proto__', type: 'string', doc: text }),
+      metadata: { properties },
+    }
+    for (const subject of ['__proto__', 'a/b c%', '..', text]) {
+      await register(encodeURIComponent(subject), body)
+      const found = await ask(`GET /subjects/${encodeURIComponent(subject)}/versions/1`)
+      expect([found.subject, JSON.parse(found.schema).fields[0].doc]).toEqual([subject, text])
+      expect(Object.keys(found.metadata.properties)).toEqual(['__proto__', 'constructor'])
+    }
+    expect([await register('a%0Ab', ONE), await register(':.eu:', ONE)]).toEqual([42208, 42208])
+  })
+})
+
+describe('references', () => {
+  test('keep their target, also while the schema that has them is soft-deleted', async () => {
+    const { ask, register } = await inMemory()
+    await register('money', MONEY)
+    expect(await register('pay', paying('money', -1))).toBe(2)
+    expect((await ask('GET /schemas/ids/2')).references).toEqual(paying().references)
+    expect(await ask('GET /subjects/money/versions/latest/referencedby')).toEqual([2])
+    expect(await ask('DELETE /subjects/money')).toBe(42206)
+    await ask('DELETE /subjects/pay')
+    expect(await ask('DELETE /subjects/money')).toEqual([1])
+    expect(await ask('DELETE /subjects/money?permanent=true')).toBe(42206)
+    expect(await register('other', paying())).toBe(42201)
+    expect((await ask('GET /schemas/ids/2?format=resolved')).schema).toContain('cents')
+  })
+
+  test('a schema with the referenced types inside is found', async () => {
+    const { ask, register } = await inMemory()
+    await register('money', MONEY)
+    await register('pay', paying())
+    const inlined = avro({ name: 'sum', type: JSON.parse(MONEY.schema) })
+    expect((await ask('POST /subjects/pay', inlined)).id).toBe(2)
+  })
+})
+
+describe('deleting', () => {
+  test('a soft delete keeps the id, and version numbers go on', async () => {
+    const { ask, register } = await inMemory()
+    await register('a', ONE)
+    await register('a', TWO)
+    expect(await ask('DELETE /subjects/a/versions/1?permanent=true')).toBe(40407)
+    expect(await ask('DELETE /subjects/a/versions/latest')).toBe(2)
+    expect(await ask('GET /subjects/a/versions?deletedAsNegative=true')).toEqual([1, -2])
+    expect(await ask('GET /subjects/a/versions/2')).toBe(40402)
+    expect((await ask('GET /subjects/a/versions/2?deleted=true')).deleted).toBe(true)
+    expect(await ask('DELETE /subjects/a')).toEqual([1])
+    expect(await ask('DELETE /subjects/a')).toBe(40404)
+    expect(await ask('GET /subjects?deletedOnly=true')).toEqual(['a'])
+    expect(await ask('GET /schemas/ids/1')).toMatchObject(ONE)
+    expect([await register('a', BREAKING), await ask('GET /subjects/a/versions')]).toEqual([3, [3]])
+    expect(await register('a', ONE)).toBe(1)
+    expect(await ask('GET /subjects/a/versions?deleted=true')).toEqual([2, 3, 4])
+  })
+
+  test('a permanent delete takes id and config, and the id is not given out again', async () => {
+    const { ask, register } = await inMemory()
+    await register('a', ONE)
+    await ask('PUT /config/a', { compatibility: 'NONE' })
+    await ask('DELETE /subjects/a')
+    await ask('DELETE /subjects/a?permanent=true')
+    expect([await ask('GET /schemas/ids/1'), await ask('GET /config/a')]).toEqual([40403, 40408])
+    expect(await ask('POST /subjects/a/versions', TWO)).toMatchObject({ id: 2, version: 1 })
+  })
+})
+
+describe('config and mode', () => {
+  test('a field comes from the subject, its context, or all contexts', async () => {
+    const { ask } = await inMemory()
+    await ask('PUT /config/:.__GLOBAL:', { compatibility: 'FULL' })
+    await ask('PUT /config', { compatibility: 'NONE' })
+    await ask('PUT /contexts/.eu/config', { normalize: true })
+    await ask('PUT /config/a', { compatibilityGroup: 'major' })
+    expect(await ask('GET /config/a')).toEqual({
+      compatibilityLevel: 'NONE',
+      compatibilityGroup: 'major',
+    })
+    expect(await ask('GET /config/:.eu:a?defaultToGlobal=true')).toEqual({
+      compatibilityLevel: 'FULL',
+      normalize: true,
+    })
+    expect(await ask('PUT /config/a', { compatibilityGroup: null, compatibility: 'FULL' })).toEqual(
+      { compatibility: 'FULL' },
+    )
+    expect(await ask('DELETE /config')).toEqual({ compatibilityLevel: 'NONE' })
+    expect(await ask('DELETE /config/b')).toBe(40401)
+  })
+
+  test('an alias stands for its subject', async () => {
+    const { ask, register } = await inMemory()
+    await ask('PUT /config/short', { alias: 'long' })
+    await register('short', ONE)
+    expect(await ask('GET /subjects')).toEqual(['long'])
+  })
+
+  test('READONLY refuses changes, but answers a schema that is there', async () => {
+    const { ask, register } = await inMemory()
+    await register('a', ONE)
+    expect(await ask('PUT /mode', { mode: 'readonly' })).toEqual({ mode: 'READONLY' })
+    expect([await register('a', ONE), await register('a', TWO)]).toEqual([1, 42205])
+    expect([await ask('DELETE /subjects/a'), await ask('PUT /config', {})]).toEqual([42205, 42205])
+    await ask('PUT /mode/a', { mode: 'READWRITE' })
+    expect(await register('a', TWO)).toBe(2)
+    await ask('PUT /mode', { mode: 'READONLY_OVERRIDE' })
+    expect(await ask('DELETE /subjects/a')).toBe(42205)
+    await ask('DELETE /mode?recursive=true')
+    expect([await ask('GET /mode/a'), await ask('PUT /mode', {})]).toEqual([40409, 42204])
+  })
+
+  test('IMPORT takes ids and versions as they are, but none twice', async () => {
+    const { ask, register } = await inMemory()
+    await register('old', MONEY)
+    expect(await ask('PUT /mode', { mode: 'IMPORT' })).toBe(42205)
+    await ask('PUT /mode/a', { mode: 'IMPORT' })
+    expect(await register('a', { ...ONE, id: 100, version: 7 })).toBe(100)
+    expect(await register('a', { ...BREAKING, id: 50, version: 3 })).toBe(50)
+    expect(await register('a', { ...ONE, id: 100, version: 7 })).toBe(100)
+    for (const more of [{}, { id: 1 }, { id: 51, version: 3 }]) {
+      expect(await register('a', { ...TWO, ...more })).toBe(42205)
+    }
+    await ask('DELETE /mode/a')
+    expect(await ask('POST /subjects/a/versions', TWO)).toMatchObject({ id: 101, version: 8 })
+  })
+})
+
+describe('contexts', () => {
+  test('have their own subjects and ids, by name or by path', async () => {
+    const { ask, register } = await inMemory()
+    await register('a', ONE)
+    expect(await register(':.eu:money', MONEY)).toBe(1)
+    expect((await ask('POST /contexts/.eu/subjects/pay/versions', paying())).id).toBe(2)
+    expect(await ask('GET /contexts')).toEqual(['.', '.eu'])
+    expect(await ask('GET /subjects')).toEqual([':.eu:money', ':.eu:pay', 'a'])
+    expect(await ask('GET /contexts/eu/subjects')).toEqual([':.eu:money', ':.eu:pay'])
+    expect(await ask('GET /subjects?subjectPrefix=')).toEqual(['a'])
+    expect(await ask('GET /subjects/:.:a/versions')).toEqual([1])
+    expect(await ask('GET /schemas/ids/1')).toMatchObject(ONE)
+    expect(await ask('GET /schemas/ids/2')).toBe(40403)
+    for (const path of ['/contexts/.eu/schemas/ids/1', '/schemas/ids/1?subject=money']) {
+      expect(await ask(`GET ${path}`)).toMatchObject(MONEY)
+    }
+    expect(await ask('DELETE /contexts/:.eu:')).toBe(42211)
+    for (const name of ['pay', 'money']) {
+      for (const query of ['', '?permanent=true'])
+        await ask(`DELETE /subjects/:.eu:${name}${query}`)
+    }
+    await ask('DELETE /contexts/.eu')
+    expect(await ask('GET /contexts')).toEqual(['.'])
+  })
+})
+
+describe('metadata and rules', () => {
+  const rule = { name: 'positive', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr: 'true' }
+
+  test('are kept, make another id, and pass on to the next version', async () => {
+    const { ask, register } = await inMemory()
+    const contract = { metadata: { properties: { owner: 'x' } }, ruleSet: { domainRules: [rule] } }
+    await register('a', ONE)
+    expect(await register('a', contract)).toBe(2)
+    expect(await ask('GET /schemas/ids/2')).toMatchObject({ ...ONE, ...contract })
+    expect([await register('a', TWO), await register('a', TWO)]).toEqual([3, 3])
+    expect(await ask('POST /subjects/a', TWO)).toMatchObject({ id: 3, ...contract })
+    await register('a', { metadata: { properties: { owner: 'y' } } })
+    expect((await ask('GET /subjects/a/metadata?key=owner&value=x')).version).toBe(3)
+    expect(await ask('GET /schemas?ruleType=CEL')).toHaveLength(3)
+  })
+
+  test('those of the config are merged in, and a group limits what is compared', async () => {
+    const { ask, register } = await inMemory()
+    await ask('PUT /config/a', {
+      compatibilityGroup: 'major',
+      defaultMetadata: { properties: { major: '1' } },
+      overrideMetadata: { properties: { team: 'ours' } },
+    })
+    expect([await register('a', ONE), await register('a', ONE)]).toEqual([1, 1])
+    expect(await register('a', BREAKING)).toBe(40901)
+    await register('a', { ...BREAKING, metadata: { properties: { major: '2', team: 'mine' } } })
+    const { metadata } = await ask('GET /subjects/a/versions/2')
+    expect(metadata).toEqual({ properties: { major: '2', team: 'ours' } })
+  })
+
+  test('version -1 makes an old schema the latest again, once', async () => {
+    const { ask, register } = await inMemory()
+    await register('a', ONE)
+    await register('a', TWO)
+    const again = { ...ONE, version: -1 }
+    expect([await register('a', again), await register('a', again)]).toEqual([3, 3])
+    const { metadata } = await ask('GET /subjects/a/versions/latest')
+    expect(metadata.properties).toEqual({ 'confluent:version': '3' })
+  })
+
+  test('the GUID is the MD5 of the text', async () => {
+    const { ask } = await inMemory()
+    const { guid } = await ask('POST /subjects/a/versions', ONE)
+    expect(guid.replaceAll('-', '')).toBe(createHash('md5').update(ONE.schema).digest('hex'))
+    expect(await ask(`GET /schemas/guids/${guid}`)).toMatchObject(ONE)
+    expect(await ask(`GET /schemas/guids/${guid}/ids`)).toEqual([{ context: '.', id: 1 }])
+  })
+})
+
+test('after a reset there are no subjects, and no id has another meaning', async () => {
+  const { ask, register, registry } = await inMemory()
+  await register('money', MONEY)
+  await register('pay', paying())
+  await ask('PUT /config', { compatibility: 'NONE' })
+  registry.reset()
+  expect(await ask('GET /subjects?deleted=true')).toEqual([])
+  expect(await ask('GET /config')).toEqual({ compatibilityLevel: 'BACKWARD' })
+  expect((await ask('GET /schemas/ids/2?format=resolved')).schema).toContain('cents')
+  expect([await register('a', ONE), await register('b', MONEY)]).toEqual([3, 1])
+})
