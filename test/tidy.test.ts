@@ -63,7 +63,16 @@ const LAYERS: Record<string, readonly string[]> = {
   'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/rest': ['base', 'src/net', 'src/telemetry'],
-  'src/console': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/telemetry'],
+  'src/console': [
+    'base',
+    'protocol',
+    'storage',
+    'src/net',
+    'src/client',
+    'src/config',
+    'src/security',
+    'src/telemetry',
+  ],
   'src/page': [],
   'src/console/page': ['src/page', 'src/console'],
   'src/lab': [

@@ -8,7 +8,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { httpServer } from '../net/http-server.ts'
 import { ASKS_FOR_TOKEN, bringsToken } from '../net/token.ts'
-import { ConsoleServer, searchHere, searchInThread } from '../console/index.ts'
+import { type ConsoleOptions, ConsoleServer, searchHere, searchInThread } from '../console/index.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { Asker, type AskNodes } from './asking.ts'
 import { builtFiles } from './built-files.ts'
@@ -21,6 +21,7 @@ import {
   type IdleConsole,
   PAGE_TOKEN,
 } from './console-process.ts'
+import { clustersOf, type NamedCluster } from './console-clusters.ts'
 import { listenNear } from './console-port.ts'
 import type { CommandContext } from './context.ts'
 import { bracketed, DEFAULT_ADDRESS, shellWord } from './hints.ts'
@@ -39,6 +40,12 @@ export const consoleDeclaration = {
       value: 'N',
       doc: 'Port of the page; 8092 or the next free.',
     },
+    cluster: {
+      type: 'string',
+      multiple: true,
+      value: 'NAME=PLACE',
+      doc: 'One of several clusters: HOST:PORT, or a file with the properties of a Java client.',
+    },
     'read-only': { type: 'boolean', doc: 'Refuses everything that would change the cluster.' },
     logs: {
       type: 'string',
@@ -47,7 +54,11 @@ export const consoleDeclaration = {
       doc: 'Data directory of a broker on this machine, to see its segments.',
     },
   },
-  examples: ['samsa console', 'samsa console -b kafka.example.org:9092 --read-only'],
+  examples: [
+    'samsa console',
+    'samsa console -b kafka.example.org:9092 --read-only',
+    'samsa console --cluster dev=localhost:9092 --cluster prod=prod.properties',
+  ],
 } as const satisfies CommandDeclaration
 
 export async function runConsole(
@@ -56,37 +67,21 @@ export async function runConsole(
 ): Promise<number> {
   const { options } = parseArguments(consoleDeclaration, words)
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
-  const bootstrap = bootstrapOf(options['bootstrap-server'])
   const isHanded = context.environment[HANDED_SOCKETS] !== undefined
-  // A wrong address is said here, and not by a page that stays empty.
-  if (!isHanded)
-    await withClient(
-      withCommandConfig(context, options['command-config']),
-      options['bootstrap-server'],
-      () => Promise.resolve(),
-    )
-  const built = builtFiles()
-  const network = await withCommandConfig(context, options['command-config']).network()
-  const program = path.join(built, 'console.cjs')
-  const console = new ConsoleServer(
-    {
-      bootstrap,
-      network,
-      clock: context.clock,
-      fs: context.fs,
-      // A thread cannot be given the connections of this one, which know how to log in.
-      startSearch:
-        options['command-config'] === undefined
-          ? searchInThread(program, bootstrap, context.clock)
-          : searchHere({ network, clock: context.clock, bootstrap }),
-      version: version(),
-      firstRecord: firstRecord(context.program, bootstrap, options['command-config']),
-      isReadOnly: options['read-only'],
-      dataDirectories: options.logs,
-      askNodes: isHanded ? askParent() : undefined,
-    },
-    path.join(built, 'pages/console'),
-  )
+  const clusters = clustersOf(context, options)
+  // A wrong address is said here, and not by a page that stays empty. Of several clusters one may
+  // be down: its page says so.
+  if (!isHanded && clusters.length === 1) {
+    const { file, servers } = clusters[0]!
+    await withClient(withCommandConfig(context, file), servers, () => Promise.resolve())
+  }
+  const askNodes = isHanded ? askParent() : undefined
+  const shown = new Map<string, ConsoleOptions>()
+  for (const cluster of clusters) {
+    const own = await optionsOf(context, cluster, clusters.length === 1)
+    shown.set(cluster.name, { ...own, askNodes })
+  }
+  const console = new ConsoleServer(shown, path.join(builtFiles(), 'pages/console'))
   const token = isHanded ? context.environment[PAGE_TOKEN] : undefined
   const server = httpServer(context, (request, response) => {
     if (token === undefined || bringsToken(request, token)) void console.serve(request, response)
@@ -103,6 +98,33 @@ export async function runConsole(
   server.closeAllConnections()
   await console.close()
   return 0
+}
+
+async function optionsOf(
+  context: CommandContext,
+  { servers, file, isReadOnly, dataDirectories }: NamedCluster,
+  isAlone: boolean,
+): Promise<ConsoleOptions> {
+  const { clock, random, fs } = context
+  const bootstrap = bootstrapOf(servers)
+  const network = await withCommandConfig(context, file).network()
+  const program = path.join(builtFiles(), 'console.cjs')
+  return {
+    bootstrap,
+    network,
+    clock,
+    random,
+    fs,
+    // A thread cannot be given the connections of this one, which know how to log in.
+    startSearch:
+      file === undefined
+        ? searchInThread(program, bootstrap, isAlone ? clock : undefined)
+        : searchHere({ network, clock, bootstrap }),
+    version: version(),
+    firstRecord: firstRecord(context.program, bootstrap, file),
+    isReadOnly,
+    dataDirectories,
+  }
 }
 
 function firstRecord(program: string, bootstrap: readonly Address[], login?: string): string {

@@ -1,21 +1,25 @@
 // What the console's calls work with: the cluster that is looked at, and the seams.
 import type { Clock } from '../../base/clock.ts'
+import type { Random } from '../../base/random.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, connectClient } from '../client/index.ts'
 import type { Address, Network } from '../net/network.ts'
 import { CONSOLE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { Question, QuestionAbout, Reports } from '../telemetry/report.ts'
-import type { SearchLine } from './contract.ts'
+import type { ClusterEntry, SearchLine } from './contract.ts'
 import type { SearchJob } from './search.ts'
 
 /** Searches where it disturbs nobody, until the signal is aborted. */
 export type StartSearch = (job: SearchJob, signal: AbortSignal) => AsyncIterable<SearchLine>
 
 export interface ConsoleOptions {
+  /** All clusters of a console that has several; this one is among them. */
+  readonly clusters?: readonly ClusterEntry[]
   readonly bootstrap: readonly Address[]
   readonly network: Network
   readonly clock: Clock
+  readonly random: Random
   readonly fs: FileSystem
   readonly startSearch: StartSearch
   /** Of Samsa. */
@@ -98,4 +102,8 @@ export class Around {
       requestTimeoutMs: PATIENCE_MS,
     })
   }
+}
+
+export function addressOf(bootstrap: readonly Address[]): string {
+  return bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
 }

@@ -1,5 +1,6 @@
 // Which function answers which question of the page. contract.ts says what each takes and gives.
-import type { Around } from './around.ts'
+import { createAcls, deleteAcl, deleteUser, listAcls, listUsers, setPassword } from './access.ts'
+import { addressOf, type Around } from './around.ts'
 import type { AnswerOf, Calls, ClusterFacts, LineOf } from './contract.ts'
 import { describeClients } from './clients.ts'
 import {
@@ -15,8 +16,9 @@ import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { search } from './search.ts'
 import { segmentsOf } from './segments.ts'
-import { changeSetting, settingsOf } from './settings.ts'
+import { changeSetting, keysOfTopics, settingsOf } from './settings.ts'
 import {
+  addPartitions,
   createTopic,
   deleteTopic,
   describeTopic,
@@ -40,6 +42,7 @@ export type CallTable = {
 }
 
 export const calls: CallTable = {
+  clusters: (around) => Promise.resolve(around.options.clusters ?? []),
   cluster: describeCluster,
   topics: listTopics,
   topicFigures: figuresOfTopics,
@@ -71,6 +74,14 @@ export const calls: CallTable = {
   nodes: describeNodes,
   settings: settingsOf,
   changeSetting,
+  topicKeys: keysOfTopics,
+  addPartitions,
+  acls: listAcls,
+  createAcls,
+  deleteAcl,
+  users: listUsers,
+  setPassword,
+  deleteUser,
 }
 
 async function describeCluster(around: Around): Promise<ClusterFacts> {
@@ -82,7 +93,7 @@ async function describeCluster(around: Around): Promise<ClusterFacts> {
   const { bootstrap, version, firstRecord, isReadOnly } = around.options
   return {
     clusterId: clusterId ?? '',
-    address: bootstrap.map(({ host, port }) => `${host}:${port}`).join(', '),
+    address: addressOf(bootstrap),
     version,
     firstRecord,
     isReadOnly,

@@ -7,6 +7,7 @@ export type { ClientRefusal, ResetTarget }
 
 /** `asked` and `answer`, or with `line` one JSON text a line for as long as both sides want. */
 export interface Calls {
+  readonly clusters: { asked: Nothing; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: Nothing; answer: ClusterFacts }
   readonly topics: { asked: Nothing; answer: readonly TopicEntry[] }
   readonly topicFigures: { asked: { topics: readonly string[] }; answer: TopicFigures }
@@ -38,6 +39,14 @@ export interface Calls {
   readonly nodes: { asked: Nothing; answer: NodesFacts }
   readonly settings: { asked: SettingsOf; answer: readonly Setting[] }
   readonly changeSetting: { asked: SettingChange; answer: Nothing }
+  readonly topicKeys: { asked: Nothing; answer: readonly TopicKey[] }
+  readonly addPartitions: { asked: { topic: string; partitions: number }; answer: Nothing }
+  readonly acls: { asked: Nothing; answer: AclsFacts }
+  readonly createAcls: { asked: { acls: readonly Acl[] }; answer: Nothing }
+  readonly deleteAcl: { asked: Acl; answer: Nothing }
+  readonly users: { asked: Nothing; answer: readonly UserFacts[] }
+  readonly setPassword: { asked: NewPassword; answer: Nothing }
+  readonly deleteUser: { asked: { user: string }; answer: Nothing }
 }
 
 /** never for calls that give lines. */
@@ -61,6 +70,11 @@ export const CHANGES: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'deleteGroup',
   'abortTransaction',
   'changeSetting',
+  'addPartitions',
+  'createAcls',
+  'deleteAcl',
+  'setPassword',
+  'deleteUser',
 ])
 
 export type Nothing = Readonly<Record<string, never>>
@@ -68,6 +82,12 @@ export type Nothing = Readonly<Record<string, never>>
 /** Of every refusal, with a status from 400 on. */
 export interface Refusal {
   readonly error: string
+}
+
+/** A cluster that the console was given at its start. */
+export interface ClusterEntry {
+  readonly name: string
+  readonly address: string
 }
 
 export interface ClusterFacts {
@@ -319,6 +339,8 @@ export interface GroupLag {
   readonly lag: number | null
   /** Partitions that are left out of it: the group has no offset there, or they have no leader. */
   readonly unknownLags: number
+  /** Set when an open transaction keeps the group from reading to the end of a partition. */
+  readonly isHeld?: true
 }
 
 export interface GroupFigures extends GroupLag {
@@ -361,6 +383,16 @@ export interface GroupOffset {
   readonly lag: number | null
   /** Client and host of the members that read it: several in a share group. */
   readonly member: string | null
+  readonly heldBy?: Hold
+}
+
+/** An open transaction at which readers of committed records stop. */
+export interface Hold {
+  /** The last stable offset. */
+  readonly offset: number
+  /** null: no coordinator lists it. It hangs, or this user may not see it. */
+  readonly transactionalId: string | null
+  readonly startedAt: number | null
 }
 
 export interface GroupFacts extends GroupEntry, GroupLag {
@@ -534,4 +566,36 @@ export interface SettingChange extends SettingsOf {
   readonly name: string
   /** null: back to what is inherited. */
   readonly value: string | null
+}
+
+export interface TopicKey {
+  readonly name: string
+  readonly documentation: string
+}
+
+/** In Kafka's words: ALLOW, DESCRIBE_CONFIGS, TRANSACTIONAL_ID, PREFIXED. */
+export interface Acl {
+  readonly principal: string
+  readonly host: string
+  readonly permission: string
+  readonly operation: string
+  readonly resourceType: string
+  readonly resourceName: string
+  readonly patternType: string
+}
+
+export interface AclsFacts {
+  /** null: the cluster has no authorizer. */
+  readonly acls: readonly Acl[] | null
+}
+
+export type Mechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
+
+export interface UserFacts {
+  readonly user: string
+  readonly mechanisms: readonly Mechanism[]
+}
+
+export interface NewPassword extends UserFacts {
+  readonly password: string
 }

@@ -1,8 +1,10 @@
 // How much a group has left to read, and in which partitions that is not known.
 import { errors } from '../../protocol/errors.ts'
-import { type Client, EARLIEST, type GroupOffsets, LATEST, topicOffsets } from '../client/index.ts'
-import type { GroupLag, GroupOffset } from './contract.ts'
+import { EARLIEST, type GroupOffsets, LATEST, topicOffsets } from '../client/index.ts'
+import type { Around } from './around.ts'
+import type { GroupLag, GroupOffset, Hold } from './contract.ts'
 import type { GroupPlace, GroupPlaces } from './group-places.ts'
+import { holdsIn } from './held-groups.ts'
 
 /** What the leaders say of the partitions of some topics. */
 export interface Logs {
@@ -10,9 +12,12 @@ export interface Logs {
   readonly partitionCounts: ReadonlyMap<string, number>
   readonly starts: GroupOffsets
   readonly ends: GroupOffsets
+  /** By `topic partition`. */
+  readonly holds: ReadonlyMap<string, Hold>
 }
 
-export async function logsOf(client: Client, names: readonly string[]): Promise<Logs> {
+export async function logsOf(around: Around, names: readonly string[]): Promise<Logs> {
+  const client = await around.client()
   const topics = names.length === 0 ? [] : (await client.metadata([...new Set(names)])).topics
   const [starts, ends] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
@@ -22,7 +27,7 @@ export async function logsOf(client: Client, names: readonly string[]): Promise<
     return errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
   })
   const partitionCounts = new Map(told.map(({ name, partitions }) => [name!, partitions.length]))
-  return { partitionCounts, starts, ends }
+  return { partitionCounts, starts, ends, holds: await holdsIn(around, topics, ends) }
 }
 
 export type PartitionLag = Omit<GroupOffset, 'member'>
@@ -41,7 +46,12 @@ export function lagsIn(topics: readonly string[], places: GroupPlaces, logs: Log
         const end = logs.ends.get(topic)?.get(partition) ?? null
         const isDeleted = count !== undefined && partition >= count
         const lag = place === undefined || end === null ? null : lagAt(place, start ?? 0, end)
-        return { topic, partition, committed: place?.offset ?? null, start, end, isDeleted, lag }
+        const committed = place?.offset ?? null
+        const hold = logs.holds.get(`${topic} ${partition}`)
+        // A group beyond the last stable offset reads uncommitted records.
+        const isHeld = hold !== undefined && (committed ?? 0) <= hold.offset
+        const row = { topic, partition, committed, start, end, isDeleted, lag }
+        return isHeld ? { ...row, heldBy: hold } : row
       })
   })
 }
@@ -61,5 +71,6 @@ export function totalOf(rows: readonly PartitionLag[]): GroupLag {
   return {
     lag: known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0),
     unknownLags: all.length - known.length,
+    ...(rows.some(({ heldBy }) => heldBy !== undefined) ? { isHeld: true } : {}),
   }
 }

@@ -76,7 +76,7 @@ export async function figuresOfGroups(
     return { group, own, members: members?.length ?? null, topics: topicsOf(own, members) }
   })
   const logs = await logsOf(
-    client,
+    around,
     found.flatMap(({ topics }) => topics),
   )
   return found.map(({ own, ...group }) => ({
@@ -105,7 +105,7 @@ export async function describeGroup(
   const own: GroupPlaces = found.get(name) ?? new Map()
   const readers = readersOf(members)
   const topics = topicsOf(own, about?.members)
-  const offsets = lagsIn(topics, own, await logsOf(client, topics)).map((row): GroupOffset => {
+  const offsets = lagsIn(topics, own, await logsOf(around, topics)).map((row): GroupOffset => {
     return { ...row, member: readers.get(`${row.topic} ${row.partition}`)?.join(', ') ?? null }
   })
   const { group, type, state, protocol, node: coordinator } = listed
@@ -148,7 +148,7 @@ export async function groupsOfTopic(
   const groups = await listedGroups(client)
   const [places, logs] = await Promise.all([
     placesOf(client, groups, { name, partitions }),
-    logsOf(client, [name]),
+    logsOf(around, [name]),
   ])
   return groups.flatMap(({ group, state }) => {
     const here = places.get(group)?.get(name)

@@ -3,3 +3,4 @@
 export { searchHere, searchInThread } from './start-search.ts'
 export { runSearchThread } from './search-thread.ts'
 export { ConsoleServer } from './server.ts'
+export type { ConsoleOptions } from './around.ts'

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { mayBeJson, strangerIn } from '../net/stranger.ts'
-import { Around, type ConsoleOptions } from './around.ts'
+import { addressOf, Around, type ConsoleOptions } from './around.ts'
 import { calls } from './calls.ts'
 import { type Calls, CHANGES } from './contract.ts'
 import { exportRecords } from './export.ts'
@@ -16,6 +16,8 @@ const FILES: Readonly<Record<string, string>> = {
   'page.css': 'text/css; charset=utf-8',
 }
 const MOST_BODY_BYTES = 256 * 1024 * 1024
+/** Fits every path: the name of a cluster where it has one, and the rest. */
+const OF_CLUSTER = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
 
 /** The page is made of its own files: what a record brings along is never run or loaded. */
 const HEADERS = {
@@ -28,12 +30,19 @@ const HEADERS = {
 }
 
 export class ConsoleServer {
-  readonly #around: Around
+  /** By name; the only cluster of a console has none. Paths without a name mean the first. */
+  readonly #clusters: ReadonlyMap<string, Around>
+  readonly #first: Around
   /** The directory with the page's files. */
   readonly #page: string
 
-  constructor(options: ConsoleOptions, page: string) {
-    this.#around = new Around(options)
+  constructor(clusters: ReadonlyMap<string, ConsoleOptions>, page: string) {
+    const named = [...clusters].filter(([name]) => name !== '')
+    const entries = named.map(([name, { bootstrap }]) => ({ name, address: addressOf(bootstrap) }))
+    this.#clusters = new Map(
+      Array.from(clusters, ([name, own]) => [name, new Around({ ...own, clusters: entries })]),
+    )
+    this.#first = [...this.#clusters.values()][0]!
     this.#page = page
   }
 
@@ -42,15 +51,29 @@ export class ConsoleServer {
     const left = new AbortController()
     response.once('close', () => left.abort())
     try {
-      const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost')
-      const stranger = strangerIn(isVisit(request, pathname) ? hostOf(request) : request)
+      const url = new URL(request.url ?? '/', 'http://localhost')
+      const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
+      const isPage = isVisit(request, pathname)
+      const stranger = strangerIn(isPage ? hostOf(request) : request)
       if (stranger !== undefined) throw new Refused(stranger, 403)
-      if (pathname.startsWith('/api/')) {
-        await this.#answer(pathname.slice('/api/'.length), request, response, left.signal)
-      } else if (request.method !== 'GET' && request.method !== 'HEAD') {
+      // The page of an unknown cluster is served: it says so, and offers the others.
+      if (isPage && name !== undefined && pathname !== '/metrics') return this.#file('', response)
+      const [first] = this.#clusters.keys()
+      if (isPage && first !== '' && pathname !== '/metrics') {
+        response.writeHead(302, {
+          ...HEADERS,
+          location: `/clusters/${first}${pathname}${url.search}`,
+        })
+        return void response.end()
+      }
+      const around = this.#named(name)
+      const exchange = { request, response, signal: left.signal }
+      if (pathname.startsWith('/api/'))
+        await answer(around, pathname.slice('/api/'.length), exchange)
+      else if (request.method !== 'GET' && request.method !== 'HEAD') {
         throw new Refused(`${pathname} is only there to be read.`, 405)
-      } else if (pathname === '/export') await this.#export(searchParams, response, left.signal)
-      else if (pathname === '/metrics') await this.#metrics(response)
+      } else if (pathname === '/export') await download(around, url.searchParams, exchange)
+      else if (pathname === '/metrics') await metrics(around, response)
       else this.#file(pathname.slice(1), response)
     } catch (error) {
       if (response.headersSent) response.destroy()
@@ -58,85 +81,97 @@ export class ConsoleServer {
     }
   }
 
-  close(): Promise<void> {
-    return this.#around.close()
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#clusters.values(), (around) => around.close()))
+  }
+
+  #named(name: string | undefined): Around {
+    const found = name === undefined ? this.#first : this.#clusters.get(name)
+    if (found !== undefined) return found
+    throw new Refused(`This console was not started with a cluster ${name}.`, 404)
   }
 
   /** Every other path is one of the page's own, which reads it. */
   #file(name: string, response: ServerResponse): void {
     const file = Object.hasOwn(FILES, name) ? name : 'index.html'
-    const bytes = readFile(this.#around.options.fs, `${this.#page}/${file}`)
+    const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
     if (bytes === undefined) {
       throw new Refused(`${this.#page}/${file} is missing: npm run build makes it.`, 500)
     }
     response.writeHead(200, { ...HEADERS, 'content-type': FILES[file] })
     response.end(bytes)
   }
+}
 
-  async #metrics(response: ServerResponse): Promise<void> {
-    const text = await metricsText(this.#around)
-    response.writeHead(200, { ...HEADERS, 'content-type': METRICS_TYPE })
+interface Exchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  /** Aborted when the browser has left. */
+  readonly signal: AbortSignal
+}
+
+async function metrics(around: Around, response: ServerResponse): Promise<void> {
+  const text = await metricsText(around)
+  response.writeHead(200, { ...HEADERS, 'content-type': METRICS_TYPE })
+  response.end(text)
+}
+
+async function answer(
+  around: Around,
+  name: string,
+  { request, response, signal }: Exchange,
+): Promise<void> {
+  if (!Object.hasOwn(calls, name)) throw new Refused(`There is no /api/${name}.`, 404)
+  if (request.method !== 'POST') throw new Refused(`/api/${name} takes POST.`, 405)
+  if (around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
+    throw new Refused('This console was started with --read-only.', 403)
+  }
+  const asked = await bodyOf(request)
+  const call = calls[name as keyof Calls] as (
+    around: Around,
+    asked: unknown,
+    signal: AbortSignal,
+  ) => Promise<unknown> | AsyncIterable<unknown>
+  const result = call(around, asked, signal)
+  if (Symbol.asyncIterator in result) await answerLines(response, result, signal)
+  else {
+    const text = JSON.stringify((await result) ?? {})
+    response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
     response.end(text)
   }
+}
 
-  async #answer(
-    name: string,
-    request: IncomingMessage,
-    response: ServerResponse,
-    signal: AbortSignal,
-  ): Promise<void> {
-    if (!Object.hasOwn(calls, name)) throw new Refused(`There is no /api/${name}.`, 404)
-    if (request.method !== 'POST') throw new Refused(`/api/${name} takes POST.`, 405)
-    if (this.#around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
-      throw new Refused('This console was started with --read-only.', 403)
-    }
-    const asked = await bodyOf(request)
-    const call = calls[name as keyof Calls] as (
-      around: Around,
-      asked: unknown,
-      signal: AbortSignal,
-    ) => Promise<unknown> | AsyncIterable<unknown>
-    const result = call(this.#around, asked, signal)
-    if (Symbol.asyncIterator in result) await answerLines(response, result, signal)
-    else {
-      const answer = JSON.stringify((await result) ?? {})
-      response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
-      response.end(answer)
-    }
+async function download(
+  around: Around,
+  query: URLSearchParams,
+  { response, signal }: Exchange,
+): Promise<void> {
+  const topic = query.get('topic') ?? ''
+  const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
+  const pieces = exportRecords(around, {
+    topic,
+    format,
+    partitions: query.get('partitions')?.split(',').map(Number) ?? null,
+    ...optional('text', query.get('text')),
+    ...optional('expression', query.get('expression')),
+    ...optional('zone', query.get('zone')),
+    ...optional('since', numberIn(query.get('since'))),
+    ...optional('until', numberIn(query.get('until'))),
+  })
+  const first = await pieces.next()
+  // Of a topic that exists, so that nothing but letters, digits, '.', '_' and '-' is in it.
+  const name = `${topic}.${format}`
+  response.writeHead(200, {
+    ...HEADERS,
+    'content-type': format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',
+    'content-disposition': `attachment; filename="${name}"`,
+  })
+  if (first.done !== true) await write(response, first.value)
+  for await (const piece of pieces) {
+    if (signal.aborted) return
+    await write(response, piece)
   }
-
-  async #export(
-    query: URLSearchParams,
-    response: ServerResponse,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const topic = query.get('topic') ?? ''
-    const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
-    const pieces = exportRecords(this.#around, {
-      topic,
-      format,
-      partitions: query.get('partitions')?.split(',').map(Number) ?? null,
-      ...optional('text', query.get('text')),
-      ...optional('expression', query.get('expression')),
-      ...optional('zone', query.get('zone')),
-      ...optional('since', numberIn(query.get('since'))),
-      ...optional('until', numberIn(query.get('until'))),
-    })
-    const first = await pieces.next()
-    // Of a topic that exists, so that nothing but letters, digits, '.', '_' and '-' is in it.
-    const name = `${topic}.${format}`
-    response.writeHead(200, {
-      ...HEADERS,
-      'content-type': format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',
-      'content-disposition': `attachment; filename="${name}"`,
-    })
-    if (first.done !== true) await write(response, first.value)
-    for await (const piece of pieces) {
-      if (signal.aborted) return
-      await write(response, piece)
-    }
-    response.end()
-  }
+  response.end()
 }
 
 /** A link to the console may stand on any page: the page that it opens holds nothing by itself. */

@@ -2,8 +2,9 @@
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../protocol/errors.ts'
+import { topicKeys } from '../config/keys/topic.ts'
 import type { Around } from './around.ts'
-import type { Setting, SettingChange, SettingsOf, SettingSource } from './contract.ts'
+import type { Setting, SettingChange, SettingsOf, SettingSource, TopicKey } from './contract.ts'
 import { refused } from './sentences.ts'
 
 const TOPIC = 2
@@ -48,6 +49,12 @@ export async function settingsOf(around: Around, of: SettingsOf): Promise<Settin
       documentation: plain(documentation ?? ''),
     }))
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+/** Offered for a new topic, which cannot be described yet. A cluster may know others. */
+export function keysOfTopics(): Promise<TopicKey[]> {
+  const keys = Object.entries(topicKeys)
+  return Promise.resolve(keys.map(([name, { doc }]) => ({ name, documentation: doc })))
 }
 
 /** Apache Kafka writes its documentation for a web page. */

@@ -30,11 +30,11 @@ const IN_THREAD = `require(require('node:worker_threads').workerData.program).ru
 /** Until then a new process has the first page to serve. */
 const SPARE_AFTER_MS = 3000
 
-/** `program`: the built console.cjs. */
+/** `program`: the built console.cjs. With `clock` the first search finds a thread ready. */
 export function searchInThread(
   program: string,
   bootstrap: readonly Address[],
-  clock: Clock,
+  clock: Clock | undefined,
 ): StartSearch {
   const workerData: ThreadData = { program, bootstrap }
   const prepare = (): Worker => {
@@ -44,7 +44,7 @@ export function searchInThread(
   }
   // Starting a thread takes longer than most searches: one is always ready.
   let spare: Worker | undefined
-  clock.at(clock.monotonic() + SPARE_AFTER_MS, () => {
+  clock?.at(clock.monotonic() + SPARE_AFTER_MS, () => {
     spare ??= prepare()
   })
   return async function* (job, signal): AsyncGenerator<SearchLine> {

@@ -4,7 +4,7 @@ import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../protocol/errors.ts'
-import { createTopics, deleteTopics } from '../client/admin.ts'
+import { createTopics, deleteTopics, growTopics } from '../client/admin.ts'
 import {
   type Client,
   EARLIEST,
@@ -17,7 +17,7 @@ import {
 import type { Around } from './around.ts'
 import type { NewTopic, TopicEntry, TopicFacts, TopicFigures } from './contract.ts'
 import { readablePartitions, withoutLeader } from './leaders.ts'
-import { refused } from './sentences.ts'
+import { Refused, refused } from './sentences.ts'
 
 const TOPIC_RESOURCE = 2
 const SET_FOR_TOPIC = 1
@@ -169,18 +169,31 @@ export async function createTopic(
   const outcomes = await createTopics(client, [{ name, ...counts, configs }])
   const { errorCode, errorMessage } = outcomes[0]!
   if (errorCode !== errors.NONE) throw refused('The topic was not created', errorCode, errorMessage)
-  await known(client, name)
+  await known(client, name, 1)
+}
+
+export async function addPartitions(
+  around: Around,
+  { topic: name, partitions }: { readonly topic: string; readonly partitions: number },
+): Promise<void> {
+  if (!Number.isInteger(partitions) || partitions >= 2 ** 31) {
+    throw new Refused(`partitions is ${partitions}: allowed is a whole number below 2^31.`, 400)
+  }
+  const client = await around.client()
+  const { errorCode, errorMessage } = (await growTopics(client, [name], partitions))[0]!
+  if (errorCode !== errors.NONE) throw refused('No partition was added', errorCode, errorMessage)
+  await known(client, name, partitions)
 }
 
 const LOOK_MS = 50
 const MOST_LOOKS = 100
 
-/** Brokers learn of a new topic a moment after its controller has said that it is there. */
-async function known(client: Client, name: string): Promise<void> {
+/** Brokers learn of new partitions a moment after the controller has made them. */
+async function known(client: Client, name: string, least: number): Promise<void> {
   for (let looks = 0; looks < MOST_LOOKS; looks++) {
     const { topics } = await client.metadata([name])
     const partitions = topics[0]?.partitions ?? []
-    if (partitions.length > 0 && partitions.every(({ leaderId }) => leaderId >= 0)) return
+    if (partitions.length >= least && partitions.every(({ leaderId }) => leaderId >= 0)) return
     await client.sleep(LOOK_MS)
   }
 }

@@ -5,6 +5,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { startApache } from '../apache/apache.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { startSamsa } from '../apache/samsa.ts'
+import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
 import type { OwnConsole } from './scene.ts'
@@ -19,13 +20,22 @@ const config = {
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS',
 }
 const CLUSTERS: Readonly<Record<string, () => Promise<Cluster>>> = {
   samsa: () => startSamsa({ config }),
   apache: () => startApache({ config }),
 }
 const OWN: Readonly<Record<string, () => Promise<OwnConsole>>> = { samsa: startWithConsole }
-const ALL = { ...CHECKS, ...TYPING_CHECKS, ...WRITING_CHECKS, ...GROUP_CHECKS, ...SEARCH_CHECKS }
+const ALL = {
+  ...CHECKS,
+  ...TYPING_CHECKS,
+  ...WRITING_CHECKS,
+  ...GROUP_CHECKS,
+  ...SEARCH_CHECKS,
+  ...ADMIN_CHECKS,
+}
 const words = process.argv.slice(2)
 const only = words.find((word) => !(word in CLUSTERS)) ?? ''
 mkdirSync('logs', { recursive: true })

@@ -2,6 +2,8 @@
 // for them. Needs a build and Chromium.
 import { mkdirSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
+import { aclsOf, NEW_ACL } from '../../src/console/page/acl-form.ts'
+import { call } from './scene.ts'
 import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 
 const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'dark'])[] = [
@@ -12,12 +14,19 @@ const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'd
   ['group', '/groups?group=billing'],
   ['clients', '/clients', 'dark'],
   ['settings', '/topics/payments/settings'],
+  ['access', '/access'],
 ]
 const CUSTOMERS = ['Anna Schmidt', 'Li Wei', 'Fatima Alami', 'José García', 'Olena Kovalenko']
 const STATES = ['OPEN', 'PAID', 'SHIPPED', 'CANCELLED']
 
 mkdirSync('logs', { recursive: true })
-const running = await startWithConsole(['--set', 'log.segment.bytes=1048576'])
+const running = await startWithConsole(
+  [
+    'log.segment.bytes=1048576',
+    'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users=User:ANONYMOUS',
+  ].flatMap((setting) => ['--set', setting]),
+)
 const clientOf = (clientId: string): Kafka =>
   new Kafka({ clientId, brokers: [running.bootstrap], logLevel: logLevel.NOTHING })
 const kafka = clientOf('shop')
@@ -78,6 +87,13 @@ await admin.createTopics({ topics: copies }).catch(() => undefined)
 await reader.connect()
 await reader.subscribe({ topic: 'orders' })
 await reader.run({ eachMessage: async () => undefined })
+
+const acls = [
+  { principal: 'billing', name: 'orders', second: 'billing' },
+  { principal: 'shop', role: 'producer' as const, name: 'orders*' },
+  { principal: 'intern', role: 'other' as const, name: 'payments', isDenied: true },
+].flatMap((form) => aclsOf({ ...NEW_ACL, ...form }))
+await call(running, 'createAcls', { acls })
 
 mkdirSync('docs/console', { recursive: true })
 const browser = await startBrowser()

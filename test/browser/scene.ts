@@ -75,7 +75,7 @@ export async function commit(
 }
 
 /** Asks the console's API, as a program does. */
-export async function call({ url }: Scene, name: string, asked: unknown) {
+export async function call({ url }: Pick<Scene, 'url'>, name: string, asked: unknown) {
   const response = await fetch(`${url}/api/${name}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },

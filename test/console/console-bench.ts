@@ -1,4 +1,5 @@
 // The console's calls against a real broker on memory seams. Searches run in place, not in a thread.
+import { seededRandom } from '../../base/random.ts'
 import { connectClient, produce } from '../../src/client/index.ts'
 import type { OutgoingRecord, ProduceOptions } from '../../src/client/index.ts'
 import { Around } from '../../src/console/around.ts'
@@ -21,6 +22,7 @@ export class ConsoleBench {
       bootstrap: BOOTSTRAP,
       network,
       clock,
+      random: seededRandom(1),
       fs: broker.memory,
       startSearch: async function* (job) {
         yield* runSearch(await connectClient({ network, clock, bootstrap: BOOTSTRAP }), job)

@@ -1,6 +1,7 @@
 // The console of a cluster of which a node is down: what the others have is shown, and what is missing
 // is said.
 import { beforeAll, expect, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
 import { commitOffsets, connectClient, produce } from '../../src/client/index.ts'
 import { Around } from '../../src/console/around.ts'
 import type { SearchLine } from '../../src/console/contract.ts'
@@ -49,6 +50,7 @@ beforeAll(async () => {
     bootstrap,
     network,
     clock,
+    random: seededRandom(1),
     fs: bench.disk(1)!,
     startSearch: async function* (job) {
       yield* runSearch(await connectClient({ network, clock, bootstrap }), job)

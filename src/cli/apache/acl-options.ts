@@ -1,37 +1,7 @@
-// What the options of kafka-acls mean: resources, and who may do what with them. The numbers are
-// those of requests 29 to 31.
+// What the options of kafka-acls mean: resources, and who may do what with them.
+import { OPERATIONS, PATTERN_TYPES, type RESOURCE_TYPES } from '../../client/acl-codes.ts'
 import { type ToolOptions, ToolFailure } from './options.ts'
 import { principalsOf, principalText } from './principals.ts'
-
-export const RESOURCE_TYPES = [
-  'UNKNOWN',
-  'ANY',
-  'TOPIC',
-  'GROUP',
-  'CLUSTER',
-  'TRANSACTIONAL_ID',
-  'DELEGATION_TOKEN',
-  'USER',
-] as const
-export const PATTERN_TYPES = ['UNKNOWN', 'ANY', 'MATCH', 'LITERAL', 'PREFIXED'] as const
-export const OPERATIONS = [
-  'UNKNOWN',
-  'ANY',
-  'ALL',
-  'READ',
-  'WRITE',
-  'CREATE',
-  'DELETE',
-  'ALTER',
-  'DESCRIBE',
-  'CLUSTER_ACTION',
-  'DESCRIBE_CONFIGS',
-  'ALTER_CONFIGS',
-  'IDEMPOTENT_WRITE',
-  'CREATE_TOKENS',
-  'DESCRIBE_TOKENS',
-] as const
-export const PERMISSIONS = ['UNKNOWN', 'ANY', 'DENY', 'ALLOW'] as const
 
 type ResourceType = (typeof RESOURCE_TYPES)[number]
 type PatternType = (typeof PATTERN_TYPES)[number]

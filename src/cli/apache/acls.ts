@@ -5,19 +5,10 @@ import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../client/acl-codes.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import {
-  aclsOf,
-  type Entry,
-  OPERATIONS,
-  PATTERN_TYPES,
-  patternTypeOf,
-  PERMISSIONS,
-  type Resource,
-  RESOURCE_TYPES,
-  resourcesOf,
-} from './acl-options.ts'
+import { aclsOf, type Entry, patternTypeOf, type Resource, resourcesOf } from './acl-options.ts'
 import { BrokerRefusal } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
 import { principalsOf, principalText } from './principals.ts'

@@ -13,8 +13,16 @@ export type Changes = Readonly<Record<string, string | null>>
 
 const MOVED = 'samsa:moved'
 
+/** Of a console with several clusters. Another cluster is another page: nothing is carried over. */
+export const CLUSTER = /^\/clusters\/([^/]+)/.exec(location.pathname)?.[1]
+/** Stands before every path of this cluster. */
+export const ROOT = CLUSTER === undefined ? '' : `/clusters/${CLUSTER}`
+
 export function address(): Address {
-  const words = location.pathname.split('/').filter((word) => word !== '')
+  const words = location.pathname
+    .slice(ROOT.length)
+    .split('/')
+    .filter((word) => word !== '')
   return { words: words.map(decoded), query: new URLSearchParams(location.search) }
 }
 
@@ -51,7 +59,12 @@ export function go(to: string, { replace = false }: { replace?: boolean } = {}):
 }
 
 export function pathTo(...words: readonly string[]): string {
-  return `/${words.map(encodeURIComponent).join('/')}`
+  return `${ROOT}/${words.map(encodeURIComponent).join('/')}`
+}
+
+/** A name may be anything, also '..', which has a meaning in a path. */
+export function pathToGroup(group: string): string {
+  return `${pathTo('groups')}?group=${encodeURIComponent(group)}`
 }
 
 /** This page with another query. */

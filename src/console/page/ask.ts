@@ -1,6 +1,7 @@
 // How the page talks to its server: one answer, or lines as they come. Errors are the server's
 // sentences.
 import type { AnswerOf, Calls, LineOf, Refusal } from '../contract.ts'
+import { ROOT } from './address.ts'
 import { NoAnswer } from './no-answer.ts'
 
 type Answering = {
@@ -51,7 +52,7 @@ export async function listen<Name extends Telling>(
 async function send(name: string, asked: unknown, signal?: AbortSignal): Promise<Response> {
   let response
   try {
-    response = await fetch(`/api/${name}`, {
+    response = await fetch(`${name === 'clusters' ? '' : ROOT}/api/${name}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(asked),

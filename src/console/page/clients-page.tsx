@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
 import type { AskedFacts, ClientFacts, ClientsFacts, RefusalFacts } from '../contract.ts'
-import { pathTo, withQuery } from './address.ts'
+import { pathTo, pathToGroup, withQuery } from './address.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { age, count, fullTime, plural, rate, time } from './format.ts'
@@ -40,7 +40,7 @@ function NotTold() {
       <p>Kafka’s protocol does not tell who is connected, nor what they were refused.</p>
       <p>
         The console that <code>samsa start</code> opens shows both for its broker. Members of a
-        group are on <a href="/groups">its page</a>.
+        group are on <a href={pathTo('groups')}>its page</a>.
       </p>
     </div>
   )
@@ -120,7 +120,7 @@ function About({ of: { subject } }: { readonly of: RefusalFacts }) {
         </a>
       )}
       {group === undefined ? null : (
-        <a href={`/groups?group=${encodeURIComponent(group)}`}>
+        <a href={pathToGroup(group)}>
           <bdi>{group}</bdi>
         </a>
       )}

@@ -91,6 +91,38 @@ export function Confirm({ title, text, action, name, onClose, run }: ConfirmProp
   )
 }
 
+interface FormProps {
+  readonly action: Action<[]>
+  /** Of the button that starts the action. */
+  readonly title: string
+  readonly isReady: boolean
+  readonly onClose: () => void
+  readonly children: ComponentChildren
+}
+
+/** The fields of a dialog, with its failure and its two buttons. */
+export function Form({ action, title, isReady, onClose, children }: FormProps) {
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault()
+        if (isReady) action.start()
+      }}
+    >
+      {children}
+      <Failure error={action.error} />
+      <footer>
+        <button type="button" class="button" onClick={onClose}>
+          Cancel
+        </button>
+        <button class="button main" disabled={action.isBusy || !isReady}>
+          {title}
+        </button>
+      </footer>
+    </form>
+  )
+}
+
 export function Failure({ error }: { readonly error: string | undefined }) {
   if (error === undefined) return null
   return (

@@ -1,6 +1,7 @@
 // Downloads records: all of the topic, or those that the view has been narrowed to.
 import { useState } from 'preact/hooks'
 import type { TransferFormat } from '../transfer.ts'
+import { pathTo } from './address.ts'
 import { Dialog } from './dialog.tsx'
 import { ZONE } from './format.ts'
 import { wishIn } from './wish.ts'
@@ -51,7 +52,12 @@ export function ExportDialog({ topic, query, onClose }: ExportProps) {
         <button class="button" onClick={onClose}>
           Cancel
         </button>
-        <a class="button main" href={`/export?${asked.toString()}`} download onClick={onClose}>
+        <a
+          class="button main"
+          href={`${pathTo('export')}?${asked.toString()}`}
+          download
+          onClick={onClose}
+        >
           Download
         </a>
       </footer>

@@ -1,6 +1,6 @@
 // Goes to a topic, a group or a place of the console by a part of its name.
 import { useMemo, useState } from 'preact/hooks'
-import { go, pathTo } from './address.ts'
+import { go, pathTo, pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
 import { Dialog } from './dialog.tsx'
 import { usePolled } from './hooks.ts'
@@ -25,12 +25,12 @@ export function Finder({ places, onClose }: FinderProps) {
   const groups = usePolled('groups', 0, (signal) => ask('groups', {}, signal))
   const goals = useMemo(
     () => [
-      ...places.map(({ title, path }): Goal => ({ kind: 'page', name: title, to: `/${path}` })),
+      ...places.map(({ title, path }): Goal => ({ kind: 'page', name: title, to: pathTo(path) })),
       ...(topics.answer ?? []).map(({ name }): Goal => {
         return { kind: 'topic', name, to: pathTo('topics', name) }
       }),
       ...(groups.answer ?? []).map(({ group }): Goal => {
-        return { kind: 'group', name: group, to: `/groups?group=${encodeURIComponent(group)}` }
+        return { kind: 'group', name: group, to: pathToGroup(group) }
       }),
     ],
     [topics.answer, groups.answer],

@@ -6,7 +6,7 @@ import { go, pathTo } from './address.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
-import { count, plural } from './format.ts'
+import { age, count, plural } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
 import { type Sample, LagChart } from './lag-chart.tsx'
@@ -30,7 +30,7 @@ export function GroupPage({ group }: { readonly group: string }) {
     <section class="page">
       <header class="bar">
         <h1 class="topic-name" title={group}>
-          <a href="/groups">Groups</a> <span class="faint">/</span> <bdi>{group}</bdi>
+          <a href={pathTo('groups')}>Groups</a> <span class="faint">/</span> <bdi>{group}</bdi>
         </h1>
         {answer === undefined ? null : <GroupState state={answer.state} />}
         <span class="grow" />
@@ -59,6 +59,7 @@ export function GroupPage({ group }: { readonly group: string }) {
                 <Epochs facts={answer} />
               </p>
             </div>
+            <Holds facts={answer} />
             <Offsets facts={answer} />
             <Members facts={answer} />
           </>
@@ -75,7 +76,7 @@ export function GroupPage({ group }: { readonly group: string }) {
           onClose={done}
           run={async () => {
             await ask('deleteGroup', { group })
-            go('/groups')
+            go(pathTo('groups'))
           }}
         />
       ) : null}
@@ -96,6 +97,32 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
         <span class="faint"> without {plural(unknownLags, 'partition')} where it is unknown</span>
       )}
     </p>
+  )
+}
+
+/** One notice for each transaction. */
+function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
+  const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
+  const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))
+  return (
+    <>
+      {Array.from(byId.values(), ({ transactionalId: id, startedAt }) => (
+        <p key={id} class="notice warn held" role="status">
+          This group is behind{' '}
+          {startedAt === null ? (
+            'an open transaction that no coordinator lists: it hangs, or this user may not see it'
+          ) : (
+            <>
+              <a href={pathTo('transactions')}>
+                the transaction of <bdi>{id}</bdi>
+              </a>
+              , which is open for {age(Date.now() - startedAt)}
+            </>
+          )}
+          . Consumers with read_committed go on when it is committed or aborted.
+        </p>
+      ))}
+    </>
   )
 }
 
@@ -150,28 +177,35 @@ function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
         </tr>
       </thead>
       <tbody>
-        {offsets.map(({ topic, partition, committed, start, end, isDeleted, lag, member }) => (
-          <tr key={`${topic} ${partition}`}>
-            <td class="name">
-              <a href={pathTo('topics', topic)}>{topic}</a>
-            </td>
-            <td class="number">{partition}</td>
-            <td class="number">
-              {committed === null ? '–' : count(committed)}
-              <Unread {...{ committed, start }} />
-            </td>
-            <td class="number">
-              {end !== null ? count(end) : isDeleted ? 'deleted' : 'no leader'}
-            </td>
-            <td class="number">{lag === null ? '–' : count(lag)}</td>
-            <td class="bar-cell wide-only" aria-hidden="true">
-              <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / most}%` }} />
-            </td>
-            <td class="faint name wide-only">
-              <bdi>{member ?? ''}</bdi>
-            </td>
-          </tr>
-        ))}
+        {offsets.map(
+          ({ topic, partition, committed, start, end, isDeleted, lag, member, heldBy }) => (
+            <tr key={`${topic} ${partition}`}>
+              <td class="name">
+                <a href={pathTo('topics', topic)}>{topic}</a>
+              </td>
+              <td class="number">{partition}</td>
+              <td class="number">
+                {committed === null ? '–' : count(committed)}
+                <Unread {...{ committed, start }} />
+              </td>
+              <td class="number">
+                {end !== null ? count(end) : isDeleted ? 'deleted' : 'no leader'}
+              </td>
+              <td class="number">
+                {lag === null ? '–' : count(lag)}
+                {heldBy === undefined ? null : (
+                  <div class="warned">held at {count(heldBy.offset)}</div>
+                )}
+              </td>
+              <td class="bar-cell wide-only" aria-hidden="true">
+                <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / most}%` }} />
+              </td>
+              <td class="faint name wide-only">
+                <bdi>{member ?? ''}</bdi>
+              </td>
+            </tr>
+          ),
+        )}
       </tbody>
     </table>
   )

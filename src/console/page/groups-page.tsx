@@ -1,28 +1,40 @@
 // All groups, with their lag.
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
 import type { GroupEntry, GroupFigures } from '../contract.ts'
+import { pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { FilterField } from './filter-field.tsx'
 import { count } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
-import { LagFigure } from './lag-figure.tsx'
+import { HeldBadge, LagFigure } from './lag-figure.tsx'
 import { MissingCoordinators } from './missing-coordinators.tsx'
 import { Rows } from './rows.tsx'
+import { type Order, orderIn, SortHead } from './sort-head.tsx'
 
 const EVERY_MS = 3000
+/** Groups in one question. */
+const PORTION = 500
+const SORTS = ['members', 'lag'] as const
+
+type Sort = (typeof SORTS)[number]
 
 export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   const { answer, error } = usePolled('groups', EVERY_MS, (signal) => ask('groups', {}, signal))
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const wanted = query.get('q') ?? ''
-  const groups = useMemo(() => {
+  const order = orderIn(query, SORTS)
+  const fitting = useMemo(() => {
     const text = wanted.toLowerCase()
-    return (answer ?? []).filter(({ group }) => group.toLowerCase().includes(text))
-  }, [answer, wanted])
-  const figures = useSeenFigures(groups.slice(...seen).map(({ group }) => group))
+    const found = (answer ?? []).filter(({ group }) => group.toLowerCase().includes(text))
+    return order.sort === 'name' && !order.isUp ? found.toReversed() : found
+  }, [answer, wanted, order.sort, order.isUp])
+  // An order by figures needs those of all groups.
+  const asked = order.sort === 'name' ? fitting.slice(...seen) : fitting
+  const figures = useFigures(asked.map(({ group }) => group))
+  const groups = useMemo(() => sorted(fitting, figures, order), [fitting, figures])
   return (
     <section class="page">
       <header class="bar">
@@ -37,7 +49,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
         kind="groups"
         count={groups.length}
         onSeen={(first, last) => setSeen([first, last])}
-        head={<Heads />}
+        head={<Heads {...order} />}
         row={(index) => {
           const group = groups[index]!
           return <GroupRow key={group.group} group={group} figures={figures.get(group.group)} />
@@ -55,19 +67,33 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   )
 }
 
-function Heads() {
+/** Groups whose figure is not known come last. */
+function sorted(
+  groups: readonly GroupEntry[],
+  figures: ReadonlyMap<string, GroupFigures>,
+  { sort, isUp }: Order<Sort>,
+): readonly GroupEntry[] {
+  if (sort === 'name') return groups
+  const rankOf = ({ group }: GroupEntry): number => {
+    const figure = figures.get(group)?.[sort] ?? null
+    return figure === null ? Number.MAX_VALUE : isUp ? figure : -figure
+  }
+  return groups.toSorted((one, other) => rankOf(one) - rankOf(other))
+}
+
+function Heads(order: Order<Sort>) {
   return (
     <>
-      <span role="columnheader">
+      <SortHead name="name" order={order}>
         <Term name="consumer group">Group</Term>
-      </span>
+      </SortHead>
       <span role="columnheader">State</span>
-      <span role="columnheader" class="number">
+      <SortHead name="members" order={order}>
         Members
-      </span>
-      <span role="columnheader" class="number">
+      </SortHead>
+      <SortHead name="lag" order={order}>
         <Term name="lag">Lag</Term>
-      </span>
+      </SortHead>
       <span role="columnheader">Topics</span>
     </>
   )
@@ -83,10 +109,11 @@ function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
   return (
     <div class="row" role="row">
       <span role="cell" class="name" title={group}>
-        <a class="cover" href={`/groups?group=${encodeURIComponent(group)}`}>
+        <a class="cover" href={pathToGroup(group)}>
           <bdi>{group}</bdi>
         </a>
         {type === 'classic' ? null : <span class="badge">{type}</span>}
+        <HeldBadge of={figures} />
       </span>
       <span role="cell">
         <GroupState state={state} />
@@ -104,17 +131,16 @@ function GroupRow({ group: { group, state, type }, figures }: GroupRowProps) {
   )
 }
 
-function useSeenFigures(names: readonly string[]): ReadonlyMap<string, GroupFigures> {
+function useFigures(names: readonly string[]): ReadonlyMap<string, GroupFigures> {
   const [figures, setFigures] = useState<ReadonlyMap<string, GroupFigures>>(new Map())
   const key = names.join('\n')
-  const { answer } = usePolled(key, EVERY_MS, (signal) => {
-    return names.length === 0 ? Promise.resolve([]) : ask('groupFigures', { groups: names }, signal)
+  usePolled(key, EVERY_MS, async (signal) => {
+    for (let at = 0; at < names.length; at += PORTION) {
+      const found = await ask('groupFigures', { groups: names.slice(at, at + PORTION) }, signal)
+      setFigures(
+        (before) => new Map([...before, ...found.map((each) => [each.group, each] as const)]),
+      )
+    }
   })
-  useEffect(() => {
-    if (answer === undefined) return
-    setFigures(
-      (before) => new Map([...before, ...answer.map((each) => [each.group, each] as const)]),
-    )
-  }, [answer])
   return figures
 }

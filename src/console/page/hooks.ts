@@ -83,23 +83,41 @@ export function useTyped(value: string): readonly [string, (text: string) => voi
   return [typed, setTyped]
 }
 
+type Stored<Value> = readonly [Value, (value: Value) => void]
+
 /** State that outlives the view, in this window. */
-export function useKept<Value>(
-  name: string,
-  initial: Value,
-): readonly [Value, (value: Value) => void] {
-  const [state, setState] = useState(() => {
+export function useKept<Value>(name: string, initial: Value): Stored<Value> {
+  return useStored(() => sessionStorage, name, initial)
+}
+
+/** State that this browser keeps for all its windows and later visits. */
+export function useRemembered<Value>(name: string, initial: Value): Stored<Value> {
+  return useStored(() => localStorage, name, initial)
+}
+
+/** `storage` throws where the browser forbids it. */
+function useStored<Value>(storage: () => Storage, name: string, initial: Value): Stored<Value> {
+  const read = (): Value => {
     try {
-      const kept = sessionStorage.getItem(name)
+      const kept = storage().getItem(name)
       return kept === null ? initial : (JSON.parse(kept) as Value)
     } catch {
       return initial
     }
-  })
+  }
+  const [state, setState] = useState(read)
+  useEffect(() => {
+    // Another window has changed it: this one must not write the old state back.
+    const look = ({ key }: StorageEvent): void => {
+      if (key === name) setState(read())
+    }
+    addEventListener('storage', look)
+    return () => removeEventListener('storage', look)
+  }, [name])
   const keep = (value: Value): void => {
     setState(value)
     try {
-      sessionStorage.setItem(name, JSON.stringify(value))
+      storage().setItem(name, JSON.stringify(value))
     } catch {
       // Too large, or forbidden: it is kept as long as the view.
     }

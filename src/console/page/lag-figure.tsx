@@ -8,3 +8,12 @@ export function LagFigure({ of: { lag, unknownLags } }: { readonly of: GroupLag 
   const without = `without ${plural(unknownLags, 'partition')} where it is unknown`
   return <span title={`${count(lag)}, ${without}`}>≥ {briefCount(lag)}</span>
 }
+
+export function HeldBadge({ of }: { readonly of: GroupLag | undefined }) {
+  if (of?.isHeld !== true) return null
+  return (
+    <span class="badge warn" title="Readers of committed records stop at an open transaction">
+      open transaction
+    </span>
+  )
+}

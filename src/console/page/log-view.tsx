@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
 import type { GroupOfTopic, PartitionFacts, Segment, TopicFacts } from '../contract.ts'
+import { pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
 import { age, count, size } from './format.ts'
 import { usePolled } from './hooks.ts'
@@ -128,7 +129,7 @@ function Ruler({ facts, segments, groups }: PartitionLogProps) {
         return (
           <div class="standing" key={group}>
             <span class="stand" style={{ left: at(Math.min(end, Math.max(first, offset))) }} />
-            <a href={`/groups?group=${encodeURIComponent(group)}`}>
+            <a href={pathToGroup(group)}>
               <bdi>{group}</bdi>
             </a>
             <span class="faint mono">

@@ -7,7 +7,7 @@ import { chosenTheme, showTheme } from '../../page/theme.ts'
 import '../../page/theme.css'
 import './console.css'
 import type { ClusterFacts } from '../contract.ts'
-import { followLinks, go, useAddress } from './address.ts'
+import { CLUSTER, followLinks, go, pathTo, useAddress } from './address.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
 import { Dialog } from './dialog.tsx'
@@ -33,12 +33,12 @@ function Console() {
     addEventListener('keydown', find)
     return () => removeEventListener('keydown', find)
   }, [])
-  const toViews = VIEWS.map(({ key, path }) => [key, () => go(`/${path}`)] as const)
+  const toViews = VIEWS.map(({ key, path }) => [key, () => go(pathTo(path))] as const)
   useKeys({
     '?': () => setIsHelping(true),
     g: () => {
       // `g g` goes to the groups.
-      if (isLeading) go('/groups')
+      if (isLeading) go(pathTo('groups'))
       setIsLeading(!isLeading)
     },
     ...(isLeading
@@ -55,7 +55,7 @@ function Console() {
   })
   useEffect(() => {
     const name = current.query.get('group') ?? current.words[1]
-    document.title = `${name ?? view.title} · Samsa`
+    document.title = `${name ?? view.title} · ${CLUSTER ?? 'Samsa'}`
   }, [current])
   return (
     <ClusterContext.Provider value={cluster.answer}>
@@ -91,16 +91,17 @@ interface NavigationProps {
 function Navigation({ cluster, path, find, help }: NavigationProps) {
   return (
     <nav aria-label="Console">
-      <a class="brand" href="/topics">
+      <a class="brand" href={pathTo('topics')}>
         <Beetle /> Samsa
       </a>
+      {CLUSTER === undefined ? null : <ClusterChoice path={path} />}
       <p class="where mono" title={cluster === undefined ? '' : `Cluster ${cluster.clusterId}`}>
         {cluster?.address ?? '…'}
       </p>
       <ul>
         {VIEWS.map((view) => (
           <li key={view.path}>
-            <a href={`/${view.path}`} aria-current={view.path === path ? 'page' : undefined}>
+            <a href={pathTo(view.path)} aria-current={view.path === path ? 'page' : undefined}>
               {view.title}
               {view.path === 'clients' && cluster?.refused ? (
                 <span class="badge bad" title="Refusals since the start">
@@ -122,6 +123,31 @@ function Navigation({ cluster, path, find, help }: NavigationProps) {
         </button>
       </div>
     </nav>
+  )
+}
+
+/** Lists the clusters also while this one does not answer. */
+function ClusterChoice({ path }: { readonly path: string }) {
+  const clusters = usePolled('clusters', 0, (signal) => ask('clusters', {}, signal)).answer ?? []
+  return (
+    <select
+      class="field cluster-choice"
+      aria-label="Cluster"
+      value={CLUSTER}
+      onChange={({ currentTarget }) => {
+        const name = currentTarget.value
+        // The back button brings this page back as it was left.
+        currentTarget.value = CLUSTER ?? ''
+        location.assign(`/clusters/${name}/${path}`)
+      }}
+    >
+      {clusters.some(({ name }) => name === CLUSTER) ? null : <option>{CLUSTER}</option>}
+      {clusters.map(({ name, address }) => (
+        <option key={name} title={address}>
+          {name}
+        </option>
+      ))}
+    </select>
   )
 }
 

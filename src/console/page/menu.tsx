@@ -3,10 +3,12 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 
 interface MenuProps {
   readonly label: string
+  /** Shown on the button in place of three dots. */
+  readonly title?: string
   readonly items: readonly (readonly [title: string, run: () => void])[]
 }
 
-export function Menu({ label, items }: MenuProps) {
+export function Menu({ label, title: shown, items }: MenuProps) {
   const [isOpen, setIsOpen] = useState(false)
   const element = useRef<HTMLDivElement>(null)
   useEffect(() => {
@@ -31,13 +33,13 @@ export function Menu({ label, items }: MenuProps) {
   return (
     <div class="menu" ref={element} onKeyDown={move}>
       <button
-        class="button icon"
+        class={shown === undefined ? 'button icon' : 'button'}
         aria-label={label}
         aria-haspopup="menu"
         aria-expanded={isOpen}
         onClick={() => setIsOpen(!isOpen)}
       >
-        ⋯
+        {shown === undefined ? '⋯' : <span class="clipped">{shown} ▾</span>}
       </button>
       {isOpen ? (
         <div role="menu" aria-label={label}>

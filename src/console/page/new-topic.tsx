@@ -6,6 +6,7 @@ import { go, pathTo } from './address.ts'
 import { ask, listen } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { plural } from './format.ts'
+import { type SettingPair, SettingRows } from './setting-rows.tsx'
 
 interface NewTopicProps {
   /** Its settings, and if wanted its records, are taken over. */
@@ -28,6 +29,8 @@ interface Form {
   readonly replicas: string
   readonly policy: string
   readonly retention: string
+  /** All but the two that have fields of their own. */
+  readonly others: readonly SettingPair[]
   readonly withRecords: boolean
 }
 
@@ -38,17 +41,25 @@ function formLike(like: TopicFacts | undefined): Form {
     replicas: `${like?.partitions[0]?.replicas.length ?? ''}`,
     policy: like?.settings['cleanup.policy'] ?? '',
     retention: like?.settings['retention.ms'] ?? '',
+    others: Object.entries(like?.settings ?? {}).filter(
+      ([name]) => name !== 'cleanup.policy' && name !== 'retention.ms',
+    ),
     withRecords: false,
   }
 }
 
 async function create(
-  { name, partitions, replicas, policy, retention, withRecords }: Form,
+  { name, partitions, replicas, policy, retention, others, withRecords }: Form,
   like: TopicFacts | undefined,
   copied: (count: number) => void,
 ): Promise<void> {
-  const settings = { ...like?.settings, 'cleanup.policy': policy, 'retention.ms': retention }
-  const set = Object.entries(settings).filter(([, value]) => value !== '')
+  const chosen = Object.entries({ 'cleanup.policy': policy, 'retention.ms': retention })
+  const set = [
+    ...chosen.filter(([, value]) => value !== ''),
+    ...others.map(([key, value]) => [key.trim(), value.trim()] as const),
+  ].filter(([key, value]) => key !== '' || value !== '')
+  const twice = set.find(([key], at) => set.findIndex(([other]) => other === key) < at)
+  if (twice !== undefined) throw new Error(`${twice[0]} is set twice.`)
   await ask('createTopic', {
     topic: name,
     partitions: partitions === '' ? null : Number(partitions),
@@ -100,6 +111,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
           <Count label="Replicas" value={form.replicas} set={(replicas) => set({ replicas })} />
         </div>
         <Lifetime form={form} set={set} />
+        <SettingRows rows={form.others} set={(others) => set({ others })} />
         {like === undefined ? null : (
           <label class="check">
             <input

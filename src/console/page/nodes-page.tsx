@@ -122,7 +122,7 @@ export function NodePage({ node, query }: NodePageProps) {
     <section class="page">
       <header class="bar">
         <h1 class="topic-name">
-          <a href="/nodes">Nodes</a> <span class="faint">/</span> {node}
+          <a href={pathTo('nodes')}>Nodes</a> <span class="faint">/</span> {node}
         </h1>
       </header>
       <SettingsView of={{ node }} query={query} />

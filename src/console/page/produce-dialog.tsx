@@ -6,9 +6,10 @@ import type { ProducedTo, WholeRecord, Written } from '../contract.ts'
 import { pathTo, withQuery } from './address.ts'
 import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
+import { TextField } from './fields.tsx'
 import { count } from './format.ts'
 import { PartitionField } from './partition-field.tsx'
-import { useKept } from './hooks.ts'
+import { useKept, usePolled } from './hooks.ts'
 import {
   draftsOf,
   EMPTY,
@@ -30,10 +31,11 @@ interface ProduceProps {
   readonly onClose: () => void
 }
 
-export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps) {
-  const [kept, keep] = useKept(`record form ${topic}`, EMPTY)
+export function ProduceDialog({ topic: from, partitions: own, like, onClose }: ProduceProps) {
+  const [kept, keep] = useKept(`record form ${from}`, EMPTY)
+  const { topic, setTopic, names, partitions } = useTarget(from, own, like !== undefined)
   const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like)))
-  const [sent, setSent] = useState<readonly ProducedTo[]>([])
+  const [sent, setSent] = useState<SentTo>()
   const latest = useRef(form)
   const set = (changes: Partial<RecordForm>): void => {
     latest.current = { ...latest.current, ...changes }
@@ -42,9 +44,9 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
   }
   const records = draftsOf(form)
   const { isBusy, error, start } = useAction(async () => {
-    setSent([])
+    setSent(undefined)
     const answer = await ask('write', { topic, records })
-    if (answer.failure === null) return setSent(answer.written)
+    if (answer.failure === null) return setSent({ topic, sent: answer.written })
     const isCut = answer.written.length > 0 && latest.current.value === form.value
     if (isCut) {
       const lines = linesOf(form.value)
@@ -52,7 +54,6 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
     }
     throw new Error(failureOf(answer, records.length, isCut))
   })
-  const keyHint = useHint(form.key)
   return (
     <Dialog title={`Produce to ${topic}`} onClose={onClose} isWide>
       <form
@@ -65,39 +66,48 @@ export function ProduceDialog({ topic, partitions, like, onClose }: ProduceProps
             start()
         }}
       >
-        <div class="beside">
-          <label class="stacked">
-            <span>Key</span>
-            <input
-              class="field mono"
-              value={form.key.text}
-              placeholder={keyHint ?? 'none'}
-              spellcheck={false}
-              onInput={(event) => set({ key: { text: event.currentTarget.value } })}
-            />
-          </label>
-          <PartitionField
-            partitions={Array.from({ length: partitions }, (_, each) => each)}
-            value={form.partition}
-            whenNone="by the key"
-            onChange={(partition) => set({ partition })}
+        {like === undefined ? null : (
+          <TextField
+            label="To the topic"
+            value={topic}
+            offers={names}
+            set={(name) => {
+              setTopic(name)
+              set({ partition: '' })
+            }}
           />
-        </div>
+        )}
+        <Key form={form} set={set} partitions={partitions} />
         <Value form={form} set={set} />
         <Headers form={form} set={set} />
         <Failure error={error} />
-        {sent.length === 0 ? null : <Sent topic={topic} sent={sent} onClose={onClose} />}
+        {sent === undefined ? null : <Sent {...sent} onClose={onClose} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Close
           </button>
-          <button class="button main" disabled={isBusy || records.length === 0}>
+          <button class="button main" disabled={isBusy || records.length === 0 || topic === ''}>
             {records.length === 1 ? 'Produce' : `Produce ${count(records.length)} records`}
           </button>
         </footer>
       </form>
     </Dialog>
   )
+}
+
+/** The topic that is written to: a record that is sent again may go to another one. */
+function useTarget(from: string, partitions: number, isFree: boolean) {
+  const [topic, setTopic] = useState(from)
+  const { answer: all = [] } = usePolled('topics', 0, (signal) => {
+    return isFree ? ask('topics', {}, signal) : Promise.resolve([])
+  })
+  return {
+    topic,
+    setTopic,
+    names: all.filter(({ isInternal }) => !isInternal).map(({ name }) => name),
+    partitions:
+      topic === from ? partitions : (all.find(({ name }) => name === topic)?.partitions ?? 0),
+  }
 }
 
 function failureOf({ left, failure }: Written, total: number, isCut: boolean): string {
@@ -115,6 +125,30 @@ function useHint(entry: Entry): string | undefined {
 interface PartProps {
   readonly form: RecordForm
   readonly set: (changes: Partial<RecordForm>) => void
+}
+
+function Key({ form, set, partitions }: PartProps & { readonly partitions: number }) {
+  const keyHint = useHint(form.key)
+  return (
+    <div class="beside">
+      <label class="stacked">
+        <span>Key</span>
+        <input
+          class="field mono"
+          value={form.key.text}
+          placeholder={keyHint ?? 'none'}
+          spellcheck={false}
+          onInput={(event) => set({ key: { text: event.currentTarget.value } })}
+        />
+      </label>
+      <PartitionField
+        partitions={Array.from({ length: partitions }, (_, each) => each)}
+        value={form.partition}
+        whenNone="by the key"
+        onChange={(partition) => set({ partition })}
+      />
+    </div>
+  )
 }
 
 function Value({ form, set }: PartProps) {
@@ -204,13 +238,12 @@ function Headers({ form, set }: PartProps) {
   )
 }
 
-interface SentProps {
+interface SentTo {
   readonly topic: string
   readonly sent: readonly ProducedTo[]
-  readonly onClose: () => void
 }
 
-function Sent({ topic, sent, onClose }: SentProps) {
+function Sent({ topic, sent, onClose }: SentTo & { readonly onClose: () => void }) {
   const total = sent.reduce((sum, each) => sum + each.count, 0)
   const { partition, offset } = sent[0]!
   const to = withQuery({ record: `${partition}:${offset}` }, pathTo('topics', topic))

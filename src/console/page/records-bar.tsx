@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { change } from './address.ts'
 import { localTime, ZONE_NAME } from './format.ts'
 import { useKeys, useTyped } from './hooks.ts'
+import { NamedFilters } from './named-filters.tsx'
 import { PlaceInput } from './place-input.tsx'
 import { kindOf } from './search-kind.ts'
 import type { Wish } from './wish.ts'
@@ -19,6 +20,7 @@ export function RecordsBar({ wish, partitions }: BarProps) {
   return (
     <div class="bar">
       <SearchField wish={wish} />
+      <NamedFilters topic={question.topic} />
       <PlaceField wish={wish} />
       {partitions < 2 && partition === '' ? null : (
         <select

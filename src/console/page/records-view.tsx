@@ -32,6 +32,12 @@ export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewP
   useEffect(() => {
     if (isBack) setReturns(returns + 1)
   }, [isBack])
+  // The live view follows the partitions that there were when it began.
+  const counted = useRef<number>(undefined)
+  useEffect(() => {
+    if (counted.current !== undefined) setReturns((before) => before + 1)
+    counted.current = facts?.partitions.length
+  }, [facts?.partitions.length])
   const scroller = useRef<HTMLDivElement>(null)
   const { open } = wish
   const { rows } = records

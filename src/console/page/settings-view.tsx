@@ -122,7 +122,7 @@ function SettingRow({ setting, edit }: SettingRowProps) {
 }
 
 /** Names stand between backticks. */
-function withCode(text: string) {
+export function withCode(text: string) {
   return text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))
 }
 

@@ -1,9 +1,10 @@
 // Who reads a topic, and how far behind.
+import { pathToGroup } from './address.ts'
 import { ask } from './ask.ts'
 import { Failure } from './dialog.tsx'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
-import { LagFigure } from './lag-figure.tsx'
+import { HeldBadge, LagFigure } from './lag-figure.tsx'
 import { MissingCoordinators } from './missing-coordinators.tsx'
 
 const EVERY_MS = 2000
@@ -34,21 +35,24 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
           </tr>
         </thead>
         <tbody>
-          {(answer ?? []).map(({ group, state, ...lag }) => (
-            <tr key={group}>
-              <td>
-                <a href={`/groups?group=${encodeURIComponent(group)}`}>
-                  <bdi>{group}</bdi>
-                </a>
-              </td>
-              <td>
-                <GroupState state={state} />
-              </td>
-              <td class="number">
-                <LagFigure of={lag} />
-              </td>
-            </tr>
-          ))}
+          {(answer ?? [])
+            .toSorted((one, other) => (other.lag ?? -1) - (one.lag ?? -1))
+            .map(({ group, state, ...lag }) => (
+              <tr key={group}>
+                <td>
+                  <a href={pathToGroup(group)}>
+                    <bdi>{group}</bdi>
+                  </a>{' '}
+                  <HeldBadge of={lag} />
+                </td>
+                <td>
+                  <GroupState state={state} />
+                </td>
+                <td class="number">
+                  <LagFigure of={lag} />
+                </td>
+              </tr>
+            ))}
         </tbody>
       </table>
     </div>

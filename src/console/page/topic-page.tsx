@@ -12,6 +12,7 @@ import { ImportDialog } from './import-dialog.tsx'
 import { LogView } from './log-view.tsx'
 import { Menu } from './menu.tsx'
 import { NewTopicDialog } from './new-topic.tsx'
+import { PartitionsDialog } from './partitions-dialog.tsx'
 import { ProduceDialog } from './produce-dialog.tsx'
 import { RecordsView } from './records-view.tsx'
 import { SettingsView } from './settings-view.tsx'
@@ -22,7 +23,7 @@ const TABS = { records: 'Records', log: 'Log', groups: 'Groups', settings: 'Sett
 
 type Doing =
   | { readonly what: 'produce'; readonly like?: WholeRecord }
-  | { readonly what: 'export' | 'import' | 'clone' | 'empty' | 'delete' }
+  | { readonly what: 'export' | 'import' | 'grow' | 'clone' | 'empty' | 'delete' }
 
 interface TopicPageProps {
   readonly topic: string
@@ -48,7 +49,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
     <section class="page">
       <header class="bar">
         <h1 class="topic-name" title={topic}>
-          <a href="/topics">Topics</a> <span class="faint">/</span> {topic}
+          <a href={pathTo('topics')}>Topics</a> <span class="faint">/</span> {topic}
         </h1>
         <Summary facts={facts} />
         <span class="grow" />
@@ -64,6 +65,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
             ...(canChange
               ? ([
                   ['Import records …', () => setDoing({ what: 'import' })],
+                  ['Add partitions …', () => setDoing({ what: 'grow' })],
                   ['Clone topic …', () => setDoing({ what: 'clone' })],
                   ['Delete all records …', () => setDoing({ what: 'empty' })],
                   ['Delete topic …', () => setDoing({ what: 'delete' })],
@@ -135,6 +137,8 @@ function Doings({ topic, facts, query, doing, done }: DoingsProps) {
       return <ExportDialog topic={topic} query={query} onClose={done} />
     case 'import':
       return facts === undefined ? null : <ImportDialog topic={facts} onClose={done} />
+    case 'grow':
+      return facts === undefined ? null : <PartitionsDialog topic={facts} onClose={done} />
     case 'clone':
       return facts === undefined ? null : <NewTopicDialog like={facts} onClose={done} />
     case 'empty':
@@ -157,7 +161,7 @@ function Doings({ topic, facts, query, doing, done }: DoingsProps) {
           onClose={done}
           run={async () => {
             await ask('deleteTopic', { topic })
-            go('/topics')
+            go(pathTo('topics'))
           }}
         />
       )

@@ -2,7 +2,7 @@
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
 import type { TopicEntry } from '../contract.ts'
-import { change, go, pathTo, withQuery } from './address.ts'
+import { change, go, pathTo } from './address.ts'
 import { ask } from './ask.ts'
 import { ClusterContext, useCanChange } from './cluster.ts'
 import { Failure } from './dialog.tsx'
@@ -11,6 +11,7 @@ import { briefCount, count, plural, rate, size } from './format.ts'
 import { usePolled } from './hooks.ts'
 import { NewTopicDialog } from './new-topic.tsx'
 import { Rows } from './rows.tsx'
+import { type Order, orderIn, SortHead } from './sort-head.tsx'
 import { type Figures, useFigures } from './topic-figures.ts'
 
 const NAMES_EVERY_MS = 5000
@@ -69,8 +70,10 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
 function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
   const wanted = (query.get('q') ?? '').toLowerCase()
   const withInternal = query.get('internal') === 'yes'
-  const sort = HEADS.find(([name]) => name === query.get('sort'))?.[0] ?? 'name'
-  const isUp = (query.get('order') ?? (sort === 'name' ? 'up' : 'down')) === 'up'
+  const { sort, isUp } = orderIn(
+    query,
+    HEADS.map(([name]) => name),
+  )
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const [names, setNames] = useState<readonly string[]>([])
   const fitting = useMemo(() => {
@@ -126,26 +129,14 @@ function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsB
   )
 }
 
-function Heads({ sort, isUp }: { readonly sort: Sort; readonly isUp: boolean }) {
+function Heads(order: Order<Sort>) {
   return (
     <>
-      {HEADS.map(([name, title]) => {
-        const isSorted = sort === name
-        const next = isSorted ? !isUp : name === 'name'
-        return (
-          <span
-            key={name}
-            role="columnheader"
-            class={name === 'name' ? '' : 'number'}
-            aria-sort={isSorted ? (isUp ? 'ascending' : 'descending') : 'none'}
-          >
-            <a href={withQuery({ sort: name, order: next ? 'up' : 'down' })}>
-              {title}
-              {isSorted ? (isUp ? ' ↑' : ' ↓') : ''}
-            </a>
-          </span>
-        )
-      })}
+      {HEADS.map(([name, title]) => (
+        <SortHead key={name} name={name} order={order}>
+          {title}
+        </SortHead>
+      ))}
       <span role="columnheader">
         <Term name="cleanup policy" side="end">
           Policy

@@ -1,6 +1,7 @@
 // The places of the console: what the navigation lists, and which component shows an address. A new
 // place is one entry of this table.
 import type { ComponentChildren } from 'preact'
+import { AccessPage } from './access-page.tsx'
 import type { Address } from './address.ts'
 import { ClientsPage } from './clients-page.tsx'
 import { GroupPage } from './group-page.tsx'
@@ -35,7 +36,6 @@ export const VIEWS: readonly View[] = [
     path: 'groups',
     title: 'Groups',
     key: 'g',
-    // A name may be anything, also '..', which has a meaning in a path.
     show: ({ query }) => {
       const group = query.get('group')
       return group === null ? <GroupsPage query={query} /> : <GroupPage key={group} group={group} />
@@ -48,6 +48,12 @@ export const VIEWS: readonly View[] = [
     show: ({ query }) => <ClientsPage query={query} />,
   },
   { path: 'transactions', title: 'Transactions', key: 'x', show: () => <TransactionsPage /> },
+  {
+    path: 'access',
+    title: 'Access',
+    key: 'a',
+    show: ({ words, query }) => <AccessPage tab={words[1]} query={query} />,
+  },
   {
     path: 'nodes',
     title: 'Nodes',

@@ -1,0 +1,261 @@
+// Who may log in, and who may do what: SCRAM users and ACLs.
+import { useState } from 'preact/hooks'
+import type { Acl, UserFacts } from '../contract.ts'
+import { AclDialog } from './acl-dialog.tsx'
+import { resourceText, wordOf } from './acl-form.ts'
+import { pathTo, withQuery } from './address.ts'
+import { ask } from './ask.ts'
+import { useCanChange } from './cluster.ts'
+import { Confirm, Failure } from './dialog.tsx'
+import { FilterField } from './filter-field.tsx'
+import { count } from './format.ts'
+import { usePolled } from './hooks.ts'
+import { UserDialog } from './user-dialog.tsx'
+
+const EVERY_MS = 2000
+/** More rows would make typing into the filter slow. */
+const MOST_SHOWN = 500
+
+interface AccessProps {
+  readonly tab: string | undefined
+  readonly query: URLSearchParams
+}
+
+export function AccessPage({ tab, query }: AccessProps) {
+  const isUsers = tab === 'users'
+  return (
+    <section class="page">
+      <header class="bar">
+        <h1>Access</h1>
+      </header>
+      <div class="tabs" role="navigation" aria-label="Access">
+        <a href={pathTo('access')} aria-current={isUsers ? undefined : 'page'}>
+          ACLs
+        </a>
+        <a href={pathTo('access', 'users')} aria-current={isUsers ? 'page' : undefined}>
+          Users
+        </a>
+      </div>
+      {isUsers ? <Users query={query} /> : <Acls query={query} />}
+    </section>
+  )
+}
+
+function Acls({ query }: { readonly query: URLSearchParams }) {
+  const { answer, error, reload } = usePolled('acls', EVERY_MS, (signal) => ask('acls', {}, signal))
+  const [doing, setDoing] = useState<'add' | Acl>()
+  const canChange = useCanChange()
+  const done = (): void => {
+    setDoing(undefined)
+    reload()
+  }
+  if (answer?.acls === null) {
+    return (
+      <div class="empty">
+        <p>This cluster has no authorizer: every client may do everything.</p>
+        <p>Brokers check ACLs when they start with</p>
+        <pre>authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer</pre>
+      </div>
+    )
+  }
+  const words = (query.get('q') ?? '').toLowerCase().split(/\s+/)
+  const acls = (answer?.acls ?? []).filter((acl) => {
+    return words.every((word) => sentenceOn(acl).toLowerCase().includes(word))
+  })
+  return (
+    <>
+      <div class="bar">
+        <FilterField query={query} by="principal, operation or resource" />
+        {canChange ? (
+          <button class="button main" onClick={() => setDoing('add')}>
+            Add ACLs
+          </button>
+        ) : null}
+      </div>
+      <Failure error={error} />
+      <div class="scroll access">
+        {acls.length > 0 ? (
+          <AclTable acls={acls} remove={canChange ? setDoing : undefined} />
+        ) : null}
+        {answer === undefined || acls.length > 0 ? null : (
+          <p class="empty">{answer.acls.length === 0 ? NO_ACLS : 'No ACL has these words.'}</p>
+        )}
+        <More of={acls.length} />
+      </div>
+      {doing === 'add' ? <AclDialog onClose={done} /> : null}
+      {typeof doing === 'object' ? (
+        <Confirm
+          title="Delete this ACL"
+          text={`${sentenceOn(doing)}.`}
+          action="Delete ACL"
+          onClose={done}
+          run={() => ask('deleteAcl', doing)}
+        />
+      ) : null}
+    </>
+  )
+}
+
+const NO_ACLS =
+  'No ACLs yet: only super.users get through, unless allow.everyone.if.no.acl.found is set.'
+
+function sentenceOn(acl: Acl): string {
+  const { principal, permission, operation, host } = acl
+  const from = host === '*' ? '' : ` from ${host}`
+  return `${wordOf(permission)} ${principal}${from}: ${wordOf(operation)} on ${resourceText(acl)}`
+}
+
+function More({ of }: { readonly of: number }) {
+  if (of <= MOST_SHOWN) return null
+  return <p class="empty">{count(of - MOST_SHOWN)} more: the filter finds them.</p>
+}
+
+interface AclTableProps {
+  readonly acls: readonly Acl[]
+  readonly remove: ((acl: Acl) => void) | undefined
+}
+
+function AclTable({ acls, remove }: AclTableProps) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Principal</th>
+          <th>Operation</th>
+          <th>Resource</th>
+          {remove === undefined ? null : <td />}
+        </tr>
+      </thead>
+      <tbody>
+        {acls.slice(0, MOST_SHOWN).map((acl) => (
+          <tr key={JSON.stringify(acl)}>
+            <td>
+              <bdi>{acl.principal}</bdi>
+              {acl.host === '*' ? null : <span class="faint"> from {acl.host}</span>}
+            </td>
+            <td>
+              <span class={`badge ${acl.permission === 'DENY' ? 'bad' : 'good'}`}>
+                {wordOf(acl.permission)}
+              </span>{' '}
+              {wordOf(acl.operation)}
+            </td>
+            <td>
+              <bdi>{resourceText(acl)}</bdi>
+            </td>
+            {remove === undefined ? null : (
+              <td class="row-actions">
+                <button
+                  class="button plain small"
+                  aria-label={`Delete: ${sentenceOn(acl)}`}
+                  onClick={() => remove(acl)}
+                >
+                  Delete
+                </button>
+              </td>
+            )}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+type UserDoing =
+  | { readonly what: 'add' }
+  | { readonly what: 'password' | 'delete'; readonly user: UserFacts }
+
+function Users({ query }: { readonly query: URLSearchParams }) {
+  const { answer, error, reload } = usePolled('users', EVERY_MS, (signal) =>
+    ask('users', {}, signal),
+  )
+  const [doing, setDoing] = useState<UserDoing>()
+  const canChange = useCanChange()
+  const done = (): void => {
+    setDoing(undefined)
+    reload()
+  }
+  const wanted = (query.get('q') ?? '').toLowerCase()
+  const users = (answer ?? []).filter(({ user }) => user.toLowerCase().includes(wanted))
+  return (
+    <>
+      <div class="bar">
+        <FilterField query={query} by="name" />
+        {canChange ? (
+          <button class="button main" onClick={() => setDoing({ what: 'add' })}>
+            New user
+          </button>
+        ) : null}
+      </div>
+      <Failure error={error} />
+      <div class="scroll access">
+        {users.length > 0 ? (
+          <UserTable users={users} act={canChange ? setDoing : undefined} />
+        ) : null}
+        <More of={users.length} />
+        <p class="empty">
+          {answer?.length === 0 ? 'No SCRAM users yet. ' : ''}
+          Users of PLAIN, OAuth and certificates are not kept in the cluster, and not listed here.
+        </p>
+      </div>
+      {doing?.what === 'add' ? <UserDialog others={answer ?? []} onClose={done} /> : null}
+      {doing?.what === 'password' ? <UserDialog of={doing.user} onClose={done} /> : null}
+      {doing?.what === 'delete' ? (
+        <Confirm
+          title={`Delete ${doing.user.user}`}
+          text="The user cannot log in again. Open connections and the user’s ACLs stay."
+          action="Delete user"
+          onClose={done}
+          run={() => ask('deleteUser', { user: doing.user.user })}
+        />
+      ) : null}
+    </>
+  )
+}
+
+interface UserTableProps {
+  readonly users: readonly UserFacts[]
+  readonly act: ((doing: UserDoing) => void) | undefined
+}
+
+function UserTable({ users, act }: UserTableProps) {
+  const button = (title: string, what: 'password' | 'delete', user: UserFacts) => (
+    <button
+      class="button plain small"
+      aria-label={`${title}: ${user.user}`}
+      onClick={() => act?.({ what, user })}
+    >
+      {title}
+    </button>
+  )
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>User</th>
+          <th>Logs in with</th>
+          <td />
+        </tr>
+      </thead>
+      <tbody>
+        {users.slice(0, MOST_SHOWN).map((user) => (
+          <tr key={user.user}>
+            <td>
+              <bdi>{user.user}</bdi>
+            </td>
+            <td class="faint">{user.mechanisms.join(', ')}</td>
+            <td class="row-actions">
+              <a
+                class="button plain small"
+                href={withQuery({ q: `User:${user.user}` }, pathTo('access'))}
+              >
+                ACLs
+              </a>
+              {act === undefined ? null : button('Password', 'password', user)}
+              {act === undefined ? null : button('Delete', 'delete', user)}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}

@@ -1,0 +1,68 @@
+// Fields of a form, each under its label.
+import { useId } from 'preact/hooks'
+
+interface TextProps {
+  readonly label: string
+  readonly value: string
+  readonly set: (value: string) => void
+  readonly placeholder?: string
+  readonly isFirst?: boolean
+  /** Offered while typing; anything else may be typed too. */
+  readonly offers?: readonly string[] | undefined
+}
+
+/** Browsers are slow with a list of 10,000 topics. */
+const MOST_OFFERS = 100
+
+export function TextField({ label, value, set, placeholder, isFirst, offers = [] }: TextProps) {
+  const list = useId()
+  const fitting = offers.filter((offer) => offer.includes(value)).slice(0, MOST_OFFERS)
+  return (
+    <div class="stacked">
+      <label class="stacked">
+        <span>{label}</span>
+        <input
+          class="field mono"
+          value={value}
+          list={list}
+          placeholder={placeholder}
+          autofocus={isFirst}
+          autocomplete="off"
+          spellcheck={false}
+          onInput={(event) => set(event.currentTarget.value)}
+        />
+      </label>
+      <datalist id={list}>
+        {fitting.map((offer) => (
+          <option key={offer} value={offer} />
+        ))}
+      </datalist>
+    </div>
+  )
+}
+
+interface ChoiceProps<Value extends string> {
+  readonly label: string
+  readonly value: Value
+  readonly choices: readonly (readonly [value: Value, title: string])[]
+  readonly set: (value: Value) => void
+}
+
+export function Choice<Value extends string>({ label, value, choices, set }: ChoiceProps<Value>) {
+  return (
+    <label class="stacked">
+      <span>{label}</span>
+      <select
+        class="field"
+        value={value}
+        onChange={(event) => set(event.currentTarget.value as Value)}
+      >
+        {choices.map(([each, title]) => (
+          <option key={each} value={each}>
+            {title}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}

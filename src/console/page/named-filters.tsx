@@ -1,0 +1,74 @@
+// Searches that the user has named. The browser keeps them for each topic.
+import { useState } from 'preact/hooks'
+import { address, change, type Changes } from './address.ts'
+import { Dialog, Form, useAction } from './dialog.tsx'
+import { TextField } from './fields.tsx'
+import { useRemembered } from './hooks.ts'
+import { Menu } from './menu.tsx'
+
+/** The parts of the address that a filter holds. */
+const PARTS = ['q', 'as', 'partition'] as const
+
+interface NamedFilter {
+  readonly name: string
+  readonly query: Changes
+}
+
+export function NamedFilters({ topic }: { readonly topic: string }) {
+  const [filters, keep] = useRemembered<readonly NamedFilter[]>(`filters ${topic}`, [])
+  const [isNaming, setIsNaming] = useState(false)
+  const { query } = address()
+  const now: Changes = Object.fromEntries(PARTS.map((part) => [part, query.get(part)]))
+  const shown = filters.find((each) => PARTS.every((part) => each.query[part] === now[part]))
+  const without = (name: string) => filters.filter((each) => each.name !== name)
+  const items = filters.map(({ name, query: own }) => {
+    return [name, () => change({ ...own, record: null })] as const
+  })
+  if (shown !== undefined) items.push([`Forget “${shown.name}”`, () => keep(without(shown.name))])
+  else if (now['q'] !== null) items.push(['Name this search …', () => setIsNaming(true)])
+  if (items.length === 0) return null
+  const add = (name: string): void => {
+    const all = [...without(name), { name, query: now }]
+    keep(all.toSorted((one, other) => one.name.localeCompare(other.name)))
+  }
+  return (
+    <>
+      <Menu label="Named filters" title={shown?.name ?? 'Filters'} items={items} />
+      {isNaming ? (
+        <NameDialog
+          search={now['q'] ?? ''}
+          taken={filters.map(({ name }) => name)}
+          add={add}
+          onClose={() => setIsNaming(false)}
+        />
+      ) : null}
+    </>
+  )
+}
+
+interface NameProps {
+  readonly search: string
+  readonly taken: readonly string[]
+  readonly add: (name: string) => void
+  readonly onClose: () => void
+}
+
+function NameDialog({ search, taken, add, onClose }: NameProps) {
+  const [typed, setTyped] = useState('')
+  const name = typed.trim()
+  const action = useAction(() => {
+    add(name)
+    onClose()
+    return Promise.resolve()
+  })
+  const title = taken.includes(name) ? 'Replace' : 'Keep'
+  return (
+    <Dialog title="Name this search" onClose={onClose}>
+      <Form action={action} title={title} isReady={name !== ''} onClose={onClose}>
+        <p class="notice mono">{search}</p>
+        <TextField label="Name" value={typed} set={setTyped} offers={taken} isFirst />
+        <p class="faint">This browser keeps it for this topic.</p>
+      </Form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,43 @@
+// Gives a topic more partitions.
+import { useState } from 'preact/hooks'
+import type { TopicFacts } from '../contract.ts'
+import { ask } from './ask.ts'
+import { Dialog, Form, useAction } from './dialog.tsx'
+import { plural } from './format.ts'
+
+interface PartitionsProps {
+  readonly topic: TopicFacts
+  readonly onClose: () => void
+}
+
+export function PartitionsDialog({ topic: { name, partitions }, onClose }: PartitionsProps) {
+  const [wanted, setWanted] = useState(`${partitions.length + 1}`)
+  const more = Number(wanted) - partitions.length
+  const action = useAction(async () => {
+    await ask('addPartitions', { topic: name, partitions: Number(wanted) })
+    onClose()
+  })
+  const title = more > 0 ? `Add ${plural(more, 'partition')}` : 'Add'
+  return (
+    <Dialog title={`More partitions for ${name}`} onClose={onClose}>
+      <Form action={action} title={title} isReady={more > 0} onClose={onClose}>
+        <label class="stacked">
+          <span>Partitions in all, now {partitions.length}</span>
+          <input
+            class="field"
+            type="number"
+            min={partitions.length + 1}
+            autofocus
+            value={wanted}
+            onInput={(event) => setWanted(event.currentTarget.value)}
+          />
+        </label>
+        <p class="notice warn">
+          Partitions cannot be taken away again. Records stay where they are, and new records of a
+          key may go to another partition than its old ones: their order is not kept across the
+          change.
+        </p>
+      </Form>
+    </Dialog>
+  )
+}

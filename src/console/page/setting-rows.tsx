@@ -1,0 +1,53 @@
+// Any settings for a new topic, a row for each.
+import { ask } from './ask.ts'
+import { TextField } from './fields.tsx'
+import { inWords } from './format.ts'
+import { usePolled } from './hooks.ts'
+import { withCode } from './settings-view.tsx'
+
+export type SettingPair = readonly [name: string, value: string]
+
+interface SettingRowsProps {
+  readonly rows: readonly SettingPair[]
+  readonly set: (rows: readonly SettingPair[]) => void
+}
+
+export function SettingRows({ rows, set }: SettingRowsProps) {
+  const keys = usePolled('topicKeys', 0, (signal) => ask('topicKeys', {}, signal)).answer ?? []
+  return (
+    <>
+      {rows.map(([name, value], at) => (
+        <div class="stacked" key={at} role="group" aria-label={`Setting ${at + 1}`}>
+          <div class="beside at-end">
+            <TextField
+              label="Setting"
+              value={name}
+              offers={keys.map((key) => key.name)}
+              set={(text) => set(rows.with(at, [text, value]))}
+            />
+            <TextField
+              label="Value"
+              value={value}
+              set={(text) => set(rows.with(at, [name, text]))}
+            />
+            <button
+              type="button"
+              class="button plain icon"
+              aria-label={`Remove ${name}`}
+              onClick={() => set(rows.toSpliced(at, 1))}
+            >
+              ✕
+            </button>
+          </div>
+          <p class="faint">
+            {inWords(name, value) === '' ? '' : `${inWords(name, value)}. `}
+            {withCode(keys.find((key) => key.name === name)?.documentation ?? '')}
+          </p>
+        </div>
+      ))}
+      <button type="button" class="button plain add" onClick={() => set([...rows, ['', '']])}>
+        + Setting
+      </button>
+    </>
+  )
+}

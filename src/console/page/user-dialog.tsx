@@ -1,0 +1,66 @@
+// Makes a SCRAM user, or gives one another password.
+import { useState } from 'preact/hooks'
+import type { Mechanism, UserFacts } from '../contract.ts'
+import { ask } from './ask.ts'
+import { Dialog, Form, useAction } from './dialog.tsx'
+import { TextField } from './fields.tsx'
+
+const MECHANISMS: readonly Mechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
+
+interface UserProps {
+  readonly of?: UserFacts
+  /** A new user must not replace one of these. */
+  readonly others?: readonly UserFacts[]
+  readonly onClose: () => void
+}
+
+export function UserDialog({ of, others = [], onClose }: UserProps) {
+  const [user, setUser] = useState(of?.user ?? '')
+  const [password, setPassword] = useState('')
+  const [mechanisms, setMechanisms] = useState(of?.mechanisms ?? MECHANISMS)
+  const action = useAction(async () => {
+    if (others.some((other) => other.user === user)) {
+      throw new Error(`There is a user ${user} already: "Password" beside it sets a new one.`)
+    }
+    await ask('setPassword', { user, password, mechanisms })
+    onClose()
+  })
+  const turn = (name: Mechanism): void => {
+    setMechanisms(MECHANISMS.filter((each) => mechanisms.includes(each) !== (each === name)))
+  }
+  return (
+    <Dialog title={of === undefined ? 'New user' : `Password of ${user}`} onClose={onClose}>
+      <Form
+        action={action}
+        title={of === undefined ? 'Create' : 'Set'}
+        isReady={user !== '' && password !== '' && mechanisms.length > 0}
+        onClose={onClose}
+      >
+        {of === undefined ? <TextField label="Name" value={user} set={setUser} isFirst /> : null}
+        <label class="stacked">
+          <span>Password</span>
+          <input
+            class="field mono"
+            type="password"
+            autocomplete="new-password"
+            autofocus={of !== undefined}
+            value={password}
+            onInput={(event) => setPassword(event.currentTarget.value)}
+          />
+        </label>
+        <div class="beside">
+          {MECHANISMS.map((name) => (
+            <label key={name} class="check">
+              <input
+                type="checkbox"
+                checked={mechanisms.includes(name)}
+                onChange={() => turn(name)}
+              />
+              {name}
+            </label>
+          ))}
+        </div>
+      </Form>
+    </Dialog>
+  )
+}
