@@ -222,8 +222,9 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'streams',
-    command: 'npm run interop -- streams-cluster --seed=$SEED --minutes=${MINUTES:-1}',
-    covers: 'src/streams: no result is missing while leaders move and nodes are killed',
+    command:
+      'npm run interop -- streams-cluster streams-upgrade streams-kills streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
+    covers: 'src/streams: results while nodes or instances are killed, and beside its last release',
     touchedBy: ['src/streams/', 'src/client/'],
   },
   {

@@ -151,7 +151,6 @@ const SEAMS: Record<string, RegExp> = {
   'src/console/search-thread.ts': /node:worker_threads/,
   'src/registry/examiner-thread.ts': /node:worker_threads/,
   'src/net/tcp-network.ts': /node:(net|dns)/,
-  'src/net/library-socket.ts': /node:(tls|net)/,
   'src/net/tcp-socket.ts': /node:net/,
   'src/net/scratch-socket.ts': /node:net/,
   'src/testing/remote.ts': /process\.env/,

@@ -12,7 +12,7 @@ export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDel
   /** Milliseconds; default: now. */
   readonly timestamp?: number
   /** Default: by the key, or in turn without one. */
-  readonly partition?: number
+  readonly partition?: number | null
 }
 
 export interface ProduceOptions {
@@ -73,7 +73,7 @@ function split(
   const queues = new Map<number, NewRecord[]>()
   let turn = now % partitionCount
   for (const { partition: wanted, timestamp = now, ...rest } of records) {
-    let partition = wanted
+    let partition = wanted ?? undefined
     if (partition === undefined && rest.key !== null) {
       partition = partitionOfKey(rest.key, partitionCount)
     }

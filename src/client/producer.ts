@@ -9,15 +9,17 @@ import { errors } from '../../protocol/errors.ts'
 import { addSequence, buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType, NewRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { ClientError, KafkaError } from './errors.ts'
+import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import { partitionOfKey } from './partitioner.ts'
+import type { TopicPartition } from './topic-partition.ts'
 
-/** Told once for each record: null when Kafka has it, or why it never will. */
-export type Delivered = (error: Error | null) => void
+/** Told once for each record: null when Kafka has it, or why it never will. The offset is -1
+ * where Kafka has not said it. */
+export type Delivered = (error: Error | null, offset?: number) => void
 
 export interface ProducerRecord extends NewRecord {
   /** Default: by the key, or in turn without one. */
-  readonly partition?: number
+  readonly partition?: number | null
   /** Asked when the topic is not there. False: it is not created for the sake of this record. A
    * rejection counts as a failure to find the topic. */
   readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
@@ -34,6 +36,19 @@ export interface ProducerOptions {
   readonly codecs?: Codecs
   /** Told when Kafka stops taking records for a reason that may pass, and null when it goes on. */
   readonly trouble?: (error: Error | null) => void
+  /** New partitions of a topic get records within this time. Default: after the next failure. */
+  readonly metadataMaxAgeMs?: number
+}
+
+/** What a producer needs to write within transactions (transactional-producer.ts). */
+export interface Transactions {
+  readonly transactionalId: string
+  /** The highest version of Produce: from 12 on the broker adds partitions by itself. */
+  readonly produceVersion: number
+  /** Another object starts the sequences anew. */
+  identity(): Identity
+  /** Resolves when the partitions may be written to. After a rejection their records fail. */
+  enlist(partitions: readonly TopicPartition[]): Promise<void>
 }
 
 /** Records of one batch are at most about this many bytes. */
@@ -52,7 +67,7 @@ interface Queued {
 }
 
 /** What makes a producer idempotent: Kafka knows the sequence of each partition by it. */
-interface Identity {
+export interface Identity {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -63,6 +78,13 @@ const ANONYMOUS: Identity = { producerId: -1, producerEpoch: -1 }
 interface Batch {
   readonly bytes: Buffer
   readonly records: readonly Queued[]
+}
+
+/** Of one partition, in the reply to Produce. */
+interface Answer {
+  readonly errorCode: number
+  readonly errorMessage?: string | null
+  readonly baseOffset?: number
 }
 
 /** One partition: the records that wait, and the batch that has no answer yet. */
@@ -84,7 +106,11 @@ interface Topic {
   readonly name: string
   /** null: has to be asked for. */
   found: TopicMetadata | null
+  /** Monotonic. */
+  foundAt: number
   isAsked: boolean
+  /** Counts records without a key. */
+  turn: number
   /** Records whose partition is not known yet. */
   unplaced: Queued[]
   readonly lanes: Map<number, Lane>
@@ -113,6 +139,7 @@ const OF_THE_IDENTITY: readonly number[] = [
 export class Producer {
   readonly #client: Client
   readonly #options: ProducerOptions
+  readonly #transactions: Transactions | undefined
   readonly #acks: -1 | 0 | 1
   readonly #topics = new Map<string, Topic>()
   /** Lanes that have something to send and nothing on its way. */
@@ -122,9 +149,9 @@ export class Producer {
   #isScheduled = false
   #isClosed = false
   #isTroubled = false
-  #turn = 0
 
-  constructor(options: ProducerOptions) {
+  constructor(options: ProducerOptions, transactions?: Transactions) {
+    this.#transactions = transactions
     this.#client = options.client
     this.#options = options
     this.#acks = options.acks ?? -1
@@ -139,6 +166,7 @@ export class Producer {
       return
     }
     const known = this.#topics.get(topic) ?? this.#addTopic(topic)
+    if (known.found !== null && this.#isOutdated(known, record)) this.#forget(known)
     if (known.found === null) {
       known.unplaced.push({ record, delivered })
       void this.#find(known)
@@ -153,8 +181,22 @@ export class Producer {
     this.#ready.clear()
   }
 
+  #isOutdated({ found, foundAt }: Topic, { partition }: ProducerRecord): boolean {
+    if ((partition ?? 0) >= found!.partitions.length) return true
+    const { metadataMaxAgeMs } = this.#options
+    return (
+      metadataMaxAgeMs !== undefined && this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
+    )
+  }
+
+  #forget(topic: Topic): void {
+    topic.found = null
+    this.#client.forget(topic.name)
+  }
+
   #addTopic(name: string): Topic {
-    const topic: Topic = { name, found: null, isAsked: false, unplaced: [], lanes: new Map() }
+    const unknown = { found: null, foundAt: 0, isAsked: false }
+    const topic: Topic = { name, ...unknown, turn: 0, unplaced: [], lanes: new Map() }
     this.#topics.set(name, topic)
     return topic
   }
@@ -162,12 +204,12 @@ export class Producer {
   #place(topic: Topic, queued: Queued): void {
     const count = topic.found!.partitions.length
     const { key, partition: wanted } = queued.record
-    if (wanted !== undefined && wanted >= count) {
+    if ((wanted ?? 0) >= count) {
       const what = `${topic.name} has no partition ${wanted}`
       queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
       return
     }
-    const partition = wanted ?? (key === null ? this.#turn++ % count : partitionOfKey(key, count))
+    const partition = wanted ?? (key === null ? topic.turn++ % count : partitionOfKey(key, count))
     let lane = topic.lanes.get(partition)
     if (lane === undefined) {
       const start = { queue: [], batch: null, isSent: false, identity: null }
@@ -195,7 +237,7 @@ export class Producer {
 
   /** Sends a batch of every lane that is ready, in one request for each leader. */
   #flush(): void {
-    const identity = this.#identity
+    const identity = this.#transactions?.identity() ?? this.#identity
     if (identity === null) {
       if (this.#ready.size > 0) void this.#identify()
       return
@@ -208,7 +250,7 @@ export class Producer {
         continue
       }
       this.#ready.delete(lane)
-      lane.batch ??= nextBatch(lane, identity, this.#options)
+      lane.batch ??= nextBatch(lane, identity, this.#options, this.#transactions !== undefined)
       lane.isSent = true
       const leader = found.partitions.find((each) => each.partitionIndex === lane.partition)
       const leaderId = leader?.leaderId ?? -1
@@ -239,15 +281,20 @@ export class Producer {
         records: batch!.bytes,
       })),
     }))
-    const draft = { acks: this.#acks, timeoutMs: this.#client.requestTimeoutMs, topicData }
+    const { transactionalId = null, produceVersion = Infinity } = this.#transactions ?? {}
+    const timeoutMs = this.#client.requestTimeoutMs
+    const draft = { transactionalId, acks: this.#acks, timeoutMs, topicData }
+    if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, lanes))) return
     try {
+      const link = await this.#client.link(leaderId)
       if (this.#acks === 0) {
-        const link = await this.#client.link(leaderId)
         link.send(Produce, draft)
-        for (const lane of lanes) this.#answered(lane, errors.NONE, '')
+        for (const lane of lanes) this.#answered(lane, { errorCode: errors.NONE })
         return
       }
-      const { responses } = await this.#client.send(Produce, draft, { to: leaderId })
+      const isNewer = (link.version(Produce) ?? 0) > produceVersion
+      const call = { api: Produce, draft, ...(isNewer && { version: produceVersion }) }
+      const { responses } = await link.call(call)
       for (const [{ name }, { topicId, lanes }] of asked) {
         // Up to version 12 a topic is answered by its name, from 13 on by its id.
         const answers = responses.find((each) =>
@@ -255,8 +302,7 @@ export class Producer {
         )
         for (const lane of lanes) {
           const answer = answers?.partitionResponses.find(({ index }) => index === lane.partition)
-          const errorCode = answer?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
-          this.#answered(lane, errorCode, answer?.errorMessage ?? '')
+          this.#answered(lane, answer ?? { errorCode: errors.UNKNOWN_SERVER_ERROR })
         }
       }
     } catch (error) {
@@ -267,7 +313,23 @@ export class Producer {
     }
   }
 
-  #answered(lane: Lane, errorCode: number, message: string): void {
+  /** False when the batches must not be sent. */
+  async #enlist(transactions: Transactions, lanes: readonly Lane[]): Promise<boolean> {
+    try {
+      await transactions.enlist(
+        lanes.map(({ topic, partition }) => ({ topic: topic.name, partition })),
+      )
+      return !this.#isClosed
+    } catch (error) {
+      for (const lane of lanes) {
+        lane.isSent = false
+        if (lane.batch !== null) this.#finish(lane, asError(error))
+      }
+      return false
+    }
+  }
+
+  #answered(lane: Lane, { errorCode, errorMessage, baseOffset = -1 }: Answer): void {
     lane.isSent = false
     if (lane.batch === null) {
       // The batch was given up meanwhile.
@@ -281,12 +343,13 @@ export class Producer {
       lane.failures = 0
       lane.most = Infinity
       this.#recovered()
-      this.#finish(lane, null)
+      this.#finish(lane, null, baseOffset)
       return
     }
     const what = `produce to ${lane.topic.name}-${lane.partition}`
-    const error = new KafkaError(errorCode, message === '' ? what : `${what} (${message})`)
-    if (OF_THE_IDENTITY.includes(errorCode)) {
+    const error = new KafkaError(errorCode, errorMessage ? `${what} (${errorMessage})` : what)
+    // A transaction has one identity, and has to be aborted when that is refused.
+    if (OF_THE_IDENTITY.includes(errorCode) && this.#transactions === undefined) {
       this.#renew(lane)
       unbatch(lane)
       this.#again(lane, error)
@@ -310,19 +373,19 @@ export class Producer {
     if (lane.identity === this.#identity && lane.identity !== ANONYMOUS) this.#identity = null
   }
 
-  #finish(lane: Lane, error: Error | null): void {
+  #finish(lane: Lane, error: Error | null, baseOffset = -1): void {
     const { records } = lane.batch!
     lane.batch = null
     if (lane.queue.length > 0) this.#wake(lane)
-    for (const { delivered } of records) delivered(error)
+    let offset = baseOffset
+    for (const { delivered } of records) delivered(error, baseOffset < 0 ? -1 : offset++)
   }
 
   /** Sends the same batch again after a while, to whoever leads the partition then. */
   #again(lane: Lane, error: Error): void {
     if (this.#isClosed || (lane.batch === null && lane.queue.length === 0)) return
     this.#troubled(error)
-    lane.topic.found = null
-    this.#client.forget(lane.topic.name)
+    this.#forget(lane.topic)
     const delay = Math.min(FIRST_RETRY_MS * 2 ** lane.failures++, LAST_RETRY_MS)
     const { clock } = this.#client
     clock.at(clock.monotonic() + delay, () => this.#wake(lane))
@@ -332,6 +395,8 @@ export class Producer {
   async #find(topic: Topic): Promise<void> {
     if (topic.isAsked) return
     topic.isAsked = true
+    // The broker that has named the same leader before may be cut off from its controller.
+    if ([...topic.lanes.values()].some(({ failures }) => failures > 1)) this.#client.askAnother()
     while (topic.found === null && !this.#isClosed) {
       try {
         topic.found = await (creatorsOf(topic).has(undefined)
@@ -343,11 +408,13 @@ export class Producer {
           break
         }
         this.#troubled(asError(error))
+        this.#client.askAnother()
         await this.#client.sleep(ASK_AGAIN_MS)
       }
     }
     topic.isAsked = false
     if (topic.found === null || this.#isClosed) return
+    topic.foundAt = this.#client.clock.monotonic()
     for (const queued of topic.unplaced.splice(0)) this.#place(topic, queued)
     this.#flushLater()
   }
@@ -374,7 +441,9 @@ export class Producer {
         if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'producer id')
         this.#identity = reply
       } catch (error) {
-        if (error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION') {
+        // Without the right to an id, Produce says which topics may be written to.
+        const isUnknown = error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION'
+        if (isUnknown || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = ANONYMOUS
           break
         }
@@ -416,6 +485,7 @@ function nextBatch(
   lane: Lane,
   identity: Identity,
   { compression = 'none', codecs }: ProducerOptions,
+  transactional: boolean,
 ): Batch {
   if (lane.identity !== identity) {
     lane.identity = identity
@@ -434,7 +504,7 @@ function nextBatch(
   const { producerId, producerEpoch } = identity
   const baseSequence = identity === ANONYMOUS ? -1 : lane.sequence
   const codec = COMPRESSION_TYPES.indexOf(compression)
-  const fields = { producerId, producerEpoch, baseSequence, codec }
+  const fields = { producerId, producerEpoch, baseSequence, codec, transactional }
   return {
     bytes: buildBatch(
       records.map(({ record }) => record),
@@ -483,8 +553,4 @@ function isFinal(error: unknown): boolean {
 
 function isMissing(error: unknown): boolean {
   return error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

@@ -85,7 +85,7 @@ export function openTls(
   })
 }
 
-/** For `tls.connect`, here and in libraries that call it. */
+/** For `tls.connect`. */
 export function clientOptions(tls: ClientTls): ConnectionOptions {
   return {
     ...contextOf(tls),

@@ -7,6 +7,7 @@ export type StreamsErrorCode =
   | 'MISSING_SERDE'
   | 'MISSING_TOPIC'
   | 'NOT_COPARTITIONED'
+  /** No longer reported; programs may still name it. */
   | 'MISSING_KAFKAJS'
   | 'UNREADABLE_RECORD'
   | 'PROCESSING_FAILED'

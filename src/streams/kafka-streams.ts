@@ -1,27 +1,28 @@
 // KafkaStreams: runs a topology on a cluster. Instances with the same application id form a
-// consumer group and share the partitions. kafkajs handles membership, producing and commits.
-// Changelogs and global tables are read by Samsa's own client.
-import type { Consumer, EachBatchPayload, Producer } from 'kafkajs'
-import { type Alarm, type Clock, staysAwake, systemClock } from '../../base/clock.ts'
+// consumer group and share the partitions. One loop polls the consumer and has the worker process
+// what came.
+import { type Clock, staysAwake, systemClock } from '../../base/clock.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { Client } from '../client/index.ts'
-import type { Network } from '../net/network.ts'
+import {
+  Client,
+  Consumer,
+  hasCode,
+  isPassing,
+  KafkaError,
+  OF_A_REBALANCE,
+  Producer,
+} from '../client/index.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
-import { partitionAssigner } from './runtime/assignor.ts'
-import { connect, createProducer, isSettledMember, receivedFrom } from './runtime/connection.ts'
-import { isFenced, isFromKafkaJs, isOfRebalance, persist, rejoin } from './runtime/failures.ts'
-import { loadKafkaJs } from './runtime/kafkajs.ts'
+import { taskAssignor } from './runtime/assignor.ts'
+import { needsAssignment, persist } from './runtime/failures.ts'
 import { wayTo } from './runtime/login.ts'
-import { Names, type Plan } from './runtime/plan.ts'
-import { Planner } from './runtime/planner.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
-import { Placement } from './runtime/placement.ts'
-import { follow } from './runtime/restore.ts'
-import { Sockets } from './runtime/sockets.ts'
-import { Turns } from './runtime/turns.ts'
+import { Names } from './runtime/plan.ts'
+import { Planner } from './runtime/planner.ts'
+import { follow, type GlobalUpdates } from './runtime/restore.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
 import { mergedReader, type ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -75,17 +76,20 @@ const RETRY_MS = 500
 /** How long a start tries what a cluster refuses. */
 const START_MS = 30_000
 const CLOSE_MS = 30_000
-const FETCH_WAIT_MS = 500
+const SESSION_TIMEOUT_MS = 30_000
+const REBALANCE_TIMEOUT_MS = 60_000
+/** The default of socket.connection.setup.timeout.ms in Java's clients. */
+const SETUP_MS = 10_000
 const METADATA_MAX_AGE_MS = 300_000
-/** While so many records wait for those of another topic, no more of theirs are fetched. */
-const MOST_WAITING = 10_000
+/** The longest wait for records: processed ones are deleted also while none come. */
+const POLL_MS = 30_000
+/** Of one batch. Its results wait in memory until Kafka has them. */
+const POLL_BYTES = 1024 * 1024
 
 interface Running {
-  readonly client: Client
-  readonly producer: Producer
   readonly consumer: Consumer
+  readonly producer: Producer
   readonly worker: Worker
-  readonly planner: Planner
 }
 
 /** One running instance of a streams application. */
@@ -93,32 +97,25 @@ export class KafkaStreams {
   readonly #topology: Topology
   readonly #options: KafkaStreamsOptions
   readonly #clock: Clock
-  /** The way to the cluster, once it is known how to log in. */
-  #network: Network = tcpNetwork()
-  readonly #sockets: Sockets
-  readonly #clients: Client[] = []
-  readonly #turns = new Turns()
+  readonly #codecs = new Codecs()
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
-  readonly #paused = new Set<string>()
   #state: KafkaStreamsState = 'CREATED'
+  #client: Client | null = null
   #running: Running | null = null
-  #alarm: Alarm | null = null
-  /** What close() has to do, the last one first. */
-  readonly #closers: (() => Promise<unknown>)[] = []
+  /** Ends the poll under way. */
+  #interrupt = new AbortController()
+  /** Resolves when the loop has ended. */
+  #loop: Promise<void> = Promise.resolve()
   #closing: Promise<void> | null = null
   /** Resolves start(). */
   #started: (() => void) | null = null
-  /** Of the consumer, when it joined last. */
-  #memberId = ''
 
   constructor(topology: Topology, options: KafkaStreamsOptions) {
     checkOptions(topology, options)
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()
-    const servers = options.bootstrapServers.split(',').map((each) => each.trim())
-    this.#sockets = new Sockets(servers, this.#clock)
   }
 
   get state(): KafkaStreamsState {
@@ -136,7 +133,7 @@ export class KafkaStreams {
     try {
       await new Promise<void>((resolve, reject) => {
         this.#started = resolve
-        this.#open().catch(reject)
+        staysAwake(() => this.#open()).catch(reject)
       })
     } catch (error) {
       const wasClosed = this.#stopped.signal.aborted
@@ -155,13 +152,12 @@ export class KafkaStreams {
     const hasFailed = this.#state === 'ERROR'
     this.#state = 'PENDING_SHUTDOWN'
     this.#stopped.abort()
-    this.#alarm?.cancel()
-    this.#running = null
+    this.#interrupt.abort()
     try {
       await this.#leaveInTime()
     } finally {
-      this.#sockets.cut()
-      await Promise.all(this.#clients.map((client) => client.close()))
+      await this.#cut()
+      this.#running = null
       this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
       this.#started?.()
     }
@@ -170,7 +166,8 @@ export class KafkaStreams {
   #leaveInTime(): Promise<void> {
     const timeoutMs = this.#options.closeTimeoutMs ?? CLOSE_MS
     const leave = async () => {
-      for (const close of this.#closers.toReversed()) await close()
+      await this.#loop
+      await this.#running?.consumer.close()
     }
     return new Promise((resolve, reject) => {
       const alarm = this.#clock.at(this.#clock.monotonic() + timeoutMs, () => {
@@ -186,13 +183,21 @@ export class KafkaStreams {
     })
   }
 
+  /** Ends all connections. Whatever waits for the cluster rejects. */
+  async #cut(): Promise<void> {
+    const closed = this.#client?.close()
+    const { producer, worker, consumer } = this.#running ?? {}
+    producer?.close()
+    await Promise.all([closed, worker?.close(), consumer?.close()])
+  }
+
   /** Read access to the keys of a store that this instance processes. */
   getKeyValueStore<K, V>(
     name: string,
     key: Serde<K>,
     value: Serde<V>,
   ): ReadOnlyKeyValueStore<K, V> {
-    const tasks = [...(this.#running?.worker.tasks() ?? [])]
+    const tasks = this.#running?.worker.tasks() ?? []
     const stores = [...tasks.map(({ task }) => task.stores.get(name)), this.#globalStores.get(name)]
     const found = stores.filter((store) => store !== undefined)
     return mergedReader(found.map((store) => keyValueReader(store, { key, value })))
@@ -210,71 +215,122 @@ export class KafkaStreams {
   }
 
   async #open(): Promise<void> {
-    const { applicationId: group } = this.#options
-    const kafkaJs = await loadKafkaJs()
-    const clock = this.#clock
-    const { network, kafkaJs: login } = await wayTo(tcpNetwork(), this.#options.security, clock)
-    this.#network = network
+    const { applicationId, bootstrapServers, security } = this.#options
+    const [clock, topology] = [this.#clock, this.#topology]
+    const bootstrap = bootstrapServers.split(',').map((each) => addressOf(each.trim()))
+    const network = await wayTo(tcpNetwork(), security, clock)
     this.#stopped.signal.throwIfAborted()
-    const kafka = connect({ kafkaJs, sockets: this.#sockets, clientId: group, login })
-    const producer = createProducer(kafka)
-    this.#closers.push(() => producer.disconnect())
-    // Waits for a cluster that starts with the application, and keeps the process alive meanwhile.
-    await producer.connect()
-    const client = await this.#connectClient()
-    const names = new Names(this.#topology, group)
-    const topology = this.#topology
+    const client = new Client({
+      network,
+      clock,
+      bootstrap,
+      clientId: applicationId,
+      setupTimeoutMs: SETUP_MS,
+    })
+    this.#client = client
+    const names = new Names(topology, applicationId)
     const planner = await this.#soon(() => Planner.open({ client, topology, names }))
     // A connection answers in order: fetches that wait for records would hold up the rest.
-    if (this.#topology.globalTables.length > 0) {
-      await this.#followGlobalTables(await this.#connectClient())
-    }
+    await this.#followGlobalTables(client.fork())
     this.#stopped.signal.throwIfAborted()
-    const placement = new Placement(client, this.#metadataMaxAgeMs())
-    const worker = new Worker({
-      topology,
-      plan: planner.plan(),
+    const running = this.#assemble(client, names, planner)
+    this.#running = running
+    const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
+    running.consumer.subscribe([...topics], {
+      revoked: () => {
+        running.worker.suspend()
+        if (this.#state === 'RUNNING') this.#state = 'REBALANCING'
+      },
+      // The tasks are opened before the consumer fetches: they know where to go on.
+      assigned: () => this.#interrupt.abort(),
+    })
+    this.#loop = staysAwake(() => this.#run(running))
+  }
+
+  #assemble(client: Client, names: Names, planner: Planner): Running {
+    const { applicationId: group, sessionTimeoutMs = SESSION_TIMEOUT_MS } = this.#options
+    const metadataMaxAgeMs = this.#metadataMaxAgeMs()
+    const assignor = taskAssignor(
+      () => planner.refresh(),
+      () => worker.owned(),
+    )
+    const consumer: Consumer = new Consumer({
+      client,
+      groupId: group,
+      codecs: this.#codecs,
+      protocol: { name: 'classic', assignor, sessionTimeoutMs },
+      heartbeatIntervalMs: HEARTBEAT_MS,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      // Restoring a store takes as long as it takes.
+      maxPollIntervalMs: Infinity,
+      metadataMaxAgeMs,
+      onlyCommitted: true,
+      reset: (partition) => worker.resetOf(partition),
+      trouble: (error) => this.#warn('reading is tried again', error),
+    })
+    const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
+    const producer = new Producer({ ...producing, client: client.fork() })
+    const worker: Worker = new Worker({
+      topology: this.#topology,
+      planner,
       names,
       client,
-      clock,
-      group,
+      consumer,
+      codecs: this.#codecs,
+      clock: this.#clock,
       globalStores: this.#globalStores,
       unreadable: this.#options.unreadableRecords ?? 'fail',
       failed: this.#options.failedRecords ?? 'fail',
       openOutlet:
         this.#options.processingGuarantee === 'exactly_once_v2'
-          ? exactlyOnce((id) => createProducer(kafka, id), placement, group)
-          : atLeastOnce(
-              { producer, placement, persist: (work) => this.#persist('producing', work) },
-              () => consumer,
-            ),
+          ? exactlyOnce(producing, consumer, group)
+          : atLeastOnce(producer, consumer),
+      persist: (work) => this.#persist('producing', work),
       warn: (message, error) => this.#warn(message, error),
     })
-    const consumer = kafka.consumer({
-      groupId: group,
-      partitionAssigners: [
-        partitionAssigner(
-          () => this.#refresh(planner),
-          () => worker.owned(),
-          kafkaJs.AssignerProtocol,
-        ),
-      ],
-      metadataMaxAge: this.#metadataMaxAgeMs(),
-      sessionTimeout: this.#options.sessionTimeoutMs ?? 30_000,
-      heartbeatInterval: HEARTBEAT_MS,
-      maxWaitTimeInMs: FETCH_WAIT_MS,
-      allowAutoTopicCreation: false,
-      retry: {
-        ...this.#sockets.retry(),
-        restartOnFailure: () => Promise.resolve(!this.#stopped.signal.aborted),
-      },
-    })
-    this.#running = { client, producer, consumer, worker, planner }
-    this.#closers.push(
-      () => this.#turns.run(() => worker.close()),
-      () => consumer.disconnect(),
-    )
-    await this.#join(this.#running)
+    return { consumer, producer, worker }
+  }
+
+  /** Until the application stops. Never rejects. */
+  async #run(running: Running): Promise<void> {
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        await this.#round(running)
+      } catch (error) {
+        if (signal.aborted) return
+        if (needsAssignment(error)) {
+          running.consumer.rejoin()
+          this.#warn('the group is joined again', error)
+          if (!hasCode(error, ...OF_A_REBALANCE)) await this.#pause()
+        } else if (isPassing(error)) {
+          this.#warn('processing is tried again', error)
+          await this.#pause()
+        } else this.#fail(error)
+      }
+    }
+  }
+
+  async #round({ consumer, worker }: Running): Promise<void> {
+    const { signal } = (this.#interrupt = new AbortController())
+    if ((await worker.open()) && this.#state === 'REBALANCING') {
+      this.#state = 'RUNNING'
+      this.#started?.()
+    }
+    const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextPunctuation() - this.#clock.now()))
+    const polled = await consumer.poll({ timeoutMs, maxBytes: POLL_BYTES, signal })
+    if (!this.#stopped.signal.aborted) await worker.work(polled)
+  }
+
+  /** A producer tries again whatever the reason, but a login that is refused stays refused. */
+  #troubled(error: Error | null): void {
+    if (error === null || this.#stopped.signal.aborted) return
+    if (error instanceof KafkaError || isPassing(error)) {
+      this.#warn('producing is tried again', error)
+      return
+    }
+    this.#fail(error)
+    void this.#cut()
   }
 
   /** A cluster that has just started refuses for a moment what it will do in the next. */
@@ -287,118 +343,8 @@ export class KafkaStreams {
     })
   }
 
-  async #connectClient(): Promise<Client> {
-    this.#stopped.signal.throwIfAborted()
-    const client = new Client({
-      network: this.#network,
-      clock: this.#clock,
-      bootstrap: this.#sockets.bootstrap().map(addressOf),
-      clientId: this.#options.applicationId,
-    })
-    this.#clients.push(client)
-    await client.bootstrap()
-    return client
-  }
-
   #metadataMaxAgeMs(): number {
     return this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS
-  }
-
-  /** For the leader of the group. An error that stays ends the application. */
-  async #refresh(planner: Planner): Promise<Plan> {
-    try {
-      return await this.#persist('joining', () => planner.refresh())
-    } catch (error) {
-      this.#fail(error)
-      throw error
-    }
-  }
-
-  async #join({ consumer, planner, worker }: Running): Promise<void> {
-    consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
-      if (this.#stopped.signal.aborted) return
-      this.#memberId = payload.memberId
-      const mine = payload.memberAssignment as Record<string, number[]>
-      const assign = async () => {
-        // Another member may have seen new partitions first.
-        const plan = await planner.refresh()
-        const ids = [...plan.tasks.values()].filter(({ topics, partition }) =>
-          topics.every((topic) => mine[topic]?.includes(partition)),
-        )
-        await worker.assign(
-          plan,
-          ids.map(({ id }) => id),
-        )
-      }
-      this.#state = 'REBALANCING'
-      void this.#ownTurn(assign).then(() => {
-        if (this.#state === 'REBALANCING') this.#state = 'RUNNING'
-        this.#started?.()
-      })
-    })
-    consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => {
-      const { topic, partition, batchSize, lastOffset } = payload
-      if (batchSize > 0) return
-      const pass = () => worker.pass(topic, partition, Number(lastOffset) + 1)
-      void this.#ownTurn(pass)
-    })
-    consumer.on(consumer.events.CRASH, ({ payload }) => {
-      if (!payload.restart) this.#fail(payload.error)
-    })
-    const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
-    await consumer.subscribe({ topics: [...topics], fromBeginning: true })
-    await consumer.run({
-      autoCommit: false,
-      eachBatchAutoResolve: false,
-      eachBatch: (payload) =>
-        this.#receive(payload).catch((error: unknown) => {
-          throw isFenced(error) ? rejoin(error) : error
-        }),
-    })
-  }
-
-  async #receive(payload: EachBatchPayload): Promise<void> {
-    const { topic, partition } = payload.batch
-    const running = this.#running
-    if (running === null) return
-    const received = receivedFrom(payload)
-    const work = this.#turn(() => running.worker.receive(received))
-    const done = work.then(() => true)
-    // A heartbeat that fails ends the wait: the group has changed. The work itself goes on.
-    done.catch(() => undefined)
-    const tick = () => running.client.sleep(HEARTBEAT_MS).then(() => false)
-    while (!(await Promise.race([done, tick()]))) await payload.heartbeat()
-    const again = await work
-    if (again === undefined) return
-    if (again === null) payload.resolveOffset(payload.batch.lastOffset())
-    else running.consumer.seek({ topic, partition, offset: String(again) })
-  }
-
-  /** Work of the tasks, one piece at a time. Undefined when the application stopped over it. */
-  async #turn<T>(work: () => Promise<T>): Promise<T | undefined> {
-    try {
-      const result = await this.#turns.run(async () =>
-        this.#sockets.isCut ? undefined : this.#persist('reading', work),
-      )
-      this.#settle()
-      return result
-    } catch (error) {
-      if (this.#stopped.signal.aborted) return undefined
-      // kafkajs joins the group again when a commit says that it has changed.
-      if (isFromKafkaJs(error)) throw error
-      this.#fail(error)
-      return undefined
-    }
-  }
-
-  /** A turn outside the consumer's loop, which would not hear of its failure. */
-  async #ownTurn(work: () => Promise<void>): Promise<void> {
-    try {
-      await this.#turn(work)
-    } catch (error) {
-      if (isOfRebalance(error)) this.#settle()
-      else this.#fail(error)
-    }
   }
 
   /** Tries again as long as it is the cluster that cannot be reached. */
@@ -414,61 +360,29 @@ export class KafkaStreams {
     return new Promise((resolve) => this.#clock.at(this.#clock.monotonic() + RETRY_MS, resolve))
   }
 
-  /** After each turn: the next punctuation, and which partitions have to wait for others. */
-  #settle(): void {
-    const running = this.#running
-    if (running === null) return
-    const { worker, consumer } = running
-    for (const task of worker.tasks()) {
-      for (const topic of task.places.keys()) {
-        const place = `${topic} ${task.partition}`
-        const mustWait = task.waiting(topic) > MOST_WAITING
-        if (mustWait === this.#paused.has(place)) continue
-        const partitions = [{ topic, partitions: [task.partition] }]
-        if (mustWait) {
-          consumer.pause(partitions)
-          this.#paused.add(place)
-        } else {
-          consumer.resume(partitions)
-          this.#paused.delete(place)
-        }
-      }
-    }
-    this.#alarm?.cancel()
-    const longest = worker.hasFenced() ? RETRY_MS : 30_000
-    const wait = Math.min(longest, Math.max(0, worker.nextPunctuation() - this.#clock.now()))
-    this.#alarm = this.#clock.at(this.#clock.monotonic() + wait, () => {
-      void this.#ownTurn(() => this.#punctuate(running))
-    })
-  }
-
-  /** Only a batch makes the consumer join again, and the topics of a fenced task may be silent. */
-  async #punctuate({ worker, consumer }: Running): Promise<void> {
-    if (worker.hasFenced() && (await isSettledMember(consumer, this.#memberId))) worker.confirm()
-    await worker.punctuate()
-  }
-
   async #followGlobalTables(client: Client): Promise<void> {
-    const codecs = new Codecs()
     for (const { source, store } of this.#topology.globalTables) {
       const context = { log: () => undefined, timestamp: () => this.#clock.now() }
       const kept = store.build(context)
       this.#globalStores.set(store.name, kept)
-      await follow(client, source.topics[0]!, {
-        codecs,
+      const updates: GlobalUpdates = {
+        codecs: this.#codecs,
         signal: this.#stopped.signal,
         metadataMaxAgeMs: this.#metadataMaxAgeMs(),
         apply: (key, value, timestamp) => {
           if (key !== null) kept.restore(key, value, timestamp)
         },
         warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
-      })
+      }
+      await this.#soon(() => follow(client, source.topics[0]!, updates))
     }
   }
 
   #fail(error: unknown): void {
     if (this.#stopped.signal.aborted) return
     this.#state = 'ERROR'
+    // Programs of earlier releases find the name of Kafka's error code there.
+    if (error instanceof KafkaError) Object.assign(error, { type: error.code })
     const { failed } = this.#options
     void this.close().then(() => {
       if (failed === undefined) throw error

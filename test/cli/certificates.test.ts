@@ -18,6 +18,7 @@ import { readyNetwork } from '../../src/cli/ready-network.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { clientOptions } from '../../src/net/tls-network.ts'
 import { wayTo } from '../../src/streams/runtime/login.ts'
 import { silentLogger } from '../../src/telemetry/log.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
@@ -180,25 +181,31 @@ test('a command takes the stores that its files have when it connects', async ()
   expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
 })
 
-test('the options that samsa/streams gives kafkajs follow the files', async () => {
+test('the connections of samsa/streams follow the files', async () => {
   const file = folder()
   file('own.pem', next.store)
   file('trust.pem', NEW.certificate)
   const { out } = await start(file)
-  const trust = file('client-trust.pem', OLD.certificate)
-  const security = { 'security.protocol': 'SSL', 'ssl.truststore.location': trust }
-  const { ssl } = (await wayTo(tcpNetwork(), security, clock)).kafkaJs
-  const strictly = () => issuerAt(out, Object.assign({ rejectUnauthorized: true }, ssl))
-  await expect(strictly()).rejects.toThrow('self-signed certificate')
+  const security = {
+    'security.protocol': 'SSL',
+    'ssl.truststore.location': file('client-trust.pem', OLD.certificate),
+    'ssl.keystore.location': file('client.pem', next.store),
+  }
+  const network = await wayTo(tcpNetwork(), security, clock)
+  expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
   file('client-trust.pem', NEW.certificate)
-  expect(await strictly()).toBe(NEW.name)
+  expect(await visit(network, out)).toBe('served')
 })
 
 test('a trust store that has become empty does not give way to the authorities of Node', async () => {
   const emptyJks = Buffer.concat([Buffer.from('feedfeed0000000200000000', 'hex'), Buffer.alloc(20)])
   const authorities = async (more) => {
     const security = { 'security.protocol': 'SSL', ...more }
-    return Object.assign({}, (await wayTo(tcpNetwork(), security, clock)).kafkaJs.ssl)['ca']
+    let given
+    const noting = { connect: (...words) => (given = words[3]) } as never
+    const network = await wayTo(noting, security, clock)
+    network.connect({ host: 'localhost', port: 1 }, {} as never, () => undefined)
+    return clientOptions(given).ca
   }
   const file = folder()
   expect(await authorities({})).toBeUndefined()

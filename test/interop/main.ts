@@ -36,6 +36,7 @@ import { security } from './security/check.ts'
 import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
 import { streamsCluster } from './streams-cluster.ts'
+import { streamsCost, streamsKills, streamsUpgrade } from './streams-instances.ts'
 import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
 import { Trial, type Check } from './trial.ts'
@@ -69,6 +70,9 @@ const checks: readonly Check[] = [
   exactlyOnceCluster,
   exactlyOnceStreams,
   streamsCluster,
+  streamsUpgrade,
+  streamsKills,
+  streamsCost,
   packed,
 ]
 
@@ -86,7 +90,7 @@ const unknown = [
   ...names.filter((name) => !checks.some((check) => check.name === name)),
   ...[...options].filter((option) => !known.includes(option)),
   ...[...settings.keys()].filter(
-    (name) => !['client', 'kills', 'minutes', 'scenario', 'seed'].includes(name),
+    (name) => !['brokers', 'client', 'kills', 'minutes', 'scenario', 'seed'].includes(name),
   ),
 ]
 const profile = options.has('--development') ? 'development' : 'kafka'

@@ -1,6 +1,8 @@
 import { array, assert, integer, nat, property, record } from 'fast-check'
+import kafkajs from 'kafkajs'
 import { expect, test } from 'vitest'
-import { assignTasks } from '../../src/streams/runtime/assignor.ts'
+import { assignmentBytes, subscriberOf, subscriptionBytes } from '../../src/client/assignor.ts'
+import { assignTasks, taskAssignor } from '../../src/streams/runtime/assignor.ts'
 
 test('one more member takes its share of every sub-topology, the others keep the rest', () => {
   const tasks = ['0_0', '0_1', '1_0', '1_1']
@@ -48,5 +50,24 @@ test('each task has one member, and no two members differ by more than one in a 
       }
     }),
     { seed: 1, numRuns: 200 },
+  )
+})
+
+test('members speak in the bytes of earlier releases, which kafkajs wrote', async () => {
+  const { MemberAssignment, MemberMetadata } = kafkajs.AssignerProtocol
+  const topics = ['left', 'right']
+  const tasks = new Map([0, 1].map((partition) => [`0_${partition}`, { topics, partition }]))
+  const assignor = taskAssignor(
+    async () => ({ tasks }) as never,
+    () => ['0_0'],
+  )
+  const old = (owned) => MemberMetadata.encode({ version: 1, topics, userData: Buffer.from(owned) })
+  expect(assignor.name).toBe('samsa-streams')
+  expect(subscriptionBytes(assignor, topics)).toEqual(old('["0_0"]'))
+  const members = [subscriberOf('a', old('["0_1"]')), subscriberOf('b', old('[]'))]
+  const shares = await assignor.assign(members, new Map())
+  const assignment = { left: [1], right: [1] }
+  expect(assignmentBytes(assignor, shares.get('a')!)).toEqual(
+    MemberAssignment.encode({ version: 1, assignment, userData: Buffer.alloc(0) }),
   )
 })

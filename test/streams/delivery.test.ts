@@ -7,13 +7,11 @@ import { connectClient, consume, Producer } from '../../src/client/index.ts'
 import { partitionOfKey } from '../../src/client/partitioner.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
-import { Names } from '../../src/streams/runtime/plan.ts'
-import { Planner } from '../../src/streams/runtime/planner.ts'
-import { Worker } from '../../src/streams/runtime/worker.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
 const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
 const PATIENT = { timeoutMs: 300_000 }
+const ABORTABLE = { error: 'TRANSACTION_ABORTABLE' } as const
 const text = { key: Serdes.string, value: Serdes.string }
 
 async function cluster(options) {
@@ -64,13 +62,16 @@ test.each(GUARANTEES)(
   },
 )
 
-test('headers pass whatever they are called, and one without a value becomes empty', async () => {
+test('headers pass whatever they are called, in their order, also without a value', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const [host, port] = kafka.bootstrapServers.split(':')
   const bootstrap = [{ host, port: Number(port) }]
   const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
   onTestFinished(() => client.close())
-  const named = ['constructor', '__proto__', 'toString', 'toString'].map((key, i) => [key, `${i}`])
+  const named = ['toString', 'constructor', '__proto__', '7', 'toString'].map((key, i) => [
+    key,
+    `${i}`,
+  ])
   const headers = [...named, ['none', null]].map(([key, value]) => {
     return { key, value: value === null ? null : Buffer.from(value) }
   })
@@ -96,7 +97,7 @@ test('headers pass whatever they are called, and one without a value becomes emp
   for await (const records of consume(client, 'out', { codecs: new Codecs() })) {
     written.push(...records.map((each) => pairs(each.headers)))
   }
-  expect(written).toEqual([[...named, ['none', '']]])
+  expect(written).toEqual([[...named, ['none', null]]])
 })
 
 test('results reach a partition that their topic got while the application ran', async () => {
@@ -113,7 +114,7 @@ test('results reach a partition that their topic got while the application ran',
   const admin = new Kafka({ ...kafka.clientSettings().kafkajs, logLevel: logLevel.NOTHING }).admin()
   await admin.createPartitions({ topicPartitions: [{ topic: 'out', count: 2 }] })
   await admin.disconnect()
-  // The application's metadata is old now, that of kafkajs is not.
+  // The application's metadata is old now.
   skipped = 300_000
   await kafka.produce('in', { key, value: 'after' })
   await kafka.waitForNoLag('app', PATIENT)
@@ -125,7 +126,7 @@ test('records that waited for another topic are read again after a failed transa
   const now = Date.now()
   await kafka.produce('left', { value: 'first', timestamp: now })
   await kafka.produce('right', { value: 'second', timestamp: now + 1 })
-  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: { error: 'NOT_COORDINATOR' } })
+  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: ABORTABLE })
   const builder = new StreamsBuilder()
   builder.stream('left', text).merge(builder.stream('right', text)).to('out')
   await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
@@ -169,7 +170,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH'] as const)(
+test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING'] as const)(
   'a task goes on without a record after a transaction of its punctuator failed with %s',
   async (error) => {
     const kafka = await cluster({ topics: { in: 1, out: 1 } })
@@ -180,38 +181,31 @@ test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH'] as const)(
   },
 )
 
-test('markers that were fetched before a rebalance make a task skip no record', async () => {
+test('a task that begins at the end keeps that place when its first transaction fails', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
-  await kafka.produce('in', 'not committed')
+  await kafka.produce('in', 'old')
   const builder = new StreamsBuilder()
-  builder.stream('in', text).to('out')
-  const topology = builder.build()
-  const [host, port] = kafka.bootstrapServers.split(':')
-  const clock = systemClock()
-  const bootstrap = [{ host, port: Number(port) }]
-  const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'app' })
-  onTestFinished(() => client.close())
-  const names = new Names(topology, 'app')
-  const plan = (await Planner.open({ client, topology, names })).plan()
-  const sent: string[] = []
-  const deliver = async ({ requests }) =>
-    void sent.push(...requests.flat().map(({ value }) => Buffer.from(value).toString()))
-  const worker = new Worker({
-    topology,
-    plan,
-    names,
-    client,
-    clock,
-    group: 'app',
-    globalStores: new Map(),
-    unreadable: 'fail',
-    failed: 'fail',
-    openOutlet: async () => ({ deliver, close: async () => undefined }),
-    warn: () => undefined,
-  })
-  await worker.assign(plan, [...plan.tasks.keys()])
-  await worker.pass('in', 0, 1)
-  expect(sent).toEqual(['not committed'])
+  builder.stream('in', { ...text, reset: 'latest' }).to('out')
+  await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+  const fault = kafka.faults.add({ api: 'Produce', topic: 'out', times: 1, then: ABORTABLE })
+  await kafka.produce('in', 'new')
+  expect(await valuesOf(kafka, 'out', 1)).toEqual(['new'])
+  expect(fault.fired).toBe(1)
+})
+
+test('a timestamp with a fraction is cut, and a header that is no bytes is named', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const builder = new StreamsBuilder()
+  const processor = (context) => (record) => {
+    const headers = record.value === 'bad' ? [{ key: 'trace', value: 'text' }] : []
+    context.forward({ ...record, timestamp: 1000.5, headers })
+  }
+  builder.stream('in', text).process(processor, text).to('out')
+  const { stopped } = await run(kafka, builder)
+  await kafka.produce('in', 'good')
+  expect(await kafka.waitFor('out', () => true, PATIENT)).toMatchObject({ timestamp: 1000 })
+  await kafka.produce('in', 'bad')
+  expect(await stopped).toMatchObject({ message: expect.stringContaining('a header for out') })
 })
 
 test('a task is opened anew while the node that led its changelog stays away', async () => {
@@ -228,8 +222,7 @@ test('a task is opened anew while the node that led its changelog stays away', a
   await kafka.moveLeader('app-counts-changelog', 0, 3)
   await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
   await kafka.stopBroker(3)
-  const then = { error: 'NOT_COORDINATOR' } as const
-  const fault = kafka.faults.add({ api: 'AddOffsetsToTxn', times: 1, then })
+  const fault = kafka.faults.add({ api: 'TxnOffsetCommit', times: 1, then: ABORTABLE })
   await kafka.produce('in', { key: 'word', value: 'once' })
   expect(await valuesOf(kafka, 'out', 1)).toEqual(['1'])
   expect(fault.fired).toBe(1)

@@ -1,21 +1,19 @@
 import { spawnSync } from 'node:child_process'
-import kafkajs from 'kafkajs'
 import { expect, test } from 'vitest'
-import { isPassing } from '../../src/streams/runtime/failures.ts'
-
-/** An error as kafkajs gives it out when it does not try again: it wraps one of this name. */
-function givenUp(name: string) {
-  const cause = Object.assign(new kafkajs.KafkaJSNonRetriableError('why'), { name })
-  return Object.assign(new kafkajs.KafkaJSNonRetriableError('why'), { cause })
-}
+import { errors } from '../../protocol/errors.ts'
+import { ClientError, isPassing, KafkaError } from '../../src/client/index.ts'
+import { PeerError } from '../../src/net/peer.ts'
+import { LoginRefused } from '../../src/net/session.ts'
 
 test('the only broker dies while it is asked for the coordinator: it may come back', () => {
-  expect(isPassing(givenUp('KafkaJSGroupCoordinatorNotFound'))).toBe(true)
+  expect(isPassing(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
+  expect(isPassing(new ClientError('NO_BROKER', 'why'))).toBe(true)
+  expect(isPassing(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'why'))).toBe(true)
 })
 
 test('what no wait can mend ends the application', () => {
-  expect(isPassing(givenUp('KafkaJSSASLAuthenticationError'))).toBe(false)
-  expect(isPassing(new kafkajs.KafkaJSNonRetriableError('why'))).toBe(false)
+  expect(isPassing(new PeerError('CONNECT_FAILED', 'why', new LoginRefused('why')))).toBe(false)
+  expect(isPassing(new KafkaError(errors.GROUP_AUTHORIZATION_FAILED, 'why'))).toBe(false)
   expect(isPassing(new Error('why'))).toBe(false)
 })
 

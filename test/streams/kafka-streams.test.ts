@@ -1,4 +1,4 @@
-// Topologies on a real broker in this process, with kafkajs between them.
+// Topologies on a real broker in this process, whose topics kafkajs writes and reads.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

@@ -1,11 +1,18 @@
 // A task on a cluster: its stores, restored from their changelogs, and its place in each topic.
 // Knows when a record may be processed: when no other topic can still bring an earlier one.
+import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
-import { type Client, consume } from '../../client/index.ts'
-import type { RawRecord } from '../record-queue.ts'
+import {
+  type Client,
+  type Consumer,
+  EARLIEST,
+  hasCode,
+  LAST_STABLE,
+  listOffsets,
+  type Polled,
+} from '../../client/index.ts'
 import type { Task } from '../task.ts'
 import type { Names, PlannedTask } from './plan.ts'
-import { startOffsets } from './offsets.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
 
 /** Its place in one partition. */
@@ -16,6 +23,7 @@ interface Place {
   next: number
   /** The next offset that is to be processed. */
   done: number
+  /** -1: `done` has to be committed, wherever it is. */
   committed: number
   /** The end of the partition when it was last heard of. */
   end: number
@@ -27,7 +35,7 @@ export interface ActiveTaskOptions {
   readonly names: Names
   readonly client: Client
   readonly codecs: Codecs
-  readonly group: string
+  readonly consumer: Consumer
 }
 
 export class ActiveTask {
@@ -51,51 +59,41 @@ export class ActiveTask {
 
   /** Reads the state, finds the place to go on, and makes the processors. */
   async open(): Promise<void> {
-    const { planned, names, client, codecs, group, task } = this.#options
+    const { planned, names, client, codecs, task } = this.#options
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
       this.#changelogEnds.set(changelog.topic, await restore(client, codecs, changelog, store))
     }
-    const resets = new Map<string, 'earliest' | 'latest'>()
-    const logical = new Map<string, string>()
-    for (const [name, queue] of task.queues) {
+    const committed = await this.#committedOffsets()
+    const { partition } = this
+    for (const [name, { source }] of task.queues) {
       const topic = names.topic(name)
       if (!planned.topics.includes(topic)) continue
-      resets.set(topic, queue.source.reset)
-      logical.set(topic, name)
-    }
-    const starts = await startOffsets(client, group, this.partition, resets)
-    for (const [topic, start] of starts) {
-      const end =
-        starts.size === 1 ? start : await endOf(client, { topic, partition: this.partition })
-      const name = logical.get(topic)!
-      this.places.set(topic, { name, next: start, done: start, committed: start, end })
+      const edge = source.reset === 'latest' ? LAST_STABLE : EARLIEST
+      const start =
+        committed.get(topic) ??
+        (await listOffsets(client, topic, [partition], edge)).get(partition) ??
+        0
+      const end = planned.topics.length === 1 ? start : await endOf(client, { topic, partition })
+      // The end is committed at once: the task's next life would begin at a later one.
+      const known = edge === EARLIEST || committed.has(topic) ? start : -1
+      this.places.set(topic, { name, next: start, done: start, committed: known, end })
     }
     task.start()
   }
 
-  /** Takes in the records before `next`, which an earlier life of this task has received and not
-   * committed: the consumer does not bring them again. */
-  async catchUp(topic: string, next: number): Promise<void> {
-    const { client, codecs } = this.#options
-    const place = this.places.get(topic)!
-    if (place.next >= next) return
-    const { partition } = this
-    const from = new Map([[partition, place.next]])
-    const reset = () => 'earliest' as const
-    const options = { codecs, partitions: [partition], from, reset, committed: true }
-    for await (const records of consume(client, topic, options)) {
-      const missed = records.filter(({ offset }) => offset < next)
-      const raw = missed.map((record) => ({ ...record, topic }))
-      this.add(topic, raw, (missed.at(-1)?.offset ?? -1) + 1, place.end)
-      if (missed.length < records.length) break
-    }
-    this.add(topic, [], next, place.end)
-  }
-
-  /** True when nobody else wrote to the changelogs since this instance did: the state is the
-   * latest. */
+  /** True when nobody else has committed or written to the changelogs since this instance did: the
+   * state is the latest. */
   async isCurrent(): Promise<boolean> {
+    try {
+      for (const [topic, offset] of await this.#committedOffsets()) {
+        if (offset > this.places.get(topic)!.done) return false
+      }
+    } catch (error) {
+      // Opening the task anew ends the transaction that is open.
+      if (hasCode(error, errors.UNSTABLE_OFFSET_COMMIT)) return false
+      throw error
+    }
     for (const name of this.task.stores.keys()) {
       const changelog = this.#changelog(name)
       const known = this.#changelogEnds.get(changelog.topic)
@@ -104,19 +102,37 @@ export class ActiveTask {
     return true
   }
 
+  /** By topic; one without an offset is left out. */
+  async #committedOffsets(): Promise<Map<string, number>> {
+    const { partition, topics } = this
+    const found = await this.#options.consumer.committed(
+      topics.map((topic) => ({ topic, partition })),
+    )
+    return new Map(found.map(({ topic, offset }) => [topic, offset]))
+  }
+
+  resetOf(topic: string): 'earliest' | 'latest' {
+    return this.task.queues.get(this.places.get(topic)!.name)!.source.reset
+  }
+
   /** Notes how far this instance wrote a changelog. */
   wrote(topic: string, end: number): void {
     if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)
   }
 
-  /** Takes records in; those that were received before are passed over. */
-  add(topic: string, records: readonly RawRecord[], next: number, end: number): void {
+  /** Takes the next records of a topic in. */
+  add({ topic, records, fromOffset, nextOffset, highWatermark }: Polled): void {
     const place = this.places.get(topic)!
-    for (const record of records) {
-      if (record.offset >= place.next) this.task.add({ ...record, topic: place.name })
+    if (fromOffset < place.next) {
+      // The partition was truncated or made anew: lower offsets are progress now.
+      place.done = fromOffset
+      place.committed = -1
     }
-    place.next = Math.max(place.next, next)
-    place.end = Math.max(end, place.next)
+    for (const { partition, offset, timestamp, key, value, headers } of records) {
+      this.task.add({ topic: place.name, partition, offset, timestamp, key, value, headers })
+    }
+    place.next = nextOffset
+    place.end = Math.max(highWatermark, nextOffset)
   }
 
   /** Processes one record; false when none may be processed now. */

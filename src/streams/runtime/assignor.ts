@@ -1,7 +1,7 @@
 // Which member of the group runs which task. All partitions of a task go to one member, every
 // member gets nearly as many tasks as the others, and keeps those it has: moving one means reading
 // its state anew.
-import type { AssignerProtocol, PartitionAssigner } from 'kafkajs'
+import type { Assignor } from '../../client/index.ts'
 import type { Plan } from './plan.ts'
 
 export interface Member {
@@ -50,43 +50,35 @@ function share(tasks: readonly string[], order: readonly Member[]): Map<string, 
   return shares
 }
 
-/** The assignor in the form that kafkajs takes. `plan` is asked by the member that assigns; `owned`
- * names the tasks whose state is here. */
-export function partitionAssigner(
-  plan: () => Promise<Plan>,
-  owned: () => readonly string[],
-  protocol: typeof AssignerProtocol,
-): PartitionAssigner {
-  const version = 1
-  return () => ({
+/** `plan` is asked by the member that assigns; `owned` names the tasks whose state is here. Name,
+ * version and bytes are those of all releases, whose instances share a group during an upgrade. */
+export function taskAssignor(plan: () => Promise<Plan>, owned: () => readonly string[]): Assignor {
+  return {
     name: 'samsa-streams',
-    version,
-    protocol({ topics }) {
-      const userData = Buffer.from(JSON.stringify(owned()))
-      const metadata = protocol.MemberMetadata.encode({ version, topics, userData })
-      return { name: 'samsa-streams', metadata }
-    },
-    async assign({ members }) {
+    version: 1,
+    userData: () => Buffer.from(JSON.stringify(owned())),
+    async assign(members) {
       const { tasks } = await plan()
-      const all = members.map(({ memberId, memberMetadata }) => {
-        const data = protocol.MemberMetadata.decode(memberMetadata)?.userData
-        return { id: memberId, has: readOwned(data) }
-      })
-      return Array.from(assignTasks([...tasks.keys()], all), ([memberId, mine]) => {
-        const assignment: Record<string, number[]> = {}
-        for (const id of mine) {
-          const { topics, partition } = tasks.get(id)!
-          for (const topic of topics) (assignment[topic] ??= []).push(partition)
-        }
-        const userData = Buffer.alloc(0)
-        const encoded = protocol.MemberAssignment.encode({ version, assignment, userData })
-        return { memberId, memberAssignment: encoded }
-      })
+      const all = members.map(({ memberId, userData }) => ({
+        id: memberId,
+        has: readOwned(userData),
+      }))
+      return new Map(
+        Array.from(assignTasks([...tasks.keys()], all), ([memberId, mine]) => {
+          const assignment = new Map<string, number[]>()
+          for (const { topics, partition } of mine.map((id) => tasks.get(id)!)) {
+            for (const topic of topics) {
+              assignment.set(topic, [...(assignment.get(topic) ?? []), partition])
+            }
+          }
+          return [memberId, assignment]
+        }),
+      )
     },
-  })
+  }
 }
 
-function readOwned(data: Uint8Array | undefined): string[] {
-  if (data === undefined || data.length === 0) return []
+function readOwned(data: Uint8Array | null): string[] {
+  if (data === null || data.length === 0) return []
   return JSON.parse(Buffer.from(data).toString()) as string[]
 }

@@ -1,47 +1,24 @@
-// Which failures a cluster may get over by itself, of our client's and of kafkajs's.
+// Which failures an application gets over, and how.
 import { staysAwake } from '../../../base/clock.ts'
-import { ClientError, KafkaError } from '../../client/index.ts'
-import { PeerError } from '../../net/peer.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { hasCode, isPassing, OF_A_REBALANCE } from '../../client/index.ts'
 
-export function isFromKafkaJs(error: unknown): error is Error {
-  return error instanceof Error && error.name.startsWith('KafkaJS')
-}
+/** The transaction of a task cannot go on: another instance has the task, the transaction timed
+ * out, or the cluster has forgotten its producer. */
+const OF_A_LOST_TRANSACTION: readonly number[] = [
+  errors.PRODUCER_FENCED,
+  errors.INVALID_PRODUCER_EPOCH,
+  errors.INVALID_PRODUCER_ID_MAPPING,
+  errors.INVALID_TXN_STATE,
+  errors.TRANSACTION_ABORTABLE,
+  errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  errors.UNKNOWN_PRODUCER_ID,
+]
 
-/** The producer of a task was fenced: another instance has it, or its transaction timed out. */
-export function isFenced(error: unknown): boolean {
-  return hasType(error, ['INVALID_PRODUCER_EPOCH'])
-}
-
-/** Only the next assignment of the group says how it goes on. */
-export function isOfRebalance(error: unknown): boolean {
-  const types = ['REBALANCE_IN_PROGRESS', 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION']
-  return hasType(error, types) || isFenced(error)
-}
-
-/** Thrown into the loop of a kafkajs consumer, it makes the consumer join its group again. */
-export function rejoin(cause: unknown): Error {
-  const error = new Error('a task was fenced', { cause })
-  return Object.assign(error, { type: 'REBALANCE_IN_PROGRESS' })
-}
-
-function hasType(error: unknown, types: readonly string[]): boolean {
-  if (!isFromKafkaJs(error)) return false
-  const { type = '', cause } = error as Error & { type?: string }
-  return types.includes(type) || hasType(cause, types)
-}
-
-/** Errors of a cluster that may be better in a moment. */
-export function isPassing(error: unknown): boolean {
-  if (error instanceof PeerError || error instanceof ClientError) return true
-  if (error instanceof KafkaError) return error.isRetriable
-  if (!isFromKafkaJs(error)) return false
-  const { name, retriable, cause } = error as Error & { retriable?: boolean }
-  if (isOfRebalance(error)) return false
-  // kafkajs gives up at once when no broker that it knows can name a coordinator, as during the
-  // restart of a single one, and wraps that.
-  if (name === 'KafkaJSGroupCoordinatorNotFound') return true
-  if (name === 'KafkaJSNonRetriableError') return isFromKafkaJs(cause) && isPassing(cause)
-  return retriable === true || name === 'KafkaJSNumberOfRetriesExceeded'
+/** Only the next assignment of the group says how it goes on: opening the task before it would
+ * fence its new owner. */
+export function needsAssignment(error: unknown): boolean {
+  return hasCode(error, ...OF_A_REBALANCE, ...OF_A_LOST_TRANSACTION)
 }
 
 /** Does it until it fails for another reason than the cluster. `again` is told why, and waits.

@@ -1,10 +1,8 @@
 // What tasks send until it is flushed: records for topics, and the last change of each key of each
-// changelog. Cut into requests that a broker takes.
+// changelog.
+import { invalid, kindOf } from '../arguments.ts'
 import { keyOf } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
-
-/** Far enough below message.max.bytes for the headers of a batch. */
-const REQUEST_BYTES = 512 * 1024
 
 export class Outbox {
   #records: OutgoingRecord[] = []
@@ -15,8 +13,9 @@ export class Outbox {
     return this.#bytes
   }
 
-  add(record: OutgoingRecord): void {
-    this.#records.push(record)
+  /** `topic` is the name on the cluster. Throws StreamsError. */
+  add(topic: string, record: OutgoingRecord): void {
+    this.#records.push(writable(topic, record))
     this.#bytes += sizeOf(record)
   }
 
@@ -28,28 +27,36 @@ export class Outbox {
     const key = keyOf(record.key!)
     // The order of a changelog is that of the last changes.
     changes.delete(key)
-    changes.set(key, record)
+    changes.set(key, writable(record.topic, record))
     this.#bytes += sizeOf(record)
   }
 
-  /** Everything, in requests to be sent one after the other. */
-  take(): OutgoingRecord[][] {
-    const changes = Array.from(this.#changes.values(), (each) => [...each.values()]).flat()
-    const requests: OutgoingRecord[][] = []
-    let bytes = Infinity
-    for (const record of [...this.#records, ...changes]) {
-      bytes += sizeOf(record)
-      if (bytes > REQUEST_BYTES) {
-        requests.push([])
-        bytes = sizeOf(record)
-      }
-      requests.at(-1)!.push(record)
+  take(): OutgoingRecord[] {
+    const records = this.#records
+    for (const changes of this.#changes.values()) {
+      for (const change of changes.values()) records.push(change)
     }
     this.#records = []
     this.#changes.clear()
     this.#bytes = 0
-    return requests
+    return records
   }
+}
+
+/** Timestamps and headers come from the user's code, which may be plain JavaScript. */
+function writable(topic: string, record: OutgoingRecord): OutgoingRecord {
+  const { partition, key, value, headers } = record
+  const timestamp = Math.trunc(record.timestamp) || 0
+  if (!Number.isSafeInteger(timestamp)) {
+    throw invalid(`a record for ${topic} has the timestamp ${timestamp}`)
+  }
+  for (const header of headers) {
+    const isBytes = header.value === null || ArrayBuffer.isView(header.value)
+    if (typeof header.key === 'string' && isBytes) continue
+    const found = `${kindOf(header.key)} and ${kindOf(header.value)}`
+    throw invalid(`a header for ${topic} is text and bytes or null, not ${found}`)
+  }
+  return { topic, partition, key, value, timestamp, headers }
 }
 
 function sizeOf({ key, value }: OutgoingRecord): number {

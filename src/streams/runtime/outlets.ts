@@ -2,43 +2,39 @@
 // once: records first, then offsets, so that a crash in between repeats records. Exactly once: both
 // in one transaction. Its id is that of the task, so that whoever has the task next ends what was
 // left open.
-import type { Consumer, Producer } from 'kafkajs'
+import {
+  type Consumer,
+  type Delivered,
+  isPassing,
+  type Producer,
+  type ProducerOptions,
+  type TopicPartitionOffset,
+  TransactionalProducer,
+} from '../../client/index.ts'
 import type { OutgoingRecord } from '../task.ts'
-import { commitAll, sendTo } from './connection.ts'
-import type { Placement } from './placement.ts'
-import type { TopicPartitionOffset } from './worker.ts'
 
 export interface Delivery {
-  /** To be sent one after the other. */
-  readonly requests: readonly (readonly OutgoingRecord[])[]
+  readonly records: readonly OutgoingRecord[]
   readonly offsets: readonly TopicPartitionOffset[]
-  /** Told once, when all records count: where the partitions end that were written to. A delivery
-   * that fails before leaves the task ahead of its output. */
-  readonly wrote: (ends: readonly TopicPartitionOffset[]) => void
+  /** Told once, when all records count: by topic, the offset behind the last record that named its
+   * partition (NaN: not known). A failure before that leaves the task ahead of its output. */
+  readonly wrote: (ends: ReadonlyMap<string, number>) => void
 }
 
 export interface Outlet {
   deliver(delivery: Delivery): Promise<void>
+  /** A delivery under way rejects. */
   close(): Promise<void>
 }
 
 export type OpenOutlet = (task: string) => Promise<Outlet>
 
-/** Tries again while it is the cluster that fails. */
-type Persist = <T>(work: () => Promise<T>) => Promise<T>
-
-interface Way {
-  readonly producer: Pick<Producer, 'send'>
-  readonly placement: Placement
-  readonly persist: Persist
-}
-
-/** One producer for all tasks. */
-export function atLeastOnce(way: Way, consumer: () => Consumer): OpenOutlet {
+/** The producer is that of all tasks. */
+export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet {
   const outlet: Outlet = {
-    async deliver({ requests, offsets, wrote }) {
-      wrote(await sendAll(way, requests))
-      if (offsets.length > 0) await commitAll(consumer(), offsets)
+    async deliver({ records, offsets, wrote }) {
+      wrote(await sendAll(producer, records))
+      await consumer.commit(offsets)
     },
     close: () => Promise.resolve(),
   }
@@ -47,65 +43,55 @@ export function atLeastOnce(way: Way, consumer: () => Consumer): OpenOutlet {
 
 /** A producer for each task. */
 export function exactlyOnce(
-  producerWith: (transactionalId: string) => Producer,
-  placement: Placement,
+  options: ProducerOptions,
+  consumer: Consumer,
   group: string,
 ): OpenOutlet {
   return async (task) => {
-    const producer = producerWith(`${group}-${task}`)
-    try {
-      await producer.connect()
-      // The first transaction fences the task's last owner, and waits until its own has ended.
-      await (await producer.transaction()).abort()
-    } catch (error) {
-      await producer.disconnect()
-      throw error
-    }
+    const transactionalId = `${group}-${task}`
+    const producer = await TransactionalProducer.open({ ...options, transactionalId })
     return {
-      deliver: (delivery) => deliverInTransaction({ producer, placement }, group, delivery),
-      close: () => producer.disconnect(),
+      async deliver({ records, offsets, wrote }) {
+        try {
+          const ends = await sendAll(producer, records)
+          if (offsets.length > 0) await producer.sendOffsets(group, offsets, consumer.committer())
+          await producer.commit()
+          // The marker takes an offset, too.
+          wrote(new Map(Array.from(ends, ([topic, end]) => [topic, end + 1])))
+        } catch (error) {
+          // Readers of committed records wait for the end of the transaction. Where the cluster is
+          // away or refuses the abort, the task's next producer ends it.
+          if (!isPassing(error)) await producer.abort().catch(() => undefined)
+          throw error
+        }
+      },
+      close: () => producer.close(),
     }
   }
 }
 
-async function deliverInTransaction(
-  { producer, placement }: { readonly producer: Producer; readonly placement: Placement },
-  consumerGroupId: string,
-  { requests, offsets, wrote }: Delivery,
-): Promise<void> {
-  const transaction = await producer.transaction()
-  try {
-    // A failure ends the transaction, and the task begins again from its last one.
-    const persist: Persist = (work) => work()
-    const ends = await sendAll({ producer: transaction, placement, persist }, requests)
-    if (offsets.length > 0) {
-      const topics = offsets.map(({ topic, partition, offset }) => {
-        return { topic, partitions: [{ partition, offset: String(offset) }] }
-      })
-      await transaction.sendOffsets({ consumerGroupId, topics })
+/** Settles when all records are answered. */
+function sendAll(
+  producer: Producer | TransactionalProducer,
+  records: readonly OutgoingRecord[],
+): Promise<Map<string, number>> {
+  return new Promise((resolve, reject) => {
+    const ends = new Map<string, number>()
+    let left = records.length
+    let failure: Error | null = null
+    const delivered: Delivered = (error) => {
+      failure ??= error
+      if (--left > 0) return
+      if (failure === null) resolve(ends)
+      else reject(failure)
     }
-    await transaction.commit()
-    // The marker takes an offset, too.
-    wrote(ends.map((end) => ({ ...end, offset: end.offset + 1 })))
-  } catch (error) {
-    // Where that fails as well, the task's next producer ends it.
-    await transaction.abort().catch(() => undefined)
-    throw error
-  }
-}
-
-/** The partitions of a request go side by side. All have answered before a failure is thrown: a
- * write that is still on its way would land behind the end of its transaction. */
-async function sendAll(
-  { producer, placement, persist }: Way,
-  requests: Delivery['requests'],
-): Promise<TopicPartitionOffset[]> {
-  const ends: TopicPartitionOffset[] = []
-  for (const request of requests) {
-    const places = await persist(() => placement.byPartition(request))
-    const sent = places.map((place) => persist(() => sendTo(producer, place)))
-    await Promise.allSettled(sent)
-    ends.push(...(await Promise.all(sent)))
-  }
-  return ends
+    if (left === 0) resolve(ends)
+    for (const record of records) {
+      const noted: Delivered = (error, offset = -1) => {
+        ends.set(record.topic, offset < 0 ? NaN : offset + 1)
+        delivered(error)
+      }
+      producer.send(record.topic, record, record.partition === null ? delivered : noted)
+    }
+  })
 }

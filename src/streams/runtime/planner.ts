@@ -5,7 +5,7 @@ import type { Client } from '../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
 import { type Names, type Plan, planOf } from './plan.ts'
-import { countPartitions, createTopics } from './topics.ts'
+import { countPartitions, createInternalTopics } from './topics.ts'
 
 export interface PlannerOptions {
   readonly client: Client
@@ -29,7 +29,7 @@ export class Planner {
   static async open(options: PlannerOptions): Promise<Planner> {
     const { client, topology } = options
     const planner = new Planner(options, await countPartitions(client, topology))
-    await createTopics(client, planner.#plan.internalTopics)
+    await createInternalTopics(client, planner.#plan.internalTopics)
     return planner
   }
 

@@ -1,8 +1,8 @@
 // The topics of an application on the cluster: how many partitions those of the user have, and
 // those that the application makes for itself.
-import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { createTopics } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
@@ -30,7 +30,7 @@ export async function countPartitions(
 
 /** Makes what is not there. A topic with other partitions than planned belongs to an older
  * topology. */
-export async function createTopics(
+export async function createInternalTopics(
   client: Client,
   topics: readonly InternalTopic[],
 ): Promise<void> {
@@ -38,13 +38,9 @@ export async function createTopics(
   const draft = topics.map(({ name, partitions, configs }) => ({
     name,
     numPartitions: partitions,
-    replicationFactor: -1,
-    assignments: [],
     configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
   }))
-  const timeoutMs = client.requestTimeoutMs
-  const reply = await client.send(CreateTopics, { topics: draft, timeoutMs }, { to: 'controller' })
-  for (const { name, errorCode, errorMessage } of reply.topics) {
+  for (const { name, errorCode, errorMessage } of await createTopics(client, draft)) {
     if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
     throw new KafkaError(errorCode, `create topic ${name} ${errorMessage ?? ''}`)
   }

@@ -1,78 +1,71 @@
 // The tasks of one instance: opens and closes them as the group says, gives them their records, and
-// delivers what they send together with the offsets of what they read.
+// delivers what they send together with the offsets of what they read. Its caller does one thing at
+// a time: `open`, a poll of the consumer, `work`.
 import type { Clock } from '../../../base/clock.ts'
-import { Codecs } from '../../../protocol/records/index.ts'
-import { type Client, EARLIEST, listOffsets } from '../../client/index.ts'
-import type { RawRecord } from '../record-queue.ts'
+import type { Codecs } from '../../../protocol/records/index.ts'
+import {
+  type Client,
+  type Consumer,
+  isPassing,
+  type Polled,
+  type StartingPoint,
+  type TopicPartition,
+} from '../../client/index.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { type ErrorPolicy, Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
-import { isFenced } from './failures.ts'
+import { needsAssignment } from './failures.ts'
 import { Outbox } from './outbox.ts'
 import type { OpenOutlet, Outlet } from './outlets.ts'
-import type { Names, Plan, PlannedTask } from './plan.ts'
+import type { Names, PlannedTask } from './plan.ts'
+import type { Planner } from './planner.ts'
 import { purge } from './topics.ts'
-
-export interface TopicPartitionOffset {
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-}
 
 export interface WorkerOptions {
   readonly topology: Topology
-  readonly plan: Plan
+  readonly planner: Planner
   readonly names: Names
   readonly client: Client
+  readonly consumer: Consumer
+  readonly codecs: Codecs
   readonly clock: Clock
-  readonly group: string
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
   readonly openOutlet: OpenOutlet
+  /** Tries again while it is the cluster that fails. */
+  readonly persist: <T>(work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
 }
 
-export interface Received {
-  readonly topic: string
-  readonly partition: number
-  readonly records: readonly RawRecord[]
-  /** The offset that was asked for. */
-  readonly from: number
-  /** The offset behind all that was received, control records too. */
-  readonly next: number
-  /** The end of the partition at that time. */
-  readonly end: number
+/** A task that is open, and the way of its output. */
+interface Running {
+  readonly active: ActiveTask
+  readonly outbox: Outbox
+  readonly outlet: Outlet
+  /** False after a rebalance: the task has to show that nobody else had it meanwhile. */
+  isProven: boolean
 }
 
 /** After so many bytes a task's output is flushed, also in the middle of a batch. */
 const FLUSH_BYTES = 4 * 1024 * 1024
+/** While so many records wait for those of another topic, no more of theirs are fetched. */
+const MOST_WAITING = 10_000
 const PURGE_MS = 30_000
 
 export class Worker {
   readonly #options: WorkerOptions
-  #plan: Plan
-  readonly #tasks = new Map<string, ActiveTask>()
-  /** By task. */
-  readonly #outlets = new Map<string, Outlet>()
-  /** What the group has given to this instance; a task of these may have to be opened anew. */
-  #assigned: ReadonlySet<string> = new Set()
-  readonly #outbox = new Outbox()
-  readonly #codecs = new Codecs()
-  /** Tasks that have to show that nobody else had them meanwhile. */
-  readonly #unproven = new Set<string>()
-  /** By task: the error with which its producer was fenced. Opening the task before the group has
-   * confirmed it would fence its new owner. */
-  readonly #fenced = new Map<string, unknown>()
-  /** By 'topic partition': the offset behind all that the consumer has handed over. It does not go
-   * back when a task is opened anew. */
-  readonly #handedOver = new Map<string, number>()
+  readonly #tasks = new Map<string, Running>()
+  /** What the group has given to this instance; a task of these may have to be opened anew.
+   * Undefined from the start of a rebalance until `open` has looked at its result. */
+  #assigned: readonly PlannedTask[] | undefined
+  /** Topics that are known to exist. */
+  readonly #targets = new Set<string>()
   #purgedAt: number
 
   constructor(options: WorkerOptions) {
     this.#options = options
-    this.#plan = options.plan
     this.#purgedAt = options.clock.monotonic()
   }
 
@@ -81,170 +74,200 @@ export class Worker {
     return [...this.#tasks.keys()]
   }
 
-  tasks(): IterableIterator<ActiveTask> {
-    return this.#tasks.values()
+  tasks(): ActiveTask[] {
+    return Array.from(this.#tasks.values(), ({ active }) => active)
   }
 
-  /** The group has settled: these tasks are this instance's, the others are not any more. */
-  async assign(plan: Plan, ids: readonly string[]): Promise<void> {
-    this.#plan = plan
-    this.#assigned = new Set(ids)
-    // After a rebalance the consumer begins at the committed offsets.
-    this.#handedOver.clear()
-    this.#fenced.clear()
-    for (const id of this.#tasks.keys()) if (!ids.includes(id)) await this.#drop(id)
-    for (const id of this.#tasks.keys()) this.#unproven.add(id)
-    for (const id of ids) await this.#task(this.#plan.tasks.get(id)!)
+  /** The consumer gives its partitions up. The tasks keep their state: most will stay. */
+  suspend(): void {
+    this.#assigned = undefined
+    for (const task of this.#tasks.values()) task.isProven = false
   }
 
-  hasFenced(): boolean {
-    return this.#fenced.size > 0
-  }
-
-  /** The group has not changed, so no other instance has the fenced tasks: their transactions timed
-   * out. */
-  confirm(): void {
-    this.#fenced.clear()
-  }
-
-  async close(): Promise<void> {
-    for (const id of this.#tasks.keys()) await this.#drop(id)
-  }
-
-  async #drop(id: string): Promise<void> {
-    this.#tasks.delete(id)
-    const outlet = this.#outlets.get(id)
-    this.#outlets.delete(id)
-    await outlet?.close()
-  }
-
-  /** Takes a batch in and does what can be done. Returns an offset when the next one has to begin
-   * there: kafkajs can deliver a batch that it fetched before the group changed. */
-  async receive(received: Received): Promise<number | null> {
-    const { topic, partition, records, from, next, end } = received
-    const planned = this.#plannedFor(topic, partition)
-    if (planned === undefined || !this.#assigned.has(planned.id)) return null
-    if (this.#fenced.has(planned.id)) throw this.#fenced.get(planned.id)
-    const task = await this.#task(planned)
-    const expected = task.places.get(topic)!.next
-    if (from > expected) {
-      const starts = await listOffsets(this.#options.client, topic, [partition], EARLIEST)
-      const start = starts.get(partition) ?? 0
-      if (start < from) return Math.max(start, expected)
-      const what = `records ${expected} to ${start - 1} of ${topic}-${partition} are gone`
-      this.#options.warn(`${what}: retention was quicker than the application`, null)
+  /** Opens the consumer's tasks that are not open, after a rebalance or a failure, and moves the
+   * consumer to their places. False when it has left some out because the group is changing. */
+  async open(): Promise<boolean> {
+    const { consumer } = this.#options
+    if (!consumer.isSettled()) return false
+    this.#assigned ??= await this.#takeAssignment()
+    for (const planned of this.#assigned) {
+      const known = this.#tasks.get(planned.id)
+      if (known?.isProven === true) continue
+      // Opening a task fences whoever has it by now.
+      if (!consumer.isSettled()) return false
+      // With a topic that has grown its task may read one more.
+      const fits = known?.active.topics.length === planned.topics.length
+      const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
+      const { partition, places } = task.active
+      for (const [topic, { next }] of places) consumer.seek({ topic, partition }, next)
+      task.isProven = true
+      this.#throttle(task.active)
+      await this.#flush(task)
     }
-    task.add(topic, records, next, end)
-    await this.#work(task)
-    this.#handedOver.set(`${topic} ${partition}`, next)
-    return null
+    return true
   }
 
-  /** Only markers of transactions stand before `next`: nothing is to be waited for there. */
-  async pass(topic: string, partition: number, next: number): Promise<void> {
-    const planned = this.#plannedFor(topic, partition)
-    if (planned === undefined || !this.#assigned.has(planned.id)) return
-    const place = `${topic} ${partition}`
-    // The first batch may have been fetched before the group changed, behind uncommitted records.
-    if (!this.#handedOver.has(place) && !this.#fenced.has(planned.id)) {
-      await (await this.#task(planned)).catchUp(topic, next)
-    }
-    this.#handedOver.set(place, next)
-    if (this.#fenced.has(planned.id)) return
-    const task = await this.#task(planned)
-    task.add(topic, [], next, next)
-    await this.#work(task)
-  }
-
-  #plannedFor(topic: string, partition: number): PlannedTask | undefined {
-    return [...this.#plan.tasks.values()].find(
-      (each) => each.partition === partition && each.topics.includes(topic),
+  async #takeAssignment(): Promise<PlannedTask[]> {
+    const { planner, consumer } = this.#options
+    // Another member may have seen new partitions first.
+    const { tasks } = await planner.refresh()
+    const mine = new Set(
+      consumer.assignment().map(({ topic, partition }) => `${topic} ${partition}`),
     )
+    const assigned = [...tasks.values()].filter(({ topics, partition }) =>
+      topics.every((topic) => mine.has(`${topic} ${partition}`)),
+    )
+    for (const id of this.#tasks.keys()) {
+      if (!assigned.some((task) => task.id === id)) await this.#drop(id)
+    }
+    return assigned
   }
 
-  /** Runs the punctuators that are due, and whatever can be processed. Opens the tasks anew that a
-   * failure has closed: their topics may be silent. */
-  async punctuate(): Promise<void> {
-    for (const id of this.#assigned) {
-      if (this.#fenced.has(id)) continue
-      const task = await this.#task(this.#plan.tasks.get(id)!)
-      task.task.punctuate()
-      await this.#work(task)
+  /** auto.offset.reset of a partition, as its source says. */
+  resetOf({ topic, partition }: TopicPartition): StartingPoint {
+    return this.#taskOf({ topic, partition })?.active.resetOf(topic) ?? 'earliest'
+  }
+
+  #taskOf({ topic, partition }: TopicPartition): Running | undefined {
+    for (const task of this.#tasks.values()) {
+      if (task.active.partition === partition && task.active.places.has(topic)) return task
     }
+    return undefined
+  }
+
+  /** Takes the records of a poll in, runs the punctuators that are due, and does what can be done.
+   * Records of a task that is not open are dropped: `open` moves the consumer back. */
+  async work(polled: readonly Polled[]): Promise<void> {
+    for (const one of polled) {
+      const task = this.#taskOf(one)
+      if (task?.isProven === true) this.#receive(task.active, one)
+    }
+    const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
+    // Tasks wait for the cluster side by side. All have ended before a failure is thrown.
+    const ends = await Promise.allSettled(proven.map((task) => this.#run(task)))
+    const failures = ends.flatMap((end): unknown[] =>
+      end.status === 'rejected' ? [end.reason] : [],
+    )
+    if (failures.some(needsAssignment)) this.#options.consumer.rejoin()
+    if (failures.length > 0) throw failures.find(isFinal) ?? failures[0]
     await this.#purge()
   }
 
-  nextPunctuation(): number {
-    return Math.min(
-      Infinity,
-      ...Array.from(this.#tasks.values(), ({ task }) => task.nextPunctuation()),
-    )
+  #receive(task: ActiveTask, polled: Polled): void {
+    const { topic, partition, fromOffset } = polled
+    const expected = task.places.get(topic)!.next
+    if (fromOffset > expected) {
+      const what = `records ${expected} to ${fromOffset - 1} of ${topic}-${partition} are gone`
+      this.#options.warn(`${what}: retention was quicker than the application`, null)
+    } else if (fromOffset < expected) {
+      const what = `${topic}-${partition} ends before offset ${expected}`
+      this.#options.warn(`${what}: it is read from offset ${fromOffset} on`, null)
+    }
+    task.add(polled)
   }
 
-  async #work(task: ActiveTask): Promise<void> {
+  /** The wall time at which `work` has something to do without records. */
+  nextPunctuation(): number {
+    const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
+    return Math.min(...proven.map(({ active }) => active.task.nextPunctuation()))
+  }
+
+  /** Deliveries under way reject. */
+  async close(): Promise<void> {
+    await Promise.all(this.owned().map((id) => this.#drop(id)))
+  }
+
+  async #drop(id: string): Promise<void> {
+    const task = this.#tasks.get(id)
+    this.#tasks.delete(id)
+    await task?.outlet.close()
+  }
+
+  async #run(task: Running): Promise<void> {
+    const { active, outbox } = task
+    if (active.task.nextPunctuation() <= this.#options.clock.now()) active.task.punctuate()
     let isMore = true
     while (isMore) {
-      while (this.#outbox.bytes < FLUSH_BYTES && (isMore = task.process()));
+      while (outbox.bytes < FLUSH_BYTES && (isMore = active.process()));
       await this.#flush(task)
     }
+    this.#throttle(active)
   }
 
-  async #flush(task: ActiveTask): Promise<void> {
-    const { partition } = task
-    const requests = this.#outbox.take()
-    const offsets = Array.from(task.progress(), ([topic, offset]) => ({ topic, partition, offset }))
-    if (requests.length === 0 && offsets.length === 0) return
+  #throttle(task: ActiveTask): void {
+    const { consumer } = this.#options
+    for (const topic of task.topics) {
+      const partition = { topic, partition: task.partition }
+      if (task.waiting(topic) > MOST_WAITING) consumer.pause(partition)
+      else consumer.resume(partition)
+    }
+  }
+
+  async #flush({ active, outbox, outlet }: Running): Promise<void> {
+    const { partition } = active
+    const records = outbox.take()
+    const offsets = Array.from(active.progress(), ([topic, offset]) => ({
+      topic,
+      partition,
+      offset,
+    }))
+    if (records.length === 0 && offsets.length === 0) return
     let isWritten = false
-    const wrote = (ends: readonly TopicPartitionOffset[]): void => {
+    const wrote = (ends: ReadonlyMap<string, number>): void => {
       isWritten = true
-      for (const end of ends) if (end.partition === partition) task.wrote(end.topic, end.offset)
+      for (const [topic, end] of ends) active.wrote(topic, end)
     }
     try {
-      await this.#outlets.get(task.id)!.deliver({ requests, offsets, wrote })
+      for (const { topic } of records) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
+      await outlet.deliver({ records, offsets, wrote })
     } catch (error) {
-      if (isFenced(error)) this.#fenced.set(task.id, error)
       // The next flush of this task would commit offsets behind results that are missing.
-      if (!isWritten) await this.#drop(task.id)
+      if (!isWritten) await this.#drop(active.id)
+      this.#targets.clear()
       throw error
     }
-    for (const { topic, offset } of offsets) task.committed(topic, offset)
+    for (const { topic, offset } of offsets) active.committed(topic, offset)
   }
 
-  async #task(planned: PlannedTask): Promise<ActiveTask> {
-    const found = this.#tasks.get(planned.id)
-    // With a topic that has grown its task may read one more.
-    const known = found?.topics.length === planned.topics.length ? found : undefined
-    const isCurrent =
-      known !== undefined && (!this.#unproven.has(planned.id) || (await known.isCurrent()))
-    // Only after the answer: a question that failed has proven nothing.
-    this.#unproven.delete(planned.id)
-    if (isCurrent) return known
+  /** Creates the topic where the cluster does that for producers. Nothing is sent before it exists:
+   * each attempt would repeat the results for other topics. */
+  async #awaitTarget(topic: string): Promise<void> {
+    const { client, persist } = this.#options
+    await persist(() => client.topic(topic, true))
+    this.#targets.add(topic)
+  }
+
+  async #open(planned: PlannedTask): Promise<Running> {
     await this.#drop(planned.id)
-    // Whoever had the task before can write no more when its state is read.
-    this.#outlets.set(planned.id, await this.#options.openOutlet(planned.id))
-    const { topology, clock, names, client, group, globalStores } = this.#options
+    const { topology, clock, names, client, consumer, codecs, globalStores } = this.#options
     const { part, partition } = planned
+    const outbox = new Outbox()
     const task = new Task({
       topology,
       part,
       partition,
       now: () => clock.now(),
-      send: (record) => this.#outbox.add({ ...record, topic: names.topic(record.topic) }),
+      send: (record) => outbox.add(names.topic(record.topic), record),
       log: (store, key, value, timestamp) => {
         const topic = names.changelog(store)
-        this.#outbox.change({ topic, partition, key, value, timestamp, headers: [] })
+        outbox.change({ topic, partition, key, value, timestamp, headers: [] })
       },
       globalStores,
       unreadable: this.#options.unreadable,
       failed: this.#options.failed,
     })
-    const active = new ActiveTask({ planned, task, names, client, codecs: this.#codecs, group })
-    await active.open()
-    for (const topic of active.topics) {
-      await active.catchUp(topic, this.#handedOver.get(`${topic} ${partition}`) ?? 0)
+    // Whoever had the task before can write no more when its state is read.
+    const outlet = await this.#options.openOutlet(planned.id)
+    const active = new ActiveTask({ planned, task, names, client, consumer, codecs })
+    try {
+      await active.open()
+    } catch (error) {
+      await outlet.close()
+      throw error
     }
-    this.#tasks.set(planned.id, active)
-    return active
+    const running = { active, outbox, outlet, isProven: false }
+    this.#tasks.set(planned.id, running)
+    return running
   }
 
   /** What was processed of the application's own topics is deleted now and then. */
@@ -253,13 +276,17 @@ export class Worker {
     if (clock.monotonic() - this.#purgedAt < PURGE_MS) return
     this.#purgedAt = clock.monotonic()
     const own = new Set([...topology.repartitionTopics.keys()].map((name) => names.topic(name)))
-    for (const { places, partition } of this.#tasks.values()) {
+    for (const { places, partition } of this.tasks()) {
       for (const [topic, { committed }] of places) {
-        if (!own.has(topic) || committed === 0) continue
+        if (!own.has(topic) || committed <= 0) continue
         await purge(client, topic, partition, committed).catch((error: unknown) =>
           warn(`processed records of ${topic}-${partition} were not deleted`, error),
         )
       }
     }
   }
+}
+
+function isFinal(error: unknown): boolean {
+  return !isPassing(error) && !needsAssignment(error)
 }

@@ -1,11 +1,13 @@
-// An application of samsa/streams: numbers.mjs BROKERS NAME GUARANTEE
+// An application of samsa/streams: numbers.mjs BROKERS NAME GUARANTEE OPTIONS
 // Sends each number of NAME-in through a repartition topic to NAME-out, and counts the numbers of
-// each key into NAME-counts. Runs until SIGTERM.
-import { KafkaStreams, Serdes, StreamsBuilder } from 'samsa/streams'
-
-const [bootstrapServers, name, processingGuarantee] = process.argv.slice(2)
+// each key into NAME-counts. Runs until SIGTERM. OPTIONS is JSON: `library` is the module to take,
+// `suffix` is added to NAME, after `stopAfter` numbers it closes; the rest are options of KafkaStreams.
+const [bootstrapServers, stem, processingGuarantee, options] = process.argv.slice(2)
+const { library = 'samsa/streams', suffix = '', stopAfter, ...more } = JSON.parse(options)
+const { KafkaStreams, Serdes, StreamsBuilder } = await import(library)
+const name = stem + suffix
 const text = { key: Serdes.string, value: Serdes.string }
-const say = (event, more) => process.stdout.write(`${JSON.stringify({ event, ...more })}\n`)
+const say = (event, facts) => process.stdout.write(`${JSON.stringify({ event, ...facts })}\n`)
 
 const builder = new StreamsBuilder()
 const numbers = builder
@@ -14,11 +16,17 @@ const numbers = builder
   .repartition()
 numbers.to(`${name}-out`)
 numbers.groupByKey().count().toStream().mapValues(String, Serdes.string).to(`${name}-counts`)
+let seen = 0
+numbers.foreach(() => {
+  if (++seen === 1) say('working')
+  if (seen === stopAfter) void streams.close().then(() => say('done', process.cpuUsage()))
+})
 
 const streams = new KafkaStreams(builder.build(), {
   applicationId: name,
   bootstrapServers,
   processingGuarantee,
+  ...more,
   warn: (message) => say('warn', { message }),
   failed: (error) => say('failed', { message: error.stack }),
 })

@@ -1,0 +1,317 @@
+// A producer whose records, and the offsets of a group, count together or not at all. It speaks
+// version 2 of the transaction protocol (KIP-890) where the cluster has it, and version 1
+// elsewhere. Batches and their retries are the Producer's.
+import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
+import { AddPartitionsToTxn } from '../../protocol/api/24-add-partitions-to-txn.ts'
+import { AddOffsetsToTxn } from '../../protocol/api/25-add-offsets-to-txn.ts'
+import { EndTxn } from '../../protocol/api/26-end-txn.ts'
+import { TxnOffsetCommit } from '../../protocol/api/28-txn-offset-commit.ts'
+import { errors } from '../../protocol/errors.ts'
+import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
+import type { Api } from '../../protocol/schema/message.ts'
+import { Coordinator } from './admin.ts'
+import { Backoff } from './backoff.ts'
+import type { Client } from './client.ts'
+import type { TopicPartitionOffset } from './consumer.ts'
+import { asError, ClientError, hasCode, isPassing, KafkaError } from './errors.ts'
+import { type Committer, NO_EPOCH } from './group-offsets.ts'
+import {
+  type Delivered,
+  type Identity,
+  Producer,
+  type ProducerOptions,
+  type ProducerRecord,
+} from './producer.ts'
+import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
+
+export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks'> {
+  readonly transactionalId: string
+  /** The coordinator aborts a transaction that takes longer; a request to it is tried for so long.
+   * Default 60,000. */
+  readonly transactionTimeoutMs?: number
+}
+
+/** The highest versions in each transaction protocol: by them a broker knows which is spoken.
+ * TxnOffsetCommit 6 names topics by id, and AddPartitionsToTxn 4 is for brokers. */
+const VERSIONS = {
+  1: { produce: 11, offsets: 4, end: 4 },
+  2: { produce: Infinity, offsets: 5, end: 5 },
+} as const
+const ADD_PARTITIONS_VERSION = 3
+/** The last one without two-phase commit. */
+const INIT_VERSION = 5
+const TIMEOUT_MS = 60_000
+/** The markers of the last transaction are being written. */
+const CONCURRENT_MS = 20
+const NOBODY: Identity = { producerId: -1, producerEpoch: -1 }
+
+interface Request<Q extends Shape, R extends Shape> {
+  readonly api: Api<Q, R>
+  readonly mostVersion: number
+  readonly draft: DraftOf<Q>
+  readonly codesOf: (reply: Read<R>) => readonly number[]
+}
+
+export class TransactionalProducer {
+  /** With connections of its own: a write that waits for a coordinator holds up no other. */
+  readonly #client: Client
+  readonly #options: TransactionalProducerOptions
+  readonly #coordinator: Coordinator
+  readonly #groups = new Map<string, Coordinator>()
+  #protocol: 1 | 2 = 1
+  #identity = NOBODY
+  #producer: Producer | undefined
+  /** 'ending' also stays after an EndTxn without an answer: its outcome is not known. */
+  #state: 'ready' | 'open' | 'ending' | 'closed' = 'ready'
+  /** The first failure in the open transaction, which can then only be aborted. */
+  #failure: Error | undefined
+  #unanswered = 0
+  #flushed: (() => void)[] = []
+  /** Version 1: the partitions and groups that were named to the coordinator. */
+  readonly #enlisted = new Set<string>()
+  #enlisting: Promise<unknown> = Promise.resolve()
+
+  private constructor(options: TransactionalProducerOptions) {
+    this.#client = options.client.fork()
+    this.#options = options
+    this.#coordinator = this.#coordinatorOf('transaction', options.transactionalId)
+  }
+
+  /** Fences earlier producers with the id, and resolves when their last transaction has ended.
+   * Rejects with KafkaError, PeerError, ClientError. */
+  static async open(options: TransactionalProducerOptions): Promise<TransactionalProducer> {
+    const producer = new TransactionalProducer(options)
+    try {
+      await producer.#identify()
+      return producer
+    } catch (error) {
+      await producer.close()
+      throw error
+    }
+  }
+
+  /** Begins a transaction if none is open. As `Producer.send`; a record that fails makes `commit`
+   * reject, and so do all after it. */
+  send(topic: string, record: ProducerRecord, delivered?: Delivered): void {
+    this.#begin()
+    if (this.#failure !== undefined) return delivered?.(this.#failure)
+    this.#unanswered++
+    this.#producer ??= this.#newProducer()
+    this.#producer.send(topic, record, (error, offset) => {
+      if (error !== null) this.#fail(error)
+      delivered?.(error === null ? null : this.#failure!, offset)
+      if (--this.#unanswered === 0) for (const resolve of this.#flushed.splice(0)) resolve()
+    })
+  }
+
+  /** The offsets count with the transaction. With the `committer` of a member that the group has
+   * left behind, it rejects with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID. */
+  async sendOffsets(
+    groupId: string,
+    offsets: readonly TopicPartitionOffset[],
+    committer: Committer,
+  ): Promise<void> {
+    this.#begin()
+    // Additions that meet at the coordinator would have to be repeated.
+    await this.#flush()
+    try {
+      if (this.#protocol === 1) await this.#addGroup(groupId)
+      await this.#commitOffsets(groupId, offsets, committer)
+    } catch (error) {
+      this.#fail(asError(error))
+      throw error
+    }
+  }
+
+  /** After a rejection the caller aborts, or closes. A rejection that may pass (`isPassing`) leaves
+   * it open whether the transaction counts. */
+  async commit(): Promise<void> {
+    if (this.#state === 'ready') return
+    await this.#flush()
+    await this.#end(true)
+  }
+
+  /** Records without an answer fail. Rejects for a fenced producer, which can only be closed. */
+  async abort(): Promise<void> {
+    if (this.#state === 'ready') return
+    const isInDoubt = this.#failure !== undefined || this.#unanswered > 0
+    if (isInDoubt) this.#fail(new ClientError('CLOSED', 'the transaction was aborted'))
+    await this.#enlisting
+    await this.#end(false)
+    // Writes may still be on their way, and the sequences are unknown. A new epoch ends both, and
+    // in version 2 the end of a transaction has brought one.
+    if (isInDoubt && this.#protocol === 1) await this.#identify()
+    this.#failure = undefined
+  }
+
+  /** A transaction that is open is aborted by the next producer with the id, or at its timeout. */
+  close(): Promise<void> {
+    this.#state = 'closed'
+    this.#fail(new ClientError('CLOSED', 'the producer was closed'))
+    return this.#client.close()
+  }
+
+  #begin(): void {
+    if (this.#state === 'ending') throw new RangeError('the transaction is being ended')
+    if (this.#state === 'ready') this.#state = 'open'
+  }
+
+  #fail(error: Error): void {
+    this.#failure ??= error
+    const producer = this.#producer
+    this.#producer = undefined
+    producer?.close()
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#unanswered > 0) await new Promise<void>((resolve) => this.#flushed.push(resolve))
+    if (this.#failure !== undefined) throw this.#failure
+  }
+
+  #newProducer(): Producer {
+    return new Producer(
+      { ...this.#options, client: this.#client, acks: -1 },
+      {
+        transactionalId: this.#options.transactionalId,
+        produceVersion: VERSIONS[this.#protocol].produce,
+        identity: () => this.#identity,
+        enlist: (partitions) => {
+          // One addition at a time: the coordinator refuses a second one meanwhile.
+          const enlisted = this.#enlisting.then(() => this.#addPartitions(partitions))
+          this.#enlisting = enlisted.catch(() => undefined)
+          return enlisted
+        },
+      },
+    )
+  }
+
+  #who(): Identity & { readonly transactionalId: string } {
+    return { transactionalId: this.#options.transactionalId, ...this.#identity }
+  }
+
+  async #identify(): Promise<void> {
+    const { transactionTimeoutMs = TIMEOUT_MS } = this.#options
+    const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
+      api: InitProducerId,
+      mostVersion: INIT_VERSION,
+      draft: { ...this.#who(), transactionTimeoutMs },
+      codesOf: ({ errorCode }) => [errorCode],
+    })
+    this.#identity = { producerId, producerEpoch }
+    const link = await this.#client.link(await this.#coordinator.find())
+    this.#protocol = link.featureLevel('transaction.version') >= 2 ? 2 : 1
+  }
+
+  async #addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
+    if (this.#protocol === 2 || this.#failure !== undefined) return
+    const fresh = partitions.filter((one) => !this.#enlisted.has(nameOf(one)))
+    if (fresh.length === 0) return
+    const { transactionalId, producerId, producerEpoch } = this.#who()
+    await this.#ask(this.#coordinator, {
+      api: AddPartitionsToTxn,
+      mostVersion: ADD_PARTITIONS_VERSION,
+      draft: {
+        v3AndBelowTransactionalId: transactionalId,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: Array.from(numbersByTopic(fresh), ([name, numbers]) => {
+          return { name, partitions: numbers }
+        }),
+      },
+      codesOf: ({ resultsByTopicV3AndBelow: topics }) =>
+        topics
+          .flatMap(({ resultsByPartition }) => resultsByPartition)
+          .map(({ partitionErrorCode }) => partitionErrorCode)
+          .filter((code) => code !== errors.OPERATION_NOT_ATTEMPTED),
+    })
+    for (const one of fresh) this.#enlisted.add(nameOf(one))
+  }
+
+  async #addGroup(groupId: string): Promise<void> {
+    await this.#ask(this.#coordinator, {
+      api: AddOffsetsToTxn,
+      mostVersion: Infinity,
+      draft: { ...this.#who(), groupId },
+      codesOf: ({ errorCode }) => [errorCode],
+    })
+    this.#enlisted.add(`group ${groupId}`)
+  }
+
+  async #commitOffsets(
+    groupId: string,
+    offsets: readonly TopicPartitionOffset[],
+    { memberId, generationId }: Committer,
+  ): Promise<void> {
+    const coordinator = this.#groups.get(groupId) ?? this.#coordinatorOf('group', groupId)
+    this.#groups.set(groupId, coordinator)
+    const topics = Array.from(byTopic(offsets), ([name, all]) => ({
+      name,
+      partitions: all.map(({ partition, offset, leaderEpoch = NO_EPOCH, metadata = '' }) => ({
+        partitionIndex: partition,
+        committedOffset: offset,
+        committedLeaderEpoch: leaderEpoch,
+        committedMetadata: metadata,
+      })),
+    }))
+    await this.#ask(coordinator, {
+      api: TxnOffsetCommit,
+      mostVersion: VERSIONS[this.#protocol].offsets,
+      draft: { ...this.#who(), groupId, memberId, generationIdOrMemberEpoch: generationId, topics },
+      codesOf: (reply) =>
+        reply.topics.flatMap((topic) => topic.partitions.map((one) => one.errorCode)),
+    })
+  }
+
+  async #end(committed: boolean): Promise<void> {
+    if (this.#state === 'closed') throw this.#failure!
+    this.#state = 'ending'
+    // In version 1 the coordinator refuses to end a transaction that it has not heard of.
+    if (this.#protocol === 2 || this.#enlisted.size > 0) {
+      const { producerId, producerEpoch } = await this.#ask(this.#coordinator, {
+        api: EndTxn,
+        mostVersion: VERSIONS[this.#protocol].end,
+        draft: { ...this.#who(), committed },
+        codesOf: ({ errorCode }) => [errorCode],
+      })
+      if (producerId >= 0) this.#identity = { producerId, producerEpoch }
+    }
+    this.#enlisted.clear()
+    if (this.#state === 'ending') this.#state = 'ready'
+  }
+
+  /** It gives each request one attempt: `#ask` decides about the next. */
+  #coordinatorOf(kind: 'group' | 'transaction', key: string): Coordinator {
+    return new Coordinator(this.#client, kind, key, { patienceMs: 0 })
+  }
+
+  /** Resolves with a reply without error codes. All these requests are safe to repeat. */
+  async #ask<Q extends Shape, R extends Shape>(
+    coordinator: Coordinator,
+    { api, mostVersion, draft, codesOf }: Request<Q, R>,
+  ): Promise<Read<R>> {
+    const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, trouble } = this.#options
+    const client = this.#client
+    const deadline = client.clock.monotonic() + transactionTimeoutMs
+    const backoff = new Backoff(client, trouble)
+    const errorOf = (reply: Read<R>): number | undefined =>
+      codesOf(reply).find((code) => code !== errors.NONE)
+    const send = async (to: number): Promise<Read<R>> => {
+      const link = await client.link(to)
+      const isNewer = (link.version(api) ?? 0) > mostVersion
+      return link.call({ api, draft, ...(isNewer && { version: mostVersion }) })
+    }
+    for (;;) {
+      try {
+        const reply = await coordinator.ask({ send, errorOf })
+        const errorCode = errorOf(reply)
+        if (errorCode === undefined) return reply
+        throw new KafkaError(errorCode, `${api.name} of ${transactionalId}`)
+      } catch (error) {
+        if (!isPassing(error) || client.clock.monotonic() >= deadline) throw error
+        const isConcurrent = hasCode(error, errors.CONCURRENT_TRANSACTIONS)
+        if (!isConcurrent) coordinator.forget()
+        await client.sleep(isConcurrent ? CONCURRENT_MS : backoff.failed(error))
+      }
+    }
+  }
+}

@@ -1,0 +1,149 @@
+// Transactions on a real broker in memory, in both versions of their protocol.
+import { describe, expect, test } from 'vitest'
+import { Codecs } from '../../protocol/records/index.ts'
+import {
+  committedOffsets,
+  consume,
+  GroupMember,
+  TransactionalProducer,
+} from '../../src/client/index.ts'
+import type { Network } from '../../src/net/network.ts'
+import { BrokerBench } from '../support/broker-bench.ts'
+import { clientOf, passing } from '../support/broker-client.ts'
+
+const [PRODUCE, ADD_PARTITIONS, END_TXN] = [0, 24, 26]
+const NOBODY = { memberId: '', generationId: -1 }
+const OFFSET = [{ topic: 't', partition: 0, offset: 7 }]
+
+/** Notes the API of each write, and ends the connection instead of the answer to those in `lost`. */
+function watched(network: Network, sent: number[], lost: number[]): Network {
+  return {
+    listen: (address, accept) => network.listen(address, accept),
+    connect(address, events, connected) {
+      let lose: (() => void) | undefined
+      const passed = {
+        bytes: (chunk) => (lose === undefined ? events.bytes(chunk) : lose()),
+        drained: () => events.drained(),
+        ended: () => events.ended?.(),
+        closed: (error) => events.closed(error),
+      }
+      network.connect(address, passed, (socket) => {
+        if (socket instanceof Error) return connected(socket)
+        const send = socket.send.bind(socket)
+        socket.send = (parts) => {
+          const api = Buffer.from(parts[0] as Uint8Array).readInt16BE(4)
+          sent.push(api)
+          if (lost[0] === api) lose = () => socket.destroy()
+          if (lost[0] === api) lost.shift()
+          return send(parts)
+        }
+        connected(socket)
+      })
+    },
+  }
+}
+
+describe.each([
+  [1, '3.9'],
+  [2, '4.4'],
+])('transaction protocol %i', (protocol, release) => {
+  async function start() {
+    const set = ['transaction.state.log.num.partitions=1', 'message.max.bytes=1000']
+    const bench = await BrokerBench.start({ set: [...set, `samsa.release.version=${release}`] })
+    const [sent, lost]: number[][] = [[], []]
+    const client = await clientOf(bench, watched(bench.network, sent!, lost!))
+    const pass = <Value>(work: Promise<Value>) => passing(bench, work)
+    const open = () => pass(TransactionalProducer.open({ client, transactionalId: 'x' }))
+    const read = async () => {
+      await client.sleep(100)
+      const values: string[] = []
+      for await (const records of consume(client, 't', { codecs: new Codecs(), committed: true })) {
+        values.push(...records.map(({ value }) => String(value)))
+      }
+      return [values.sort().join(''), (await committedOffsets(client, 'g')).get('t')?.get(0)]
+    }
+    return { client, sent: sent!, lost: lost!, pass, open, committed: () => pass(read()) }
+  }
+
+  const send = (producer, value, partition = 0) =>
+    new Promise((resolve) =>
+      producer.send(
+        't',
+        { timestamp: 1, key: null, value: Buffer.from(value), partition },
+        resolve,
+      ),
+    )
+
+  test('records and offsets count with the commit, and not after an abort', async () => {
+    const { open, pass, committed, sent } = await start()
+    const producer = await open()
+    await pass(producer.commit())
+    await pass(send(producer, 'x'))
+    await pass(producer.sendOffsets('g', OFFSET, NOBODY))
+    await pass(producer.abort())
+    expect(await committed()).toEqual(['', undefined])
+    for (const values of ['ab', 'cd']) {
+      void send(producer, values[0], 0)
+      void send(producer, values[1], 1)
+      await pass(producer.sendOffsets('g', OFFSET, NOBODY))
+      await pass(producer.commit())
+    }
+    expect(await committed()).toEqual(['abcd', 7])
+    expect(sent.includes(ADD_PARTITIONS)).toBe(protocol === 1)
+  })
+
+  test('answers that get lost neither lose nor double a record', async () => {
+    const { open, pass, committed, lost } = await start()
+    const producer = await open()
+    for (const value of 'ab') {
+      lost.push(PRODUCE, END_TXN)
+      void send(producer, value)
+      await pass(producer.commit())
+      expect(lost).toEqual([])
+    }
+    expect(await committed()).toEqual(['ab', undefined])
+  })
+
+  test('a refused record fails the commit, and the next transaction works', async () => {
+    const { open, pass, committed } = await start()
+    const producer = await open()
+    void send(producer, 'x')
+    void send(producer, 'x'.repeat(2000))
+    await expect(pass(producer.commit())).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' })
+    await pass(producer.abort())
+    void send(producer, 'a')
+    await pass(producer.commit())
+    const unanswered = send(producer, 'y')
+    await pass(producer.abort())
+    expect(await unanswered).toMatchObject({ message: 'the transaction was aborted' })
+    void send(producer, 'b')
+    await pass(producer.commit())
+    expect(await committed()).toEqual(['ab', undefined])
+  })
+
+  test('the next producer with the id ends what was open, and fences the first', async () => {
+    const { open, pass, committed } = await start()
+    const first = await open()
+    await pass(send(first, 'x'))
+    const second = await open()
+    void send(second, 'a')
+    await pass(second.commit())
+    await expect(pass(first.commit())).rejects.toMatchObject({ code: 'PRODUCER_FENCED' })
+    expect(await committed()).toEqual(['a', undefined])
+  })
+
+  test('a member that its group has left behind commits nothing', async () => {
+    const { client, open, pass, committed } = await start()
+    const producer = await open()
+    await pass(send(producer, 'x'))
+    const member = new GroupMember(client, 'g', ['t'])
+    await pass(member.join())
+    const earlier = member.committer()
+    await pass(member.join())
+    const refusal = { code: 'ILLEGAL_GENERATION' }
+    await expect(pass(producer.sendOffsets('g', OFFSET, earlier))).rejects.toMatchObject(refusal)
+    await expect(pass(producer.commit())).rejects.toMatchObject(refusal)
+    await pass(producer.abort())
+    expect(await committed()).toEqual(['', undefined])
+  })
+})

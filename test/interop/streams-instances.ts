@@ -1,0 +1,168 @@
+// Instances of samsa/streams come and go on one broker: those of an earlier release beside today's, and
+// some that are killed or stand still. `--brokers=HOST:PORT` takes a fresh cluster of any make instead.
+import { systemClock } from '../../base/clock.ts'
+import { below, seededRandom } from '../../base/random.ts'
+import { Codecs } from '../../protocol/records/index.ts'
+import { createTopics } from '../../src/client/admin.ts'
+import {
+  type Client,
+  connectClient,
+  consume,
+  describeGroup,
+  produce,
+} from '../../src/client/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import type { Child } from './child.ts'
+import { RELEASE, releasedStreams } from './released-streams.ts'
+import {
+  expectAlive,
+  judge,
+  NAMES,
+  PARTITIONS,
+  sendNumbers,
+  startInstance,
+  topicsOf,
+} from './streams-numbers.ts'
+import { HEAL_MS } from './three-nodes.ts'
+import { type Check, sleep, type Trial, until } from './trial.ts'
+
+/** The least that brokers allow. */
+const SESSION = { sessionTimeoutMs: 6000 }
+const COST_RECORDS = 200_000
+const COST_ROUNDS = 3
+
+export const streamsUpgrade: Check = {
+  name: 'streams-upgrade',
+  about: `samsa/streams of ${RELEASE} and of today in one group, restarted in turn`,
+  async run(trial) {
+    const old = { library: await releasedStreams(trial) }
+    const { brokers, client } = await open(trial, NAMES)
+    const start = async (options: object): Promise<Child[]> => {
+      const pair = NAMES.map((name) => startInstance(trial, brokers, name, options))
+      for (const instance of pair) await instance.first('working', HEAL_MS)
+      return pair
+    }
+    const stopSending = sendNumbers(client, NAMES)
+    const seats = [await start(old), await start(old)]
+    // The member that stays leads the group: old leads new, new leads old, new leads new.
+    for (const [turn, options] of [{}, old, {}, {}].entries()) {
+      const leaving = seats[turn % 2]!
+      expectAlive(trial, leaving)
+      const codes = await Promise.all(leaving.map((instance) => instance.signal('SIGTERM')))
+      trial.equal('exit codes after SIGTERM', codes, [0, 0])
+      seats[turn % 2] = await start(options)
+      for (const name of NAMES) await untilShared(client, name)
+      trial.expect(`an instance of ${options === old ? RELEASE : 'today'} has its share`, true)
+    }
+    const sent = await stopSending()
+    trial.figure('numbers sent to each application', sent)
+    for (const name of NAMES) await judge(trial, client, name, sent)
+    expectAlive(trial, seats.flat())
+  },
+}
+
+export const streamsKills: Check = {
+  name: 'streams-kills',
+  about: 'samsa/streams counts exactly while its instances are killed or stand still',
+  async run(trial) {
+    const { brokers, client } = await open(trial, ['exact'])
+    const random = seededRandom(Number(trial.settings.get('seed') ?? 1))
+    const start = (): Child => startInstance(trial, brokers, 'exact', SESSION)
+    const instances = [start(), start()]
+    const stopSending = sendNumbers(client, ['exact'])
+    const kills = Number(trial.settings.get('kills') ?? 6)
+    for (let kill = 0; kill < kills; kill++) {
+      for (const instance of instances) await instance.first('working', HEAL_MS)
+      await sleep(below(random, 1000))
+      const victim = below(random, 2)
+      await instances[victim]!.kill()
+      instances[victim] = start()
+    }
+    // One that wakes up after its session believes that it still has its tasks.
+    await untilShared(client, 'exact')
+    for (const instance of instances) await instance.first('working', HEAL_MS)
+    instances[0]!.pause()
+    await until(
+      'the group to drop it',
+      HEAL_MS,
+      async () => (await sharesOf(client, 'exact')).length === 1,
+    )
+    await sleep(2000)
+    instances[0]!.resume()
+    await untilShared(client, 'exact')
+    const sent = await stopSending()
+    trial.figure(`numbers sent during ${kills} kills and a pause`, sent)
+    await judge(trial, client, 'exact', sent)
+    let written = 0
+    for await (const records of consume(client, 'exact-out', { codecs: new Codecs() })) {
+      written += records.length
+    }
+    trial.figure('results in aborted transactions', written - sent)
+    expectAlive(trial, instances)
+  },
+}
+
+export const streamsCost: Check = {
+  name: 'streams-cost',
+  about: `CPU of samsa/streams for ${COST_RECORDS} records, beside that of ${RELEASE}`,
+  async run(trial) {
+    const libraries = [await releasedStreams(trial), 'samsa/streams']
+    const { brokers, client } = await open(trial, [])
+    const records = Array.from({ length: COST_RECORDS }, (_, number) => {
+      return { key: null, value: Buffer.from(`${number}`) }
+    })
+    for (const name of NAMES) {
+      const seconds: number[][] = [[], []]
+      for (let run = 0; run < 2 * COST_ROUNDS; run++) {
+        const suffix = `-${run}`
+        await create(client, [name + suffix])
+        await produce(client, `${name}${suffix}-in`, records)
+        const options = { library: libraries[run % 2], suffix, stopAfter: COST_RECORDS }
+        const instance = startInstance(trial, brokers, name, options)
+        const { user, system } = await instance.first('done', 5 * HEAL_MS)
+        seconds[run % 2]!.push((Number(user) + Number(system)) / 1e6)
+      }
+      const [before, now] = seconds.map((all) => all.toSorted((a, b) => a - b)[COST_ROUNDS >> 1]!)
+      const medians = `${RELEASE} ${before!.toFixed(2)}, today ${now!.toFixed(2)}`
+      trial.figure(`${name}: seconds of CPU, median of ${COST_ROUNDS}`, medians)
+      trial.bound(`${name}: no more CPU than ${RELEASE}`, now! <= before!)
+    }
+  },
+}
+
+async function open(trial: Trial, names: readonly string[]) {
+  let brokers = trial.settings.get('brokers')
+  if (brokers === undefined) {
+    const { bootstrap } = await trial.broker()
+    brokers = `${bootstrap.host}:${bootstrap.port}`
+  }
+  const [host, port] = brokers.split(':')
+  const bootstrap = [{ host: host!, port: Number(port) }]
+  const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  trial.after(() => client.close())
+  if (names.length > 0) await create(client, names)
+  return { brokers, client }
+}
+
+async function create(client: Client, names: readonly string[]): Promise<void> {
+  const topics = names.flatMap(topicsOf)
+  await createTopics(
+    client,
+    topics.map((name) => ({ name, numPartitions: PARTITIONS })),
+  )
+  for (const name of topics) await client.topic(name, true)
+}
+
+/** How many partitions each member of a stable group has. */
+async function sharesOf(client: Client, groupId: string): Promise<number[]> {
+  const group = await describeGroup(client, groupId)
+  if (group?.state !== 'Stable') return []
+  return group.members.map(({ assigned }) => assigned.flatMap((one) => one.partitions).length)
+}
+
+/** Each of two members has half of the input and half of the repartition topic. */
+function untilShared(client: Client, groupId: string): Promise<void> {
+  return until(`two members of ${groupId} to share its tasks`, HEAL_MS, async () => {
+    return (await sharesOf(client, groupId)).join() === [PARTITIONS, PARTITIONS].join()
+  })
+}
