@@ -118,7 +118,11 @@ export class Deadlines {
   #fire(): void {
     this.#alarm = null
     this.#armedTick = Number.POSITIVE_INFINITY
-    const nowTick = Math.floor((this.#clock.monotonic() - this.#origin) / SLOT_MS)
+    const now = this.#clock.monotonic()
+    let nowTick = Math.floor((now - this.#origin) / SLOT_MS)
+    // The subtraction may round down. On a clock that stands still, the wheel would then arm
+    // itself for this moment for ever.
+    if (this.#origin + (nowTick + 1) * SLOT_MS <= now) nowTick++
     this.#firing = true
     try {
       let tick = this.#nextOccupied()

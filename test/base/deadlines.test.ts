@@ -92,3 +92,14 @@ test('random deadlines behave as a sorted list of them does', () => {
   clock.advance(300_000)
   expect(live.size).toBe(0)
 })
+
+test('a wheel that began at a fraction of a millisecond fires with its first alarm', () => {
+  // 1000.1 + 30 - 1000.1 is less than 30.
+  const clock = new VirtualClock()
+  clock.advance(1000.1)
+  const deadlines = new Deadlines(clock)
+  let fired = 0
+  deadlines.set(clock.monotonic() + 25, () => fired++)
+  clock.fireNext()
+  expect(fired).toBe(1)
+})
