@@ -234,6 +234,13 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/lab/', 'src/page/'],
   },
   {
+    name: 'lessons',
+    command:
+      'SEEDS=200 npx vitest run test/lab/learner.test.ts && npm run build && npx tsx test/lab/terminal.ts',
+    covers: 'the lessons without a browser: 200 random learners, and their commands in a terminal',
+    touchedBy: ['src/lab/'],
+  },
+  {
     name: 'demos',
     command: 'bash examples/verify.sh',
     covers: 'src/streams and the examples: applications whose results are known beforehand',

@@ -6,7 +6,6 @@ import type { ConsumedRecord } from '../client/consume.ts'
 import { KafkaError } from '../client/errors.ts'
 import { type Act, type Pace, USUAL_PACE } from './acts.ts'
 import { type ConsumerState, LabConsumer } from './consumer-client.ts'
-import { phrase } from './language.ts'
 import { shownText } from './shown-text.ts'
 import type { ClientRow } from './tables.ts'
 import type { WorkTally } from './work-tally.ts'
@@ -164,7 +163,7 @@ export class Application {
     await this.#options.client.sleep(this.#settings.workMs)
     this.#inWork--
     if (this.#hasLeft) return
-    const text = record.value === null ? phrase('a deletion') : shownText(record.value)
+    const text = record.value === null ? 'a deletion' : shownText(record.value)
     this.#seen = [...this.#seen, text].slice(-MOST_SEEN)
     this.#options.tally.finish(record, this.#settings.name)
   }

@@ -1,7 +1,7 @@
 // What differs between two moments, in words: for two runs that began alike and then went different
 // ways.
 import { controllerOf } from './conditions.ts'
-import { t } from './language.ts'
+import { t, translated } from './language.ts'
 import { isLost } from './loss.ts'
 import { isInternal } from './story.ts'
 import { type NodeRow, type PartitionRow, type View, type WriteRow, UNREACHED } from './tables.ts'
@@ -32,27 +32,30 @@ const ABSENT: Side = { text: '–', tone: 'plain' }
 function factsOf(view: View): Map<string, Side> {
   const facts = new Map<string, Side>()
   for (const write of view.writes.values()) {
-    facts.set(write.value === null ? `deletion of ${write.key}` : `“${write.value}”`, {
+    facts.set(write.value === null ? t`deletion of ${write.key}` : t`“${write.value}”`, {
       ...fateOf(write, view),
     })
   }
   for (const [name, partition] of view.partitions) {
     if (!isInternal(name)) facts.set(name, leadOf(partition))
   }
-  for (const [id, node] of view.nodes) facts.set(`node ${id}`, stateOf(node))
+  for (const [id, node] of view.nodes) facts.set(t`node ${id}`, stateOf(node))
   return facts
 }
 
 function leadOf({ leader, epoch, inSync }: PartitionRow): Side {
-  if (leader < 0) return { text: 'nobody leads', tone: 'bad' }
+  if (leader < 0) return { text: t`nobody leads`, tone: 'bad' }
   return {
-    text: `node ${leader} leads, epoch ${epoch}, in sync: ${inSync.join(', ')}`,
+    text: t`node ${leader} leads, epoch ${epoch}, in sync: ${inSync.join(', ')}`,
     tone: 'plain',
   }
 }
 
 function stateOf({ state }: NodeRow): Side {
-  return { text: state === 'down' ? 'dead' : state, tone: state === 'running' ? 'plain' : 'bad' }
+  return {
+    text: translated(state === 'down' ? 'dead' : state),
+    tone: state === 'running' ? 'plain' : 'bad',
+  }
 }
 
 /** What became of a record that somebody wanted to have written. */

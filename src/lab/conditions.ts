@@ -355,7 +355,7 @@ function partition(view: View, name: string): PartitionRow | undefined {
   return view.partitions.get(name)
 }
 
-function partitionsOf(view: View, topic: string): string[] {
+export function partitionsOf(view: View, topic: string): string[] {
   return [...view.partitions].flatMap(([name, row]) => (row.topic === topic ? [name] : []))
 }
 

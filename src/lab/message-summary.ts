@@ -6,6 +6,7 @@ import type { AlterPartition } from '../../protocol/api/56-alter-partition.ts'
 import { apiByKey } from '../../protocol/api/index.ts'
 import type { RequestOf, ResponseOf } from '../../protocol/schema/message.ts'
 import { batchesIn } from './batches.ts'
+import { t } from './language.ts'
 
 export interface Summary {
   readonly text: string
@@ -18,7 +19,7 @@ export function summaryOf(apiKey: number, isRequest: boolean, body: unknown): Su
   const words = apiByKey(apiKey)!
     .name.replaceAll(/(?<=[a-z])([A-Z])/g, ' $1')
     .toLowerCase()
-  return { text: isRequest ? words : `answer: ${words}`, isRoutine: ROUTINE.has(apiKey) }
+  return { text: isRequest ? words : t`answer: ${words}`, isRoutine: ROUTINE.has(apiKey) }
 }
 
 /** Between brokers and controller all the time, and of clients before they do anything. */
@@ -33,11 +34,14 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
         partitionData.flatMap(({ records }) => batchesIn(records)),
       )
       const count = batches.reduce((sum, { recordCount }) => sum + recordCount, 0)
-      return { text: `write ${records(count)}, acks=${ACKS[body.acks]}`, isRoutine: false }
+      const acks = ACKS[body.acks]
+      const text =
+        count === 1 ? t`write 1 record, acks=${acks}` : t`write ${count} records, acks=${acks}`
+      return { text, isRoutine: false }
     },
     (body: ResponseOf<typeof Produce>) => {
       const offset = body.responses[0]?.partitionResponses[0]?.baseOffset ?? -1
-      const text = offset < 0 ? 'the write is refused' : `written at offset ${offset}`
+      const text = offset < 0 ? t`the write is refused` : t`written at offset ${offset}`
       return { text, isRoutine: false }
     },
   ],
@@ -46,8 +50,9 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
       const offsets = body.topics.flatMap(({ partitions }) =>
         partitions.map(({ fetchOffset }) => fetchOffset),
       )
-      const from = offsets.length === 0 ? 'the same as before' : `from offset ${offsets.join(', ')}`
-      return { text: `anything new? ${from}`, isRoutine: offsets.length === 0 }
+      if (offsets.length === 0)
+        return { text: t`anything new? the same as before`, isRoutine: true }
+      return { text: t`anything new? from offset ${offsets.join(', ')}`, isRoutine: false }
     },
     (body: ResponseOf<typeof Fetch>) => {
       const parts = body.responses.flatMap(({ partitions }) => partitions)
@@ -56,33 +61,37 @@ const SUMMARIES: Record<number, readonly [Say<never>, Say<never>]> = {
         .reduce((sum, { recordCount }) => sum + recordCount, 0)
       if (count > 0) return { text: records(count), isRoutine: false }
       const watermark = parts[0]?.highWatermark
-      if (watermark === undefined) return { text: 'nothing new', isRoutine: true }
-      return { text: `no records; replicated up to ${watermark}`, isRoutine: false }
+      if (watermark === undefined) return { text: t`nothing new`, isRoutine: true }
+      return { text: t`no records; replicated up to ${watermark}`, isRoutine: false }
     },
   ],
   52: [
     (body: RequestOf<typeof Vote>) => {
       const ask = body.topics[0]?.partitions[0]
-      const what = ask?.preVote === true ? 'would you vote for me' : 'vote for me'
-      return { text: `${what} in term ${ask?.replicaEpoch ?? '?'}?`, isRoutine: false }
+      const term = ask?.replicaEpoch ?? '?'
+      const text =
+        ask?.preVote === true
+          ? t`would you vote for me in term ${term}?`
+          : t`vote for me in term ${term}?`
+      return { text, isRoutine: false }
     },
     (body: ResponseOf<typeof Vote>) => {
       const isGranted = body.topics[0]?.partitions[0]?.voteGranted === true
-      return { text: isGranted ? 'yes, you have my vote' : 'no', isRoutine: false }
+      return { text: isGranted ? t`yes, you have my vote` : t`no`, isRoutine: false }
     },
   ],
   56: [
     (body: RequestOf<typeof AlterPartition>) => {
       const part = body.topics[0]?.partitions[0]
       const members = part?.newIsrWithEpochs.map(({ brokerId }) => brokerId) ?? []
-      return { text: `in sync are now ${members.join(', ')}`, isRoutine: false }
+      return { text: t`in sync are now ${members.join(', ')}`, isRoutine: false }
     },
-    () => ({ text: 'the replicas in sync are noted', isRoutine: false }),
+    () => ({ text: t`the replicas in sync are noted`, isRoutine: false }),
   ],
 }
 
 const ACKS: Record<number, string> = { [-1]: 'all', 0: '0', 1: '1' }
 
 function records(count: number): string {
-  return count === 1 ? '1 record' : `${count} records`
+  return count === 1 ? t`1 record` : t`${count} records`
 }

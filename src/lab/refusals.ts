@@ -1,5 +1,6 @@
 // Why a record is not written yet, or never will be, in words for people who learn.
 import { KafkaError } from '../client/errors.ts'
+import { phrase } from './language.ts'
 import { UNREACHED } from './tables.ts'
 
 /** Answers that only send the producer elsewhere, or ask it to wait. */
@@ -13,13 +14,13 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
   'NOT_COORDINATOR',
 ])
 
-const TOO_FEW = 'fewer replicas are in sync than min.insync.replicas asks for'
+const TOO_FEW = phrase('fewer replicas are in sync than min.insync.replicas asks for')
 const REASONS: Readonly<Record<string, string>> = {
   NOT_ENOUGH_REPLICAS: TOO_FEW,
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: TOO_FEW,
-  MESSAGE_TOO_LARGE: 'it is larger than max.message.bytes allows',
-  KAFKA_STORAGE_ERROR: 'the leader cannot write to its disk',
-  INVALID_RECORD: 'a compacted topic takes only records with a key',
+  MESSAGE_TOO_LARGE: phrase('it is larger than max.message.bytes allows'),
+  KAFKA_STORAGE_ERROR: phrase('the leader cannot write to its disk'),
+  INVALID_RECORD: phrase('a compacted topic takes only records with a key'),
 }
 
 export function reasonOf(error: unknown): string {

@@ -11,6 +11,10 @@ const BETWEEN_MS = 400
 /** A step whose checks are not true by then cannot be done as it is written. */
 const MOST_MS = 90_000
 
+export class StepNeverDone extends Error {
+  override readonly name = 'StepNeverDone'
+}
+
 export async function playSteps(
   lab: Lab,
   steps: readonly Pick<Step, 'title' | 'does' | 'checks'>[],
@@ -21,7 +25,8 @@ export async function playSteps(
     const waitFor = async (isTrue: () => boolean, what: () => string): Promise<void> => {
       const end = lab.now + MOST_MS
       while (!isTrue()) {
-        if (lab.nextAt > end) throw new Error(`The step “${title}” is never done: ${what()}`)
+        if (lab.nextAt > end)
+          throw new StepNeverDone(`The step “${title}” is never done: ${what()}`)
         played(await lab.step())
       }
     }

@@ -66,8 +66,9 @@ const TELLERS: Partial<Record<keyof Tables, unknown>> = {
     if (after === undefined) return
     if (isInternal(key)) {
       if (after.leader !== before?.leader) tellOfCoordinator(after, view, say)
-    } else if (before === undefined) say(t`${key} is there: node ${after.leader} leads it`)
-    else tellOfPartition(key, [before, after], view, say)
+    } else if (before !== undefined) tellOfPartition(key, [before, after], view, say)
+    else if (after.leader < 0) say(t`${key} is there, and has no leader`, 'bad')
+    else say(t`${key} is there: node ${after.leader} leads it`)
   },
   logs: ({ key, before, after }: Rows<'logs'>, view: View, say: Say): void => {
     const [, name = ''] = key.split('/')
@@ -189,7 +190,9 @@ function tellOfNode(
         : t`Node ${id} gets ${got} of ${all} votes: the others have a controller`
     say(text, 'bad', failedVotes === 1)
   }
-  if (votes !== undefined && before.votes === undefined) {
+  // A node that starts asks too, and is told who the controller is.
+  const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
+  if (votes !== undefined && before.votes === undefined && !isExpected) {
     say(t`Node ${id} hears no controller and asks for votes`)
   }
   if (after.role === before.role) return

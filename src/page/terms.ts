@@ -22,6 +22,7 @@ export const TERMS = {
   replica: 'A copy of a partition on one broker.',
   'in sync':
     'Replicas that have all that the leader has. One of them can take over without a loss.',
+  ISR: 'The in-sync replicas of a partition: the leader, and the followers that keep up with it.',
   'leader epoch': 'Counts the leaders of a partition. A higher one makes earlier leaders void.',
   'consumer group':
     'Consumers that share the partitions of their topics. Each partition is read by one of them.',
@@ -40,7 +41,7 @@ export const TERMS = {
   broker: 'A server that keeps logs and answers clients. Several of them make a cluster.',
   cluster: 'Brokers that share topics. Clients need the address of one of them to find all.',
   event: 'Something that happened, written down as a record.',
-  key: 'Part of a record. Records with the same key go to the same partition and keep their order.',
+  key: 'Part of a record. Records with the same key go to the same partition and keep their order, until partitions are added.',
   'commit log':
     'A list of records that only grows at its end. Databases have one inside; Kafka is one.',
   producer: 'A program that writes records.',
@@ -74,7 +75,7 @@ export const TERMS = {
     'Commit after the work: a crash in between makes the work happen twice, and loses nothing.',
   'at most once': 'Commit before the work: a crash in between loses it, and repeats nothing.',
   'exactly once':
-    'Results and offsets are written in one transaction, so each record counts once, whatever crashes.',
+    'Results and offsets are written in one transaction, so each record counts once, whatever crashes. It ends at the border of Kafka.',
   'idempotent producer': 'Numbers its records, so that one that is sent twice is stored once.',
   retention: 'How long, or up to which size, a topic keeps its records.',
   compaction: 'Removes records whose key has a newer one. What stays is the present state.',
@@ -85,6 +86,24 @@ export const TERMS = {
   serde: 'Turns keys and values into bytes and back. Kafka itself knows only bytes.',
   'Kafka Streams': 'A library that turns topics into other topics: it filters, joins, counts.',
   'Kafka Connect': 'Runs connectors, which carry records between Kafka and other systems.',
+  source: 'A connector that brings data from another system into a topic.',
+  sink: 'A connector that brings the records of a topic into another system.',
+  serializer: 'Turns a key or a value into bytes for a producer. A deserializer turns them back.',
+  schema:
+    'Says which fields a value has, and of which types. Brokers do not check it: writers and readers do.',
+  throughput:
+    'Records or bytes in a second. Batches and partitions raise it; it says nothing of how long one record takes.',
+  'isolation level':
+    'Whether a consumer waits for the end of transactions and skips aborted ones (read_committed), or reads everything.',
+  'auto.offset.reset':
+    'Where a consumer begins when its group has no usable committed offset: at the end (latest, the default) or with the oldest record (earliest).',
+  'auto commit':
+    'The client commits what it has handed to the program, every five seconds by default. It does not know what is done.',
+  poll: 'A program asks its consumer for the next records. It gets up to max.poll.records of them.',
+  'max.poll.interval.ms':
+    'The time that a program may take between two polls. After it the consumer leaves its group.',
+  'hot key':
+    'A key with far more records than the others. One partition and one consumer get them all.',
   'fault tolerance':
     'What a system can lose and still serve. Copies buy it, and cost time and room.',
   'horizontal scaling': 'More machines instead of a bigger one. Partitions make it possible.',

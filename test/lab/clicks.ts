@@ -1,6 +1,6 @@
 // Does acts in the page of the lab as a person does: with its fields and buttons. Runs in a
 // browser.
-import type { Act } from '../../src/lab/acts.ts'
+import type { Act, Pace } from '../../src/lab/acts.ts'
 
 const MOST_MS = 240_000
 
@@ -54,6 +54,54 @@ async function write(act: Extract<Act, { readonly do: 'write' }>) {
   await press('write')
 }
 
+/** Records share a batch when they are written while the time stands still. */
+async function writeAtOnce({ more = [], ...act }: Extract<Act, { readonly do: 'write' }>) {
+  await press('play')
+  for (const value of [act.value, ...more]) await write({ ...act, value })
+  await press('play')
+}
+
+async function tick(name: string, isWanted: boolean) {
+  const box = await until(`the box ${name}`, () => find(`[name="${name}"]`))
+  if (box.checked !== isWanted) await click(`[name="${name}"]`)
+}
+
+async function flow({ everyMs, hasHotKey }: Extract<Act, { readonly do: 'flow' }>) {
+  if (everyMs === 0) return find('[data-act="stop writing"]')?.click()
+  if (find('[data-act="flow"]') !== null) await press('flow')
+  const field = await until('the steady producer', () => find('[name="every-ms"]'))
+  if (field.value !== String(everyMs)) await type('every-ms', String(everyMs))
+  await tick('hot-key', hasHotKey)
+}
+
+async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<Pace>) {
+  if (workMs !== undefined) await type('work-ms', String(workMs))
+  if (pollRecords !== undefined) await type('poll-records', String(pollRecords))
+  if (pollIntervalMs !== undefined) await type('poll-interval', String(pollIntervalMs))
+}
+
+async function consume(act: Extract<Act, { readonly do: 'consume' }>) {
+  await open('consumer')
+  await type('group', act.group)
+  await type('commits', act.commits)
+  await click('.panel summary')
+  await setPace(act)
+  await type('protocol', act.protocol ?? 'classic')
+  await type('starts-at', act.startsAt ?? 'earliest')
+  await type('isolation', act.onlyCommitted ? 'read_committed' : 'read_uncommitted')
+  await tick('aside', act.worksAside === true)
+  await press('consume')
+}
+
+async function doToGroup(act: Extract<Act, { readonly do: 'tune' | 'rewind' | 'dismiss' }>) {
+  // A lesson lets all leave, whether there is somebody or not.
+  const members = `.members:has([data-group="${act.group}"]) .client:not(.gone)`
+  if (act.do === 'dismiss' && find(members) === null) return
+  await open(`group ${act.group}`)
+  if (act.do === 'tune') await setPace(act)
+  await press(act.do)
+}
+
 /** A message is caught while it travels. */
 async function lose() {
   await click('.message.reply[title^="Produce"]')
@@ -65,15 +113,23 @@ async function lose() {
 export async function doAct(act: Act) {
   switch (act.do) {
     case 'write':
-      return write(act)
+      return act.more === undefined ? write(act) : writeAtOnce(act)
+    case 'nothing':
+      return
+    case 'flow':
+      return flow(act)
+    case 'tune':
+    case 'rewind':
+    case 'dismiss':
+      return doToGroup(act)
+    case 'grow':
+      await open(`settings ${act.topic}`)
+      await type('partitions', String(act.partitions))
+      return press('grow')
     case 'lose':
       return lose()
     case 'consume':
-      await open('consumer')
-      await type('group', act.group)
-      await type('commits', act.commits)
-      if (act.protocol !== undefined) await type('protocol', act.protocol)
-      return press('consume')
+      return consume(act)
     case 'stream':
       await open('stream')
       await type('makes', act.makes)
@@ -105,6 +161,9 @@ export async function doAct(act: Act) {
       // A lesson starts all nodes, whichever are down.
       if (find(`.node.down[data-node="${act.node}"]`) === null) return
       return press(`start ${act.node}`)
+    case 'pause':
+      // A lesson pauses a node that may be paused already.
+      return find(`[data-act="pause ${act.node}"]`)?.click()
     case 'clean':
       return press('clean')
     default: {

@@ -1,4 +1,4 @@
-// A field that offers a few values.
+// Fields of forms: one that offers a few values, and one for a whole number.
 
 interface ChoiceProps {
   readonly label: string
@@ -25,6 +25,32 @@ export function Choice({ label, name, value, choose, children }: ChoiceProps) {
           </option>
         ))}
       </select>
+    </label>
+  )
+}
+
+interface CountProps {
+  readonly label: string
+  readonly name: string
+  readonly most: number
+  readonly value: number
+  readonly set: (value: number) => void
+}
+
+export function Count({ label, name, most, value, set }: CountProps) {
+  return (
+    <label>
+      {label}
+      <input
+        class="field"
+        type="number"
+        name={name}
+        min={1}
+        max={most}
+        required
+        value={Number.isNaN(value) ? '' : value}
+        onInput={({ currentTarget }) => set(currentTarget.valueAsNumber)}
+      />
     </label>
   )
 }

@@ -1,13 +1,36 @@
 // Producers, consumers and stream applications, beside the nodes that they talk to.
 import { useState } from 'preact/hooks'
-import type { Act, Commits } from '../acts.ts'
+import { type Act, USUAL_PACE } from '../acts.ts'
+import { isAlive, lagsOf, settingsOf } from '../group-facts.ts'
+import { nextName } from '../instructions.ts'
+import { phrase, t, translated } from '../language.ts'
 import type { ClientRow, View } from '../tables.ts'
 import { Choice } from './choice.tsx'
+import { NewConsumer } from './consumer-form.tsx'
+import { GroupCard } from './group-card.tsx'
 import { Popover } from './popover.tsx'
+import { SteadyCard, USUAL_EVERY_MS } from './steady-card.tsx'
 import { topicsOf } from './topics.ts'
 import { PRODUCER, Writer } from './writer.tsx'
 
 const MOST_SEEN = 6
+
+const USUAL_SETTINGS = { ...USUAL_PACE, startsAt: 'earliest', onlyCommitted: true } as const
+
+const STATES: Readonly<Record<string, string>> = {
+  running: phrase('running'),
+  joining: phrase('joining'),
+  reading: phrase('reading'),
+  working: phrase('working'),
+  'thrown out': phrase('thrown out'),
+  dead: phrase('dead'),
+  left: phrase('left'),
+  open: phrase('open'),
+  ending: phrase('ending'),
+  committed: phrase('committed'),
+  aborted: phrase('aborted'),
+  failed: phrase('failed'),
+}
 
 interface ClientsProps {
   readonly view: View
@@ -16,30 +39,64 @@ interface ClientsProps {
 
 export function Clients({ view, act }: ClientsProps) {
   const clients = [...view.clients].filter(([id]) => Number(id) !== PRODUCER)
+  const groups = [...new Set(clients.flatMap(([, { group }]) => group ?? []))]
+  const topics = topicsOf(view)
+  const cardsOf = (group: string | null) =>
+    clients
+      .filter(([, client]) => client.group === group)
+      .map(([id, client]) =>
+        client.flow === undefined ? (
+          <ClientCard key={id} {...{ id, client, view, act }} />
+        ) : (
+          <SteadyCard key={id} flow={client.flow} {...{ id, topics, act }} />
+        ),
+      )
   return (
     <div class="clients">
       <Writer view={view} act={act} />
-      {clients.map(([id, client]) => (
-        <ClientCard key={id} {...{ id, client, view, act }} />
+      {cardsOf(null)}
+      <MoreClients view={view} act={act} />
+      {groups.map((group) => (
+        <div key={group} class="members">
+          <GroupCard {...{ group, view, act }} />
+          {cardsOf(group)}
+        </div>
       ))}
-      <div class="more-clients">
-        <Popover name="consumer" label="+ Consumer">
-          {(close) => <NewConsumer {...{ view, act, close }} />}
-        </Popover>
-        <Popover name="stream" class="button plain" label="+ Stream">
-          {(close) => <NewStream {...{ view, act, close }} />}
-        </Popover>
-        {[...view.clients.values()].every(({ name }) => name !== 'payment') && (
-          <button
-            type="button"
-            class="button plain"
-            data-act="begin payment"
-            onClick={() => act({ do: 'begin', transaction: 'payment' })}
-          >
-            + Transaction
-          </button>
-        )}
-      </div>
+    </div>
+  )
+}
+
+function MoreClients({ view, act }: ClientsProps) {
+  const clients = [...view.clients.values()]
+  const [topic] = topicsOf(view)
+  return (
+    <div class="more-clients">
+      <Popover name="consumer" label={t`+ Consumer`}>
+        {(close) => <NewConsumer {...{ view, act, close }} />}
+      </Popover>
+      <Popover name="stream" class="button plain" label={t`+ Stream`}>
+        {(close) => <NewStream {...{ view, act, close }} />}
+      </Popover>
+      {clients.every(({ name }) => name !== 'payment') && (
+        <button
+          type="button"
+          class="button plain"
+          data-act="begin payment"
+          onClick={() => act({ do: 'begin', transaction: 'payment' })}
+        >
+          {t`+ Transaction`}
+        </button>
+      )}
+      {topic !== undefined && clients.every(({ kind }) => kind !== 'steady') && (
+        <button
+          type="button"
+          class="button plain"
+          data-act="flow"
+          onClick={() => act({ do: 'flow', topic, everyMs: USUAL_EVERY_MS, hasHotKey: false })}
+        >
+          {t`+ Steady producer`}
+        </button>
+      )}
     </div>
   )
 }
@@ -50,27 +107,25 @@ interface CardProps extends ClientsProps {
 }
 
 function ClientCard({ id, client, view, act }: CardProps) {
-  const { name, kind, group, protocol, state, reads, seen, table } = client
-  const isAlive = state !== 'dead' && state !== 'left'
+  const { name, kind, group, state, reads, seen, table } = client
+  const lives = isAlive(client)
+  const lags = group === null ? undefined : lagsOf(view, group)
+  const habits = lives ? habitsOf(client) : []
+  const isIdle = lives && view.groups.get(group ?? '')?.members[name]?.length === 0
   return (
-    <article class={`client ${kind} ${isAlive ? '' : 'gone'}`} data-client={name}>
+    <article class={`client ${kind} ${lives ? '' : 'gone'}`} data-client={name}>
       <h2>
         {name} <span class="place" data-place={id} />
-        <span class={`state ${state}`}>{state}</span>
+        <span class={`state ${state.replace(' ', '-')}`}>{translated(STATES[state] ?? state)}</span>
       </h2>
-      {group !== null && (
-        <p class="faint">
-          group {group}
-          {protocol === 'consumer' && ', consumer protocol'}
-        </p>
-      )}
+      {habits.length > 0 && <p class="reads">{habits.join(' · ')}</p>}
+      {isIdle && <p class="reads">{t`has no partition`}</p>}
       {Object.entries(reads).map(([partition, next]) => (
         <p key={partition} class="reads">
-          <span class="mono">{partition}</span> next {next}, committed{' '}
-          {view.offsets.get(`${group}/${partition}`) ?? 0}
+          <span class="mono">{partition}</span> {t`next ${next}, lag ${lags?.get(partition) ?? 0}`}
         </p>
       ))}
-      {table !== null && <Table rows={table} />}
+      {table !== null && lives && <Table rows={table} />}
       {seen.length > 0 && table === null && (
         <p class="seen">
           {seen.slice(-MOST_SEEN).map((value, i) => (
@@ -79,35 +134,61 @@ function ClientCard({ id, client, view, act }: CardProps) {
         </p>
       )}
       {kind === 'producer' && <TransactionActs name={name} isOpen={state === 'open'} act={act} />}
-      {kind === 'consumer' && isAlive && (
-        <p class="client-acts">
-          <button
-            type="button"
-            class="button"
-            data-act={`leave ${name}`}
-            title="It says goodbye, so the others take over at once"
-            onClick={() => act({ do: 'leave', name })}
-          >
-            Leave
-          </button>
-          <button
-            type="button"
-            class="button danger"
-            data-act={`crash ${name}`}
-            title="It ends without a word, as by kill -9"
-            onClick={() => act({ do: 'crash', name })}
-          >
-            Crash
-          </button>
-        </p>
-      )}
+      {kind === 'consumer' && lives && <ConsumerActs name={name} act={act} />}
     </article>
+  )
+}
+
+/** In which it differs from a consumer that is added without any choice. */
+function habitsOf(client: ClientRow): string[] {
+  const { settings, protocol } = client
+  if (settings === undefined) return []
+  const commits = {
+    after: [],
+    before: [t`commits before the work`],
+    'by time': [t`auto commit`],
+    never: [t`never commits`],
+  }
+  const usual = settingsOf({ ...client, settings: { ...settings, ...USUAL_SETTINGS } })
+  return [
+    ...commits[settings.commits],
+    ...(settings.workMs === USUAL_PACE.workMs ? [] : [t`${settings.workMs / 1000} s a record`]),
+    ...(settings.worksAside === true ? [t`works in the background`] : []),
+    ...(protocol === 'consumer' ? [t`consumer protocol`] : []),
+    ...Object.entries(settingsOf(client)).flatMap(([key, value]) =>
+      usual[key] === value ? [] : [`${key}=${value}`],
+    ),
+  ]
+}
+
+function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name: string }) {
+  return (
+    <p class="client-acts">
+      <button
+        type="button"
+        class="button"
+        data-act={`leave ${name}`}
+        title={t`It says goodbye, so the others take over at once`}
+        onClick={() => act({ do: 'leave', name })}
+      >
+        {t`Leave`}
+      </button>
+      <button
+        type="button"
+        class="button danger"
+        data-act={`crash ${name}`}
+        title={t`It ends without a word, as by kill -9`}
+        onClick={() => act({ do: 'crash', name })}
+      >
+        {t`Crash`}
+      </button>
+    </p>
   )
 }
 
 function Table({ rows }: { readonly rows: Readonly<Record<string, string>> }) {
   const all = Object.entries(rows)
-  if (all.length === 0) return <p class="faint">Its table is empty.</p>
+  if (all.length === 0) return <p class="faint">{t`Its table is empty.`}</p>
   return (
     <table class="stream-table">
       <tbody>
@@ -139,7 +220,7 @@ function TransactionActs({ name: transaction, isOpen, act }: TransactionProps) {
           data-act={`${step} ${transaction}`}
           onClick={() => act({ do: step, transaction })}
         >
-          {step === 'begin' ? 'Begin again' : step === 'commit' ? 'Commit' : 'Abort'}
+          {step === 'begin' ? t`Begin again` : step === 'commit' ? t`Commit` : t`Abort`}
         </button>
       ))}
     </p>
@@ -148,66 +229,6 @@ function TransactionActs({ name: transaction, isOpen, act }: TransactionProps) {
 
 interface NewProps extends ClientsProps {
   readonly close: () => void
-}
-
-function NewConsumer({ view, act, close }: NewProps) {
-  const topics = topicsOf(view)
-  const [commits, setCommits] = useState<Commits>('after')
-  const [protocol, setProtocol] = useState<'classic' | 'consumer'>('classic')
-  const [group, setGroup] = useState('readers')
-  const [topic, setTopic] = useState(topics[0] ?? '')
-  const add = (event: Event): void => {
-    event.preventDefault()
-    const name = nextName('consumer', view)
-    const how = protocol === 'consumer' ? { protocol } : {}
-    act({ do: 'consume', name, group, topic, commits, onlyCommitted: true, ...how })
-    close()
-  }
-  return (
-    <form class="settings" onSubmit={add}>
-      <h3>New consumer</h3>
-      <label>
-        Group
-        <input
-          class="field"
-          name="group"
-          value={group}
-          pattern="[\w.\-]+"
-          required
-          onInput={({ currentTarget }) => setGroup(currentTarget.value)}
-        />
-      </label>
-      <Choice label="Reads" name="reads" value={topic} choose={setTopic}>
-        {topics.map((name) => [name, name])}
-      </Choice>
-      <Choice
-        label="Commits"
-        name="commits"
-        value={commits}
-        choose={(value) => setCommits(value as Commits)}
-      >
-        {[
-          ['after', 'after the work'],
-          ['before', 'before the work'],
-          ['never', 'never'],
-        ]}
-      </Choice>
-      <Choice
-        label="Partitions are shared out by"
-        name="protocol"
-        value={protocol}
-        choose={(value) => setProtocol(value as 'consumer')}
-      >
-        {[
-          ['classic', 'a member (classic)'],
-          ['consumer', 'the coordinator'],
-        ]}
-      </Choice>
-      <button type="submit" class="button main" data-act="consume" disabled={topics.length === 0}>
-        Add
-      </button>
-    </form>
-  )
 }
 
 function NewStream({ view, act, close }: NewProps) {
@@ -223,39 +244,33 @@ function NewStream({ view, act, close }: NewProps) {
   const names = topics.map((name) => [name, name] as const)
   return (
     <form class="settings" onSubmit={start}>
-      <h3>New stream application</h3>
+      <h3>{t`New stream application`}</h3>
       <Choice
-        label="For each key it"
+        label={t`For each key it`}
         name="makes"
         value={makes}
         choose={(value) => setMakes(value as 'sum')}
       >
         {[
-          ['sum', 'adds up the values'],
-          ['count', 'counts the records'],
+          ['sum', t`adds up the values`],
+          ['count', t`counts the records`],
         ]}
       </Choice>
-      <Choice label="Of" name="stream-from" value={from} choose={setFrom}>
+      <Choice label={t`Of`} name="stream-from" value={from} choose={setFrom}>
         {names}
       </Choice>
-      <Choice label="Writes changes to" name="stream-to" value={to} choose={setTo}>
+      <Choice label={t`Writes changes to`} name="stream-to" value={to} choose={setTo}>
         {names}
       </Choice>
-      {topics.length < 2 && <p class="faint">It needs a second topic for its results.</p>}
+      {topics.length < 2 && <p class="faint">{t`It needs a second topic for its results.`}</p>}
       <button
         type="submit"
         class="button main"
         data-act="stream"
         disabled={from === to || !topics.includes(to)}
       >
-        Start
+        {t`Start`}
       </button>
     </form>
   )
-}
-
-/** consumer-1, consumer-2 ... */
-function nextName(kind: string, view: View): string {
-  const used = [...view.clients.values()].filter(({ name }) => name.startsWith(`${kind}-`))
-  return `${kind}-${used.length + 1}`
 }

@@ -1,9 +1,12 @@
 // One replica's log as a row of records. All replicas of a partition begin at the same offset, so
 // what one of them lacks is a hole under the others.
-import { Term } from '../../page/term.tsx'
+import { isAborted } from '../aborted.ts'
+import { t } from '../language.ts'
 import { lostFrom } from '../loss.ts'
-import type { LogRow, RecordRow, View, WriteRow } from '../tables.ts'
+import type { LogRow, RecordRow, View } from '../tables.ts'
 import { colourOf } from './colours.ts'
+import { Word } from './lesson-text.tsx'
+import { mishapOf, type Sign, signsOf } from './log-signs.ts'
 
 interface LogProps {
   readonly view: View
@@ -12,56 +15,122 @@ interface LogProps {
   /** The offsets that are shown. */
   readonly from: number
   readonly to: number
+  /** Some node has records before them. */
+  readonly hasOlder: boolean
   readonly isDown: boolean
   readonly select: (place: string) => void
   readonly selected: string | undefined
 }
 
-const ROLE_TONES = {
-  leader: 'good',
-  behind: 'bad',
-  'in sync': '',
-  follower: '',
-  'on disk': '',
-} as const
-
-export function LogView({ view, node, name, from, to, isDown, select, selected }: LogProps) {
-  const log = view.logs.get(`${node}/${name}`)
+export function LogView(props: LogProps) {
+  const { view, node, name, from, to, hasOlder, isDown, select, selected } = props
+  const key = `${node}/${name}`
+  const log = view.logs.get(key)
   if (log === undefined) return null
   const partition = view.partitions.get(name)
   const isMetadata = partition === undefined
-  const inSync = partition?.inSync.includes(node)
-  const leads = log.state === 'leader' && !isDown
-  const follows = isMetadata ? 'follower' : inSync ? 'in sync' : 'behind'
-  const role = isDown ? 'on disk' : leads ? 'leader' : follows
   const lost = lostFrom(name, view)
+  // Consumers read from the leader.
+  const isRead = partition?.leader === node
+  const signs = isRead ? signsOf(view, name) : []
+  const groups = isRead
+    ? [...new Set([...view.clients.values()].flatMap((one) => one.group ?? []))]
+    : []
   const offsets = Array.from({ length: Math.max(0, to - from) }, (_, i) => from + i)
   return (
-    <div class={`log ${isMetadata ? 'metadata' : ''}`} data-log={`${node}/${name}`}>
+    <div class={`log ${isMetadata ? 'metadata' : ''}`} data-log={key}>
       <div class="log-name">
-        <span class="mono">{isMetadata ? 'metadata' : name}</span>
-        <span class={`role ${role.replace(' ', '-')} badge ${ROLE_TONES[role]}`}>
-          {leads ? <Term name="leader">leader</Term> : role}
-        </span>
-        <span class="epoch">
-          {isMetadata ? 'term' : 'epoch'} {log.epoch}
-        </span>
+        <span class="mono">{isMetadata ? t`metadata` : name}</span>
+        <Role
+          leads={log.state === 'leader'}
+          isInSync={partition?.inSync.includes(node)}
+          isDown={isDown}
+        />
+        <span class="epoch">{isMetadata ? t`term ${log.epoch}` : t`epoch ${log.epoch}`}</span>
       </div>
-      <ol class="records" style={{ '--columns': offsets.length }}>
+      <ol class={`records ${groups.length > 0 ? 'is-read' : ''}`}>
+        {hasOlder && (
+          <Older
+            count={Math.max(0, Math.min(from, log.end) - log.start)}
+            signs={signs.filter(({ offset }) => offset < from)}
+          />
+        )}
         {offsets.map((offset) => (
           <Cell
             key={offset}
             {...{ offset, log }}
             lost={lost.get(offset)}
             isNext={!isMetadata && offset === to - 1}
-            record={view.records.get(`${node}/${name}/${offset}`)}
-            before={view.records.get(`${node}/${name}/${offset - 1}`)}
-            isSelected={selected === `${node}/${name}/${offset}`}
-            select={() => select(`${node}/${name}/${offset}`)}
+            record={view.records.get(`${key}/${offset}`)}
+            before={view.records.get(`${key}/${offset - 1}`)}
+            isAborted={isAborted(view, key, offset)}
+            mishap={mishapOf(view, groups, `${name}/${offset}`)}
+            signs={signs.filter((sign) => Math.min(sign.offset, to - 1) === offset)}
+            isSelected={selected === `${key}/${offset}`}
+            select={() => select(`${key}/${offset}`)}
           />
         ))}
       </ol>
     </div>
+  )
+}
+
+interface RoleProps {
+  readonly leads: boolean
+  /** undefined: of the metadata log, which has no such list. */
+  readonly isInSync: boolean | undefined
+  readonly isDown: boolean
+}
+
+function Role({ leads, isInSync, isDown }: RoleProps) {
+  if (isDown) return <span class="role on-disk badge">{t`on disk`}</span>
+  if (leads) {
+    return (
+      <span class="role leader badge good">
+        <Word name="leader" />
+      </span>
+    )
+  }
+  if (isInSync === undefined) return <span class="role follower badge">{t`follower`}</span>
+  if (isInSync) return <span class="role in-sync badge">{t`in sync`}</span>
+  return <span class="role behind badge bad">{t`behind`}</span>
+}
+
+/** Stands for the records that do not fit, with the consumers that are still there. */
+function Older({ count, signs }: { readonly count: number; readonly signs: readonly Sign[] }) {
+  return (
+    <li class="cell older">
+      <span class="offset">{count > 0 && '…'}</span>
+      <span class="value">{count > 0 && t`${count} older`}</span>
+      <Signs signs={signs} showsOffsets />
+    </li>
+  )
+}
+
+interface SignsProps {
+  readonly signs: readonly Sign[]
+  readonly showsOffsets?: boolean
+}
+
+function Signs({ signs, showsOffsets = false }: SignsProps) {
+  return (
+    <>
+      {signs.map(({ kind, name, offset }) => (
+        <span
+          key={`${kind} ${name}`}
+          class={`sign ${kind}`}
+          title={
+            kind === 'reads'
+              ? t`${name} reads offset ${offset} next`
+              : t`the group ${name} has committed offset ${offset}`
+          }
+        >
+          {showsOffsets && `${offset} `}
+          <span class="long">{name}</span>
+          <span class="short">{name.replace(/^(\w)\w*-(?=\d+$)/, '$1')}</span>
+        </span>
+      ))}
+    </>
   )
 }
 
@@ -71,37 +140,35 @@ interface CellProps {
   readonly record: RecordRow | undefined
   readonly before: RecordRow | undefined
   /** What had this offset, and is lost. */
-  readonly lost: WriteRow | undefined
+  readonly lost: Pick<RecordRow, 'key' | 'value'> | undefined
   /** No node has a record there yet. */
   readonly isNext: boolean
+  readonly isAborted: boolean
+  /** What a group has done wrong with it, in a word. */
+  readonly mishap: string | undefined
+  readonly signs: readonly Sign[]
   readonly isSelected: boolean
   readonly select: () => void
 }
 
-function Cell({ offset, log, record, before, lost, isNext, isSelected, select }: CellProps) {
+function Cell(props: CellProps) {
+  const { offset, log, record, before, mishap, signs, isSelected, select } = props
   const isWatermark = offset === log.highWatermark && offset > log.start
   const begins = log.segments.includes(offset) && offset > log.start ? 'segment' : ''
   const edge = `${isWatermark ? 'watermark' : ''} ${begins}`
-  if (record === undefined) {
-    const isBefore = offset < log.start ? 'deleted' : 'compacted'
-    if (lost !== undefined) return <LostCell {...{ offset, lost }} />
-    const why = isNext ? 'next' : offset < log.end ? isBefore : 'missing'
-    return (
-      <li class={`cell ${why} ${edge}`}>
-        <span class="offset">{offset}</span>
-      </li>
-    )
-  }
-  const isCommitted = offset < log.highWatermark
+  if (record === undefined) return <Hole {...props} edge={edge} />
   const isOpen = record.isTransactional && offset >= log.lastStable
   const states = [
-    isCommitted ? 'committed' : 'pending',
+    offset < log.highWatermark ? 'committed' : 'pending',
     record.value === null && record.marker === null ? 'tombstone' : '',
     record.marker === null ? '' : 'marker',
     isOpen ? 'open' : '',
+    props.isAborted ? 'aborted' : '',
+    record.batch < offset ? 'batched' : '',
     isSelected ? 'selected' : '',
   ]
   const isNewEpoch = before !== undefined && before.epoch !== record.epoch
+  const note = props.isAborted ? t`aborted` : mishap
   return (
     <li
       class={`cell ${states.join(' ')} ${edge}`}
@@ -110,27 +177,55 @@ function Cell({ offset, log, record, before, lost, isNext, isSelected, select }:
       <span class="offset">
         {offset}
         {isNewEpoch && <b> e{record.epoch}</b>}
+        {note !== undefined && <b class="note"> {note}</b>}
       </span>
       <button type="button" class="value" onClick={select} title={titleOf(offset, record)}>
-        {record.marker ?? record.value ?? `✕ ${record.key}`}
+        {textOf(record)}
       </button>
+      <Signs signs={signs} />
     </li>
   )
 }
 
-/** A reader looks for it where it was. */
-function LostCell({ offset, lost }: { readonly offset: number; readonly lost: WriteRow }) {
-  const what = lost.value ?? `✕ ${lost.key}`
+/** A reader looks for a lost record where it was. */
+function Hole({ offset, log, lost, isNext, signs, edge }: CellProps & { readonly edge: string }) {
+  const unsynced = log.unsynced?.[offset]
+  const gone = lost ?? unsynced
+  if (gone === undefined) {
+    const isBefore = offset < log.start ? 'deleted' : 'compacted'
+    const why = isNext ? 'next' : offset < log.end ? isBefore : 'missing'
+    return (
+      <li class={`cell ${why} ${edge}`}>
+        <span class="offset">{offset}</span>
+        <span class="hole" />
+        <Signs signs={signs} />
+      </li>
+    )
+  }
+  const what = textOf(gone)
+  const title =
+    lost === undefined
+      ? t`“${what}” never reached the disk`
+      : t`“${what}” was acknowledged, and this log does not have it`
   return (
-    <li class="cell lost" title={`“${what}” was acknowledged, and this log does not have it`}>
+    <li class={`cell lost ${lost === undefined ? 'unsynced' : ''}`} title={title}>
       <span class="offset">
-        {offset} <b>lost</b>
+        {offset} <b>{lost === undefined ? t`no disk` : t`lost`}</b>
       </span>
       <s class="value">{what}</s>
+      <Signs signs={signs} />
     </li>
   )
+}
+
+function textOf(record: Pick<RecordRow, 'key' | 'value'> & Partial<RecordRow>): string {
+  return record.marker ?? record.value ?? `✕ ${record.key}`
 }
 
 function titleOf(offset: number, { key, value, epoch }: RecordRow): string {
-  return `offset ${offset}, epoch ${epoch}\nkey: ${key ?? 'none'}\nvalue: ${value ?? 'none'}`
+  return [
+    t`offset ${offset}, epoch ${epoch}`,
+    t`key: ${key ?? t`none`}`,
+    t`value: ${value ?? t`none`}`,
+  ].join('\n')
 }

@@ -1,6 +1,7 @@
 // Messages on their way, each at the place where it is now. A click opens one.
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { translated } from '../language.ts'
 import type { Message, View } from '../tables.ts'
 import { colourOf } from './colours.ts'
 import { arc, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
@@ -69,7 +70,7 @@ function Parcel({ message, isSelected, select }: ParcelProps) {
   const { id, text, records, error, isRequest, isQuorum } = message
   const kind =
     error !== null ? 'wrong' : records.length > 0 ? 'carries' : isMain(message) ? 'main' : 'small'
-  const label = records.length > 0 ? records.join(', ') : (error ?? text)
+  const label = records.length > 0 ? records.join(', ') : (error ?? translated(text))
   return (
     <button
       type="button"
@@ -77,7 +78,7 @@ function Parcel({ message, isSelected, select }: ParcelProps) {
       class={`message ${kind} ${isRequest ? 'request' : 'reply'} ${isQuorum ? 'quorum' : ''} ${isSelected ? 'selected' : ''}`}
       style={{ '--colour': colourOf(null, records[0] ?? null) }}
       onClick={() => select(message)}
-      title={`${message.api}: ${text}`}
+      title={`${message.api}: ${translated(text)}`}
     >
       {kind !== 'small' && <span>{short(label)}</span>}
     </button>

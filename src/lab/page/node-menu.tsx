@@ -1,5 +1,6 @@
 // What can be done to one node.
 import type { Act, NodeAct } from '../acts.ts'
+import { phrase, t, translated } from '../language.ts'
 import type { NodeRow, View } from '../tables.ts'
 import { Popover } from './popover.tsx'
 
@@ -11,9 +12,13 @@ interface MenuProps {
 }
 
 const OF_A_PROCESS: readonly (readonly [NodeAct, string, string])[] = [
-  ['stop', 'Stop', 'It hands over what it leads and ends, as on SIGTERM'],
-  ['power', 'Lose power', 'The process ends, and what was not synced to disk is gone'],
-  ['fill', 'Fill the disk', 'Nothing can be written until it is free again'],
+  ['stop', phrase('Stop'), phrase('It hands over what it leads and ends, as on SIGTERM')],
+  [
+    'power',
+    phrase('Lose power'),
+    phrase('The process ends, and what was not synced to disk is gone'),
+  ],
+  ['fill', phrase('Fill the disk'), phrase('Nothing can be written until it is free again')],
 ]
 
 export function NodeMenu({ act, id, node, view }: MenuProps) {
@@ -27,7 +32,7 @@ export function NodeMenu({ act, id, node, view }: MenuProps) {
           data-act={`start ${id}`}
           onClick={does({ do: 'start', node: id })}
         >
-          Start
+          {t`Start`}
         </button>
         <MoreActs {...{ act, id, node, view }} />
       </div>
@@ -41,18 +46,18 @@ export function NodeMenu({ act, id, node, view }: MenuProps) {
         class="button"
         data-act={`${isPaused ? 'resume' : 'pause'} ${id}`}
         onClick={does({ do: isPaused ? 'resume' : 'pause', node: id })}
-        title="The process stands still; its connections stay"
+        title={t`The process stands still; its connections stay`}
       >
-        {isPaused ? 'Resume' : 'Pause'}
+        {isPaused ? t`Resume` : t`Pause`}
       </button>
       <button
         type="button"
         class="button danger"
         data-act={`kill ${id}`}
         onClick={does({ do: 'kill', node: id })}
-        title="The process ends at once, as by kill -9. Its disk stays"
+        title={t`The process ends at once, as by kill -9. Its disk stays`}
       >
-        Kill
+        {t`Kill`}
       </button>
       <MoreActs {...{ act, id, node, view }} />
     </div>
@@ -68,7 +73,7 @@ function MoreActs({ act, id, node, view }: MenuProps) {
       name={`node ${id}`}
       class="button icon"
       label="⋯"
-      title={`More for node ${id}`}
+      title={t`More for node ${id}`}
       side="end"
     >
       {(close) => {
@@ -85,11 +90,11 @@ function MoreActs({ act, id, node, view }: MenuProps) {
                   key={name}
                   type="button"
                   class="button plain"
-                  title={title}
+                  title={translated(title)}
                   data-act={`${isFree ? 'free' : name} ${id}`}
                   onClick={does({ do: isFree ? 'free' : name, node: id })}
                 >
-                  {isFree ? 'Free the disk' : label}
+                  {isFree ? t`Free the disk` : translated(label)}
                 </button>
               )
             })}
@@ -101,7 +106,9 @@ function MoreActs({ act, id, node, view }: MenuProps) {
                 data-act={`${link.do} ${link.from} ${link.to}`}
                 onClick={does(link)}
               >
-                {link.do === 'cut' ? 'Cut' : 'Mend'} {link.from} → {link.to}
+                {link.do === 'cut'
+                  ? t`Cut ${link.from} → ${link.to}`
+                  : t`Mend ${link.from} → ${link.to}`}
               </button>
             ))}
           </div>

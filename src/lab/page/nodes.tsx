@@ -1,13 +1,18 @@
 // A lane for each node: what it is just now, and its logs.
-import { Term } from '../../page/term.tsx'
 import type { Act } from '../acts.ts'
+import { controllerOf } from '../conditions.ts'
+import { homeOf } from '../group-facts.ts'
+import { t } from '../language.ts'
 import { isInternal } from '../story.ts'
 import type { NodeRow, View } from '../tables.ts'
+import { Word } from './lesson-text.tsx'
 import { LogView } from './log-row.tsx'
 import { NodeMenu } from './node-menu.tsx'
 
 /** The metadata log stands among the others by this name. */
 const METADATA = '__cluster_metadata-0'
+/** So many gaps between segments are as wide as a record. */
+const GAPS_A_CELL = 4
 
 interface NodesProps {
   readonly view: View
@@ -34,10 +39,11 @@ export function Nodes({ view, act, columns, showsQuorum, selected, select }: Nod
             <span class="badge-of-node" data-place={id}>
               {id}
             </span>
-            <h2>Node {id}</h2>
-            <NodeSigns node={node} />
+            <h2>{t`Node ${id}`}</h2>
+            <NodeSigns id={Number(id)} node={node} view={view} />
             <NodeMenu act={act} id={Number(id)} node={node} view={view} />
           </header>
+          <Ballot node={node} view={view} />
           {logs.map((name) => (
             <LogView
               key={name}
@@ -49,56 +55,128 @@ export function Nodes({ view, act, columns, showsQuorum, selected, select }: Nod
           ))}
         </article>
       ))}
-      <Legend hasOpen={[...view.clients.values()].some(({ state }) => state === 'open')} />
+      <Legend view={view} />
     </div>
   )
 }
 
-/** `hasOpen`: a transaction is open. */
-function Legend({ hasOpen }: { readonly hasOpen: boolean }) {
+function Legend({ view }: { readonly view: View }) {
+  const clients = [...view.clients.values()]
   return (
-    <ul class="legend" aria-label="What the records look like">
+    <ul class="legend" aria-label={t`What the records look like`}>
       <li>
-        <i class="committed" /> committed
+        <i class="committed" /> {t`replicated`}
       </li>
       <li>
-        <i class="pending" /> written, not known to be safe yet
+        <i class="pending" /> {t`written, not known to be safe yet`}
       </li>
-      {hasOpen && (
+      {clients.some(({ state }) => state === 'open') && (
         <li>
-          <i class="open" /> in an open transaction
+          <i class="open" /> {t`in an open transaction`}
         </li>
       )}
       <li>
-        <i class="watermark" /> <Term name="high watermark" />
+        <i class="watermark" /> <Word name="high watermark" />
       </li>
+      {clients.some(({ group }) => group !== null) && (
+        <>
+          <li>
+            <span class="sign reads" /> {t`a consumer reads this next`}
+          </li>
+          <li>
+            <span class="sign committed" /> <Word name="committed offset" />
+          </li>
+        </>
+      )}
     </ul>
   )
 }
 
-function NodeSigns({ node }: { readonly node: NodeRow }) {
-  const states = { down: 'dead', failed: 'failed', starting: 'starting', stopping: 'stopping' }
-  const state = node.state === 'paused' ? 'paused' : states[node.state as keyof typeof states]
+interface SignsProps {
+  readonly id: number
+  readonly node: NodeRow
+  readonly view: View
+}
+
+function NodeSigns({ id, node, view }: SignsProps) {
+  const state = {
+    down: t`dead`,
+    failed: t`failed`,
+    starting: t`starting`,
+    stopping: t`stopping`,
+    paused: t`paused`,
+    running: undefined,
+  }[node.state]
+  const groups = [...new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))]
+  const own = groups.filter((group) => homeOf(view, group)?.leader === id)
   return (
     <p class="signs">
       {state !== undefined && <span class="badge bad">{state}</span>}
-      {node.diskIsFull && <span class="badge bad">disk full</span>}
+      {node.diskIsFull && <span class="badge bad">{t`disk full`}</span>}
       {node.state !== 'down' && node.role === 'leader' && (
         <span class="badge controller">
-          controller<span>, term {node.epoch}</span>
+          {t`controller`}
+          <span>, {t`term ${node.epoch}`}</span>
         </span>
       )}
-      {node.role === 'candidate' && <span class="badge warn">asks for votes</span>}
+      {node.state !== 'down' && own.length > 0 && (
+        <span class="badge coordinator" title={own.join(', ')}>
+          {own.length === 1 ? t`coordinator of ${own[0]}` : t`coordinator of ${own.length} groups`}
+        </span>
+      )}
     </p>
   )
 }
 
-/** The newest records, the same offsets on every node, and the place of the next one. */
-function rangeOf(name: string, view: View, columns: number): { from: number; to: number } {
+/** Who has answered a node that asks for votes, and what it means when that is too few. */
+function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
+  const { votes, failedVotes = 0, state } = node
+  const hasController = controllerOf(view) !== undefined
+  if (votes === undefined || (state === 'starting' && hasController)) return null
+  const needed = Math.floor(view.nodes.size / 2) + 1
+  return (
+    <p class="ballot">
+      <span class="badge warn">{t`asks for votes`}</span>
+      {[...view.nodes.keys()].map(Number).map((id) => {
+        const [kind, sign, title] = votes.granted.includes(id)
+          ? ['good', '✓', t`node ${id} votes for it`]
+          : votes.refused.includes(id)
+            ? ['bad', '✕', t`node ${id} refuses`]
+            : ['', '?', t`node ${id} does not answer`]
+        return (
+          <span key={id} class={`badge vote ${kind}`} title={title}>
+            {id} {sign}
+          </span>
+        )
+      })}
+      <span>{t`has ${votes.granted.length}, needs ${needed}`}</span>
+      {failedVotes > 0 && (
+        <b>
+          {hasController
+            ? t`failed ${failedVotes}×: the others have a controller`
+            : t`failed ${failedVotes}×: no majority, so nothing can be committed`}
+        </b>
+      )}
+    </p>
+  )
+}
+
+/** The newest records, the same offsets on every node, and the place of the next one. Where older
+ * ones do not fit, the first place says so. */
+function rangeOf(name: string, view: View, columns: number) {
   const isMetadata = name === METADATA
-  const most = isMetadata ? Math.max(1, Math.floor(columns / 2.1)) : columns
-  let end = 0
-  for (const id of view.nodes.keys()) end = Math.max(end, view.logs.get(`${id}/${name}`)?.end ?? 0)
-  const to = isMetadata ? end : end + 1
-  return { from: Math.max(0, to - most), to }
+  const logs = [...view.nodes.keys()].flatMap((id) => view.logs.get(`${id}/${name}`) ?? [])
+  const ends = logs.map(({ end, unsynced = {} }) =>
+    Math.max(end, ...Object.keys(unsynced).map((offset) => Number(offset) + 1)),
+  )
+  const to = Math.max(0, ...ends) + (isMetadata ? 0 : 1)
+  if (isMetadata) {
+    return { from: Math.max(0, to - Math.max(1, Math.floor(columns / 2.1))), to, hasOlder: false }
+  }
+  const gaps = logs.map(
+    ({ segments }) => segments.filter((base) => base > 0 && base > to - columns).length,
+  )
+  const most = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 2) / GAPS_A_CELL))
+  const hasOlder = logs.some(({ start }) => start < to - most)
+  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder }
 }

@@ -1,8 +1,10 @@
 // The topics of the cluster and its settings: what an administrator does, while everything runs.
 import { useState } from 'preact/hooks'
-import type { Act } from '../acts.ts'
+import { type Act, MOST_PARTITIONS } from '../acts.ts'
+import { partitionsOf } from '../conditions.ts'
+import { t } from '../language.ts'
 import type { View } from '../tables.ts'
-import { Choice } from './choice.tsx'
+import { Choice, Count } from './choice.tsx'
 import { Popover } from './popover.tsx'
 import { topicsOf } from './topics.ts'
 
@@ -33,38 +35,43 @@ interface BarProps {
 export function TopicBar({ view, act }: BarProps) {
   const topics = topicsOf(view)
   return (
-    <div class="topic-bar" role="group" aria-label="Topics and settings">
+    <div class="topic-bar" role="group" aria-label={t`Topics and settings`}>
       {topics.map((topic) => (
         <Popover key={topic} name={`settings ${topic}`} label={<TopicName {...{ topic, view }} />}>
-          {(close) => <Settings owner={topic} {...{ view, act, close }} />}
+          {(close) => (
+            <>
+              <Settings owner={topic} {...{ view, act, close }} />
+              <Partitions {...{ topic, view, act, close }} />
+            </>
+          )}
         </Popover>
       ))}
-      <Popover name="new topic" class="button plain" label="+ Topic">
+      <Popover name="new topic" class="button plain" label={t`+ Topic`}>
         {(close) => <NewTopic {...{ act, close }} />}
       </Popover>
       <span class="room" />
-      <Popover name="settings *" class="button plain" label="Broker settings" side="end">
+      <Popover name="settings *" class="button plain" label={t`Broker settings`} side="end">
         {(close) => <Settings owner={null} {...{ view, act, close }} />}
       </Popover>
       <button
         type="button"
         class="button plain"
         data-act="clean"
-        title="Retention and compaction look at all logs now"
+        title={t`Retention and compaction look at all logs now`}
         onClick={() => act({ do: 'clean' })}
       >
-        Clean the logs
+        {t`Clean the logs`}
       </button>
     </div>
   )
 }
 
 function TopicName({ topic, view }: { readonly topic: string; readonly view: View }) {
-  const count = [...view.partitions.values()].filter((one) => one.topic === topic).length
+  const count = partitionsOf(view, topic).length
   return (
     <>
       <b>{topic}</b>{' '}
-      <span class="faint">{count === 1 ? '1 partition' : `${count} partitions`}</span>
+      <span class="faint">{count === 1 ? t`1 partition` : t`${count} partitions`}</span>
     </>
   )
 }
@@ -89,8 +96,8 @@ function Settings({ owner, view, act, close }: SettingsProps) {
   }
   return (
     <form class="settings" onSubmit={set}>
-      <h3>{owner === null ? 'Settings of all brokers' : `Settings of ${owner}`}</h3>
-      {chosen.length === 0 && <p class="faint">All are as Kafka has them by default.</p>}
+      <h3>{owner === null ? t`Settings of all brokers` : t`Settings of ${owner}`}</h3>
+      {chosen.length === 0 && <p class="faint">{t`All are as Kafka has them by default.`}</p>}
       <dl>
         {chosen.map(([key, now]) => (
           <div key={key}>
@@ -99,16 +106,17 @@ function Settings({ owner, view, act, close }: SettingsProps) {
           </div>
         ))}
       </dl>
-      <Choice label="Setting" name="setting" value={name} choose={setName}>
-        {[...known.map((one) => [one, one]), ['', 'another one …']]}
+      <Choice label={t`Setting`} name="setting" value={name} choose={setName}>
+        {[...known.map((one) => [one, one]), ['', t`another one …`]]}
       </Choice>
       {name === '' && (
         <label>
-          Its name
+          {t`Its name`}
           <input
             class="field mono"
             name="setting-name"
             pattern="[\w.\-]+"
+            maxLength={100}
             required
             value={other}
             onInput={({ currentTarget }) => setOther(currentTarget.value)}
@@ -116,7 +124,7 @@ function Settings({ owner, view, act, close }: SettingsProps) {
         </label>
       )}
       <label>
-        Value
+        {t`Value`}
         <input
           class="field mono"
           name="setting-value"
@@ -126,7 +134,34 @@ function Settings({ owner, view, act, close }: SettingsProps) {
         />
       </label>
       <button type="submit" class="button main" data-act="set">
-        Set
+        {t`Set`}
+      </button>
+    </form>
+  )
+}
+
+interface PartitionsProps extends Omit<SettingsProps, 'owner'> {
+  readonly topic: string
+}
+
+function Partitions({ topic, view, act, close }: PartitionsProps) {
+  const [partitions, set] = useState(partitionsOf(view, topic).length)
+  const grow = (event: Event): void => {
+    event.preventDefault()
+    act({ do: 'grow', topic, partitions })
+    close()
+  }
+  return (
+    <form class="settings partitions" onSubmit={grow}>
+      <Count
+        label={t`Partitions`}
+        name="partitions"
+        most={MOST_PARTITIONS}
+        value={partitions}
+        set={set}
+      />
+      <button type="submit" class="button" data-act="grow">
+        {t`Change`}
       </button>
     </form>
   )
@@ -147,9 +182,9 @@ function NewTopic({ act, close }: NewTopicProps) {
   }
   return (
     <form class="settings" onSubmit={create}>
-      <h3>New topic</h3>
+      <h3>{t`New topic`}</h3>
       <label>
-        Name
+        {t`Name`}
         <input
           class="field"
           name="topic-name"
@@ -161,41 +196,20 @@ function NewTopic({ act, close }: NewTopicProps) {
         />
       </label>
       <Count
-        label="Partitions"
+        label={t`Partitions`}
         name="partitions"
-        most={6}
+        most={MOST_PARTITIONS}
         {...{ value: partitions, set: setPartitions }}
       />
-      <Count label="Replicas" name="replicas" most={3} {...{ value: replicas, set: setReplicas }} />
+      <Count
+        label={t`Replicas`}
+        name="replicas"
+        most={3}
+        {...{ value: replicas, set: setReplicas }}
+      />
       <button type="submit" class="button main" data-act="create">
-        Create
+        {t`Create`}
       </button>
     </form>
-  )
-}
-
-interface CountProps {
-  readonly label: string
-  readonly name: string
-  readonly most: number
-  readonly value: number
-  readonly set: (value: number) => void
-}
-
-function Count({ label, name, most, value, set }: CountProps) {
-  return (
-    <label>
-      {label}
-      <input
-        class="field"
-        type="number"
-        name={name}
-        min={1}
-        max={most}
-        required
-        value={value}
-        onInput={({ currentTarget }) => set(currentTarget.valueAsNumber)}
-      />
-    </label>
   )
 }

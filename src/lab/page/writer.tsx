@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import type { Act } from '../acts.ts'
 import { fateOf } from '../comparison.ts'
+import { t, translated } from '../language.ts'
 import type { View, WriteRow } from '../tables.ts'
 import { Choice } from './choice.tsx'
 import { colourOf } from './colours.ts'
@@ -34,20 +35,21 @@ export function Writer({ view, act }: WriterProps) {
   return (
     <form class="client producer" onSubmit={write}>
       <h2>
-        Producer <span class="place" data-place={PRODUCER} />
+        {t`Producer`} <span class="place" data-place={PRODUCER} />
       </h2>
       <div class="write">
         <input
           class="field"
           name="value"
-          aria-label="Value of the record"
+          maxLength={1000}
+          aria-label={t`Value of the record`}
           placeholder={example}
           value={draft.value}
           disabled={draft.deletes}
           onInput={({ currentTarget }) => change({ value: currentTarget.value })}
         />
         <button type="submit" class="button main" data-act="write" disabled={topics.length === 0}>
-          Write
+          {t`Write`}
         </button>
       </div>
       <Options {...{ draft, change, topics, transactions }} />
@@ -59,7 +61,7 @@ export function Writer({ view, act }: WriterProps) {
             checked={draft.deletes}
             onChange={() => change({ deletes: !draft.deletes })}
           />{' '}
-          delete this key
+          {t`delete this key`}
         </label>
       )}
       <Writes view={view} />
@@ -79,11 +81,12 @@ function Options({ draft, change, topics, transactions }: OptionsProps) {
   return (
     <div class="options">
       <label>
-        key
+        {t`key`}
         <input
           class="field"
           name="key"
-          placeholder="none"
+          maxLength={1000}
+          placeholder={t`none`}
           value={draft.key}
           onInput={({ currentTarget }) => change({ key: currentTarget.value })}
         />
@@ -96,13 +99,13 @@ function Options({ draft, change, topics, transactions }: OptionsProps) {
       >
         {[
           ['all', 'all'],
-          ['1', '1: the leader'],
-          ['0', '0: nobody'],
+          ['1', t`1: the leader`],
+          ['0', t`0: nobody`],
         ]}
       </Choice>
       {topics.length > 1 && (
         <Choice
-          label="to"
+          label={t`to`}
           name="topic"
           value={draft.topic || topics[0]!}
           choose={(topic) => change({ topic })}
@@ -112,12 +115,12 @@ function Options({ draft, change, topics, transactions }: OptionsProps) {
       )}
       {transactions.length > 0 && (
         <Choice
-          label="in"
+          label={t`in`}
           name="transaction"
           value={draft.transaction}
           choose={(transaction) => change({ transaction })}
         >
-          {[['', 'no transaction'], ...transactions.map((name) => [name, name])]}
+          {[['', t`no transaction`], ...transactions.map((name) => [name, name])]}
         </Choice>
       )}
     </div>
@@ -149,7 +152,7 @@ function Writes({ view }: { readonly view: View }) {
   const writes = [...view.writes].slice(-MOST_WRITES)
   return (
     <ol class="writes">
-      {writes.length === 0 && <li>Nothing is written yet.</li>}
+      {writes.length === 0 && <li>{t`Nothing is written yet.`}</li>}
       {writes.map(([id, write]) => (
         <Written key={id} write={write} view={view} />
       ))}
@@ -162,7 +165,7 @@ const SIGNS = { good: '✓', bad: '✕', plain: '…' }
 function Written({ write, view }: { readonly write: WriteRow; readonly view: View }) {
   const { text, tone } = fateOf(write, view)
   return (
-    <li class={tone} title={write.error ?? undefined}>
+    <li class={tone} title={write.error === null ? undefined : translated(write.error)}>
       <span aria-hidden="true">{SIGNS[tone]}</span>{' '}
       <b style={{ '--colour': colourOf(write.key, write.value) }}>{write.value ?? write.key}</b>{' '}
       {text}

@@ -1,0 +1,226 @@
+// The forms that start a consumer, and that change the pace of a whole group.
+import { useState } from 'preact/hooks'
+import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
+import { nextName } from '../instructions.ts'
+import { t } from '../language.ts'
+import type { View } from '../tables.ts'
+import { Choice, Count } from './choice.tsx'
+import { topicsOf } from './topics.ts'
+
+type Draft = Required<Omit<Extract<Act, { readonly do: 'consume' }>, 'do' | 'name'>>
+
+const WORK_MS = [100, 300, 1000, 2000]
+
+interface NewConsumerProps {
+  readonly view: View
+  readonly act: (act: Act) => void
+  readonly close: () => void
+}
+
+export function NewConsumer({ view, act, close }: NewConsumerProps) {
+  const topics = topicsOf(view)
+  const [draft, setDraft] = useState<Draft>({
+    ...USUAL_PACE,
+    group: 'readers',
+    topic: topics[0] ?? '',
+    commits: 'after',
+    onlyCommitted: true,
+    protocol: 'classic',
+    startsAt: 'earliest',
+    worksAside: false,
+  })
+  const change = (what: Partial<Draft>): void => setDraft((now) => ({ ...now, ...what }))
+  const add = (event: Event): void => {
+    event.preventDefault()
+    act({ do: 'consume', name: nextName('consumer', view), ...draft })
+    close()
+  }
+  return (
+    <form class="settings" onSubmit={add}>
+      <h3>{t`New consumer`}</h3>
+      <label>
+        {t`Group`}
+        <input
+          class="field"
+          name="group"
+          value={draft.group}
+          pattern="[\w.\-]+"
+          maxLength={100}
+          required
+          onInput={({ currentTarget }) => change({ group: currentTarget.value })}
+        />
+      </label>
+      {topics.length > 1 && (
+        <Choice
+          label={t`Reads`}
+          name="reads"
+          value={draft.topic}
+          choose={(topic) => change({ topic })}
+        >
+          {topics.map((name) => [name, name])}
+        </Choice>
+      )}
+      <Choice
+        label={t`Commits`}
+        name="commits"
+        value={draft.commits}
+        choose={(commits) => change({ commits: commits as Commits })}
+      >
+        {commitChoices()}
+      </Choice>
+      <WorkTime {...{ draft, change }} />
+      <MoreSettings {...{ draft, change }} />
+      <button type="submit" class="button main" data-act="consume" disabled={topics.length === 0}>
+        {t`Add`}
+      </button>
+    </form>
+  )
+}
+
+function commitChoices(): [Commits, string][] {
+  return [
+    ['after', t`after the work`],
+    ['before', t`before the work`],
+    ['by time', t`by time (auto commit)`],
+    ['never', t`never`],
+  ]
+}
+
+interface FieldsProps<Fields> {
+  readonly draft: Fields
+  readonly change: (what: Partial<Fields>) => void
+}
+
+function MoreSettings({ draft, change }: FieldsProps<Draft>) {
+  return (
+    <details>
+      <summary>{t`More settings`}</summary>
+      <div class="settings">
+        <Choice
+          label="auto.offset.reset"
+          name="starts-at"
+          value={draft.startsAt}
+          choose={(startsAt) => change({ startsAt: startsAt as 'latest' })}
+        >
+          {['earliest', 'latest'].map((name) => [name, name])}
+        </Choice>
+        <Choice
+          label="isolation.level"
+          name="isolation"
+          value={draft.onlyCommitted ? 'read_committed' : 'read_uncommitted'}
+          choose={(level) => change({ onlyCommitted: level === 'read_committed' })}
+        >
+          {['read_committed', 'read_uncommitted'].map((name) => [name, name])}
+        </Choice>
+        <PollLimits {...{ draft, change }} />
+        <Choice
+          label={t`Partitions are shared out by`}
+          name="protocol"
+          value={draft.protocol}
+          choose={(protocol) => change({ protocol: protocol as 'consumer' })}
+        >
+          {[
+            ['classic', t`a member (classic)`],
+            ['consumer', t`the coordinator`],
+          ]}
+        </Choice>
+        <label class="box">
+          <input
+            type="checkbox"
+            name="aside"
+            checked={draft.worksAside}
+            onChange={() => change({ worksAside: !draft.worksAside })}
+          />{' '}
+          {t`works in the background`}
+        </label>
+      </div>
+    </details>
+  )
+}
+
+function WorkTime({ draft, change }: FieldsProps<Pace>) {
+  const times = [...new Set([...WORK_MS, draft.workMs])].toSorted((a, b) => a - b)
+  return (
+    <Choice
+      label={t`Needs for a record`}
+      name="work-ms"
+      value={String(draft.workMs)}
+      choose={(ms) => change({ workMs: Number(ms) })}
+    >
+      {times.map((ms) => [String(ms), `${ms / 1000} s`])}
+    </Choice>
+  )
+}
+
+function PollLimits({ draft, change }: FieldsProps<Pace>) {
+  return (
+    <>
+      <Count
+        label="max.poll.records"
+        name="poll-records"
+        most={9999}
+        value={draft.pollRecords}
+        set={(pollRecords) => change({ pollRecords })}
+      />
+      <Count
+        label="max.poll.interval.ms"
+        name="poll-interval"
+        most={999_999}
+        value={draft.pollIntervalMs}
+        set={(pollIntervalMs) => change({ pollIntervalMs })}
+      />
+    </>
+  )
+}
+
+interface GroupFormProps extends Omit<NewConsumerProps, 'view'> {
+  readonly group: string
+  /** Of one of its running consumers; undefined: it has none. */
+  readonly pace: Pace | undefined
+}
+
+export function GroupForm({ group, pace, act, close }: GroupFormProps) {
+  // Only what was changed here goes to the consumers, whose settings may differ.
+  const [changes, setChanges] = useState<Partial<Pace>>({})
+  const change = (what: Partial<Pace>): void => setChanges((now) => ({ ...now, ...what }))
+  const does = (what: Act) => (event: Event) => {
+    event.preventDefault()
+    act(what)
+    close()
+  }
+  const draft = pace && { ...pace, ...changes }
+  return (
+    <form class="settings" onSubmit={does({ do: 'tune', group, ...changes })}>
+      <h3>{t`All consumers of ${group}`}</h3>
+      {draft !== undefined && (
+        <>
+          <WorkTime {...{ draft, change }} />
+          <PollLimits {...{ draft, change }} />
+          <button type="submit" class="button main" data-act="tune">
+            {t`Change`}
+          </button>
+        </>
+      )}
+      <p class="client-acts">
+        <button
+          type="button"
+          class="button"
+          data-act="dismiss"
+          disabled={pace === undefined}
+          onClick={does({ do: 'dismiss', group })}
+        >
+          {t`All leave`}
+        </button>
+        <button
+          type="button"
+          class="button"
+          data-act="rewind"
+          title={t`Sets the committed offsets to the oldest records`}
+          onClick={does({ do: 'rewind', group })}
+        >
+          {t`Rewind`}
+        </button>
+      </p>
+    </form>
+  )
+}

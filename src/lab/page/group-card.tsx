@@ -1,0 +1,47 @@
+// A consumer group above its consumers: its coordinator, its lag, and what went wrong in its work.
+import type { Act } from '../acts.ts'
+import { consumersOf, homeOf, isAlive, lagOf, outcomeOf } from '../group-facts.ts'
+import { t } from '../language.ts'
+import type { View } from '../tables.ts'
+import { GroupForm } from './consumer-form.tsx'
+import { Popover } from './popover.tsx'
+
+/** From so many records on the lag stands out. */
+const HIGH_LAG = 5
+
+interface GroupProps {
+  readonly group: string
+  readonly view: View
+  readonly act: (act: Act) => void
+}
+
+export function GroupCard({ group, view, act }: GroupProps) {
+  const pace = consumersOf(view, group).findLast(isAlive)?.settings
+  const coordinator = homeOf(view, group)?.leader ?? -1
+  const lag = lagOf(view, group)
+  const { twice, missed, overtaken } = outcomeOf(view, group)
+  return (
+    <section class="group" data-group={group}>
+      <h2>
+        <span class="name">{t`group ${group}`}</span>
+        <span class={`badge ${lag >= HIGH_LAG ? 'warn' : ''}`}>{t`lag ${lag}`}</span>
+        <Popover
+          name={`group ${group}`}
+          class="button icon"
+          label="⋯"
+          title={t`More for the group ${group}`}
+        >
+          {(close) => <GroupForm {...{ group, pace, act, close }} />}
+        </Popover>
+      </h2>
+      <p class="signs">
+        <span class="faint">
+          {coordinator < 0 ? t`no coordinator` : t`coordinator: node ${coordinator}`}
+        </span>
+        {twice > 0 && <span class="badge warn">{t`${twice} done again`}</span>}
+        {missed > 0 && <span class="badge bad">{t`${missed} missed`}</span>}
+        {overtaken > 0 && <span class="badge bad">{t`${overtaken} out of order`}</span>}
+      </p>
+    </section>
+  )
+}

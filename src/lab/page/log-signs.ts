@@ -1,0 +1,37 @@
+// What is shown at the records of a partition's leader besides the records: where each consumer
+// stands, what each group has committed, and which work went wrong.
+import { fateOfWork } from '../group-facts.ts'
+import { t } from '../language.ts'
+import type { View } from '../tables.ts'
+
+export interface Sign {
+  readonly kind: 'reads' | 'committed'
+  /** Of the consumer or the group. */
+  readonly name: string
+  readonly offset: number
+}
+
+export function signsOf(view: View, partition: string): Sign[] {
+  const signs: Sign[] = []
+  for (const { name, reads } of view.clients.values()) {
+    const offset = reads[partition]
+    if (offset !== undefined) signs.push({ kind: 'reads', name, offset })
+  }
+  for (const [key, offset] of view.offsets) {
+    const [name = '', own] = key.split('/')
+    if (own === partition) signs.push({ kind: 'committed', name, offset })
+  }
+  return signs
+}
+
+/** The worst that one of the groups has done with a record. */
+export function mishapOf(view: View, groups: readonly string[], place: string): string | undefined {
+  const rows = groups.flatMap((group) => {
+    const row = view.work.get(`${group}/${place}`)
+    return row === undefined ? [] : [{ ...row, fate: fateOfWork(view, `${group}/${place}`, row) }]
+  })
+  if (rows.some(({ fate }) => fate === 'missed')) return t`missed`
+  if (rows.some(({ isOvertaken }) => isOvertaken)) return t`late`
+  const times = Math.max(0, ...rows.map((row) => row.times))
+  return times > 1 ? `${times}×` : undefined
+}

@@ -1,0 +1,70 @@
+// The steady producer: how often it writes, and with which keys.
+import { useRef } from 'preact/hooks'
+import type { Act } from '../acts.ts'
+import { t } from '../language.ts'
+import type { ClientRow } from '../tables.ts'
+import { Choice } from './choice.tsx'
+
+export const USUAL_EVERY_MS = 1000
+const EVERY_MS = [2000, USUAL_EVERY_MS, 500]
+
+interface SteadyProps {
+  readonly id: string
+  readonly flow: NonNullable<ClientRow['flow']>
+  readonly topics: readonly string[]
+  readonly act: (act: Act) => void
+}
+
+export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
+  const { topic, everyMs, hasHotKey, written } = flow
+  const last = useRef(USUAL_EVERY_MS)
+  if (everyMs > 0) last.current = everyMs
+  const change = (what: Partial<typeof flow>): void =>
+    act({ topic, everyMs: last.current, hasHotKey, ...what, do: 'flow' })
+  const times = [...new Set([...EVERY_MS, last.current])].toSorted((a, b) => b - a)
+  return (
+    <article class="client steady" data-client="steady">
+      <h2>
+        {t`Steady producer`} <span class="place" data-place={id} />
+        <span class="state">{t`${written} written`}</span>
+      </h2>
+      <div class="options">
+        <Choice
+          label={t`a record every`}
+          name="every-ms"
+          value={String(last.current)}
+          choose={(ms) => change({ everyMs: Number(ms) })}
+        >
+          {times.map((ms) => [String(ms), `${ms / 1000} s`])}
+        </Choice>
+        <button
+          type="button"
+          class="button"
+          data-act={everyMs > 0 ? 'stop writing' : 'flow'}
+          onClick={() => change(everyMs > 0 ? { everyMs: 0 } : {})}
+        >
+          {everyMs > 0 ? t`Stop` : t`Start`}
+        </button>
+        {topics.length > 1 && (
+          <Choice
+            label={t`to`}
+            name="steady-topic"
+            value={topic}
+            choose={(name) => change({ topic: name })}
+          >
+            {topics.map((name) => [name, name])}
+          </Choice>
+        )}
+      </div>
+      <label class="box">
+        <input
+          type="checkbox"
+          name="hot-key"
+          checked={hasHotKey}
+          onChange={() => change({ hasHotKey: !hasHotKey, everyMs })}
+        />{' '}
+        {t`one hot key`}
+      </label>
+    </article>
+  )
+}

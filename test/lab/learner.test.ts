@@ -1,0 +1,110 @@
+// Learners slip and play around. `SEEDS=200 npx vitest run test/lab/learner.test.ts` plays fresh ones.
+import { describe, expect, test } from 'vitest'
+import { fateOf } from '../../src/lab/comparison.ts'
+import { actOf } from '../../src/lab/instructions.ts'
+import { Lab } from '../../src/lab/lab.ts'
+import { readLesson } from '../../src/lab/lesson.ts'
+import { momentsOf } from '../../src/lab/story.ts'
+import { seedsOf } from '../support/seeds.ts'
+import { learn, Learner } from './learner.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+const LESSONS = lessonFiles().map(([, text]) => readLesson(text))
+
+// The number of lessons is odd, so each gets learners who slip and learners who do anything.
+test.each(seedsOf(1, 2))(
+  'the learner of seed %i gets to the end of a lesson',
+  { timeout: 120_000 },
+  async (seed) => {
+    await expect(learn(LESSONS[seed % LESSONS.length]!, seed)).resolves.toBeInstanceOf(Array)
+  },
+)
+
+describe('after an ordinary slip', () => {
+  const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => `write "${value}"`)
+  test.each([
+    { lesson: 2, step: 1, does: ['write "coffee"'], isDone: false },
+    { lesson: 5, step: 1, does: six, isDone: true },
+    { lesson: 11, step: 1, does: ['write "coffee"', 'write "coffee"'], isDone: false },
+    {
+      lesson: 11,
+      step: 2,
+      does: ['begin payment', 'write "debit"', 'write "credit"'],
+      isDone: false,
+    },
+    { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
+  ])('in lesson $lesson, step $step, the check is right, and the lesson goes on', async (slip) => {
+    const lesson = LESSONS[slip.lesson - 1]!
+    const learner = new Learner(lesson)
+    await learner.startAt(slip.step - 1)
+    for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
+    expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(slip.isDone)
+    for (let i = slip.step - 1; i < lesson.steps.length; i++) await learner.finish(i)
+    expect(learner.startOvers).toEqual([])
+  })
+})
+
+describe('in free play', () => {
+  async function play(lines: readonly string[], pauseMs = 1500) {
+    const lab = await Lab.start({
+      seed: 1,
+      topics: [{ name: 'orders', partitions: 1, replicas: 3 }],
+    })
+    const story: string[] = []
+    const hear = (event) => story.push(...momentsOf(event, lab.view).map(({ text }) => text))
+    for (const line of lines) {
+      hear(await lab.act(actOf(line, lab.view)!))
+      const end = lab.now + pauseMs
+      while (lab.nextAt <= end) hear(await lab.step())
+    }
+    const fates = [...lab.view.writes.values()].map((write) => fateOf(write, lab.view).text)
+    return { view: lab.view, story, fates }
+  }
+
+  test('a record that no disk had is lost with the power of all nodes', async () => {
+    const off = ['write "tea"', 'power node 1', 'power node 2']
+    expect((await play(off)).fates).toEqual(['acknowledged'])
+    const { story, fates } = await play([
+      ...off,
+      'power node 3',
+      'start node 1',
+      'start node 2',
+      'start node 3',
+      'clean',
+    ])
+    expect(story).toContain('Node 1 had “tea” in memory only: it never reached the disk')
+    expect(story.filter((text) => /lost|cuts/.test(text))).toEqual([
+      '“tea” was acknowledged, and is lost: no disk has it',
+    ])
+    expect(fates).toEqual(['acknowledged, and lost'])
+  })
+
+  test('a record of a node that was stopped properly is on its disk', async () => {
+    const { view } = await play([
+      'write "tea"',
+      'stop node 3',
+      'clean',
+      'clean',
+      'start node 3',
+      'power node 3',
+    ])
+    expect(view.records.get('3/orders-0/0')).toMatchObject({ value: 'tea' })
+  })
+
+  test('nobody acknowledges a write with acks=0', async () => {
+    expect((await play(['write "tea" with acks=0'])).fates).toEqual(['sent, not asked'])
+  })
+
+  test('a group with members is not rewound', async () => {
+    const { story } = await play(['add a consumer to shop', 'clean', 'rewind shop'])
+    expect(story).toContain('Kafka refuses to rewind the group shop: the group still has members')
+  })
+
+  test('a slow member of the consumer protocol is thrown out, and joins again', async () => {
+    const slow = 'it needs 2000 ms, max.poll.interval.ms=1000'
+    const add = `add a consumer to shop with the consumer protocol, ${slow}`
+    const { view } = await play(['write "tea"', add, 'clean', 'clean'], 3000)
+    expect(view.work.get('shop/orders-0/0')!.times).toBeGreaterThan(1)
+    expect(view.offsets.size).toBe(0)
+  })
+})
