@@ -148,6 +148,8 @@ export class Coordinator {
 const LOST: ReadonlySet<PeerError['code']> = new Set([
   'CONNECT_FAILED',
   'CONNECTION_LOST',
+  // It ended in this turn, and the client has not heard of it yet.
+  'CLOSED',
   'REQUEST_TIMED_OUT',
 ] as const)
 

@@ -53,7 +53,8 @@ export function isPassing(error: unknown): error is KafkaError | ClientError | P
   if (error instanceof KafkaError) return error.isRetriable
   if (error instanceof ClientError) return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
   if (!(error instanceof PeerError) || error.cause instanceof LoginRefused) return false
-  return error.code !== 'MALFORMED_REPLY' && error.code !== 'CLOSED'
+  // CLOSED too: the connection may have ended in this turn. A closed client throws ClientError.
+  return error.code !== 'MALFORMED_REPLY'
 }
 
 /** Whether a broker answered with one of these codes. */

@@ -7,6 +7,7 @@ import {
   committedOffsets,
   Consumer,
   describeGroup,
+  isPassing,
   produce,
 } from '../../src/client/index.ts'
 import { clientPort } from '../../src/lab/cluster.ts'
@@ -230,6 +231,17 @@ test('what the group refuses is told to the poll', async () => {
   const reader = new Consumer({ client, codecs, groupId: 'g', protocol })
   reader.subscribe(['t'])
   await expect(poll(reader)).rejects.toMatchObject({ code: 'INVALID_SESSION_TIMEOUT' })
+})
+
+test('a request on a connection that has just ended may be repeated, but not after a close', async () => {
+  const { client, pass } = await start()
+  const ask = () => pass(client.metadata([]).catch((error: unknown) => error))
+  const link = await pass(client.link())
+  link.peer.close()
+  const lost = await ask()
+  expect([lost, isPassing(lost)]).toMatchObject([{ name: 'PeerError', code: 'CLOSED' }, true])
+  await pass(client.close())
+  expect(isPassing(await ask())).toBe(false)
 })
 
 test('a partition without a leader holds up no other, and is read when it has one', async () => {
