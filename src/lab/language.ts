@@ -68,5 +68,10 @@ function filled(text: string, values: readonly Value[]): string {
 
 function formOf(english: string): RegExp {
   const parts = english.split(/\{\d\}/).map((part) => part.replace(/[^\w ]/g, String.raw`\$&`))
-  return new RegExp(`^${parts.join('(.+?)')}$`, 's')
+  const form = parts.reduce((head, part) => {
+    // A value is a word or a list of words, or “group {1}” would match whole sentences.
+    const isText = /("|“|: )$/.test(head)
+    return `${head}${isText ? '(.+?)' : String.raw`(\S+?(?:, \S+?)*)`}${part}`
+  })
+  return new RegExp(`^${form}$`, 's')
 }

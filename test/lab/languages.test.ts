@@ -43,6 +43,7 @@ describe('a sentence', () => {
     speak(readLanguage(BOOK).phrases)
     expect(translated('ann reads a-0')).toBe('a-0 wird von ann gelesen')
     expect(translated('ann reads nothing at all')).toBe('ann liest gar nichts')
+    expect(translated('the group reads all of it')).toBe('the group reads all of it')
     expect(translated('it is too large (TOO_LARGE)')).toBe('er ist zu groß (TOO_LARGE)')
   })
 
