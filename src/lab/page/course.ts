@@ -148,7 +148,7 @@ export class Course {
   /** The one key of a lecture: shows the step, then its answer, then goes to the next. */
   forward(): void {
     const step = this.#current
-    if (step === undefined || this.#player.run.isComing) return
+    if (step === undefined || this.#jumping !== undefined) return
     if (this.seemsStuck || this.#player.run.failure !== undefined) this.skip()
     else if (!this.isDone) {
       if (this.#shownAt === Infinity) this.show()

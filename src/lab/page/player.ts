@@ -198,6 +198,9 @@ export class Player {
   }
 
   #heard(run: Run): void {
+    // The next frame draws it anyway, and drawing twice costs as much again.
+    const isAhead = run.recording.end > this.time && run.failure === undefined
+    if (isAhead && this.isPlaying && !this.#follows && !this.#isWaiting) return
     if (run === this.run) {
       if (this.#follows) this.time = run.recording.end
       if (!run.isBusy) this.#follows = false
@@ -214,10 +217,13 @@ export class Player {
     this.changed()
   }
 
+  get #isWaiting(): boolean {
+    return this.shown.some(({ isComing }) => isComing)
+  }
+
   #pass(realMs: number): void {
     const shown = this.shown.filter(({ failure }) => failure === undefined)
-    const isWaiting = shown.some(({ isComing }) => isComing)
-    if (!this.isPlaying || shown.length === 0 || isWaiting) return
+    if (!this.isPlaying || shown.length === 0 || this.#isWaiting) return
     const chosen = SPEEDS[this.speed]!
     const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing

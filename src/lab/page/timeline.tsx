@@ -1,5 +1,5 @@
 // The time of the viewer: play, pause, one step, how fast, and every moment that was seen.
-import { useMemo } from 'preact/hooks'
+import { useMemo, useRef } from 'preact/hooks'
 import { phrase, t, translated } from '../language.ts'
 import { Popover } from './popover.tsx'
 import { type Player, SPEEDS } from './player.ts'
@@ -9,8 +9,8 @@ type Options = Partial<Pick<Player, 'speed' | 'skipsQuiet' | 'showsAll' | 'shows
 type Change = (what: Options) => void
 
 export function Timeline({ player }: { readonly player: Player }) {
-  const { shown, runs, time } = player
-  const end = scaleOf(player.end)
+  const { shown, runs } = player
+  const { time, end } = useClock(player)
   const change: Change = (what) => {
     Object.assign(player, what)
     player.changed()
@@ -32,13 +32,28 @@ export function Timeline({ player }: { readonly player: Player }) {
           onInput={({ currentTarget }) => player.seek(Number(currentTarget.value))}
         />
       </div>
-      <output class="now">{(time / 1000).toFixed(2)} s</output>
+      <output class="now" aria-live="off">
+        {(time / 1000).toFixed(2)} s
+      </output>
       {runs.length > 1 && <Runs player={player} />}
       <Popover name="view" label={t`View`} side="end">
         {() => <View {...{ player, change }} />}
       </Popover>
     </footer>
   )
+}
+
+/** Real time between two changes of the clock and the slider, while time runs. */
+const CLOCK_MS = 100
+
+/** Each change of the slider has the whole page laid out, and leaves that layout as garbage. */
+function useClock({ time, end, isPlaying, run }: Player) {
+  const shown = useRef({ time, end: 1, run, at: -Infinity })
+  const now = performance.now()
+  if (!isPlaying || run !== shown.current.run || now - shown.current.at >= CLOCK_MS) {
+    shown.current = { time, end: scaleOf(end), run, at: now }
+  }
+  return shown.current
 }
 
 /** The end of the slider: it moves in small steps, because all marks have to be laid out anew. */
@@ -70,6 +85,7 @@ function Buttons({ player, change }: PartProps) {
         type="button"
         class="button main"
         data-act="play"
+        data-playing={isPlaying}
         title={t`Space`}
         onClick={() => player.toggle()}
       >
