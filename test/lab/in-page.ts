@@ -2,12 +2,17 @@
 // lesson says, and lets ten minutes pass. Reports to test/lab/main.ts.
 import type { LabEvent } from '../../src/lab/events.ts'
 import { actOf } from '../../src/lab/instructions.ts'
-import { readLesson, type Step } from '../../src/lab/lesson.ts'
+import type { Step } from '../../src/lab/lesson.ts'
+import { readLibrary } from '../../src/lab/library.ts'
 import type { Order, Report } from '../../src/lab/orders.ts'
 import { Recording } from '../../src/lab/recording.ts'
 import { Book } from '../../src/lab/tables.ts'
 import { click, doAct, find, pause, speedUp, until } from './clicks.ts'
 import { digestOf } from './digest.ts'
+import { learn } from './random-learner.ts'
+
+const asked = new URLSearchParams(location.search)
+const { lessons } = readLibrary(await (await fetch('/lessons.json')).json())
 
 const tell = (what: object) =>
   fetch('/report', { method: 'POST', body: JSON.stringify(what) }).then(() => undefined)
@@ -89,11 +94,8 @@ function topicsOnStage() {
 }
 
 async function playLessons() {
-  const { files } = await (await fetch('/lessons.json')).json()
-  const wanted = new URLSearchParams(location.search).get('lesson') ?? ''
-  for (const [index, { name, text }] of files.entries()) {
-    if (!name.startsWith(wanted)) continue
-    const { steps } = readLesson(text)
+  for (const [index, { name, steps }] of lessons.entries()) {
+    if (!name.startsWith(asked.get('only') ?? '')) continue
     await choose(index)
     await speedUp()
     for (const [i, step] of steps.entries()) {
@@ -118,6 +120,17 @@ async function choose(lesson: number) {
   choice.dispatchEvent(new Event('change', { bubbles: true }))
   await pause(300)
   await until('the cluster', () => find('.node'))
+}
+
+async function playLearners() {
+  const [first, count, minutes] = ['first', 'count', 'minutes'].map((name) =>
+    Number(asked.get(name)),
+  )
+  const end = Date.now() + minutes! * 60_000
+  for (let seed = first!; seed < first! + count! && Date.now() < end; seed++) {
+    const { lesson, ...outcome } = await learn(seed, lessons.length)
+    await tell({ kind: 'learner', seed, lesson: lessons[lesson]!.name, ...outcome })
+  }
 }
 
 const MINUTES = 10
@@ -149,8 +162,8 @@ async function playLong() {
 async function main() {
   await until('the cluster', () => find('.node'))
   await tell({ kind: 'view', ms: Math.round(performance.now()) })
-  const wanted = new URLSearchParams(location.search).get('do') ?? 'all'
-  const parts = { runs: playRuns, lessons: playLessons, long: playLong }
+  const wanted = asked.get('do') ?? 'all'
+  const parts = { runs: playRuns, lessons: playLessons, long: playLong, learner: playLearners }
   for (const [name, play] of Object.entries(parts)) {
     if (wanted === name || wanted === 'all') await play()
   }

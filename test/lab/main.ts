@@ -1,11 +1,13 @@
-// `npx tsx test/lab/main.ts [chromium] [firefox] [--only runs|lessons|long] [--runs N]
-// [--lesson 08]`: the lab in real browsers. Random runs with random acts give the same history
-// there as in Node, each lesson is played to its end by clicks that do what its text says, and ten
-// minutes of a cluster cost the page little.
+// `npx tsx test/lab/main.ts [chromium] [firefox] [--only page|runs|lessons|long|learner] [--seed N]
+// [--runs N] [--lesson 08] [--learners N] [--minutes N]`: the lab in real browsers. Random runs with
+// random acts give the same history there as in Node, each lesson is played to its end by clicks that
+// do what its text says, ten minutes of a cluster cost the page little, and a learner who does
+// anything comes to the end of each lesson.
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
 import { type BrowserName, openBrowser, servePage } from './browsers.ts'
+import { checkPage } from './page-checks.ts'
 import { playRandom } from './random-acts.ts'
 
 const PAGE = 'dist/pages/lab'
@@ -14,7 +16,13 @@ const WAITING = `<!doctype html>
 <title>Waits</title>
 <script>setTimeout(() => location.replace('/' + location.search), 4000)</script>
 `
-const SILENCE_MS = 300_000
+/** A promise that nobody awaits fails without a word to the page. */
+const IN_WORKER = `addEventListener('unhandledrejection', ({ reason }) =>
+  new BroadcastChannel('errors').postMessage('in the worker: ' + (reason?.stack ?? reason)));
+`
+const SILENCE_MS = 600_000
+/** Of random learners, where neither --learners nor --minutes says how long. */
+const LEARNER_MINUTES = { chromium: 30, firefox: 5 }
 /** Beyond them a figure is slow, which fails nothing. */
 const MOST_VIEW_MS = 2000
 const MOST_STILL_MS = 100
@@ -27,6 +35,8 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '200' },
     seed: { type: 'string', default: '1' },
     lesson: { type: 'string', default: '' },
+    learners: { type: 'string' },
+    minutes: { type: 'string' },
   },
 })
 const browsers = (positionals.length > 0 ? positionals : ['chromium', 'firefox']) as BrowserName[]
@@ -47,12 +57,15 @@ async function main(): Promise<number> {
   const extra = new Map([
     ['index.html', index],
     ['wait.html', WAITING],
+    ['worker.js', IN_WORKER + readFileSync(`${PAGE}/worker.js`, 'utf8')],
     ['in-page.js', outputFiles[0]!.text],
     ['runs.json', JSON.stringify(runs)],
   ])
   const page = await servePage(PAGE, extra)
-  let failures = 0
-  for (const browser of browsers) failures += await playIn(browser, page)
+  let failures = ['all', 'page'].includes(values.only) ? await checkPage(print) : 0
+  for (const browser of values.only === 'page' ? [] : browsers) {
+    failures += await playIn(browser, page)
+  }
   page.close()
   print(failures === 0 ? 'all as it should be' : `${failures} failures`)
   return failures === 0 ? 0 : 1
@@ -73,7 +86,7 @@ function playIn(browser: BrowserName, page: Awaited<ReturnType<typeof servePage>
     let megabytes = 0
     const { close, pageMemory } = openBrowser(
       browser,
-      `${page.address}wait.html?do=${values.only}&lesson=${values.lesson}`,
+      `${page.address}wait.html?${queryOf(browser)}`,
     )
     const measure = (what: string, value: number, most: number, unit: string): void =>
       print(`${value > most ? 'slow ' : ''}${browser}: ${what} ${value} ${unit}`)
@@ -101,6 +114,11 @@ function playIn(browser: BrowserName, page: Awaited<ReturnType<typeof servePage>
       } else if (told.kind === 'step') {
         if (told.isDone) print(`${browser}: ${told.lesson}, ${told.step}`)
         else fail(`${told.lesson}, ${told.step}: ${told.why}`)
+      } else if (told.kind === 'learner') {
+        const what = `learner ${told.seed}, ${told.lesson}, ${told.slips} slips`
+        if (told.why === undefined)
+          print(`${browser}: ${what}, ${told.deadEnds} dead ends: at the end`)
+        else fail(`${what}: FAILS: ${told.why}`)
       } else if (told.kind === 'long') {
         megabytes = Math.max(megabytes, pageMemory())
         if (!told.isOver) return
@@ -117,6 +135,18 @@ function playIn(browser: BrowserName, page: Awaited<ReturnType<typeof servePage>
       }
     })
   })
+}
+
+function queryOf(browser: BrowserName): string {
+  const { only, lesson, seed, learners, minutes } = values
+  return new URLSearchParams({
+    do: only,
+    only: lesson,
+    lang: 'en',
+    first: seed,
+    count: learners ?? 'Infinity',
+    minutes: minutes ?? String(learners === undefined ? LEARNER_MINUTES[browser] : Infinity),
+  }).toString()
 }
 
 function print(line: string): void {

@@ -1,0 +1,147 @@
+// The frame of the lab under a real mouse and keyboard, in Chromium: keys, bookmarks, languages,
+// small screens, and servers that do not deliver the page.
+import assert from 'node:assert/strict'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Page } from 'playwright-core'
+import { startBrowser } from '../browser/visitor.ts'
+import { servePage } from './browsers.ts'
+
+const PAGE = 'dist/pages/lab'
+const WAIT_MS = 120_000
+
+type Check = (page: Page, visit: (query: string) => Promise<void>) => Promise<void>
+
+const atStep = (page: Page, step: number, isDone = false) =>
+  page.locator(`.lesson[data-step="${step}"][data-done="${isDone}"]`).waitFor()
+const says = (page: Page, text: RegExp) => page.getByText(text).first().waitFor()
+const plays = (page: Page, is: boolean) => page.locator(`[data-playing="${is}"]`).waitFor()
+
+const CHECKS: Record<string, Check> = {
+  async 'Space pauses after a click and after Enter, and presses what Tab has reached'(
+    page,
+    visit,
+  ) {
+    await visit('lesson=none')
+    await page.click('[data-act="write"]')
+    await page.keyboard.press('Space')
+    await plays(page, false)
+    await page.fill('[name="value"]', 'a b')
+    await page.keyboard.press('Enter')
+    await says(page, /^a b$/)
+    await page.keyboard.press('Space')
+    await plays(page, true)
+    assert.equal(await page.locator('.writes b').count(), 2)
+    await page.keyboard.press('Tab')
+    await page.keyboard.press('Space')
+    await page.locator('.writes b').nth(2).waitFor()
+  },
+  async 'another lesson begins with empty forms'(page, visit) {
+    await visit('lesson=01&step=2')
+    await page.fill('[name="key"]', 'anna')
+    await page.selectOption('[name="acks"]', '0')
+    await page.locator('.cell button.value').first().click()
+    // The first lesson has its first moment at once, so its stage is never taken away.
+    await page.click('[data-open="start over"]')
+    await page.click('[data-act="lesson again"]')
+    await atStep(page, 0)
+    assert.equal(await page.inputValue('[name="key"]'), '')
+    assert.equal(await page.inputValue('[name="acks"]'), 'all')
+    assert.equal(await page.locator('.side').count(), 0)
+  },
+  async 'N leads through a lesson in full screen, and a reload finds the step'(page, visit) {
+    await visit('lesson=07')
+    await page.keyboard.press('f')
+    await page.locator(':root:fullscreen').waitFor()
+    await page.keyboard.press('n')
+    await atStep(page, 0, true)
+    await page.keyboard.press('PageDown')
+    await page.locator('.lesson[data-step="1"]').waitFor()
+    await visit('')
+    await page.locator('.lesson[data-step="1"]').waitFor()
+    assert.equal(await page.inputValue('[name="lesson"]'), '6')
+    await page.locator('.cell button.value').first().waitFor()
+  },
+  async 'the language changes in the middle of a run, and stays'(page, visit) {
+    await visit('lesson=01&step=2')
+    await page.click('[data-open="menu"]')
+    await page.selectOption('[name="language"]', 'de')
+    await page.locator('.story').getByText(/^Du: /).first().waitFor()
+    await visit('')
+    await says(page, /^Schreiben$/)
+  },
+  async 'step and cluster are seen together, and nothing is cut off sideways'(page, visit) {
+    for (const query of ['lesson=08&step=4&lang=de', 'lesson=01&embed']) {
+      await visit(query)
+      for (const [width, height] of [
+        [1400, 900],
+        [1280, 600],
+        [910, 450],
+        [700, 600],
+        [360, 700],
+      ]) {
+        await page.setViewportSize({ width: width!, height: height! })
+        await page.waitForTimeout(300)
+        assert.deepEqual(await page.evaluate(OUT_OF_SIGHT), [], `${query} at ${width}`)
+      }
+    }
+  },
+  async 'a page that cannot start says why'(page) {
+    const address = page.url()
+    for (const [file, why] of [
+      ['page.js', /page\.js.*text\/javascript/],
+      ['page.css', /page\.css.*text\/css/],
+      ['worker.js', /worker\.js.*text\/javascript/],
+      ['lessons.json', /lessons\.json .*cannot be read/],
+    ] as const) {
+      await page.route(`**/${file}`, (route) =>
+        route.fulfill({ contentType: 'text/plain', body: ';' }),
+      )
+      await page.goto(address)
+      await says(page, why)
+      await page.unrouteAll()
+    }
+    await page.goto(pathToFileURL(path.resolve(PAGE, 'index.html')).href)
+    await says(page, /needs a web server/)
+  },
+}
+
+const OUT_OF_SIGHT = `[
+  ...['.lesson h2', '[data-act=next]', '.producer', '.badge-of-node', '[data-act=play]'].filter((query) => {
+    const { top, bottom } = document.querySelector(query).getBoundingClientRect()
+    return bottom < 0 || top > innerHeight
+  }),
+  ...['html', '.top', '.step', '.middle', '.timeline'].filter((query) => {
+    const { scrollWidth, clientWidth } = document.querySelector(query)
+    return scrollWidth > clientWidth + 1
+  }),
+]`
+
+/** Returns the number of failures. */
+export async function checkPage(print: (line: string) => void): Promise<number> {
+  const [server, browser] = [await servePage(PAGE, new Map()), await startBrowser()]
+  let failures = 0
+  for (const [name, check] of Object.entries(CHECKS)) {
+    const page = await browser.newPage()
+    page.setDefaultTimeout(WAIT_MS)
+    const visit = async (query: string) => {
+      await page.goto(`${server.address}?${query}`)
+      await page.locator('.node').first().waitFor()
+      await page.locator('.caption progress').waitFor({ state: 'detached' })
+    }
+    try {
+      await page.goto(`${server.address}?handout`)
+      await page.locator('.handout').waitFor()
+      await page.evaluate(`history.replaceState(null, '', '/')`)
+      await check(page, visit)
+      print(`page: ${name}`)
+    } catch (error) {
+      failures++
+      print(`page: NOT SO: ${name}: ${error.message}`)
+    }
+    await page.close()
+  }
+  await browser.close()
+  server.close()
+  return failures
+}
