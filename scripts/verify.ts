@@ -119,6 +119,7 @@ const STAGES: readonly Stage[] = [
       'npm run sim -- --seeds $SEED-$((SEED + ${SIM_SEEDS:-300} - 1)) && ' +
       'npm run sim -- --elr --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --voters --seeds $SEED-$((SEED + 49)) && ' +
+      'npm run sim -- --dirs --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --nodes 5 --moves --seeds $SEED-$((SEED + 49))',
     covers:
       'src/broker/raft, replication, groups: clusters under faults (SIM_SEEDS=2000 plays more)',

@@ -6,6 +6,7 @@ import { BrokerLinks } from './assembly/broker-links.ts'
 import { type ClaimedNode, claimNode, type Server } from './assembly/claimed-node.ts'
 import { isBroker, ownHost } from './assembly/cluster.ts'
 import { CoordinatorShards } from './assembly/coordinator-shards.ts'
+import { type DirectoryWatch, directoryWatch } from './assembly/directory-watch.ts'
 import { groupCoordinator, type GroupParts } from './assembly/groups.ts'
 import { mendInternalTopics } from './assembly/internal-topics.ts'
 import { careForLogs, type LogCare } from './assembly/log-care.ts'
@@ -146,6 +147,7 @@ interface Broker {
   readonly replicas: Replication | undefined
   readonly coordinators: CoordinatorShards
   readonly care: LogCare
+  readonly directories: DirectoryWatch
 }
 
 /** Makes all parts and opens the metadata log. Functions that a part is given may name later parts:
@@ -160,7 +162,10 @@ function makeBroker(
   const { nodeId } = claimed.identity
   const layers = (): ConfigLayers => layersOf(on.config, nodeId, metadata.image())
   const around = { ...on, nodeId, image: () => metadata.image(), layers }
-  const partitions = partitionsOf(around, claimed.identity, {
+  const partitions = partitionsOf(around, {
+    logDirectories: claimed.logDirectories,
+    moves: () => directories,
+    directoryFailed: (directory) => directories.failed(directory),
     // Nobody asks for a partition before the listeners are open.
     isStarting: () => parts.state === 'starting',
     wasDeleted: (topicId) => metadata.wasDeleted(topicId),
@@ -176,10 +181,10 @@ function makeBroker(
     },
   })
   let failure: unknown = undefined
-  const fail = (error: unknown): void => {
+  const fail = (error: unknown, what = 'the controller'): void => {
     if (parts.state === 'stopping' || parts.state === 'stopped') return
     failure = error
-    on.log.error(`the controller failed: ${String(error)}; the broker stops`)
+    on.log.error(`${what} failed: ${String(error)}; the broker stops`)
     options.failed?.(error)
   }
   const metadata = openMetadata(on, claimed, partitions, fail)
@@ -201,11 +206,18 @@ function makeBroker(
     partitions,
     note: (line) => on.notices.once(line),
   })
+  const directories = directoryWatch({
+    ...around,
+    metadata,
+    partitions,
+    beatNow: () => member.fitnessChanged(),
+    fail: (why) => fail(new Error(why), 'a log directory'),
+  })
   const care = careForLogs({ ...around, partitions })
   const links = new BrokerLinks({ ...around, network: claimed.toBrokers })
   const made = { partitions, metadata, replicas, care, links }
   const { node, shareCalls } = nodeWithCoordinators(around, { claimed, coordinators, made })
-  return { on, node, listeners, links, shareCalls, metadata, member, replicas, coordinators, care }
+  return { ...made, on, node, listeners, shareCalls, member, coordinators, directories }
 }
 
 interface NodeContext {
@@ -279,7 +291,7 @@ function addStepsOfTurn({ on, node, metadata, replicas }: Broker): void {
 /** In the order of their start. */
 function partsOf(broker: Broker): Part[] {
   const { on, node, listeners, shareCalls, metadata, member } = broker
-  const { turn, fs, directory } = on
+  const { turn, fs } = on
   const { partitions, groups, transactions, shareStates } = node
   const fromOthers = (waited: Promise<void>): Promise<void> =>
     metadata.isOnlyController() ? waited : on.fromOthers(waited)
@@ -298,7 +310,10 @@ function partsOf(broker: Broker): Part[] {
     {
       name: 'the data directory',
       stop({ isClean }) {
-        if (isClean) writeCleanShutdown(fs, directory, metadata.brokerEpoch())
+        if (!isClean) return
+        for (const path of partitions.directories.paths) {
+          writeCleanShutdown(fs, path, metadata.brokerEpoch())
+        }
       },
     },
     { name: 'the metadata log', stop: () => metadata.close() === undefined },
@@ -339,7 +354,15 @@ function partsOf(broker: Broker): Part[] {
 }
 
 /** What a broker has and a mere controller has not. */
-function partsOfTopics({ on, node, links, replicas, coordinators, care }: Broker): Part[] {
+function partsOfTopics({
+  on,
+  node,
+  links,
+  replicas,
+  coordinators,
+  care,
+  directories,
+}: Broker): Part[] {
   const { partitions, groups, shareStates, metadata } = node
   return [
     { name: 'the links to other brokers', stop: () => links.stop() },
@@ -363,6 +386,7 @@ function partsOfTopics({ on, node, links, replicas, coordinators, care }: Broker
         }),
       stop: () => replicas?.stop(),
     },
+    directories,
     {
       name: 'the coordinators',
       start: () => coordinators.start(),

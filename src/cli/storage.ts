@@ -9,7 +9,12 @@ import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { parseProperties } from '../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import { METADATA_VERSION, supportsScram } from '../broker/controller/features.ts'
-import { firstLevels, formatDirectory, type FormatOptions } from '../broker/controller/format.ts'
+import {
+  firstLevels,
+  formatDirectory,
+  formatLogDirectory,
+  type FormatOptions,
+} from '../broker/controller/format.ts'
 import {
   FEATURE_LEVELS,
   levelOfRelease,
@@ -135,11 +140,15 @@ function configOf(context: CommandContext, options: Options): BrokerConfig {
   return loadConfig({ file, environment: context.environment })
 }
 
+function directoriesOf({ metadataDirectory, logDirectories }: BrokerConfig): string[] {
+  return [...new Set([metadataDirectory, ...logDirectories])].toSorted()
+}
+
 function info(context: CommandContext, config: BrokerConfig): number {
   const problems: string[] = []
   const found: string[] = []
   let first: Map<string, string> | undefined
-  for (const directory of config.logDirectories.toSorted()) {
+  for (const directory of directoriesOf(config)) {
     if (context.fs.stat(directory) === undefined) {
       problems.push(`${directory} does not exist`)
       continue
@@ -200,10 +209,13 @@ function format(context: CommandContext, options: Options): number {
   const kind = isDynamic ? 'dynamic metadata voter' : 'metadata'
   for (const directory of directories) {
     const name = nameOfLevel(metadataVersion)
-    context.out(`Formatting ${kind} directory ${directory} with metadata.version ${name}.\n`)
+    const isOfMetadata = directory === config.metadataDirectory
+    const what = isOfMetadata ? kind : 'data'
+    context.out(`Formatting ${what} directory ${directory} with metadata.version ${name}.\n`)
     const own = { fs, clock, random, directory, clusterId, nodeId, features, users, ...voter }
     try {
-      formatDirectory(own)
+      if (isOfMetadata) formatDirectory(own)
+      else formatLogDirectory(own)
     } catch (error) {
       throw directoryFailure(directory, error)
     }
@@ -248,7 +260,7 @@ function emptyDirectories(
   config: BrokerConfig,
   mayBeFormatted: boolean,
 ): string[] {
-  return config.logDirectories.filter((directory) => {
+  return directoriesOf(config).filter((directory) => {
     if (readFile(context.fs, join(directory, META_PROPERTIES)) === undefined) return true
     if (mayBeFormatted) return false
     throw new StartFailure(

@@ -57,6 +57,8 @@ export interface BrokerConfig {
   readonly protocols: ReadonlyMap<string, SecurityProtocol>
   /** At least one directory. */
   readonly logDirectories: readonly string[]
+  /** metadata.log.dir, spelled as in log.dirs if it is one of them; else the first of those. */
+  readonly metadataDirectory: string
   readonly warnings: readonly string[]
   /** Remarks for the debug level. */
   readonly remarks: readonly string[]
@@ -363,7 +365,7 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
     ...config,
     protocols: listenerProtocols(ofListeners),
     nodeId: get('node.id')!,
-    logDirectories: get('log.dirs') ?? get('log.dir'),
+    ...directoriesOf(get('log.dirs') ?? get('log.dir'), get('metadata.log.dir')),
     listeners: parseListeners({
       listeners: get('listeners'),
       isDefault: origin.hasOwnListeners,
@@ -372,4 +374,11 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
       ...ofListeners,
     }),
   }
+}
+
+function directoriesOf(logDirectories: readonly string[], ofMetadata: string | null) {
+  const wanted = ofMetadata || logDirectories[0]!
+  const bare = (path: string): string => path.replace(/(?<=.)\/+$/, '')
+  const metadataDirectory = logDirectories.find((path) => bare(path) === bare(wanted)) ?? wanted
+  return { logDirectories, metadataDirectory }
 }

@@ -29,11 +29,6 @@ export function refuseUnsupported(config: BrokerConfig): void {
       `super.users names '${stray}' without its type: write User:${stray}, and a semicolon between two.`,
     )
   }
-  if (config.logDirectories.length > 1) {
-    throw usageFailure(
-      `log.dirs names ${config.logDirectories.length} directories: Samsa uses one so far.`,
-    )
-  }
   const fault = roleFault(config)
   if (fault !== undefined) throw usageFailure(fault)
 }

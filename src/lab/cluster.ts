@@ -190,15 +190,20 @@ export class Cluster {
    * place. */
   emptyDisk(id: number): void {
     const disk = this.#disks.get(id)!
-    for (const name of disk.readdir('/data')) {
-      if (name === METADATA_DIRECTORY || name === META_PROPERTIES) continue
-      const path = `/data/${name}`
-      const isDirectory = disk.stat(path)!.kind === 'directory'
-      if (isDirectory) for (const file of disk.readdir(path)) disk.unlink(`${path}/${file}`)
-      if (isDirectory) disk.rmdir(path)
-      else disk.unlink(path)
+    const directories = this.#config(id).logDirectories.filter(
+      (path) => disk.stat(path) !== undefined,
+    )
+    for (const directory of directories) {
+      for (const name of disk.readdir(directory)) {
+        if (name === METADATA_DIRECTORY || name === META_PROPERTIES) continue
+        const path = `${directory}/${name}`
+        const isDirectory = disk.stat(path)!.kind === 'directory'
+        if (isDirectory) for (const file of disk.readdir(path)) disk.unlink(`${path}/${file}`)
+        if (isDirectory) disk.rmdir(path)
+        else disk.unlink(path)
+      }
+      disk.syncDirectory(directory)
     }
-    disk.syncDirectory('/data')
   }
 
   /** SIGTERM to a node that runs. */

@@ -17,6 +17,7 @@ export interface SimulationSetup {
   readonly moves?: boolean
   readonly elr?: boolean
   readonly voters?: boolean
+  readonly dirs?: boolean
 }
 
 export interface Setup {

@@ -44,6 +44,8 @@ export interface FaultsOptions {
   readonly afterWrite: (run: () => void) => void
   /** Asks for leaders that are not in sync, where no replica in sync can lead. */
   readonly electAny: () => void
+  /** A log directory of each node that is not that of its metadata. */
+  readonly secondDirectory?: string | undefined
   /** Where voters change: gives a killed node a new disk for everything. False where the quorum
    * cannot do without the old one; then it stays. */
   readonly replaceDisk?: (node: number) => boolean
@@ -148,6 +150,10 @@ export class Faults {
   #begin(): void {
     const { cluster, nodes } = this.#options
     const random = this.#random
+    const { secondDirectory } = this.#options
+    if (secondDirectory !== undefined && below(random, 4) === 0) {
+      return this.#breakDirectory(nodes[below(random, nodes.length)]!, secondDirectory)
+    }
     const played = below(random, 12)
     if (this.#isCalm() && played < 3) {
       const pair = played > 0 ? findPair(cluster, random) : undefined
@@ -332,6 +338,35 @@ export class Faults {
         this.#hit.delete(node)
       },
     )
+  }
+
+  /** Every operation in it fails, at times for the next process too; it is whole again for the one
+   * after that. */
+  #breakDirectory(node: number, directory: string): void {
+    const { cluster } = this.#options
+    const { clock } = cluster
+    if (!this.#outages.hits(node)) return
+    const breakIt = (): void => {
+      const found = cluster.node(node)!
+      found.wellSince = Infinity
+      found.files.decide(({ path }) =>
+        `${path}/`.startsWith(`${directory}/`) ? { kind: 'fail', code: 'EIO' } : undefined,
+      )
+    }
+    const ms = 500 + below(this.#random, 12_000)
+    const restartMs = below(this.#random, 2 * ms)
+    let isOver = false
+    breakIt()
+    clock.at(clock.monotonic() + restartMs, () => {
+      if (isOver) return
+      if (cluster.node(node) !== undefined) cluster.killNow(node)
+      this.#outages.start(node)
+      breakIt()
+    })
+    this.#outages.until(`${directory} of node ${node} fails`, ms, () => {
+      isOver = true
+      this.#outages.boot(node)
+    })
   }
 
   /** One operation fails. What that fenced is whole again after the next start. */

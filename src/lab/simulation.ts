@@ -9,6 +9,7 @@ import { Checker } from './checker.ts'
 import { SimulatedClient } from './client.ts'
 import { Cluster } from './cluster.ts'
 import { SimulatedCommitter } from './committer.ts'
+import { DirectoryMover, directorySettings, LOG_DIRECTORIES } from './directory-mover.ts'
 import { Faults } from './faults.ts'
 import {
   checkOrder,
@@ -38,6 +39,8 @@ export interface SimulationOptions {
   readonly elr?: boolean
   /** Controllers get and lose votes meanwhile (KIP-853). */
   readonly voters?: boolean
+  /** Brokers have two log directories: replicas move between them, and one fails. */
+  readonly dirs?: boolean
   /** Virtual time between two looks of the checker. */
   readonly lookMs?: number
   /** Called after each event; the run goes on when it has settled. What it does to the cluster
@@ -88,8 +91,8 @@ class Simulation {
 
   constructor(options: SimulationOptions) {
     const { seed, nodes = 3, minutes = 2, moves = false, elr = false, voters = false } = options
-    const { lookMs = LOOK_MS } = options
-    this.#options = { seed, nodes, minutes, moves, elr, voters, lookMs }
+    const { dirs = false, lookMs = LOOK_MS } = options
+    this.#options = { seed, nodes, minutes, moves, elr, voters, dirs, lookMs }
     this.#played = options.played
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
     const said = (line: string): void => {
@@ -101,6 +104,7 @@ class Simulation {
     const syncMs = this.#nodes.map(() => (below(disks, 2) === 0 ? 0 : below(disks, 60)))
     // Half of the clusters are older ones; with `elr` they are raised while they run.
     const set = settingsOf(seed, elr || seed % 2 === 0 ? '3.9' : '4.4')
+    if (dirs) set.push(...directorySettings(seed))
     const voting = voters ? new VotingNodes(seed, this.#nodes) : undefined
     const ofNodes = { syncMs: (id: number) => syncMs[id - 1]!, ...voting?.ofCluster }
     this.#cluster = new Cluster({ nodes, seed, set, said, ...ofNodes })
@@ -135,6 +139,7 @@ class Simulation {
     const groups = this.#groups()
     const faults = this.#faults(owners)
     const administrator = moves ? this.#administrator(faults) : undefined
+    const mover = this.#mover()
     const end = clock.monotonic() + minutes * 60_000
     const mostPauseMs = 100 + below(randomOf(seed, 'pace'), 700)
     for (const producer of producers) {
@@ -153,10 +158,7 @@ class Simulation {
     await this.#until(() => clock.monotonic() >= end, Infinity)
     faults.heal()
     this.#note('no more faults')
-    administrator?.finish()
-    this.#quorum?.finish()
-    transactor.finish()
-    for (const owner of owners) owner.finish()
+    for (const each of [administrator, mover, this.#quorum, transactor, ...owners]) each?.finish()
     for (const group of groups) group.hurry?.()
     this.#waitsFor = () => {
       const open = producers
@@ -178,6 +180,8 @@ class Simulation {
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
     await this.#until(() => isRead() && isWhole(), MOST_HEALING_MS)
+    this.#waitsFor = () => mover?.unsettled ?? ''
+    if (mover) await this.#until(() => mover.unsettled === undefined, MOST_HEALING_MS)
     const stored = this.#checkEnd(producers, committers, transactor)
     await this.#readAll(groups, stored)
     for (const owner of owners) this.#checkOwned(owner)
@@ -261,6 +265,7 @@ class Simulation {
       seed,
       nodes: this.#nodes,
       note: (line) => this.#note(line),
+      secondDirectory: this.#options.dirs ? LOG_DIRECTORIES[1] : undefined,
       diskFailed: (node, path) => this.#checker.diskFailed(node, path),
       started: () => {
         const random = randomOf(seed, `topics at start ${++starts}`)
@@ -338,6 +343,13 @@ class Simulation {
       moves: () => faults.disturb(),
       note: (line) => this.#note(line),
     })
+  }
+
+  #mover(): DirectoryMover | undefined {
+    const { seed, dirs } = this.#options
+    if (!dirs) return undefined
+    const note = (line: string): void => this.#note(line)
+    return new DirectoryMover(this.#client(-5), { cluster: this.#cluster, seed, note })
   }
 
   /** Before the faults begin. */

@@ -19,9 +19,19 @@ export function renameToStray(fs: FileSystem, directory: string, uniqueId: strin
   return renameWithMark(fs, directory, `${uniqueId}-stray`)
 }
 
+/** The name of a copy that is to take the place of a partition's directory. */
+export function futureName(topic: string, index: number, uniqueId: string): string {
+  return `${topic}-${index}.${uniqueId}-future`
+}
+
+/** That name cannot be shortened: it has to tell the topic. */
+export function hasFutureName(topic: string, index: number): boolean {
+  return futureName(topic, index, '0'.repeat(32)).length <= LONGEST_NAME
+}
+
 function renameWithMark(fs: FileSystem, directory: string, mark: string): string {
   assert(/^[0-9a-f]{32}-/.test(mark), 'a unique id is 32 hexadecimal digits')
-  const name = nameOf(directory)
+  const name = nameOf(directory).replace(/\.[0-9a-f]{32}-future$/, '')
   const cut = name.lastIndexOf('-')
   const suffix = `${name.slice(cut)}.${mark}`
   const target = join(

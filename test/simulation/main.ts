@@ -1,6 +1,7 @@
-// `npm run sim -- --seed N [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters]`: plays one run and shows it.
+// `npm run sim -- --seed N [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs]`: plays one run and shows it.
 // With `--moves` partitions move between brokers meanwhile, with `--elr` the controller keeps eligible leader
-// replicas, with `--voters` controllers get and lose votes. `--open` shows it in the lab, moment by moment.
+// replicas, with `--voters` controllers get and lose votes, with `--dirs` brokers have two log directories.
+// `--open` shows it in the lab, moment by moment.
 // `--seeds FROM-TO` plays many, one after the other, and says which of them fail; `--quorum` plays random
 // schedules of the quorum's rules alone, some thousand a second. `--groups` plays short runs of coordinators
 // and their clients, whose scenes take turns; `--scene NAME` plays that one with every seed.
@@ -15,7 +16,7 @@ import type { SimulationSetup } from '../../src/lab/events.ts'
 import { servePage } from '../lab/browsers.ts'
 
 const LOGS = 'logs/sim'
-const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--open | --quorum | --groups [--scene ${scenes.map(({ name }) => name).join('|')}]]`
+const USAGE = `npm run sim -- --seed N | --seeds FROM-TO [--nodes 3|5] [--minutes M] [--moves] [--elr] [--voters] [--dirs] [--open | --quorum | --groups [--scene ${scenes.map(({ name }) => name).join('|')}]]`
 
 interface Asked extends Required<Omit<SimulationSetup, 'seed'>> {
   readonly from: number
@@ -52,6 +53,7 @@ function read(args: readonly string[]): Asked | undefined {
     moves: { type: 'boolean', default: false },
     elr: { type: 'boolean', default: false },
     voters: { type: 'boolean', default: false },
+    dirs: { type: 'boolean', default: false },
     open: { type: 'boolean', default: false },
   } as const
   try {
@@ -59,11 +61,11 @@ function read(args: readonly string[]): Asked | undefined {
     const range = /^(\d+)(?:-(\d+))?$/.exec(values.seeds ?? values.seed ?? '')
     const [from, to] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])]
     const [nodes, minutes] = [Number(values.nodes), Number(values.minutes)]
-    const { quorum: isQuorum, groups: isShort, open: isOpened, moves, elr, voters } = values
+    const { quorum: isQuorum, groups: isShort, open: isOpened, moves, elr, voters, dirs } = values
     const scene = scenes.find(({ name }) => isShort && name === values.scene)
     if (values.scene !== scene?.name || (isShort && (isQuorum || isOpened))) return undefined
     const isGood = from <= to && (nodes === 3 || nodes === 5) && minutes > 0
-    const kind = { nodes, minutes, moves, elr, voters }
+    const kind = { nodes, minutes, moves, elr, voters, dirs }
     return isGood ? { ...kind, from, to, isQuorum, isShort, scene, isOpened } : undefined
   } catch {
     return undefined
@@ -89,7 +91,7 @@ async function showShort({ from: seed, scene }: Asked): Promise<number> {
 /** Serves the lab with that run until Ctrl-C. */
 async function open({ from: seed, nodes, minutes, ...kinds }: Asked): Promise<number> {
   const { address } = await servePage('dist/pages/lab', new Map())
-  const asked = (['moves', 'elr', 'voters'] as const).filter((kind) => kinds[kind])
+  const asked = (['moves', 'elr', 'voters', 'dirs'] as const).filter((kind) => kinds[kind])
   const settings = [`seed=${seed}`, `nodes=${nodes}`, `minutes=${minutes}`, ...asked]
   process.stdout.write(`${address}#${settings.join('&')}\n`)
   return 0

@@ -22,6 +22,10 @@ test.each(seedsOf(51, 5))('seed %i: so it does while controllers get and lose vo
   play({ seed, minutes: MINUTES, voters: true }),
 )
 
+test.each(seedsOf(61, 3))('seed %i: so it does with two log directories', (seed) =>
+  play({ seed, minutes: MINUTES, dirs: true }),
+)
+
 test.each([2002])('seed %i: so it does for a whole minute', (seed) =>
   play({ seed, minutes: 1, moves: true }),
 )

@@ -78,9 +78,9 @@ export class BrokerBench {
     return bench
   }
 
-  /** Starts the broker on what the files hold. */
-  async start(): Promise<void> {
-    const { seed = 1, set = [], isWatched = false } = this.#options
+  /** Starts the broker on what the files hold, with `set` in place of the first settings. */
+  async start(set = this.#options.set ?? []): Promise<void> {
+    const { seed = 1, isWatched = false } = this.#options
     const seams = {
       clock: this.clock,
       random: seededRandom(seed + 1000 * this.#starts++),

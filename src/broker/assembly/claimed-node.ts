@@ -1,4 +1,4 @@
-// What a node takes hold of before its parts exist: its data directory, its ports, and its
+// What a node takes hold of before its parts exist: its directories, its ports, and its
 // identity, for which a new node may have to ask the others.
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -10,15 +10,23 @@ import { connectionLimits } from '../../config/connections.ts'
 import { openIdentity, type OpenedIdentity } from '../controller/format.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../controller/load.ts'
+import type { ConfiguredDirectory } from '../partition/log-directories.ts'
 import type { Connection, OnRequest } from '../../net/connection.ts'
 import type { Network } from '../../net/network.ts'
 import { ConnectionCount } from '../../net/connection-count.ts'
 import { HostNames } from '../../net/host-names.ts'
 import type { ScramUser } from '../../security/scram-user.ts'
 import { BoundListeners } from './bound-listeners.ts'
-import { configuredVoters, type Controllers, controllersOf, isController } from './cluster.ts'
+import {
+  configuredVoters,
+  type Controllers,
+  controllersOf,
+  isController,
+  isFirstAlone,
+} from './cluster.ts'
 import { sharedClusterId } from './cluster-id.ts'
 import { connectionContext } from './connection-context.ts'
+import { OtherDirectories } from './other-directories.ts'
 import type { Parts } from './parts.ts'
 import { connectionRates } from './quotas.ts'
 import type { Door, NodeCertificates } from './listener-security.ts'
@@ -37,6 +45,7 @@ export interface Server {
 
 export interface ClaimedNode {
   readonly identity: OpenedIdentity
+  readonly logDirectories: readonly ConfiguredDirectory[]
   readonly controllers: Controllers
   readonly listeners: BoundListeners
   /** undefined where no connection is secured. */
@@ -54,10 +63,8 @@ export interface ClaimedNode {
 export async function claimNode(on: Surroundings, parts: Parts): Promise<ClaimedNode> {
   const { config, fs, directory, deadlines } = on
   await parts.start([{ name: 'timers', stop: () => deadlines.stop() }])
-  const expected = expectedQuorum(config)
-  const inspection = inspectDirectory(fs, directory, configuredNodeId(config), expected)
-  const lock = await claimDataDirectory(fs, directory)
-  await parts.start([{ name: 'the lock of the data directory', stop: () => lock.release() }])
+  const found = await claimDirectories(on, parts)
+  const { inspection, expected } = found
 
   let server: Server | undefined
   const secured = await securityOf(on, inspection, () => server?.image())
@@ -86,18 +93,10 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     certificates?.watch(name, (tls) => listeners.renew(name, tls))
   }
 
-  const nodeId = inspection.nodeId ?? config.nodeId
-  const controllers = controllersOf(config, nodeId, inspection.voters)
+  const { controllers, others } = found
   const asking = { ...on, toControllers }
   const clusterId = await on.fromOthers(clusterIdToTake(asking, inspection, controllers))
-  const identity = openIdentity({
-    ...on,
-    clusterId,
-    nodeId: configuredNodeId(config),
-    features: configuredFeatures(config, users.length > 0),
-    users,
-    warn: (sentence) => on.log.warn(sentence),
-  })
+  const { identity, logDirectories } = openDirectories(on, others, { clusterId, users })
   let loaded: LoadedDirectory | undefined =
     inspection.unchanged() ?? loadDirectory(fs, directory, identity, expected)
   const serveWith = (given: Server): void => {
@@ -109,7 +108,42 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
     return taken
   }
   const ways = { certificates, toControllers, toBrokers }
-  return { identity, controllers, listeners, ...ways, takeLoaded, serveWith }
+  return { identity, logDirectories, controllers, listeners, ...ways, takeLoaded, serveWith }
+}
+
+/** Reads all of them before it locks one: what is refused is left as it is. */
+async function claimDirectories(on: Surroundings, parts: Parts) {
+  const { config, fs, directory } = on
+  const others = new OtherDirectories(on)
+  const expected = { ...expectedQuorum(config), hasSeveralDirectories: others.areConfigured }
+  const inspection = inspectDirectory(fs, directory, configuredNodeId(config), expected)
+  const nodeId = inspection.owner?.nodeId ?? config.nodeId
+  others.check({ ...inspection.owner, nodeId })
+  const lock = await claimDataDirectory(fs, directory)
+  await parts.start([{ name: 'the lock of the data directory', stop: () => lock.release() }])
+  const controllers = controllersOf(config, nodeId, inspection.voters)
+  if (inspection.owner === undefined && isFirstAlone(controllers, nodeId)) others.refuseOrphans()
+  await others.lock(parts)
+  return { others, expected, inspection, controllers }
+}
+
+/** Formats those that are new. */
+function openDirectories(
+  on: Surroundings,
+  others: OtherDirectories,
+  { clusterId, users }: { readonly clusterId: string | undefined } & Pick<Security, 'users'>,
+): Pick<ClaimedNode, 'identity' | 'logDirectories'> {
+  const own = openIdentity({
+    ...on,
+    clusterId: clusterId ?? others.owner?.clusterId,
+    nodeId: configuredNodeId(on.config),
+    features: configuredFeatures(on.config, users.length > 0),
+    users,
+    warn: (sentence) => on.log.warn(sentence),
+  })
+  others.check(own)
+  const { logDirectories, cleanShutdownEpoch } = others.open(own)
+  return { identity: { ...own, cleanShutdownEpoch }, logDirectories }
 }
 
 interface Security extends Pick<ClaimedNode, 'certificates' | 'toBrokers' | 'toControllers'> {
@@ -140,7 +174,7 @@ async function securityOf(
 /** For a directory that has none yet; undefined: a new one. */
 async function clusterIdToTake(
   on: Surroundings & Pick<ClaimedNode, 'toControllers'>,
-  { nodeId: known }: Inspection,
+  { owner: known }: Inspection,
   controllers: Controllers,
 ): Promise<string | undefined> {
   const { config } = on

@@ -56,7 +56,7 @@ export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | und
     deadlines.cancel(waiting)
   }
   throw new StartFailure(
-    `${config.logDirectories[0]} is new, and no controller says to which cluster it belongs: ` +
+    `${config.metadataDirectory} is new, and no controller says to which cluster it belongs: ` +
       `start ${named(controllers)}, or correct the addresses.`,
   )
 }

@@ -6,17 +6,17 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { META_PROPERTIES, type MetaProperties } from '../../../storage/directory/identity.ts'
-import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { identityOf, METADATA_DIRECTORY, refuseForeignFiles } from '../controller/format.ts'
 import { type ExpectedQuorum, loadDirectory, type LoadedDirectory } from '../controller/load.ts'
 import type { Voter } from '../raft/control-records.ts'
 import { newestVoters } from '../raft/voter-history.ts'
+import { partitionIn } from './other-directories.ts'
 
 export interface Inspection {
   /** Whose directory it is; undefined for one that is not formatted yet. */
-  readonly nodeId: number | undefined
+  readonly owner: MetaProperties | undefined
   /** Those that its metadata log names, or that it was formatted with; 'none' where the log is
    * empty too, 'others' where it belongs to a controller that waits to be told of them. */
   readonly voters: readonly Voter[] | 'none' | 'others' | undefined
@@ -38,7 +38,7 @@ export function inspectDirectory(
     const found = before === undefined ? undefined : identityOf(fs, directory, nodeId)
     const loaded = before === undefined ? undefined : inspect(fs, directory, { found, expected })
     return {
-      nodeId: found?.nodeId,
+      owner: found,
       voters: found === undefined ? 'none' : votersIn(loaded?.scanned),
       records: () => loaded?.records ?? [],
       unchanged: () => (stampOf(fs, directory) === before ? loaded : undefined),
@@ -93,13 +93,11 @@ function stampOf(fs: FileSystem, directory: string): string | undefined {
 /** One of several log.dirs, or metadata.log.dir was another: they would become strays here. */
 function refuseLonelyPartitions(fs: FileSystem, directory: string): void {
   if (fs.stat(join(directory, METADATA_DIRECTORY)) !== undefined) return
-  const partition = fs
-    .readdir(directory)
-    .find((name) => parsePartitionDirectory(name)?.state === 'live')
+  const partition = partitionIn(fs, directory)
   if (partition === undefined) return
   throw new StartFailure(
     `${directory} holds partitions (${partition}) but no ${METADATA_DIRECTORY}: it is one of ` +
-      'several directories (log.dirs, metadata.log.dir), and Samsa uses one so far; nothing was ' +
-      'changed.',
+      'several directories: name all of them in log.dirs, and metadata.log.dir if it was set; ' +
+      'nothing was changed.',
   )
 }

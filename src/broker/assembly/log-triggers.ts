@@ -71,7 +71,7 @@ function clearAll(parts: TriggeredParts, partitions: readonly Partition[]): numb
   }
   parts.cleared([...topics.values()])
   // What the checkpoints say of the old records would be wrong after a crash.
-  if (cleared > 0) parts.partitions.checkpoints.writeLater()
+  if (cleared > 0) parts.partitions.directories.writeLater(partitions)
   return cleared
 }
 

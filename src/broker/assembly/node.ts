@@ -46,7 +46,7 @@ export function nodeOf(
   { identity, listeners, certificates, toBrokers }: ClaimedNode,
   parts: NodeParts,
 ): Node {
-  const { config, clock, random, turn, fs, directory } = on
+  const { config, clock, random, turn } = on
   const { partitions, groups, shareStates, links, care, replicas } = parts
   const { nodeId: id, clusterId } = identity
   const metadata = askedMetadata(parts.metadata, turn)
@@ -104,7 +104,6 @@ export function nodeOf(
     configLayers: on.layers,
     certificates,
     groupConfig: (groupId) => groups.settings().of(groupId),
-    diskSpace: () => ({ directory, ...fs.space(directory) }),
     parked: new Set<Parked>(),
     limits: { fetchMaxBytes: config.get('fetch.max.bytes') },
     imageCache: imageCache(),

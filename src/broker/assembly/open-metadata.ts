@@ -1,6 +1,6 @@
 // The metadata log and the controller of this node, with the keys that they obey.
 import { topicConfig } from '../../config/topic.ts'
-import { type ConfigLayers, effectiveValue, staticLayers } from '../../config/layers.ts'
+import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import type { TokenRules } from '../controller/delegation-tokens.ts'
 import { RESOURCE_BROKER, type MetadataImage } from '../controller/image.ts'
 import { ALL_RIGHTS } from '../controller/active-controller.ts'
@@ -53,7 +53,12 @@ export function openMetadata(
       controllers,
       note: (line) => on.notices.once(line),
     }),
-    isCordoned: () => effectiveValue(layers(), 'cordoned.log.dirs').length > 0,
+    logDirectories: () =>
+      partitions.directories.all.map(({ id, path, isOnline }) => ({
+        id,
+        isOnline,
+        isCordoned: partitions.directories.isCordoned(path),
+      })),
     mayForget: () => !isBroker(config) || partitions.mayForgetDeleted(),
     controllerEndpoints: listeners.endpoints(
       true,

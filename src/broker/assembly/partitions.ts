@@ -1,7 +1,6 @@
 // The partitions of a broker, with the keys that they obey.
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
-import type { OpenedIdentity } from '../controller/format.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { topicLimits } from '../partition/limits.ts'
 import { Partitions, type PartitionsOptions } from '../partition/partitions.ts'
@@ -16,8 +15,16 @@ interface Around extends Surroundings {
 
 export function partitionsOf(
   around: Around,
-  { cleanShutdownEpoch }: OpenedIdentity,
-  told: Pick<PartitionsOptions, 'isStarting' | 'wasDeleted' | 'fenced' | 'reopened'> & {
+  told: Pick<
+    PartitionsOptions,
+    | 'logDirectories'
+    | 'moves'
+    | 'directoryFailed'
+    | 'isStarting'
+    | 'wasDeleted'
+    | 'fenced'
+    | 'reopened'
+  > & {
     isRegistered(): boolean
   },
 ): Partitions {
@@ -29,7 +36,10 @@ export function partitionsOf(
     tail: budgets.tail,
     shared: budgets.logs,
     producerIdExpirationMs: () => effectiveValue(around.layers(), 'producer.id.expiration.ms'),
-    cleanShutdown: cleanShutdownEpoch !== undefined,
+    isCordoned: (path) =>
+      effectiveValue(around.layers(), 'cordoned.log.dirs').some(
+        (each) => each === '*' || each === path,
+      ),
     repair: config.get('samsa.log.repair'),
     settingsOf: (image, topic) =>
       topicLimits(topicConfig(around.layers(), image.config(RESOURCE_TOPIC, topic)), limits),

@@ -193,7 +193,7 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
     heartbeat: (beat, answer) => metadata.controller.heartbeat(beat, answer),
     brokerId,
     appliedOffset: () => metadata.image().offset,
-    cordoned: () => metadata.self.cordoned(),
+    directories: () => metadata.self.directories(),
     heartbeatMs: config.get('broker.heartbeat.interval.ms'),
     registrationMs: config.get('initial.broker.registration.timeout.ms'),
     isFit: () => !givesWay(),

@@ -48,7 +48,6 @@ export function replication(parts: ReplicationParts): Replication | undefined {
     deadlines,
     partitions,
     nodeId: parts.nodeId,
-    directoryId: metadata.directoryId,
     brokerEpoch: () => metadata.brokerEpoch(),
     maxWaitMs: config.get('replica.fetch.wait.max.ms'),
     minBytes: config.get('replica.fetch.min.bytes'),
@@ -81,10 +80,6 @@ export function replication(parts: ReplicationParts): Replication | undefined {
     },
     alterPartition(request, answer) {
       metadata.controller.submit('alterPartition', request, ALL_RIGHTS, answer)
-      turn.schedule()
-    },
-    assignReplicas(request, answer) {
-      metadata.controller.submit('assignReplicasToDirs', request, ALL_RIGHTS, answer)
       turn.schedule()
     },
   })

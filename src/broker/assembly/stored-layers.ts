@@ -7,13 +7,14 @@ import type { BrokerConfig } from '../../config/load.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { RESOURCE_BROKER } from '../controller/image.ts'
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
+import { metadataDirectoryOf } from './other-directories.ts'
 
 /** The newest records may not be committed yet: the first image corrects them. */
 export function storedLayers(broker: BrokerConfig, inspection: Inspection): ConfigLayers {
   const brokerOverrides = new Map<string, string>()
   const clusterOverrides = new Map<string, string>()
   const byResource = new Map([
-    [String(inspection.nodeId), brokerOverrides],
+    [String(inspection.owner?.nodeId), brokerOverrides],
     ['', clusterOverrides],
   ])
   for (const { record } of inspection.records()) {
@@ -29,7 +30,7 @@ export function storedLayers(broker: BrokerConfig, inspection: Inspection): Conf
  * changes: the node itself says what is wrong with it. */
 export function layersOnDisk(fs: FileSystem, config: BrokerConfig): ConfigLayers {
   try {
-    const directory = config.logDirectories[0]!
+    const directory = metadataDirectoryOf(fs, config)
     return storedLayers(config, inspectDirectory(fs, directory, undefined, { isObserver: true }))
   } catch (error) {
     // A running node may delete a file between the look at its directory and the read.

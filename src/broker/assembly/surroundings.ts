@@ -12,11 +12,12 @@ import type { Logger } from '../../telemetry/log.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Budgets, budgets } from './budgets.ts'
 import { faultReport } from './faults.ts'
+import { metadataDirectoryOf } from './other-directories.ts'
 import type { BrokerOptions, Seams } from './broker-options.ts'
 
 export interface Surroundings extends Seams {
   readonly config: BrokerConfig
-  /** The first log directory: it holds the metadata log. */
+  /** It holds the metadata log, and is one of the log directories as a rule. */
   readonly directory: string
   readonly deadlines: Deadlines
   readonly turn: Turn
@@ -51,7 +52,7 @@ export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundin
     ...seams,
     fs: shares.logs.files.fs,
     config,
-    directory: config.logDirectories[0]!,
+    directory: metadataDirectoryOf(seams.fs, config),
     deadlines: new Deadlines(clock, unexpected),
     turn,
     codecs: new Codecs(),

@@ -3,7 +3,6 @@
 // heartbeats in between, so that the controller knows that it lives.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
-import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ReplyTo, RequestTo } from './calls.ts'
 
@@ -18,8 +17,8 @@ export interface LifecycleOptions {
   readonly brokerId: number
   /** The offset of the newest metadata record that this broker has applied. */
   appliedOffset(): number
-  /** Directories that take no new partitions. */
-  cordoned(): Uuid[]
+  /** Log directories that have failed, and those that take no new partitions. */
+  directories(): Pick<RequestTo<'brokerHeartbeat'>, 'offlineLogDirs' | 'cordonedLogDirs'>
   /** broker.heartbeat.interval.ms */
   readonly heartbeatMs: number
   /** False while this broker cannot write what it has replicas of: others should lead it. */
@@ -149,8 +148,7 @@ export class BrokerLifecycle {
       currentMetadataOffset: this.#options.appliedOffset(),
       wantFence: wish === 'fenced' || (wish === 'serving' && !isFit),
       wantShutDown: wish === 'leaving',
-      offlineLogDirs: [],
-      cordonedLogDirs: this.#options.cordoned(),
+      ...this.#options.directories(),
     }
     this.#options.heartbeat(request, (reply) => {
       this.#isAsking = false

@@ -80,6 +80,16 @@ export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   return identity
 }
 
+/** As formatDirectory, one that is to have partitions only. */
+export function formatLogDirectory(
+  options: Pick<FormatOptions, 'fs' | 'random' | 'directory' | 'clusterId' | 'nodeId'>,
+): void {
+  const { fs, random, directory, clusterId, nodeId } = options
+  refuseForeignFiles(fs, directory)
+  makeDirectory(fs, directory)
+  writeMetaProperties(fs, directory, { clusterId, nodeId, directoryId: randomUuid(random) })
+}
+
 const DEFAULT_FEATURES: ReadonlyMap<string, number> = featuresAtStart(NEWEST_RELEASED_LEVEL)
 
 /** Those that stand in bootstrap.checkpoint: metadata.version, then the others by name. The level

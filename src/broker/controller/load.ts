@@ -33,6 +33,8 @@ export interface ExpectedQuorum {
   readonly voters?: readonly number[] | undefined
   /** A broker has no vote, and follows whatever the controllers wrote. */
   readonly isObserver?: boolean
+  /** The node has other log directories too; partitions of a missing one are offline. */
+  readonly hasSeveralDirectories?: boolean
 }
 
 /** Throws StartFailure; writes nothing. */
@@ -55,7 +57,8 @@ export function loadDirectory(
     }))
     const state = tryReplay(records, metadataDirectory)
     const hasOthers = isOneOfMany(scanned, identity, expected)
-    if (!hasOthers || !hasNewDisk(fs, state, { directory, identity })) {
+    const isReplaced = hasOthers && hasNewDisk(fs, state, { directory, identity })
+    if (!isReplaced && expected.hasSeveralDirectories !== true) {
       checkDirectories(state, directory, identity)
     }
     const bootstrapRecords = firstRecords(fs, directory, bootstrap)
@@ -136,8 +139,8 @@ function checkDirectories(
         : `is in directory ${assigned}`
       throw new StartFailure(
         `${directory} (directory ${directoryId}) is not the only log directory of node ${nodeId}: ` +
-          `${name}-${index} ${where}, and Samsa uses one so far; nothing was changed: move all ` +
-          'partitions into one directory with kafka-reassign-partitions.sh first.',
+          `${name}-${index} ${where}; nothing was changed: name all of them in log.dirs, and ` +
+          'an empty directory in place of one that is lost.',
       )
     }
   }

@@ -44,7 +44,7 @@ import type { OpenedIdentity } from './format.ts'
 import type { EndpointImage, ImageDelta, MetadataImage } from './image.ts'
 import { decoded, loadDirectory, type LoadedDirectory } from './load.ts'
 import { MetadataLog } from './metadata-log.ts'
-import { OwnRegistrations } from './own-registrations.ts'
+import { OwnRegistrations, type OwnRegistrationsOptions } from './own-registrations.ts'
 import { ImagePublisher } from './publisher.ts'
 import { encodeRecord } from './record-codec.ts'
 import { snapshotRecords } from './snapshot-records.ts'
@@ -56,7 +56,7 @@ export interface MetadataOptions {
   readonly deadlines: Deadlines
   readonly random: Random
   readonly tail: TailCache
-  /** The log directory (log.dirs) that holds __cluster_metadata-0. */
+  /** The directory that holds __cluster_metadata-0. */
   readonly directory: string
   readonly identity: OpenedIdentity
   /** What the directory holds, where that is known already. */
@@ -74,8 +74,7 @@ export interface MetadataOptions {
   /** False while a start would need what the records since the last snapshot say, and no snapshot
    * does: which topics were deleted. */
   mayForget?(): boolean
-  /** cordoned.log.dirs: true where the directory of this node takes no new partitions. */
-  isCordoned(): boolean
+  logDirectories: OwnRegistrationsOptions['logDirectories']
   /** Where this node's controller listens; empty where its port is not open. */
   readonly controllerEndpoints: readonly EndpointImage[]
   /** The same for other machines, as the log names it from kraft.version 1 on. */
@@ -433,7 +432,7 @@ export class Metadata {
     }
     this.#host.committed(highWatermark)
     if (published?.delta.featuresChanged === true) this.#levelChanged()
-    if (published !== undefined) this.self.cordonMayHaveChanged()
+    if (published !== undefined) this.self.directoriesMayHaveChanged()
     if (!this.#hasReserve) this.#hasReserve = this.#reserve.keep()
     this.#snapshotIfDue()
   }

@@ -1,5 +1,5 @@
 // The registrations of this node with the active controller, wherever that is: as a broker, with
-// its listeners and its directory, and as a controller, for clients and tools that look for one.
+// its listeners and its directories, and as a controller, for clients and tools that look for one.
 // Knows the epoch of this process as a broker.
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
@@ -21,8 +21,12 @@ export interface OwnRegistrationsOptions {
   /** Where this node's controller listens; empty where its port is not open. */
   readonly controllerEndpoints: readonly EndpointImage[]
   image(): MetadataImage
-  /** cordoned.log.dirs: true where the directory of this node takes no new partitions. */
-  isCordoned(): boolean
+  /** Those that could be used at the start. */
+  readonly logDirectories: () => readonly {
+    readonly id: Uuid
+    readonly isOnline: boolean
+    readonly isCordoned: boolean
+  }[]
   /** This node as the controller's last decision has it, committed or not. */
   decided(): BrokerImage | undefined
   submit<Kind extends CallKind>(
@@ -80,7 +84,7 @@ export class OwnRegistrations {
       features: supportedRanges(),
       rack,
       isMigratingZkBroker: false,
-      logDirs: [identity.directoryId],
+      logDirs: this.#options.logDirectories().flatMap(({ id, isOnline }) => (isOnline ? [id] : [])),
       previousBrokerEpoch: identity.cleanShutdownEpoch ?? -1,
     }
     return this.#registration
@@ -154,23 +158,30 @@ export class OwnRegistrations {
     options.submit('registerBroker', this.#registration, () => undefined)
   }
 
-  /** cordoned.log.dirs may have changed, or counts from now on: the controller places no partitions
-   * in such a directory. */
-  cordonMayHaveChanged(): void {
+  /** A log directory may have failed, or cordoned.log.dirs has changed or counts from now on: the
+   * controller places no partitions in such a directory. */
+  directoriesMayHaveChanged(): void {
     const options = this.#options
     const image = options.image()
-    if (!cordonsDirectories(metadataVersionOf(image))) return
     const own = image.brokers.get(options.identity.nodeId)
     const isServing = own?.epoch === this.#brokerEpoch && !own.fenced && !own.inControlledShutdown
     if (!isServing) return
-    const isKnown = own.cordonedDirectories?.length === this.cordoned().length
+    const { offlineLogDirs, cordonedLogDirs } = this.directories()
+    const told = own.cordonedDirectories
+    const isCordonKnown =
+      !cordonsDirectories(metadataVersionOf(image)) ||
+      (told?.length === cordonedLogDirs.length && told.every((id) => cordonedLogDirs.includes(id)))
+    const isKnown = isCordonKnown && !offlineLogDirs.some((id) => own.directories.includes(id))
     if (!isKnown) this.#heartbeat(false, () => undefined)
   }
 
-  /** Those of its directories that take no new partitions. */
-  cordoned(): Uuid[] {
-    const options = this.#options
-    return options.isCordoned() ? [options.identity.directoryId] : []
+  /** What a heartbeat says of them. */
+  directories(): { readonly offlineLogDirs: Uuid[]; readonly cordonedLogDirs: Uuid[] } {
+    const all = this.#options.logDirectories()
+    return {
+      offlineLogDirs: all.filter(({ isOnline }) => !isOnline).map(({ id }) => id),
+      cordonedLogDirs: all.filter((one) => one.isOnline && one.isCordoned).map(({ id }) => id),
+    }
   }
 
   #heartbeat(wantShutDown: boolean, answer: Answer<ReplyTo<'brokerHeartbeat'>>): void {
@@ -182,8 +193,7 @@ export class OwnRegistrations {
       currentMetadataOffset: Math.max(options.image().offset, this.#brokerEpoch),
       wantFence: false,
       wantShutDown,
-      offlineLogDirs: [],
-      cordonedLogDirs: this.cordoned(),
+      ...this.directories(),
     }
     options.submit('brokerHeartbeat', request, answer)
   }

@@ -31,3 +31,14 @@ export function hasDirectory({ brokers }: Brokers, id: number, directory: Uuid |
   const registered = brokers.get(id)?.directories ?? []
   return directory !== LOST && (registered.length === 0 || registered.includes(directory))
 }
+
+/** Those whose broker is none of the `live` ones, or whose directory has failed. */
+export function offlineReplicas(
+  state: Brokers,
+  partition: PartitionImage,
+  live: { has(id: number): boolean },
+): number[] {
+  return partition.replicas.filter(
+    (id) => !live.has(id) || !hasDirectory(state, id, directoryIn(partition, id)),
+  )
+}

@@ -12,6 +12,7 @@ import { isInternalTopic } from './internal-topics.ts'
 import type { TopicDraft } from './kept-topics.ts'
 import { has, hasOnCluster, may, mayOnCluster, operationsOn, splitTopics } from './rights.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
+import { offlineReplicas } from '../controller/replica-directories.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
 
 type Request = RequestOf<typeof Metadata>
@@ -203,7 +204,10 @@ function describePartition(context: Context, partition: PartitionImage): Partiti
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: isLess ? replicas.filter((id) => live.has(id)) : replicas,
     isrNodes: isLess ? isr.filter((id) => live.has(id)) : isr,
-    offlineReplicas: isWhole ? NONE : replicas.filter((id) => !live.has(id)),
+    offlineReplicas:
+      isWhole && isr.length === replicas.length && leaderAlive
+        ? NONE
+        : offlineReplicas(context.node.metadata.image(), partition, live),
   }
 }
 

@@ -1,39 +1,67 @@
-// AlterReplicaLogDirs (KIP-113): a broker has one log directory, and all partitions are there.
+// AlterReplicaLogDirs (KIP-113): moves replicas of this broker to another of its log directories,
+// or says where one shall be that a reassignment will bring. Answers when the moves have begun.
+import { inSlices } from '../../../base/slices.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+import { hasFutureName } from '../../../storage/directory/removal.ts'
 import { handle, type RequestContext } from './handler.ts'
+import type { Node } from './node.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof AlterReplicaLogDirs>
 type Reply = ResponseDraft<typeof AlterReplicaLogDirs>
+type Result = Reply['results'][number]
 
 export const alterReplicaLogDirs = handle(
   AlterReplicaLogDirs,
   '1-2',
-  (context: RequestContext<Reply>, request: Request): Reply => {
+  (context: RequestContext<Reply>, request: Request) => {
     const { node } = context
     const isAllowed = mayOnCluster(context, 'ALTER')
-    const { directory } = node.diskSpace()
-    const { topicsByName } = node.metadata.image()
-    const codeOf = (path: string, topic: string, index: number): number => {
-      if (!isAllowed) return errors.CLUSTER_AUTHORIZATION_FAILED
-      if (path !== directory) return errors.LOG_DIR_NOT_FOUND
-      if (topicsByName.get(topic)?.partitions[index] === undefined) {
-        return errors.UNKNOWN_TOPIC_OR_PARTITION
+    const later = context.later()
+    const results: Result[] = []
+    // Each move makes a directory and syncs its name.
+    function* steps(): Generator<void, void> {
+      for (const { path, topics } of request.dirs) {
+        for (const { name, partitions: indexes } of topics) {
+          const partitions: Result['partitions'][number][] = []
+          results.push({ topicName: name, partitions })
+          for (const partitionIndex of indexes) {
+            const errorCode = isAllowed
+              ? move(node, path, name, partitionIndex)
+              : errors.CLUSTER_AUTHORIZATION_FAILED
+            partitions.push({ partitionIndex, errorCode })
+            yield
+          }
+        }
       }
-      const isThere = node.partitions.get(topic, index) !== undefined
-      return isThere ? errors.NONE : node.partitions.absence(topic, index)
     }
-    const results = request.dirs.flatMap(({ path, topics }) =>
-      topics.map(({ name, partitions }) => ({
-        topicName: name,
-        partitions: partitions.map((partitionIndex) => ({
-          partitionIndex,
-          errorCode: codeOf(path, name, partitionIndex),
-        })),
-      })),
-    )
-    return { throttleTimeMs: 0, results }
+    inSlices(node.clock, steps(), (error) => {
+      if (error === undefined) return later.answer({ throttleTimeMs: 0, results })
+      node.unexpected(error)
+      later.close('its request failed')
+    })
+    return later
   },
 )
+
+/** Checks in Apache Kafka's order. */
+function move(node: Node, path: string, topic: string, index: number): number {
+  const { partitions } = node
+  const { directories } = partitions
+  if (!hasFutureName(topic, index)) return errors.INVALID_TOPIC_EXCEPTION
+  if (!directories.paths.includes(path)) return errors.LOG_DIR_NOT_FOUND
+  const target = directories.online().find((each) => each.path === path)
+  if (target === undefined) return errors.KAFKA_STORAGE_ERROR
+  if (directories.isCordoned(path)) return errors.INVALID_REPLICA_ASSIGNMENT
+  const partition = partitions.held(topic, index)
+  if (partition !== undefined) {
+    return partitions.move(partition, target) ? errors.NONE : errors.KAFKA_STORAGE_ERROR
+  }
+  const absence = partitions.absence(topic, index)
+  if (absence === errors.KAFKA_STORAGE_ERROR) return absence
+  directories.wish({ topic, index }, target)
+  const isKnown = node.metadata.image().topicsByName.get(topic)?.partitions[index] !== undefined
+  return isKnown ? errors.REPLICA_NOT_AVAILABLE : errors.UNKNOWN_TOPIC_OR_PARTITION
+}

@@ -7,14 +7,15 @@ import { writer } from '../../../protocol/schema/codec.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { EncodedItems } from '../../../protocol/wire/part.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
-import { effectiveValue } from '../../config/layers.ts'
 import { cordonsDirectories, metadataVersionOf } from '../controller/features.ts'
+import type { LogDirectory } from '../partition/log-directory.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestOf<typeof DescribeLogDirs>
 type Reply = ResponseDraft<typeof DescribeLogDirs>
-type TopicReply = Reply['results'][number]['topics'][number]
+type Result = Reply['results'][number]
+type TopicReply = Result['topics'][number]
 type Context = RequestContext<Reply>
 
 export const describeLogDirs = handle(
@@ -25,9 +26,9 @@ export const describeLogDirs = handle(
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, results: [] }
     }
     const later = context.later()
-    const topics: TopicReply[] = []
-    inSlices(context.node.clock, sizes(context, request, topics), (error) => {
-      if (error === undefined) later.answer(replyOf(context, topics))
+    const results: Result[] = []
+    inSlices(context.node.clock, describe(context, request, results), (error) => {
+      if (error === undefined) later.answer({ throttleTimeMs: 0, errorCode: errors.NONE, results })
       else {
         context.node.unexpected(error)
         later.close('its request failed')
@@ -37,12 +38,30 @@ export const describeLogDirs = handle(
   },
 )
 
-/** Fills `topics`, a partition in each step. */
+/** Fills `results`, a partition in each step. */
+function* describe(context: Context, request: Request, results: Result[]): Generator<void, void> {
+  const { node } = context
+  const { directories } = node.partitions
+  for (const logDir of directories.paths) {
+    const directory = directories.online().find(({ path }) => path === logDir)
+    const topics = directory === undefined ? [] : yield* sizes(context, request, directory)
+    const space = directory && node.partitions.spaceOf(directory)
+    const isCordoned =
+      cordonsDirectories(metadataVersionOf(node.metadata.image())) && directories.isCordoned(logDir)
+    results.push(
+      space === undefined
+        ? { errorCode: errors.KAFKA_STORAGE_ERROR, logDir, topics: [] }
+        : { errorCode: errors.NONE, logDir, topics, ...space, isCordoned },
+    )
+  }
+}
+
 function* sizes(
-  { node, version }: Context,
+  { node: { partitions }, version }: Context,
   request: Request,
-  topics: TopicReply[],
-): Generator<void, void> {
+  directory: LogDirectory,
+): Generator<void, TopicReply[]> {
+  const topics: TopicReply[] = []
   const asked =
     request.topics === null
       ? null
@@ -57,28 +76,22 @@ function* sizes(
     }
     count = 0
   }
-  for (const { topic, index, log } of node.partitions.all()) {
+  for (const partition of partitions.all()) {
+    const { topic, index } = partition
     if (topic !== name) endTopic()
     name = topic
-    if (asked === null || asked.get(topic)?.has(index) === true) {
+    const future = partitions.futureOf(partition)
+    const isFutureKey = future?.directory === directory
+    const isHere = isFutureKey || partitions.directories.of(partition) === directory
+    if (isHere && (asked === null || asked.get(topic)?.has(index) === true)) {
+      const log = isFutureKey ? future.log : partition.log
+      const offsetLag = Math.max(0, partition.log.logEndOffset - log.logEndOffset)
       const partitionSize = log.sizeInBytes()
-      write(encoded, { partitionIndex: index, partitionSize, offsetLag: 0, isFutureKey: false })
+      write(encoded, { partitionIndex: index, partitionSize, offsetLag, isFutureKey })
       count++
     }
     yield
   }
   endTopic()
-}
-
-function replyOf({ node }: Context, topics: readonly TopicReply[]): Reply {
-  const { directory, totalBytes, usableBytes } = node.diskSpace()
-  const errorCode = errors.NONE
-  const isCordoned =
-    cordonsDirectories(metadataVersionOf(node.metadata.image())) &&
-    effectiveValue(node.configLayers(), 'cordoned.log.dirs').length > 0
-  return {
-    throttleTimeMs: 0,
-    errorCode,
-    results: [{ errorCode, logDir: directory, topics, totalBytes, usableBytes, isCordoned }],
-  }
+  return topics
 }

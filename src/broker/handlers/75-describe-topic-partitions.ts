@@ -4,7 +4,8 @@ import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
-import type { PartitionImage, TopicImage } from '../controller/image.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
+import { offlineReplicas } from '../controller/replica-directories.ts'
 import { liveIds } from './endpoints.ts'
 import { handle, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
@@ -94,18 +95,23 @@ function describe(
   range: { from: number; until: number },
 ): TopicReply {
   const live = liveIds(context)
+  const metadata = context.node.metadata.image()
   const partitions = topic.partitions.slice(range.from, range.until)
   return {
     errorCode: errors.NONE,
     name: topic.name,
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
-    partitions: partitions.map((partition) => describePartition(partition, live)),
+    partitions: partitions.map((partition) => describePartition(partition, live, metadata)),
     topicAuthorizedOperations: operationsOn(context, 'TOPIC', topic.name),
   }
 }
 
-function describePartition(image: PartitionImage, live: ReadonlySet<number>): PartitionReply {
+function describePartition(
+  image: PartitionImage,
+  live: ReadonlySet<number>,
+  metadata: MetadataImage,
+): PartitionReply {
   return {
     errorCode: errors.NONE,
     partitionIndex: image.index,
@@ -115,6 +121,6 @@ function describePartition(image: PartitionImage, live: ReadonlySet<number>): Pa
     isrNodes: image.isr,
     eligibleLeaderReplicas: image.eligibleLeaderReplicas,
     lastKnownElr: image.lastKnownElr,
-    offlineReplicas: image.replicas.filter((id) => !live.has(id)),
+    offlineReplicas: offlineReplicas(metadata, image, live),
   }
 }

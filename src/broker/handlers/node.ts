@@ -173,11 +173,6 @@ export interface Node {
   readonly certificates: Certificates | undefined
   /** The settings of a group, as they are now. */
   groupConfig(groupId: string): GroupConfig
-  diskSpace(): {
-    readonly directory: string
-    readonly totalBytes: number
-    readonly usableBytes: number
-  }
   readonly parked: Set<Parked>
   readonly limits: { readonly fetchMaxBytes: number }
   readonly imageCache: ImageCache

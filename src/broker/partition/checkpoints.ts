@@ -1,4 +1,4 @@
-// The checkpoint files of a data directory: what was synced, the high watermarks, the starts of the
+// The checkpoint files of a log directory: what was synced, the high watermarks, the starts of the
 // logs, up to where they are compacted, and whose the directories are. They are written together:
 // in the background for everybody who has asked by then, or at once where nothing may come between.
 // Knows of a partition what it says of itself, and no request.
@@ -28,9 +28,11 @@ export interface CheckpointsOptions {
   /** Those that are open; may be gone through over several turns. */
   readonly opened: () => Iterable<Partition>
   /** Could not be opened: what the files say of them stays. */
-  readonly offline: ReadonlyMap<string, unknown>
+  readonly offline: ReadonlySet<string>
   /** Of topics whose partitions here are all open: then it is certain whose the directories are. */
   readonly topicIds: () => Iterable<readonly [string, Uuid]>
+  /** True when the directory is offline for that failure. */
+  readonly failed: (error: unknown) => boolean
   /** One line for the log. */
   readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
 }
@@ -54,6 +56,8 @@ const PARTITIONS_PER_STEP = 100
 export class OffsetCheckpoints {
   readonly #options: CheckpointsOptions
   readonly #isFlushUnknown: boolean
+  /** A partition that is about to be moved here. */
+  #expected: string | undefined
   /** What was read at the start, by file and partition, zeros left out; of what is open now the
    * files say something newer. */
   readonly #read: ReadonlyMap<string, Map<string, number>>
@@ -118,6 +122,27 @@ export class OffsetCheckpoints {
     if (isNamed || this.#named.has(name)) this.#stale.set(name, this.#round)
   }
 
+  /** Writes what is to hold for a partition whose directory is about to arrive: rows of its name
+   * that are missing or older would be believed after a crash. False when it cannot. */
+  expect(topic: string, index: number, ends: CheckpointedEnds): boolean {
+    const name = `${topic}-${index}`
+    this.#read.get(RECOVERY_POINT_CHECKPOINT)!.set(name, ends.recoveryPoint ?? 0)
+    this.#read.get(HIGH_WATERMARK_CHECKPOINT)!.set(name, ends.highWatermark)
+    this.#read.get(LOG_START_OFFSET_CHECKPOINT)!.set(name, ends.logStartOffset)
+    this.#read.get(CLEANER_CHECKPOINT)!.set(name, ends.cleanedOffset)
+    this.#expected = name
+    const isWritten = this.write()
+    this.#expected = undefined
+    this.#named.add(topic)
+    return isWritten
+  }
+
+  /** It was moved to another directory: its rows are of nobody. */
+  partitionLeft(topic: string): void {
+    this.#stale.set(topic, this.#round)
+    if (this.#state === 'open') this.writeLater()
+  }
+
   /** Writes the files that have changed; false, and a line, when it cannot. */
   write(): boolean {
     const round = ++this.#round
@@ -153,6 +178,13 @@ export class OffsetCheckpoints {
     const isWritten = this.write()
     for (const told of this.#waiting.splice(0)) told(isWritten)
     return isWritten
+  }
+
+  /** Its disk has failed: nothing is written any more. */
+  abandon(): void {
+    this.#state = 'closed'
+    this.#isLate = true
+    this.#round++
   }
 
   #begin(): void {
@@ -212,6 +244,7 @@ export class OffsetCheckpoints {
 
   /** The last ones stay in force: they are older, and so more is checked after a crash. */
   #failed(error: unknown): void {
+    if (this.#options.failed(error)) return
     if (!this.#isLate) {
       const why = `the offset checkpoints were not written, which is tried again: ${String(error)}`
       this.#options.note('error', why)
@@ -223,7 +256,9 @@ export class OffsetCheckpoints {
   #forgetRead(): void {
     const { offline } = this.#options
     for (const rows of this.#read.values()) {
-      for (const name of rows.keys()) if (!offline.has(name)) rows.delete(name)
+      for (const name of rows.keys()) {
+        if (!offline.has(name) && name !== this.#expected) rows.delete(name)
+      }
     }
   }
 
@@ -279,7 +314,8 @@ export class OffsetCheckpoints {
 
   /** Those that are not open, and whose rows stay. */
   #others(isOpen: ReadonlySet<string>): Set<string> {
-    const others = new Set(this.#options.offline.keys())
+    const others = new Set(this.#options.offline)
+    if (this.#expected !== undefined) others.add(this.#expected)
     if (!this.#isOpening) return others
     for (const rows of this.#read.values()) {
       for (const name of rows.keys()) if (!isOpen.has(name)) others.add(name)

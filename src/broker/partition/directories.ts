@@ -1,14 +1,14 @@
 // The partition directories of one log directory: whose each is, which are put aside and which go.
 // A directory is only as good as the topic id in it: after a crash between the commit of a deletion
 // and its rename, the name of a re-created topic still leads to the records of the old one.
-// Knows no log; the names are Apache Kafka's (`-delete`, `-stray`).
+// Knows no log; the names are Apache Kafka's (`-delete`, `-stray`, `-future`).
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { join } from '../../../storage/fs/path.ts'
+import { join, nameOf } from '../../../storage/fs/path.ts'
 import { syncFile } from '../../../storage/fs/whole-file.ts'
 import {
   ignoresCase,
@@ -17,6 +17,7 @@ import {
 } from '../../../storage/directory/identity.ts'
 import { METADATA_DIRECTORY } from '../controller/format.ts'
 import {
+  futureName,
   parsePartitionDirectory,
   removeDirectoryLater,
   renameForRemoval,
@@ -36,11 +37,12 @@ export interface DirectoriesOptions {
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-/** What the metadata says of a partition: its topic, and whether this broker has a replica. */
+/** What the metadata says of a partition: its topic, and whether its replica is in this
+ * directory, in another one of this broker, or on other brokers only. */
 export type AssignedPlace = (
   topic: string,
   index: number,
-) => { readonly topicId: Uuid; readonly isHere: boolean } | undefined
+) => { readonly topicId: Uuid; readonly where: 'here' | 'beside' | 'gone' } | undefined
 
 export class PartitionDirectories {
   readonly #options: DirectoriesOptions
@@ -56,6 +58,8 @@ export class PartitionDirectories {
    * name itself, or without case where the file system ignores it. */
   #seen: Map<string, string> | undefined
   #ignoresCase = false
+  /** Copies that an earlier process began, by the name of their partition. */
+  #futures: Map<string, string[]> | undefined
   /** Of the last process, by name. */
   readonly #topicIds: ReadonlyMap<string, Uuid>
   #isRemoving = false
@@ -69,6 +73,17 @@ export class PartitionDirectories {
 
   pathOf(topic: string, index: number): string {
     return join(this.#options.directory, `${topic}-${index}`)
+  }
+
+  /** Whether there is a directory that is the partition's, or may be. Changes nothing. */
+  holds(topic: string, index: number, topicId: Uuid): boolean {
+    const name = `${topic}-${index}`
+    if (this.#names().get(this.#keyOf(name)) !== name || this.#leaving.has(name)) return false
+    const { fs } = this.#options
+    const path = this.pathOf(topic, index)
+    const owner = readPartitionMetadata(fs, path)
+    if (typeof owner === 'string') return owner === topicId
+    return fs.stat(path) !== undefined && fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
   }
 
   /** Whether the partition's directory is there; one of another topic of that name is put aside
@@ -129,6 +144,68 @@ export class PartitionDirectories {
     })
   }
 
+  /** Copies of partitions that an earlier process began. */
+  futures(): { readonly topic: string; readonly index: number; readonly path: string }[] {
+    return [...this.#futurePaths().values()].flat().map((path) => {
+      const { topic, partition: index } = parsePartitionDirectory(nameOf(path))!
+      return { topic, index, path }
+    })
+  }
+
+  /** The path of one of `futures` that is of this partition. */
+  futureOf(topic: string, index: number, topicId: Uuid): string | undefined {
+    const paths = this.#futurePaths().get(`${topic}-${index}`)
+    return paths?.find((path) => readPartitionMetadata(this.#options.fs, path) === topicId)
+  }
+
+  /** A directory for a copy of the partition, which is durable: it says that a move has begun. */
+  makeFuture(topic: string, index: number, topicId: Uuid): string {
+    const { fs, random, directory } = this.#options
+    const path = join(directory, futureName(topic, index, uniqueId(random)))
+    fs.mkdir(path)
+    try {
+      syncFile(fs, writePartitionMetadata(fs, path, topicId))
+      fs.syncDirectory(path)
+      fs.syncDirectory(directory)
+    } catch (error) {
+      this.removeFuture(path)
+      throw error
+    }
+    return path
+  }
+
+  /** The copy becomes the partition's directory, durably. */
+  promote(future: string, topic: string, index: number): void {
+    const { fs, directory } = this.#options
+    const name = `${topic}-${index}`
+    const there = this.#names().get(this.#keyOf(name))
+    if (there !== undefined && this.#leaving.delete(there)) this.#rename(there)
+    const path = this.pathOf(topic, index)
+    if (fs.stat(path) !== undefined) this.#putAside(path, `${name} is moved here`)
+    fs.rename(future, path)
+    this.#names().set(this.#keyOf(name), name)
+    this.#forgetFuture(future)
+    fs.syncDirectory(directory)
+  }
+
+  removeFuture(path: string): void {
+    this.#forgetFuture(path)
+    this.#rename(nameOf(path))
+    this.#scheduleRemoval()
+  }
+
+  /** As `release`, and no start finds the directory under its name when this returns. Throws. */
+  removeNow(topic: string, index: number): void {
+    const { fs, random, directory } = this.#options
+    const path = this.pathOf(topic, index)
+    if (fs.stat(path) !== undefined) {
+      this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
+    }
+    this.#names().delete(this.#keyOf(`${topic}-${index}`))
+    fs.syncDirectory(directory)
+    this.#scheduleRemoval()
+  }
+
   /** At start: continues removals that an earlier process began, removes replicas that a
    * reassignment took from this broker meanwhile, and renames directories of unknown topics. */
   *settle(assigned: AssignedPlace): Generator<void, void> {
@@ -139,7 +216,7 @@ export class PartitionDirectories {
       if (found.state === 'delete') this.#toRemove.push(join(directory, name))
       else if (found.state === 'live') {
         const place = assigned(found.topic, found.partition)
-        if (place?.isHere !== true) this.#removeOrPutAside(name, found.topic, place?.topicId)
+        if (place?.where !== 'here') this.#removeOrPutAside(name, found.topic, place)
       }
       yield
     }
@@ -147,14 +224,16 @@ export class PartitionDirectories {
     this.#scheduleRemoval()
   }
 
-  /** `movedId`: the topic of that name, whose replica here was moved to another broker. */
-  #removeOrPutAside(name: string, topic: string, movedId: Uuid | undefined): void {
+  #removeOrPutAside(name: string, topic: string, place: ReturnType<AssignedPlace>): void {
     const path = join(this.#options.directory, name)
     // What a power loss tore says nothing; the last process may have noted it.
     const owner = readPartitionMetadata(this.#options.fs, path) ?? this.#topicIds.get(topic)
-    const isMoved = owner !== undefined && owner === movedId
-    if (isMoved || this.#isDeleted(owner)) return this.#rename(name)
-    this.#putAside(path, 'it belongs to no topic of this cluster')
+    const isOfTopic = owner !== undefined && owner === place?.topicId
+    if ((isOfTopic && place.where === 'gone') || this.#isDeleted(owner)) return this.#rename(name)
+    const why = isOfTopic
+      ? 'the partition is in another log directory by now'
+      : 'it belongs to no topic of this cluster'
+    this.#putAside(path, why)
     this.#names().delete(this.#keyOf(name))
   }
 
@@ -183,6 +262,31 @@ export class PartitionDirectories {
     this.#state = 'closed'
     for (const name of this.#leaving) this.#rename(name)
     this.#leaving.clear()
+  }
+
+  /** Its disk has failed: nothing is renamed or removed any more. */
+  abandon(): void {
+    this.#state = 'closed'
+    this.#leaving.clear()
+  }
+
+  #futurePaths(): Map<string, string[]> {
+    if (this.#futures !== undefined) return this.#futures
+    const futures = new Map<string, string[]>()
+    for (const name of this.#names().values()) {
+      const found = parsePartitionDirectory(name)
+      if (found?.state !== 'future') continue
+      const key = `${found.topic}-${found.partition}`
+      futures.set(key, [...(futures.get(key) ?? []), join(this.#options.directory, name)])
+    }
+    this.#futures = futures
+    return futures
+  }
+
+  #forgetFuture(path: string): void {
+    const { topic, partition } = parsePartitionDirectory(nameOf(path))!
+    const paths = this.#futures?.get(`${topic}-${partition}`) ?? []
+    if (paths.includes(path)) paths.splice(paths.indexOf(path), 1)
   }
 
   #names(): Map<string, string> {

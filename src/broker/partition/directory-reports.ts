@@ -1,20 +1,25 @@
 // Tells the controller in which log directory this broker's replicas are, where the metadata names
-// another one or none (AssignReplicasToDirs, KIP-858): a disk was replaced. Whoever leads is the
-// controller's affair.
+// another one or none (AssignReplicasToDirs, KIP-858): the broker has chosen one of several, a
+// partition moves, or a disk was replaced. Whoever leads is the controller's affair.
 import type { Uuid } from '../../../base/uuid.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { ReplyTo, RequestTo } from '../controller/calls.ts'
 import { assignsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import { directoryIn } from '../controller/replica-directories.ts'
 
 type Answer = ReplyTo<'assignReplicasToDirs'> | { readonly refused: number }
+type Place = Pick<PartitionImage, 'topicId' | 'index'>
 
 export interface DirectoryReportsOptions {
   readonly nodeId: number
-  readonly directoryId: Uuid
+  /** Where this broker's replica is; undefined where that is not known. */
+  directoryOf(topic: string, partition: Place): Uuid | undefined
   brokerEpoch(): number
   readonly image: () => MetadataImage
   assignReplicas(request: RequestTo<'assignReplicasToDirs'>, answer: (reply: Answer) => void): void
+  /** Runs `again` after a while, unless the broker stops. */
+  later(again: () => void): void
 }
 
 /** Replicas in one request, as in Apache Kafka. */
@@ -23,51 +28,63 @@ const MOST_REPLICAS = 2250
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
   /** By topic id and index. */
-  readonly #due = new Map<string, Pick<PartitionImage, 'topicId' | 'index'>>()
+  readonly #due = new Map<string, Place>()
   #isAsking = false
 
   constructor(options: DirectoryReportsOptions) {
     this.#options = options
   }
 
-  /** This broker has a replica of the partition, and the metadata changed it. */
-  check(partition: PartitionImage): void {
-    const { topicId, index } = partition
-    if (this.#isMisplaced(partition)) this.#due.set(`${topicId} ${index}`, { topicId, index })
+  /** The metadata has changed the partition, or it is in another directory than before. */
+  check({ topicId, index }: Place): void {
+    const place = { topicId, index }
+    if (this.#misplacedIn(place) !== undefined) this.#due.set(`${topicId} ${index}`, place)
   }
 
   /** Sends what `check` has found. */
   send(): void {
-    const { nodeId, directoryId, image } = this.#options
-    const { topicsById } = image()
     if (this.#isAsking || this.#due.size === 0) return
-    const topics = new Map<Uuid, { readonly partitionIndex: number }[]>()
-    let left = MOST_REPLICAS
-    for (const [key, { topicId, index }] of this.#due) {
-      if (left-- === 0) break
+    const named = new Map<Uuid, Map<Uuid, { readonly partitionIndex: number }[]>>()
+    const asked: Place[] = []
+    for (const [key, place] of this.#due) {
+      if (asked.length === MOST_REPLICAS) break
       this.#due.delete(key)
-      const partition = topicsById.get(topicId)?.partitions[index]
-      if (partition === undefined || !this.#isMisplaced(partition)) continue
-      const ofTopic = topics.get(topicId) ?? []
-      ofTopic.push({ partitionIndex: index })
-      topics.set(topicId, ofTopic)
+      const id = this.#misplacedIn(place)
+      if (id === undefined) continue
+      const topics = named.get(id) ?? new Map<Uuid, { readonly partitionIndex: number }[]>()
+      const ofTopic = topics.get(place.topicId) ?? []
+      ofTopic.push({ partitionIndex: place.index })
+      named.set(id, topics.set(place.topicId, ofTopic))
+      asked.push(place)
     }
-    if (topics.size === 0) return this.send()
-    const named = Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions }))
-    this.#isAsking = true
-    const brokerEpoch = this.#options.brokerEpoch()
-    const directories = [{ id: directoryId, topics: named }]
-    // Without an answer the next change of the partition brings it here again.
-    this.#options.assignReplicas({ brokerId: nodeId, brokerEpoch, directories }, () => {
+    if (asked.length === 0) return
+    const directories = Array.from(named, ([id, topics]) => ({
+      id,
+      topics: Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions })),
+    }))
+    const { nodeId: brokerId } = this.#options
+    const request = { brokerId, brokerEpoch: this.#options.brokerEpoch(), directories }
+    const next = (): void => {
       this.#isAsking = false
       this.send()
+    }
+    this.#isAsking = true
+    this.#options.assignReplicas(request, (reply) => {
+      if (!('refused' in reply) && reply.errorCode === errors.NONE) return next()
+      for (const place of asked) this.check(place)
+      this.#options.later(next)
     })
   }
 
-  #isMisplaced(partition: PartitionImage): boolean {
-    const { nodeId, directoryId, image } = this.#options
-    if (!partition.replicas.includes(nodeId)) return false
-    const isKnown = assignsDirectories(metadataVersionOf(image()))
-    return isKnown && directoryIn(partition, nodeId) !== directoryId
+  /** The directory of the replica, if the metadata names another. */
+  #misplacedIn(place: Place): Uuid | undefined {
+    const { nodeId } = this.#options
+    const image = this.#options.image()
+    const topic = image.topicsById.get(place.topicId)
+    const partition = topic?.partitions[place.index]
+    if (topic === undefined || partition?.replicas.includes(nodeId) !== true) return undefined
+    if (!assignsDirectories(metadataVersionOf(image))) return undefined
+    const id = this.#options.directoryOf(topic.name, place)
+    return id === directoryIn(partition, nodeId) ? undefined : id
   }
 }

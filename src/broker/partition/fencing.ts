@@ -4,8 +4,8 @@ import type { Log } from '../../../storage/log/log.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { whatToDo } from './damage.ts'
+import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
-import type { Reopening } from './reopening.ts'
 
 export interface FencingOptions {
   readonly fs: FileSystem
@@ -18,7 +18,7 @@ export interface FencingOptions {
 
 export class Fencing {
   readonly #options: FencingOptions
-  readonly #reopening: Reopening
+  readonly #directories: LogDirectories
   /** False when it was deleted, or everything is closed. */
   readonly #isOurs: (partition: Partition) => boolean
   /** As `reopen`, by whoever knows how to open its log. */
@@ -28,12 +28,12 @@ export class Fencing {
 
   constructor(
     options: FencingOptions,
-    reopening: Reopening,
+    directories: LogDirectories,
     isOurs: (partition: Partition) => boolean,
     openAgain: (partition: Partition) => void,
   ) {
     this.#options = options
-    this.#reopening = reopening
+    this.#directories = directories
     this.#isOurs = isOurs
     this.#openAgain = openAgain
   }
@@ -41,6 +41,9 @@ export class Fencing {
   /** For want of room it waits; what failed otherwise is not to be believed before it was read. */
   fenced(partition: Partition): void {
     const { failure } = partition.log
+    const directory = this.#directories.of(partition)
+    // The controller hears of the directory, and one line has said it for all of its partitions.
+    if (this.#directories.failed(directory, failure)) return this.#options.fenced(partition)
     if (partition.isReplicated) this.#replicated.add(partition)
     const isStarved = shortageOf(failure) !== undefined
     const why = String(failure ?? 'its log broke an invariant')
@@ -54,7 +57,7 @@ export class Fencing {
     partition.log.resume()
     const isWaiting = (): boolean => this.#isFenced(partition)
     const resume = (): unknown => this.#resume(partition)
-    this.#reopening.add({ name: partition.name, isWaiting, resume }, failure)
+    directory?.reopening.add({ name: partition.name, isWaiting, resume }, failure)
   }
 
   /**
@@ -101,7 +104,8 @@ export class Fencing {
   }
 
   #isFenced(partition: Partition): boolean {
-    return partition.state === 'failed' && this.#isOurs(partition)
+    const isOnline = this.#directories.of(partition)?.isOnline === true
+    return partition.state === 'failed' && isOnline && this.#isOurs(partition)
   }
 
   #reopened(partition: Partition, log: Log): void {

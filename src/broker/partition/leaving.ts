@@ -3,7 +3,7 @@
 // slices, a first one at once. Owns what is still to be done; knows no image.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
-import type { PartitionDirectories } from './directories.ts'
+import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
 
 export interface LeavingOptions {
@@ -13,12 +13,12 @@ export interface LeavingOptions {
 
 export class Leaving {
   readonly #options: LeavingOptions
-  readonly #directories: PartitionDirectories
+  readonly #directories: LogDirectories
   /** By topic: a name may have been used, and removed, once more. */
   readonly #works = new Map<string, Iterator<void>[]>()
   #isRunning = false
 
-  constructor(options: LeavingOptions, directories: PartitionDirectories) {
+  constructor(options: LeavingOptions, directories: LogDirectories) {
     this.#options = options
     this.#directories = directories
   }

@@ -68,6 +68,8 @@ export interface PartitionSurroundings {
    * of an earlier process of this broker: it may name others in sync than there were when the last
    * records were written, and nothing is replicated for what it says. */
   readonly isrLimits?: (() => readonly [IsrLimits, number] | undefined) | undefined
+  /** A read has failed. True when its log directory is offline for that. */
+  readonly diskFailed?: (partition: Partition, error: unknown) => boolean
   /** Told when the partition serves no more until it is reopened. */
   readonly fenced: (partition: Partition) => void
 }
@@ -76,13 +78,14 @@ export class Partition implements AppendTarget {
   readonly topic: string
   readonly topicId: Uuid
   readonly index: number
-  /** Another one when the partition was reopened. */
+  /** Another one when the partition was reopened or moved. */
   log: Log
   readonly codecs: Codecs
   readonly now: () => number
   settings: PartitionSettings
   readonly #unexpected: (error: unknown) => void
   readonly #fenced: (partition: Partition) => void
+  readonly #diskFailed: PartitionSurroundings['diskFailed']
   readonly #isrLimits: PartitionSurroundings['isrLimits']
   /** As the metadata said last, also while the log has failed; undefined for the only replica. */
   #role: ReplicaRole | undefined
@@ -109,6 +112,7 @@ export class Partition implements AppendTarget {
     this.now = around.now
     this.#unexpected = around.unexpected
     this.#fenced = around.fenced
+    this.#diskFailed = around.diskFailed
     this.#isrLimits = around.isrLimits
     this.#waiters = new Waiters(this, around.unexpected)
     this.settings = around.settings
@@ -357,7 +361,7 @@ export class Partition implements AppendTarget {
       return look()
     } catch (error) {
       if (this.log.state === 'failed') this.fence()
-      else this.#unexpected(error)
+      else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
       return refuse(errors.KAFKA_STORAGE_ERROR)
     }
   }
@@ -469,6 +473,14 @@ export class Partition implements AppendTarget {
       this.#takeUp(log)
     } else this.#resumeRole(this.#role)
     this.#waiters.wakeReaders()
+  }
+
+  /** Goes on over `log`, which has the same records in another log directory. */
+  moved(log: Log): void {
+    assert(log.logEndOffset === this.log.logEndOffset, 'a moved log ends where it ended')
+    this.log = log
+    log.producers.onHighWatermark(this.#highWatermark)
+    if (this.#state === 'leader') log.leaderEpochs.assign(this.#leaderEpoch, log.logEndOffset)
   }
 
   /** The leader may have been another one since the log failed or its truncation began. */

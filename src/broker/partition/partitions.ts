@@ -17,11 +17,14 @@ import { Log, type LogOptions } from '../../../storage/log/log.ts'
 import { SyncSlots } from '../../../storage/log/background-sync.ts'
 import type { TailCache } from '../../../storage/segment/tail-cache.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
-import { type CheckpointedEnds, OffsetCheckpoints } from './checkpoints.ts'
+import type { CheckpointedEnds } from './checkpoints.ts'
 import { reportLine, whatToDo } from './damage.ts'
-import { type AssignedPlace, PartitionDirectories } from './directories.ts'
+import type { AssignedPlace } from './directories.ts'
+import { DirectoryMoves, type MoveRules } from './directory-moves.ts'
 import { Fencing } from './fencing.ts'
 import { Leaving } from './leaving.ts'
+import { type ConfiguredDirectory, LogDirectories } from './log-directories.ts'
+import type { LogDirectory } from './log-directory.ts'
 import { Partition, type PartitionSurroundings, type ReplicaRole } from './partition.ts'
 import { Reopening } from './reopening.ts'
 import type { PartitionSettings } from './settings.ts'
@@ -39,10 +42,16 @@ export interface PartitionsOptions {
   /** What logs share; each has its own without it. */
   readonly shared?: LogShared
   readonly producerIdExpirationMs: () => number
+  /** That of the metadata log. */
   readonly directory: string
+  readonly logDirectories: readonly ConfiguredDirectory[]
+  /** Without them nothing is moved between log directories. */
+  readonly moves?: () => MoveRules
+  /** cordoned.log.dirs */
+  isCordoned?(path: string): boolean
+  /** It has gone offline, and its partitions are fenced. */
+  directoryFailed?(directory: LogDirectory): void
   readonly nodeId: number
-  /** The last stop wrote everything and said so. */
-  readonly cleanShutdown: boolean
   /** Logs that are damaged are cut, as far as it takes. */
   readonly repair?: boolean
   /** While this is true, logs are opened in later turns: there may be many files to read. */
@@ -79,22 +88,22 @@ export interface TopicsChange {
 const MOST_SYNCS = 2
 
 export class Partitions {
-  /** What failed for want of room and goes on when there is some. */
+  /** What failed for want of room beside the metadata log, and goes on when there is some. */
   readonly reopening: Reopening
-  readonly checkpoints: OffsetCheckpoints
+  readonly directories: LogDirectories
   readonly truncations: Truncations
   readonly #options: PartitionsOptions
   readonly #syncSlots = new SyncSlots(MOST_SYNCS)
   readonly #byTopic = new Map<string, (Partition | undefined)[]>()
   readonly #fencing: Fencing
-  readonly #directories: PartitionDirectories
+  readonly #moves: DirectoryMoves | undefined
   readonly #leaving: Leaving
   readonly #removals: FileRemovals
   readonly #shared: LogShared
   /** The same for all of them, and made once. */
   readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
   readonly #reported = (report: LogReport): void => this.#report(report)
-  /** Could not be opened, by name: their topics. What the checkpoints say of them stays. */
+  /** Could not be opened, by name: their topics. */
   readonly #offline = new Map<string, string>()
   readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
   #isOpening = false
@@ -102,35 +111,56 @@ export class Partitions {
   readonly #slices: SliceQueue
   /** Batches that unfold to much are looked at one behind the other: so only one takes memory. */
   readonly examinations: SliceQueue
-  #hasStaleRows = false
+  readonly #withStaleRows = new Set<LogDirectory>()
   #state: 'open' | 'closed' = 'open'
 
   constructor(options: PartitionsOptions) {
     this.#options = options
-    this.reopening = new Reopening(options)
     this.#slices = new SliceQueue(options.clock, options.unexpected)
     this.examinations = new SliceQueue(options.clock, options.unexpected)
     this.#shared = options.shared ?? logShared(options.fs)
     const { clock, codecs, unexpected } = options
     const fenced = (partition: Partition): void => this.#fencing.fenced(partition)
     const { isrLimits } = options
-    this.#around = { codecs, unexpected, fenced, isrLimits, now: () => clock.now() }
+    const diskFailed = (partition: Partition, error: unknown): boolean =>
+      this.directories.failed(this.directories.of(partition), error)
+    this.#around = { codecs, unexpected, fenced, diskFailed, isrLimits, now: () => clock.now() }
     const isOurs = (partition: Partition): boolean => this.#isOurs(partition)
     const openAgain = (partition: Partition): void => this.reopen(partition)
-    this.#fencing = new Fencing(options, this.reopening, isOurs, openAgain)
-    this.#directories = new PartitionDirectories(options)
-    this.#leaving = new Leaving(options, this.#directories)
-    this.#removals = new FileRemovals(options.clock)
-    this.checkpoints = new OffsetCheckpoints({
+    const directories = new LogDirectories({
       ...options,
-      note: (level, line) => options.note(level, line),
       opened: () => this.opened(),
-      offline: this.#offline,
       topicIds: () => this.#topicIds(),
+      directoryFailed: (directory) => this.#directoryFailed(directory),
     })
-    const { checkpoints } = this
+    this.directories = directories
+    const ofMetadata = directories.all.find(({ path }) => path === options.directory)
+    this.reopening = ofMetadata?.reopening ?? new Reopening(options)
+    this.#fencing = new Fencing(options, directories, isOurs, openAgain)
+    this.#leaving = new Leaving(options, directories)
+    this.#removals = new FileRemovals(options.clock)
+    this.#moves = directories.areSeveral ? this.#movesOf(options) : undefined
     const reopened = (partition: Partition): void => options.reopened(partition)
-    this.truncations = new Truncations({ clock, checkpoints, unexpected, reopened })
+    this.truncations = new Truncations({ clock, directories, unexpected, reopened })
+  }
+
+  #movesOf({ moves, ...options }: PartitionsOptions): DirectoryMoves | undefined {
+    if (moves === undefined) return undefined
+    return new DirectoryMoves({
+      ...options,
+      rules: moves,
+      directories: this.directories,
+      open: (partition) => this.#openLog(partition, partition.log.limits, { cleanShutdown: true }),
+      openFuture: ({ topicId, log: { limits } }, directory) =>
+        Log.open({
+          ...this.#logOptions(),
+          ...NEW_LOG,
+          directory,
+          topicId,
+          limits,
+          cleanShutdown: true,
+        }),
+    })
   }
 
   /** A partition that this broker leads. With `topicId` only one of that topic: where the metadata
@@ -200,13 +230,20 @@ export class Partitions {
 
   /** At start, when the first image is there: what lies around is removed or put aside. */
   settleDirectories(image: MetadataImage): void {
-    const assigned: AssignedPlace = (name, index) => {
-      const topic = image.topicsByName.get(name)
-      const partition = topic?.partitions[index]
-      if (topic === undefined || partition === undefined) return undefined
-      return { topicId: topic.id, isHere: partition.replicas.includes(this.#options.nodeId) }
-    }
-    this.#slices.add(this.#settle(assigned))
+    const assignedIn =
+      (directory: LogDirectory): AssignedPlace =>
+      (name, index) => {
+        const topic = image.topicsByName.get(name)
+        const partition = topic?.partitions[index]
+        if (topic === undefined || partition === undefined) return undefined
+        if (!partition.replicas.includes(this.#options.nodeId)) {
+          return { topicId: topic.id, where: 'gone' }
+        }
+        // One without a place is offline, and all that may be of it stays.
+        const place = this.directories.of({ topic: name, index }) ?? directory
+        return { topicId: topic.id, where: place === directory ? 'here' : 'beside' }
+      }
+    this.#slices.add(this.#settle(assignedIn))
   }
 
   /** As settled, without a turn between where there is nothing to wait for. */
@@ -226,10 +263,68 @@ export class Partitions {
     return new Promise((resolve) => this.#slices.whenIdle(resolve))
   }
 
-  *#settle(assigned: AssignedPlace): Generator<void, void> {
-    yield* this.#directories.settle(assigned)
-    this.checkpoints.allOpened()
-    if (this.#hasStaleRows) this.checkpoints.write()
+  *#settle(assignedIn: (directory: LogDirectory) => AssignedPlace): Generator<void, void> {
+    for (const directory of this.directories.online()) {
+      try {
+        yield* directory.names.settle(assignedIn(directory))
+      } catch (error) {
+        if (!this.directories.failed(directory, error)) throw error
+      }
+      directory.checkpoints.allOpened()
+      if (directory.isOnline && this.#withStaleRows.has(directory)) directory.checkpoints.write()
+    }
+    if (this.#moves === undefined) return
+    yield* this.#moves.resume((topic, index) =>
+      this.#offline.has(`${topic}-${index}`) ? 'offline' : this.held(topic, index),
+    )
+  }
+
+  /** Begins to move the partition there. False when a disk does not let it. */
+  move(partition: Partition, target: LogDirectory): boolean {
+    if (partition.state === 'failed' && !this.directories.of(partition)?.isOnline) return false
+    try {
+      this.#moves?.begin(partition, target)
+      return true
+    } catch (error) {
+      this.#options.note('error', `${partition.name} is not moved: ${String(error)}`)
+      this.directories.failed(target, error)
+      return false
+    }
+  }
+
+  futureOf(partition: Partition): ReturnType<DirectoryMoves['futureOf']> {
+    return this.#moves?.futureOf(partition)
+  }
+
+  /** The id of the directory that the metadata is to name for this broker's replica. */
+  toAssign(topic: string, index: number, topicId: Uuid): Uuid | undefined {
+    const partition = this.held(topic, index, topicId)
+    const moving = partition && this.#moves?.toAssign(partition)
+    const directory = moving ?? this.directories.of({ topic, index })
+    // One that could not be opened has no place to tell of, unless that is why.
+    return partition !== undefined || directory?.isOnline === false ? directory?.id : undefined
+  }
+
+  /** undefined when its disk does not say. */
+  spaceOf(directory: LogDirectory): ReturnType<FileSystem['space']> | undefined {
+    try {
+      return directory.isOnline ? this.#options.fs.space(directory.path) : undefined
+    } catch (error) {
+      this.directories.failed(directory, error)
+      return undefined
+    }
+  }
+
+  #directoryFailed(directory: LogDirectory): void {
+    this.#options.directoryFailed?.(directory)
+    // Not in the middle of an operation on one of them.
+    this.#options.clock.endOfTurn(() => {
+      for (const partition of this.directories.partitionsIn(directory)) {
+        partition.fence()
+        partition.log.abandon()
+        this.#options.settleSoon(partition)
+      }
+    })
   }
 
   /** Deletions first, as their names may be used again. */
@@ -247,7 +342,7 @@ export class Partitions {
   }
 
   mayForgetDeleted(): boolean {
-    return this.#directories.mayForgetDeleted()
+    return this.directories.online().filter(({ names }) => !names.mayForgetDeleted()).length === 0
   }
 
   /** Syncs and closes every log, then writes the checkpoints. True when all of it worked. */
@@ -286,16 +381,22 @@ export class Partitions {
     this.reopening.stop()
     this.truncations.stop()
     this.#leaving.finishAll()
-    this.#directories.close()
+    this.#moves?.stop()
+    for (const { names, reopening } of this.directories.all) {
+      reopening.stop()
+      names.close()
+    }
     let clean = this.#offline.size === 0
     for (const partition of this.opened()) {
+      if (!this.directories.of(partition)!.isOnline) continue
       const failure = closed(partition.log)
       yield
       if (failure === undefined) continue
       clean = false
       this.#options.note('error', `${partition.name} did not close: ${failure}`)
     }
-    return this.checkpoints.close() && clean
+    for (const { checkpoints } of this.directories.online()) clean = checkpoints.close() && clean
+    return clean && !this.directories.hasOffline()
   }
 
   /** Of topics whose partitions here are all open: then it is certain whose the directories are. */
@@ -312,6 +413,7 @@ export class Partitions {
 
   /** They are known from here on; those that are new are opened later, or by the first who asks. */
   #announce(image: MetadataImage, topic: TopicImage): void {
+    const isStarting = this.#options.isStarting?.() === true
     this.#leaving.finish(topic.name)
     let partitions = this.#byTopic.get(topic.name)
     if (partitions === undefined) {
@@ -332,6 +434,7 @@ export class Partitions {
       const role = isShared ? { ownId, leads: leader === ownId, assignment, now } : undefined
       const known = partitions[index]
       if (known === undefined) {
+        this.directories.place(topic, assignment, isStarting)
         limits ??= this.#options.settingsOf(image, topic.name)
         const { name, id } = topic
         this.#unopened.add({ topic: name, topicId: id, index, leaderEpoch, role, limits })
@@ -351,11 +454,13 @@ export class Partitions {
     const partitions = this.#byTopic.get(topic.name)!
     const partition = partitions[index]
     const wasWaiting = this.#unopened.take(topic.name, index) !== undefined
-    const wasOffline = this.#offline.delete(`${topic.name}-${index}`)
+    const wasOffline = this.#forgetOffline(`${topic.name}-${index}`)
     if (partition === undefined && !wasWaiting && !wasOffline) return
     partition?.markDeleted(errors.NOT_LEADER_OR_FOLLOWER)
     partitions[index] = undefined
-    this.checkpoints.topicRemoved({ ...topic, partitions: [assignment] })
+    for (const { checkpoints } of this.directories.all) {
+      checkpoints.topicRemoved({ ...topic, partitions: [assignment] })
+    }
     const taken: (Partition | undefined)[] = []
     taken[index] = partition
     this.#leaving.add(topic.name, [index], taken)
@@ -384,21 +489,34 @@ export class Partitions {
     const partitions = this.#byTopic.get(topic)
     if (partitions === undefined || this.#state === 'closed') return undefined
     const name = `${topic}-${index}`
+    const directory = this.directories.of(waiting)
+    if (directory?.isOnline !== true) {
+      this.#offline.set(name, topic)
+      return undefined
+    }
     const settings = limits.partition
-    const highWatermark = role === undefined ? 0 : this.checkpoints.of(name).highWatermark
+    const highWatermark = role === undefined ? 0 : directory.checkpoints.of(name).highWatermark
     const around = { ...this.#around, leaderEpoch, role, highWatermark, settings }
     try {
       const partition = new Partition(waiting, this.#openLog(waiting, limits.log), around)
       partitions[index] = partition
-      this.#offline.delete(name)
+      this.#forgetOffline(name)
       if (role !== undefined) this.#options.settleSoon(partition)
       return partition
     } catch (error) {
       this.#offline.set(name, topic)
+      directory.unopenable.add(name)
+      if (this.directories.failed(directory, error)) return undefined
       const what = `${name} is offline, it could not be opened: ${String(error)}`
       this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
       return undefined
     }
+  }
+
+  #forgetOffline(name: string): boolean {
+    if (!this.#offline.delete(name)) return false
+    for (const { unopenable } of this.directories.all) unopenable.delete(name)
+    return true
   }
 
   /** Some partition that others could lead, or have a replica of, cannot be written here. */
@@ -415,20 +533,43 @@ export class Partitions {
   #openLog(
     { topic, topicId, index }: { topic: string; topicId: Uuid; index: number },
     limits: LogOptions['limits'],
-    stop?: Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>,
+    stop?: Partial<Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>>,
   ): Log {
-    const { fs, clock, random, tail, cleanShutdown, repair = false } = this.#options
+    const directory = this.directories.of({ topic, index })!
+    const { names, checkpoints } = directory
+    let isFound = names.claim(topic, index, topicId) === 'found'
+    // A move had removed the former directory, and its process ended before the last step.
+    const future = isFound || !this.#moves ? undefined : names.futureOf(topic, index, topicId)
+    if (future !== undefined) names.promote(future, topic, index)
+    isFound ||= future !== undefined
     // Checkpoints are by name: without its directory the partition is new, and they are of another.
-    const isFound = this.#directories.claim(topic, index, topicId) === 'found'
-    if (!isFound && this.checkpoints.disown(topic, index)) this.#dropStaleRows()
-    const ends = isFound ? this.checkpoints.of(`${topic}-${index}`) : NEW_LOG
-    const options: LogOptions = {
-      syncSlots: this.#syncSlots,
-      removals: this.#removals,
+    if (!isFound && checkpoints.disown(topic, index)) this.#dropStaleRows(directory)
+    const ends = isFound ? checkpoints.of(`${topic}-${index}`) : NEW_LOG
+    return Log.open({
+      ...this.#logOptions(),
       onSynced: () => {
         const partition = this.held(topic, index)
         if (partition !== undefined) this.#options.settleSoon(partition)
       },
+      directory: names.pathOf(topic, index),
+      topicId,
+      limits,
+      // The mark of a clean stop does not speak for copies.
+      cleanShutdown: directory.cleanShutdown && future === undefined,
+      isNew: !isFound,
+      recoveryPoint: ends.recoveryPoint,
+      logStartOffset: ends.logStartOffset,
+      cleanedOffset: ends.cleanedOffset,
+      ...stop,
+    })
+  }
+
+  /** What is the same for all logs. */
+  #logOptions() {
+    const { fs, clock, random, tail, repair = false } = this.#options
+    return {
+      syncSlots: this.#syncSlots,
+      removals: this.#removals,
       fs,
       clock,
       random,
@@ -436,24 +577,15 @@ export class Partitions {
       shared: this.#shared,
       producerIdExpirationMs: this.#options.producerIdExpirationMs(),
       report: this.#reported,
-      directory: this.#directories.pathOf(topic, index),
-      topicId,
-      limits,
-      cleanShutdown,
-      isNew: !isFound,
       repair,
-      recoveryPoint: ends.recoveryPoint,
-      logStartOffset: ends.logStartOffset,
-      cleanedOffset: ends.cleanedOffset,
     }
-    return Log.open(stop === undefined ? options : { ...options, ...stop })
   }
 
   /** Otherwise a partition would begin, after a crash, where the one did that had its name before.
    * While others are still to be opened, their rows must stay. */
-  #dropStaleRows(): void {
-    if (this.#slices.isIdle) this.checkpoints.write()
-    else this.#hasStaleRows = true
+  #dropStaleRows(directory: LogDirectory): void {
+    if (this.#slices.isIdle) directory.checkpoints.write()
+    else this.#withStaleRows.add(directory)
   }
 
   #report(report: LogReport): void {
@@ -481,9 +613,9 @@ export class Partitions {
       const partitions = this.#byTopic.get(topic.name) ?? []
       this.#byTopic.delete(topic.name)
       this.#unopened.forget(topic.name)
-      this.checkpoints.topicRemoved(topic)
+      for (const { checkpoints } of this.directories.all) checkpoints.topicRemoved(topic)
       const indexes = topic.partitions.map(({ index }) => index)
-      for (const index of indexes) this.#offline.delete(`${topic.name}-${index}`)
+      for (const index of indexes) this.#forgetOffline(`${topic.name}-${index}`)
       this.#leaving.add(topic.name, indexes, partitions)
     }
     this.#leaving.run()

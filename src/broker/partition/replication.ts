@@ -5,7 +5,6 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestTo, ReplyTo } from '../controller/calls.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Link } from '../../link/link.ts'
-import { DirectoryReports, type DirectoryReportsOptions } from './directory-reports.ts'
 import type { Partition } from './partition.ts'
 import type { Partitions } from './partitions.ts'
 import { type FetcherOptions, ReplicaFetcher } from './replica-fetcher.ts'
@@ -14,7 +13,7 @@ import { type IsrMember, liveEpochIn } from './replicas.ts'
 type Ask = RequestTo<'alterPartition'>
 type Answer = ReplyTo<'alterPartition'> | { readonly refused: number }
 
-export interface ReplicationOptions extends FetcherOptions, DirectoryReportsOptions {
+export interface ReplicationOptions extends FetcherOptions {
   readonly partitions: Partitions
   image(): MetadataImage
   /** A connection to that broker's listener for brokers; undefined while it has none. */
@@ -31,13 +30,11 @@ export class Replication {
   readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
   /** Fetched from since the last look, and not all in sync. */
   readonly #maybeJoined = new Set<Partition>()
-  readonly #directories: DirectoryReports
   #isAsking = false
   #isStopped = false
 
   constructor(options: ReplicationOptions) {
     this.#options = options
-    this.#directories = new DirectoryReports(options)
   }
 
   /** Follows what others lead by now; later changes come through `follow`. */
@@ -59,10 +56,8 @@ export class Replication {
         const partition = this.#options.partitions.held(name, index)
         if (partition === undefined) continue
         this.#source(partition, leader, leaderEpoch)
-        this.#directories.check(assignment)
       }
     }
-    this.#directories.send()
   }
 
   /** A broker that is fenced, or has fetched nothing for too long, holds up no high watermark any

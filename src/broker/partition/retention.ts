@@ -90,7 +90,7 @@ export class Retention {
       this.#unwritten.set(partition, (this.#unwritten.get(partition) ?? 0) + 1)
       if (this.#toDrop.has(partition)) this.#toDrop.set(partition, false)
     }
-    this.#options.partitions.checkpoints.writeLater((isWritten) => {
+    this.#options.partitions.directories.writeLater(moved, (isWritten) => {
       for (const partition of moved) this.#startWritten(partition, isWritten)
       told(isWritten)
       this.#scheduleDrops()

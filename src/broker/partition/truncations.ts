@@ -6,12 +6,12 @@
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Log, Truncated } from '../../../storage/log/log.ts'
-import type { OffsetCheckpoints } from './checkpoints.ts'
+import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
 
 export interface TruncationsOptions {
   readonly clock: Clock
-  readonly checkpoints: OffsetCheckpoints
+  readonly directories: LogDirectories
   readonly unexpected: (error: unknown) => void
   /** The partition was truncated, and has another role than before. */
   readonly reopened: (partition: Partition) => void
@@ -106,11 +106,12 @@ export class Truncations {
   }
 
   #writeCheckpoints(): void {
-    const { clock, checkpoints } = this.#options
+    const { clock, directories } = this.#options
     const cut = this.#cut
     if (cut.length === 0) return
     this.#cut = []
-    checkpoints.writeLater((isWritten) => {
+    const partitions = cut.map(({ partition }) => partition)
+    directories.writeLater(partitions, (isWritten) => {
       if (isWritten) {
         this.#unread = this.#unread.concat(cut)
         this.#run()

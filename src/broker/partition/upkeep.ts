@@ -35,7 +35,7 @@ export class Upkeep {
   start(): void {
     const { partitions, expirationCheckMs, checkpointMs } = this.#options
     const shortest = Math.max(LEAST_CHECKPOINT_MS, Math.min(...checkpointMs))
-    this.#repeat('checkpoint', shortest, () => partitions.checkpoints.writeIfMoved())
+    this.#repeat('checkpoint', shortest, () => partitions.directories.writeIfMoved())
     this.#repeat('expiration', expirationCheckMs, () => this.expireProducers())
   }
 

@@ -1,6 +1,5 @@
-// kafka-reassign-partitions: moves replicas to other brokers, at a limited speed where that is
-// wanted, and says how far that is.
-import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+// kafka-reassign-partitions: moves replicas to other brokers or log directories, at a limited speed
+// where that is wanted, and says how far that is.
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
@@ -10,12 +9,13 @@ import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
+import { beginMoves, type DirectoryMove, placesOn, statesOf } from './log-dir-moves.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const reassignPartitionsTool = {
   name: 'kafka-reassign-partitions',
-  summary: 'Moves replicas to other brokers.',
+  summary: 'Moves replicas to other brokers or log directories.',
   options: {
     'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
     execute: ['flag', 'Begins the moves of --reassignment-json-file.'],
@@ -31,13 +31,13 @@ export const reassignPartitionsTool = {
     'broker-list': ['value', '--generate: the brokers that get replicas, 1,2.'],
     'preserve-throttles': ['flag', '--verify, --cancel: keeps the limit of --throttle.'],
     throttle: ['value', '--execute: most bytes a second between brokers, until --verify.'],
+    'replica-alter-log-dirs-throttle': ['value', '--execute: the same between log directories.'],
+    timeout: ['value', 'Milliseconds to wait for replicas that get "log_dirs"; default 10000.'],
   },
   ignored: {
     additional: 'flag',
     'disable-rack-aware': 'flag',
     'disallow-replication-factor-change': 'flag',
-    'replica-alter-log-dirs-throttle': 'value',
-    timeout: 'value',
   },
 } as const satisfies ToolDeclaration
 
@@ -95,6 +95,25 @@ function movesOf({ context, options }: Call): Move[] {
   throw new ToolRefusal('Partition reassignment list cannot be empty')
 }
 
+/** What the entries name in "log_dirs", a path or "any" for each replica. */
+function directoryMovesOf({ context, options }: Call, moves: readonly Move[]): DirectoryMove[] {
+  const entries = partitionsOf(context, options.one('reassignment-json-file')!)
+  return moves.flatMap(({ topic, partition, replicas }, i) => {
+    const paths: unknown = entries[i]!['log_dirs'] ?? replicas.map(() => 'any')
+    if (!Array.isArray(paths) || paths.length !== replicas.length) {
+      const name = `${topic}-${partition}`
+      throw new ToolRefusal(`The "log_dirs" of ${name} need a path or "any" for each replica.`)
+    }
+    return replicas
+      .map((broker, place) => ({ topic, partition, broker, path: String(paths[place]) }))
+      .filter(({ path }) => path !== 'any')
+  })
+}
+
+function timeoutOf({ options }: Call): number {
+  return options.number('timeout') ?? 10_000
+}
+
 function nameOf({ topic, partition }: NamedPartition): string {
   return `${topic}-${partition}`
 }
@@ -120,21 +139,11 @@ async function replicasNow(client: Client, wanted: readonly string[]): Promise<M
 
 /** The file that takes the moves back. */
 async function assignmentText(client: Client, all: readonly Move[]): Promise<string> {
-  const directories = new Map<string, string>()
-  for (const to of new Set(all.flatMap(({ replicas }) => replicas))) {
-    // A broker that is down does not keep others from their moves.
-    const reply = await client
-      .send(DescribeLogDirs, { topics: null }, { to })
-      .catch(() => undefined)
-    for (const { logDir, topics } of reply?.results ?? []) {
-      for (const { name, partitions } of topics) {
-        for (const { partitionIndex } of partitions) {
-          directories.set(`${to} ${name}-${partitionIndex}`, logDir)
-        }
-      }
-    }
-  }
-  return jsonOf(all, (move, broker) => directories.get(`${broker} ${nameOf(move)}`) ?? 'any')
+  const places = await placesOn(
+    client,
+    all.flatMap(({ replicas }) => replicas),
+  )
+  return jsonOf(all, (move, broker) => places({ ...move, broker }).current ?? 'any')
 }
 
 function jsonOf(all: readonly Move[], directoryOf: (move: Move, broker: number) => string): string {
@@ -175,6 +184,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
 async function execute(call: Call): Promise<void> {
   const { client, context, options } = call
   const moves = movesOf(call)
+  const within = directoryMovesOf(call, moves)
   const now = await replicasNow(
     client,
     moves.map(({ topic }) => topic),
@@ -184,14 +194,27 @@ async function execute(call: Call): Promise<void> {
     `Current partition replica assignment\n\n${await assignmentText(client, before)}\n\n` +
       'Save this to use as the --reassignment-json-file option during rollback\n',
   )
-  const bytesPerSecond = options.number('throttle')
-  if (bytesPerSecond !== undefined && bytesPerSecond >= 0) {
-    await throttle(call, { moves, before, bytesPerSecond })
+  const bytesPerSecond = options.number('throttle') ?? -1
+  const ofDirectories = options.number('replica-alter-log-dirs-throttle') ?? -1
+  if (bytesPerSecond >= 0 || ofDirectories >= 0) {
+    context.out(
+      'Warning: You must run --verify periodically, until the reassignment completes, ' +
+        'to ensure the throttle is removed.\n',
+    )
+  }
+  if (bytesPerSecond >= 0) await throttle(call, { moves, before, bytesPerSecond })
+  if (ofDirectories >= 0) {
+    const rate = { [BROKER_THROTTLES[2]]: `${ofDirectories}` }
+    for (const id of new Set(within.map(({ broker }) => broker))) {
+      await alterConfigs(client, [BROKER, `${id}`], rate)
+    }
+    context.out(`The replica-alter-dir throttle limit was set to ${ofDirectories} B/s\n`)
   }
   await alter(client, moves)
   const names = moves.map(nameOf).sort().join(',')
   const plural = moves.length === 1 ? '' : 's'
   context.out(`Successfully started partition reassignment${plural} for ${names}\n`)
+  await beginMoves(call, within, timeoutOf(call))
 }
 
 /** `replicas` null takes a move back. Throws ToolRefusal. */
@@ -262,8 +285,10 @@ async function verify(call: Call): Promise<void> {
     if (found === wanted) return `Reassignment of partition ${name} is completed.\n`
     return `There is no active reassignment of partition ${name}, but replica set is ${found} rather than ${wanted}.\n`
   })
-  context.out(`Status of partition reassignment:\n${lines.join('')}\n`)
-  if (!moves.some((move) => active.has(nameOf(move)))) await clearThrottles(call, moves)
+  const within = await statesOf(client, directoryMovesOf(call, moves))
+  context.out(`Status of partition reassignment:\n${lines.join('')}${within.lines.join('\n')}\n`)
+  const areOver = within.areOver && !moves.some((move) => active.has(nameOf(move)))
+  if (areOver) await clearThrottles(call, moves)
 }
 
 async function cancel(call: Call): Promise<void> {
@@ -282,7 +307,9 @@ async function cancel(call: Call): Promise<void> {
       `Successfully cancelled partition reassignment${open.length === 1 ? '' : 's'} for: ${names}\n`,
     )
   }
-  context.out('None of the specified partition moves are active.')
+  const { back } = await statesOf(client, directoryMovesOf(call, moves))
+  if (back.length === 0) context.out('None of the specified partition moves are active.')
+  await beginMoves(call, back, timeoutOf(call))
   await clearThrottles(call, moves)
 }
 
@@ -307,10 +334,6 @@ async function throttle(
   },
 ): Promise<void> {
   const { moves, before, bytesPerSecond } = wanted
-  context.out(
-    'Warning: You must run --verify periodically, until the reassignment completes, ' +
-      'to ensure the throttle is removed.\n',
-  )
   // Of a move that goes on the new replicas are among the present ones.
   const adding = new Map(
     (await running(client)).map(({ name, addingReplicas }) => [name, addingReplicas]),

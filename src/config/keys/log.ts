@@ -97,13 +97,12 @@ export const logKeys = {
   }),
   'log.dir.failure.timeout.ms': long(30000, {
     min: 1,
-    used: false,
     doc: 'Time after which a broker stops that cannot report a failed log directory.',
   }),
   'log.dirs': list(null, {
     distinct: true,
     notEmpty: true,
-    doc: 'Directories for topics and metadata, comma separated.',
+    doc: 'Directories for topics, comma separated; the first has the metadata too.',
   }),
   'log.flush.interval.messages': long(LONG_MAX, {
     min: 1,

@@ -54,7 +54,6 @@ export const throttleKeys = {
   'replica.alter.log.dirs.io.max.bytes.per.second': long(LONG_MAX, {
     min: 0,
     dynamic: 'per-broker',
-    used: false,
     doc: 'Most bytes a second that move between log directories.',
   }),
 } as const

@@ -113,7 +113,6 @@ export const replicationKeys = {
     doc: 'Time between two checks of the leader balance.',
   }),
   'metadata.log.dir': string(null, {
-    used: false,
     doc: 'Directory for the metadata log, where it is not the first of `log.dirs`.',
   }),
   'metadata.log.max.record.bytes.between.snapshots': long(20971520, {

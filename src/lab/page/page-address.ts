@@ -40,8 +40,18 @@ export function simulationInAddress(): SimulationSetup | undefined {
   const seed = asked.get('seed')
   if (seed === null || !/^\d+$/.test(seed)) return undefined
   const [nodes, minutes] = [Number(asked.get('nodes') ?? 3), Number(asked.get('minutes') ?? 2)]
-  const [moves, elr, voters] = ['moves', 'elr', 'voters'].map((name) => asked.has(name))
-  return { seed: Number(seed), nodes, minutes, moves: moves!, elr: elr!, voters: voters! }
+  const [moves, elr, voters, dirs] = ['moves', 'elr', 'voters', 'dirs'].map((name) =>
+    asked.has(name),
+  )
+  return {
+    seed: Number(seed),
+    nodes,
+    minutes,
+    moves: moves!,
+    elr: elr!,
+    voters: voters!,
+    dirs: dirs!,
+  }
 }
 
 /** `damaged`: the address has a moment that cannot be read. */

@@ -114,12 +114,12 @@ describe('a start is refused, and the sentence says why, for', () => {
 
   test('one of two log directories, by where its partitions are', () => {
     holding({ [LOG]: logWith(...partitionIn(OTHER_ID)) })
-    expect(inspected()).toContain(`t-0 is in directory ${OTHER_ID}, and Samsa uses one so far`)
+    expect(inspected()).toContain(`t-0 is in directory ${OTHER_ID}; nothing was changed`)
   })
 
   test.each([
-    ['refused', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another, and Samsa'],
-    ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}, and Samsa`],
+    ['refused', [OWN_ID, OTHER_ID], ONE_UUID, 't-0 may be in another; nothing'],
+    ['refused', [OWN_ID, OTHER_ID], OTHER_ID, `t-0 is in directory ${OTHER_ID}; nothing`],
     ['taken', [OWN_ID, OTHER_ID], OWN_ID, 'fine'],
     ['taken', [OWN_ID], ONE_UUID, 'fine'],
   ])('%s one of %s with a partition assigned to %s: %s', (_, logDirs, assigned, said) => {

@@ -16,7 +16,7 @@ function registered(replies: number[]) {
     heartbeat: () => undefined,
     brokerId: 1,
     appliedOffset: () => 0,
-    cordoned: () => [],
+    directories: () => ({ offlineLogDirs: [], cordonedLogDirs: [] }),
     heartbeatMs: 1000,
     isFit: () => true,
     registrationMs: 60_000,

@@ -73,7 +73,7 @@ export class MetadataKit {
       snapshotIntervalMs: 3_600_000,
       maxOpenRequests: 1000,
       controllerEndpoints: [],
-      isCordoned: () => false,
+      logDirectories: () => [{ id: identity.directoryId, isOnline: true, isCordoned: false }],
       failed: (error) => this.failures.push(error),
       starved: (log) => void this.starved.push(log),
       unexpected: (error) => this.failures.push(error),

@@ -32,7 +32,7 @@ let clock: VirtualClock
 let lookMs: number
 let fs: FaultyFileSystem
 let open: Ends[]
-let offline: Map<string, unknown>
+let offline: Set<string>
 let notes: string[]
 let checkpoints: OffsetCheckpoints
 
@@ -48,7 +48,7 @@ beforeEach(() => {
   memory.syncDirectory('/')
   fs = new FaultyFileSystem(memory)
   open = [ends('t', 0, 5), ends('t', 1, 6)]
-  offline = new Map()
+  offline = new Set()
   notes = []
   checkpoints = reopen()
 })
@@ -72,6 +72,7 @@ function reopen(): OffsetCheckpoints {
       for (const one of open) yield partitionOf(one)
     },
     offline,
+    failed: () => false,
     topicIds: () => new Map(open.map(({ topic }) => [topic, ID])),
     note: (_, line) => notes.push(line),
   })
@@ -276,7 +277,7 @@ describe('rows of those that are not open', () => {
     open = [ends('t', 0, 7)]
     expect(checkpoints.write()).toBe(true)
     expect(starts().toSorted()).toEqual(['t 0 7', 't 1 6', 'u 0 3'])
-    offline.set('u-0', 'u')
+    offline.add('u-0')
     checkpoints.allOpened()
     expect(checkpoints.write()).toBe(true)
     expect(checkpoints.write()).toBe(true)

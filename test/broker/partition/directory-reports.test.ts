@@ -12,6 +12,8 @@ const OWN = 'the0own0directory0000A'
 const FORMER = 'the0former0disk000000A'
 
 /** Broker 1, whose one topic has its partitions in `directories`. */
+const TAKEN = { throttleTimeMs: 0, errorCode: 0, directories: [] }
+
 function reports(directories: readonly string[], level = 21) {
   const { partitions, ...topic } = topicOf(TOPIC, directories.length)
   const placed = partitions.map((one, i): PartitionImage => ({
@@ -24,15 +26,16 @@ function reports(directories: readonly string[], level = 21) {
     topicsById: new Map([[TOPIC, { ...topic, partitions: placed }]]),
   }
   const sent: RequestTo<'assignReplicasToDirs'>[] = []
-  const answers: (() => void)[] = []
+  const answers: ((reply) => void)[] = []
   const made = new DirectoryReports({
     nodeId: 1,
-    directoryId: OWN,
+    directoryOf: () => OWN,
+    later: (again) => again(),
     brokerEpoch: () => 7,
     image: () => image,
     assignReplicas(request, answer) {
       sent.push(request)
-      answers.push(() => answer({ refused: 41 }))
+      answers.push((reply) => answer(reply))
     },
   })
   for (const partition of placed) made.check(partition)
@@ -41,7 +44,7 @@ function reports(directories: readonly string[], level = 21) {
     sent.map(({ directories: [named] }) =>
       named!.topics[0]!.partitions.map((one) => one.partitionIndex),
     )
-  return { sent, indexes, answer: () => answers.shift()!() }
+  return { sent, indexes, answer: (reply: object = TAKEN) => answers.shift()!(reply) }
 }
 
 test('replicas on a former disk, and those of which the directory is not known', () => {
@@ -52,6 +55,13 @@ test('replicas on a former disk, and those of which the directory is not known',
 
 test('nothing where the metadata level has no directories', () => {
   expect(reports([FORMER], 16).sent).toEqual([])
+})
+
+test('what no controller has answered is sent again', () => {
+  const { indexes, answer } = reports([FORMER])
+  answer({ refused: 41 })
+  answer()
+  expect(indexes()).toEqual([[0], [0]])
 })
 
 test('thousands in one request after the other', () => {

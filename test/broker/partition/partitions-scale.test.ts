@@ -57,7 +57,7 @@ class Place {
       producerIdExpirationMs: () => 86_400_000,
       directory: '/data',
       nodeId: 1,
-      cleanShutdown,
+      logDirectories: [{ path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown }],
       settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
       note: (_, line) => this.notes.push(line),
       unexpected: (error) => this.notes.push(String(error)),
@@ -378,9 +378,9 @@ test('directories that wait for their removal at a stop are no strays at the nex
 test('the offset checkpoints are written when something has moved, and not looked at otherwise', () => {
   const place = new Place()
   const turn = written(place)
-  const checkpoint = vi.spyOn(place.partitions.checkpoints, 'writeLater')
+  const checkpoint = vi.spyOn(place.partitions.directories.all[0]!.checkpoints, 'writeLater')
   const rounds = (): number => {
-    place.partitions.checkpoints.writeIfMoved()
+    place.partitions.directories.writeIfMoved()
     place.virtual.settle()
     return checkpoint.mock.calls.length
   }
@@ -402,11 +402,11 @@ test('checkpoints that could not be written are tried again although nothing has
   place.fs.decide(({ kind, path }) =>
     kind === 'open' && path.includes('recovery-point') ? { kind: 'fail', code: 'EIO' } : undefined,
   )
-  place.partitions.checkpoints.writeIfMoved()
+  place.partitions.directories.writeIfMoved()
   place.virtual.settle()
   place.fs.decide(() => undefined)
   expect(place.fs.readdir('/data')).not.toContain('recovery-point-offset-checkpoint')
-  place.partitions.checkpoints.writeIfMoved()
+  place.partitions.directories.writeIfMoved()
   place.virtual.settle()
   expect(place.fs.readdir('/data')).toContain('recovery-point-offset-checkpoint')
 })

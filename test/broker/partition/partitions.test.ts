@@ -52,7 +52,7 @@ function open(
     producerIdExpirationMs: () => 86_400_000,
     directory: '/data',
     nodeId: 1,
-    cleanShutdown,
+    logDirectories: [{ path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown }],
     repair: false,
     settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
     note: (_, line) => notes.push(line),
@@ -131,7 +131,7 @@ describe('a topic that was deleted, and whose directories had their names when t
     const before = open(fs)
     publish(before, [], [topicOf(OLD_ID, 2)])
     for (const index of [0, 1]) append(before.get('t', index)!, 5)
-    before.checkpoints.write()
+    before.directories.write()
     return { fs, memory }
   }
   const named = (fs: FaultyFileSystem): string[] =>
@@ -219,7 +219,7 @@ test('the checkpoints of a deleted topic say nothing of the one that takes its n
   publish(before, [], [topicOf(OLD_ID)])
   append(before.get('t', 0)!, 100)
   before.get('t', 0)!.deleteRecordsBefore(60)
-  before.checkpoints.write()
+  before.directories.write()
   publish(before, [topicOf(OLD_ID)], [])
   publish(before, [], [topicOf(NEW_ID)])
   append(before.get('t', 0)!, 5)
@@ -236,11 +236,11 @@ test('no checkpoint says that a log begins behind its high watermark', () => {
   const partitions = open(fs)
   publish(partitions, [], [topicOf(OLD_ID)])
   append(partitions.get('t', 0)!, 100)
-  partitions.checkpoints.write()
+  partitions.directories.write()
   partitions.get('t', 0)!.deleteRecordsBefore(60)
   append(partitions.get('t', 0)!, 1)
   fs.operations.length = 0
-  partitions.checkpoints.write()
+  partitions.directories.write()
   const written = fs.operations.filter(({ kind }) => kind === 'rename').map(({ path }) => path)
   const at = (name: string) => written.findIndex((path) => path.includes(name))
   expect(at('replication-offset')).toBeGreaterThanOrEqual(0)
@@ -253,7 +253,7 @@ test('nor when the process ended before it could write them anew', () => {
   publish(before, [], [topicOf(OLD_ID)])
   append(before.get('t', 0)!, 100)
   before.get('t', 0)!.deleteRecordsBefore(60)
-  before.checkpoints.write()
+  before.directories.write()
   memory.crash(() => 'synced')
   const after = open(fs)
   after.settleDirectories(nobody)
@@ -326,9 +326,9 @@ test('checkpoints that say nothing new are not written', () => {
   const { fs } = files()
   const partitions = open(fs)
   publish(partitions, [], [topicOf(OLD_ID)])
-  partitions.checkpoints.write()
+  partitions.directories.write()
   const count = fs.operations.length
-  partitions.checkpoints.write()
+  partitions.directories.write()
   expect(fs.operations.length).toBe(count)
 })
 
@@ -347,7 +347,7 @@ describe('a partition whose partition.metadata says nothing', () => {
       const before = open(fs)
       publish(before, [], [topicOf(OLD_ID)])
       append(before.get('t', 0)!, 5)
-      before.checkpoints.write()
+      before.directories.write()
       lose(memory)
       const notes: string[] = []
       const after = open(fs, notes)
@@ -364,7 +364,7 @@ describe('a partition whose partition.metadata says nothing', () => {
     const before = open(fs)
     publish(before, [], [topicOf(OLD_ID)])
     append(before.get('t', 0)!, 5)
-    before.checkpoints.write()
+    before.directories.write()
     memory.unlink(path)
     const after = open(fs)
     publish(after, [], [topicOf(NEW_ID)])

@@ -60,7 +60,7 @@ class Followers {
       expect(partition.log.sync()).toBeUndefined()
       partition.settle()
     }
-    expect(this.partitions.checkpoints.write()).toBe(true)
+    expect(this.partitions.directories.write()).toBe(true)
     expect(this.recoveryPoints()).toContain('t 0 6\n')
   }
 
@@ -75,7 +75,7 @@ class Followers {
       producerIdExpirationMs: () => 86_400_000,
       directory: '/data',
       nodeId: 1,
-      cleanShutdown,
+      logDirectories: [{ path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown }],
       settingsOf: () => ({ partition: SETTINGS, log: LIMITS }),
       note: (_, line) => this.notes.push(line),
       unexpected: (error) => this.notes.push(String(error)),

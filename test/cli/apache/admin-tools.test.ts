@@ -196,3 +196,23 @@ test('a load is sent at the wanted rate, and read again', async () => {
     /exactly one of --record-size/,
   )
 })
+
+test('"log_dirs" moves a replica to another log directory, and --cancel takes it back', async () => {
+  await bench.stop()
+  await bench.start(['log.dirs=/data,/b'])
+  const reassign = (action, path = '/b') => {
+    const file = { partitions: [{ topic: 'pay', partition: 0, replicas: [1], log_dirs: [path] }] }
+    return run(bench, `reassign --${action} --reassignment-json-file /file.json`, { file })
+  }
+  const begun = await reassign('execute --replica-alter-log-dirs-throttle 1')
+  expect(begun).toContain('"log_dirs":["/data"]')
+  expect(begun).toContain('The replica-alter-dir throttle limit was set to 1 B/s\n')
+  expect(begun).toContain('moving log directory to /b for replica pay-0 with broker 1 \n')
+  expect(await reassign('verify')).toMatch(/replica pay-0-1 is still in progress\.\n$/)
+  expect(await reassign('cancel')).toContain('moving log directory to /data for replica pay-0')
+  expect(await reassign('verify')).toContain('is not being moved from log dir /data to /b.')
+  await reassign('execute')
+  bench.advance(5000)
+  expect(await reassign('verify')).toMatch(/pay-0-1 completed successfully\.\nClearing broker/)
+  expect(await reassign('execute', '/nowhere')).toMatch(/Failed to alter dir for pay-0-1: .*LogDir/)
+})

@@ -13,6 +13,7 @@ import {
   titleOf,
   VERSIONS,
 } from './matrix.ts'
+import { logDirectories } from './log-directories.ts'
 import { moving } from './moving.ts'
 import { refusals } from './refusal.ts'
 import { threeNodes, titleOfTrio, TRIOS } from './three-nodes.ts'
@@ -28,6 +29,7 @@ export const directories: Check = {
     const trios = trial.isFull ? TRIOS : TRIOS.slice(-1)
     const handOvers = [
       ...trios.map((trio) => toTheEnd(trial, titleOfTrio(trio), () => threeNodes(trial, trio))),
+      toTheEnd(trial, 'two log directories', () => logDirectories(trial)),
       ...all.map((cell) => toTheEnd(trial, titleOf(cell), () => changeHands(trial, cell))),
     ]
       .filter(({ title }) => title.includes(part ?? ''))

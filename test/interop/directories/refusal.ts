@@ -60,7 +60,7 @@ async function foreignRecord(trial: Trial): Promise<void> {
   await refused(trial, place, 'a snapshot with a record of an unknown type', named)
 }
 
-/** Partitions are in both; as two, and each for itself. */
+/** Partitions are in both; each for itself is refused. */
 async function twoDirectories(trial: Trial): Promise<void> {
   const home = trial.directory()
   const [one, other] = [path.join(home, 'one'), path.join(home, 'other')]
@@ -73,7 +73,6 @@ async function twoDirectories(trial: Trial): Promise<void> {
   wire.close()
   await apache.end('stop')
   const watched = { ...both, dataDir: home }
-  await refused(trial, watched, 'two log directories', /log\.dirs names 2 directories: /)
   const hasMetadata = (dir: string) => readdirSync(dir).includes('__cluster_metadata-0')
   for (const dataDir of [one, other]) {
     const { port } = both.endpoint

@@ -1,0 +1,100 @@
+// Keeps the metadata in step with the log directories of this broker: where its replicas are, and
+// which directory has failed.
+import type { Uuid } from '../../../base/uuid.ts'
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import { ALL_RIGHTS } from '../controller/active-controller.ts'
+import { assignsDirectories, metadataVersionOf } from '../controller/features.ts'
+import type { Metadata } from '../controller/metadata.ts'
+import { directoryIn } from '../controller/replica-directories.ts'
+import type { MoveRules } from '../partition/directory-moves.ts'
+import { DirectoryReports } from '../partition/directory-reports.ts'
+import type { LogDirectory } from '../partition/log-directory.ts'
+import type { Partitions } from '../partition/partitions.ts'
+import type { Part } from './parts.ts'
+import type { Surroundings } from './surroundings.ts'
+
+export interface DirectoryWatchParts extends Surroundings {
+  readonly nodeId: number
+  readonly metadata: Metadata
+  readonly partitions: Partitions
+  layers(): ConfigLayers
+  /** The next heartbeat is due at once. */
+  beatNow(): void
+  /** The broker stops. */
+  fail(why: string): void
+}
+
+export interface DirectoryWatch extends Part, MoveRules {
+  failed(directory: LogDirectory): void
+}
+
+const RETRY_MS = 500
+
+export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
+  const { nodeId, metadata, partitions, clock, deadlines, config } = parts
+  const reports = reportsOf(parts)
+  const isKnown = (): boolean => assignsDirectories(metadataVersionOf(metadata.image()))
+  const isRegistered = (id: Uuid): boolean =>
+    metadata.image().brokers.get(nodeId)?.directories.includes(id) === true
+  let isRunning = false
+  const follow = (topics: Iterable<string>): void => {
+    // The only node has nothing to tell itself of its only directory.
+    if (!isRunning || !(metadata.controller.hasOthers() || partitions.directories.areSeveral))
+      return
+    for (const name of topics) {
+      for (const each of metadata.image().topicsByName.get(name)?.partitions ?? []) {
+        reports.check(each)
+      }
+    }
+    reports.send()
+  }
+  return {
+    name: 'the directories of replicas',
+    start() {
+      isRunning = true
+      follow(metadata.image().topicsByName.keys())
+    },
+    published: (_image, { topics }) =>
+      partitions.whenSettled(() => follow(topics.map(({ name }) => name))),
+    stop() {
+      isRunning = false
+    },
+    bytesPerSecond: () =>
+      effectiveValue(parts.layers(), 'replica.alter.log.dirs.io.max.bytes.per.second'),
+    isAssigned({ topicId, index }, id) {
+      const partition = metadata.image().topicsById.get(topicId)?.partitions[index]
+      return !isKnown() || (partition !== undefined && directoryIn(partition, nodeId) === id)
+    },
+    reassign(partition) {
+      reports.check(partition)
+      if (isRunning) reports.send()
+    },
+    failed({ id, path }) {
+      // Not in the middle of the operation that has failed.
+      clock.endOfTurn(() => {
+        metadata.self.directoriesMayHaveChanged()
+        parts.beatNow()
+      })
+      // Until the controller knows, it leaves partitions with a leader that cannot serve them.
+      deadlines.set(clock.monotonic() + config.get('log.dir.failure.timeout.ms'), () => {
+        if (isKnown() && !isRegistered(id)) return
+        parts.fail(`the controller was not told in log.dir.failure.timeout.ms that ${path} failed`)
+      })
+    },
+  }
+}
+
+function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
+  const { nodeId, metadata, partitions, clock, deadlines, turn } = parts
+  return new DirectoryReports({
+    nodeId,
+    image: () => metadata.image(),
+    brokerEpoch: () => metadata.brokerEpoch(),
+    directoryOf: (topic, { topicId, index }) => partitions.toAssign(topic, index, topicId),
+    assignReplicas(request, answer) {
+      metadata.controller.submit('assignReplicasToDirs', request, ALL_RIGHTS, answer)
+      turn.schedule()
+    },
+    later: (again) => void deadlines.set(clock.monotonic() + RETRY_MS, again),
+  })
+}

@@ -1,0 +1,244 @@
+// Moves of partitions to another log directory of this broker (AlterReplicaLogDirs, KIP-113). A
+// future replica catches up in slices while the partition serves. Then the controller is told of
+// the new directory, and only when the metadata names it does the copy take the place of the log:
+// whichever directory fails, the metadata never names one that has nothing of the partition.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import type { Uuid } from '../../../base/uuid.ts'
+import type { Log } from '../../../storage/log/log.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { FutureReplica } from './future-replica.ts'
+import type { LogDirectories } from './log-directories.ts'
+import type { LogDirectory } from './log-directory.ts'
+import type { Partition } from './partition.ts'
+import { closed } from './stop-syncs.ts'
+
+/** What a move needs of the metadata and of the configuration. */
+export interface MoveRules {
+  /** replica.alter.log.dirs.io.max.bytes.per.second */
+  bytesPerSecond(): number
+  /** The metadata names this directory for the partition, or is of a level that names none. */
+  isAssigned(partition: Partition, directoryId: Uuid): boolean
+  /** `DirectoryMoves.toAssign` has another answer for the partition. */
+  reassign(partition: Partition): void
+}
+
+export interface DirectoryMovesOptions {
+  rules(): MoveRules
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly directories: LogDirectories
+  /** The log of the partition in the directory where it is placed. Throws LogFailure. */
+  open(partition: Partition): Log
+  openFuture(partition: Partition, path: string): Log
+  settleSoon(partition: Partition): void
+  readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
+}
+
+interface Move {
+  readonly partition: Partition
+  readonly target: LogDirectory
+  readonly future: FutureReplica
+  /** It is synced before each later step, so that little is left for the last one. */
+  step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
+}
+
+const STEP_BYTES = 256 * 1024
+const SLICE_MS = 4
+/** Where time stands still, as in tests. */
+const MOST_STEPS = 32
+/** Between two looks while every move waits: for a sync, the controller or a truncation. */
+const WAIT_MS = 50
+/** A changed throttle counts within this time. */
+const LONGEST_PAUSE_MS = 1000
+
+export class DirectoryMoves {
+  readonly #options: DirectoryMovesOptions
+  readonly #moves = new Map<Partition, Move>()
+  /** Bytes that the throttle has not allowed yet, as of a monotonic time. */
+  #debt = { bytes: 0, at: 0 }
+  #next: Deadline | 'this turn' | undefined
+
+  constructor(options: DirectoryMovesOptions) {
+    this.#options = options
+  }
+
+  /** Ends a move to any other directory. Throws what the file system throws. */
+  begin(partition: Partition, target: LogDirectory): void {
+    const running = this.#moves.get(partition)
+    if (running?.target === target) return
+    if (running !== undefined) this.#giveUp(running)
+    if (this.#options.directories.of(partition) === target) return
+    const { topic, index, topicId } = partition
+    const path = target.names.makeFuture(topic, index, topicId)
+    const future = new FutureReplica(this.#options.openFuture(partition, path))
+    this.#moves.set(partition, { partition, target, future, step: 'copying' })
+    this.#goOn(0)
+  }
+
+  /** At start: moves of an earlier process, of Apache Kafka too, begin again. Their copies go,
+   * because the log may have been truncated since. */
+  *resume(held: (topic: string, index: number) => Partition | 'offline' | undefined) {
+    const { directories, note } = this.#options
+    for (const target of directories.online()) {
+      for (const { topic, index, path } of target.names.futures()) {
+        const partition = held(topic, index)
+        if (partition === 'offline' || !target.isOnline) continue
+        try {
+          const isOurs = partition && target.names.futureOf(topic, index, partition.topicId)
+          if (isOurs === path) this.begin(partition!, target)
+          target.names.removeFuture(path)
+        } catch (error) {
+          note('warn', `the move of ${topic}-${index} to ${target.path} ends: ${String(error)}`)
+          directories.failed(target, error)
+        }
+        yield
+      }
+    }
+  }
+
+  /** The directory that the metadata is to name for a partition that moves. */
+  toAssign(partition: Partition): LogDirectory | undefined {
+    const move = this.#moves.get(partition)
+    const isTold = move !== undefined && move.step !== 'copying' && move.step !== 'syncing'
+    return isTold ? move.target : undefined
+  }
+
+  futureOf(partition: Partition): { directory: LogDirectory; log: Log } | undefined {
+    const move = this.#moves.get(partition)
+    return move && { directory: move.target, log: move.future.log }
+  }
+
+  /** The copies stay, and tell the next start what is to move. */
+  stop(): void {
+    for (const { future, target } of this.#moves.values()) {
+      // Apache Kafka would go on with the copy; that it fails to close loses nothing.
+      if (target.isOnline) closed(future.log)
+      else future.log.abandon()
+    }
+    this.#moves.clear()
+    if (typeof this.#next === 'object') this.#options.deadlines.cancel(this.#next)
+  }
+
+  #goOn(afterMs: number): void {
+    if (this.#next !== undefined || this.#moves.size === 0) return
+    const { clock, deadlines } = this.#options
+    const run = (): void => {
+      this.#next = undefined
+      this.#goOn(this.#slice())
+    }
+    this.#next = afterMs > 0 ? deadlines.set(clock.monotonic() + afterMs, run) : 'this turn'
+    if (afterMs === 0) clock.endOfTurn(run)
+  }
+
+  /** Returns how long to wait for the next one. The oldest move comes first: two that share the
+   * disk would both hold their room twice as long. */
+  #slice(): number {
+    const { clock } = this.#options
+    const until = clock.monotonic() + SLICE_MS
+    let steps = 0
+    for (const move of this.#moves.values()) {
+      while (this.#step(move)) {
+        const pauseMs = this.#pauseMs()
+        if (pauseMs > 0 || ++steps >= MOST_STEPS || clock.monotonic() > until) return pauseMs
+      }
+    }
+    return WAIT_MS
+  }
+
+  #pauseMs(): number {
+    const now = this.#options.clock.monotonic()
+    const perMs = this.#options.rules().bytesPerSecond() / 1000
+    const bytes = Math.max(0, this.#debt.bytes - (now - this.#debt.at) * perMs)
+    this.#debt = { bytes, at: now }
+    const pauseMs = bytes === 0 ? 0 : Math.min(LONGEST_PAUSE_MS, bytes / perMs)
+    return pauseMs < 1 ? 0 : pauseMs
+  }
+
+  /** False when the move waits, or is over. */
+  #step(move: Move): boolean {
+    const { partition, target, future } = move
+    const { directories, note } = this.#options
+    if (!this.#moves.has(partition)) return false
+    const isLost = !target.isOnline || directories.of(partition)?.isOnline !== true
+    if (partition.state === 'deleted' || isLost) return this.#giveUp(move)
+    const source = partition.log
+    const isServed = partition.state === 'leader' || partition.state === 'follower'
+    if (!isServed || source.state !== 'open' || source.gapFrom < Infinity) return false
+    if (this.#pauseMs() > 0) return true
+    try {
+      if (source.flushWrites() !== undefined) return false
+      const bytes = future.copy(source, STEP_BYTES)
+      this.#debt.bytes += bytes
+      return future.isWhole(source) ? this.#caughtUp(move) : bytes > 0
+    } catch (error) {
+      const why = String(error)
+      note('error', `${partition.name} is not moved to ${target.path}, and stays: ${why}`)
+      const isOfSource = error instanceof LogFailure && error.directory === source.directory
+      directories.failed(isOfSource ? directories.of(partition)! : target, error)
+      this.#options.settleSoon(partition)
+      return this.#giveUp(move)
+    }
+  }
+
+  #caughtUp(move: Move): boolean {
+    const { partition, target, future, step } = move
+    if (step === 'finishing') {
+      this.#finish(move)
+      return true
+    }
+    const isAssigned =
+      step === 'assigning' && this.#options.rules().isAssigned(partition, target.id)
+    if (step !== 'copying' && !isAssigned) return false
+    move.step = isAssigned ? 'syncing again' : 'syncing'
+    // A failure is met again by the next step.
+    future.log.syncLater(() => {
+      move.step = isAssigned ? 'finishing' : 'assigning'
+      if (!isAssigned && this.#moves.get(partition) === move)
+        this.#options.rules().reassign(partition)
+    })
+    return false
+  }
+
+  /** In one turn, so that no record comes between. Throws only before the log is touched. */
+  #finish({ partition, target, future }: Move): void {
+    const { directories, note } = this.#options
+    const { topic, index, log: source, highWatermark } = partition
+    const from = directories.of(partition)!
+    future.close(source)
+    const { logStartOffset, logEndOffset: recoveryPoint, cleaned } = source
+    const ends = { logStartOffset, recoveryPoint, highWatermark, cleanedOffset: cleaned.upTo }
+    // What was copied before a compaction has to be compacted once more.
+    if (future.log.sizeInBytes() !== source.sizeInBytes()) ends.cleanedOffset = 0
+    if (!target.checkpoints.expect(topic, index, ends)) {
+      throw new Error('its offset checkpoints cannot be written')
+    }
+    this.#moves.delete(partition)
+    source.abandon()
+    let blamed = from
+    try {
+      // A start that finds only the copy takes it; one that found both could not tell them apart.
+      from.names.removeNow(topic, index)
+      blamed = target
+      directories.set(partition, target)
+      target.names.promote(future.log.directory, topic, index)
+      partition.moved(this.#options.open(partition))
+      note('info', `${partition.name} was moved from ${from.path} to ${target.path}`)
+    } catch (error) {
+      note('error', `${partition.name} was not opened in ${target.path}: ${String(error)}`)
+      directories.failed(blamed, error)
+      partition.fence()
+      this.#options.rules().reassign(partition)
+    }
+    from.checkpoints.partitionLeft(topic)
+    this.#options.settleSoon(partition)
+  }
+
+  #giveUp({ partition, target, future }: Move): false {
+    this.#moves.delete(partition)
+    future.log.abandon()
+    if (target.isOnline) target.names.removeFuture(future.log.directory)
+    if (partition.state !== 'deleted') this.#options.rules().reassign(partition)
+    return false
+  }
+}

@@ -1,0 +1,237 @@
+// The log directories of a broker (log.dirs, KIP-112 and KIP-858): in which of them each partition
+// is or will be, and which have failed. With one directory nothing is looked up or remembered.
+// Opens no log.
+import type { Uuid } from '../../../base/uuid.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { shortageOf } from '../../../storage/fs/shortage.ts'
+import { isReservedDirectory } from '../controller/brokers.ts'
+import type { PartitionImage, TopicImage } from '../controller/image.ts'
+import { directoryIn } from '../controller/replica-directories.ts'
+import { LogDirectory, type LogDirectoryOptions, type UsableDirectory } from './log-directory.ts'
+import type { Partition } from './partition.ts'
+
+/** 'offline': it could not be used at the start. */
+export type ConfiguredDirectory =
+  | UsableDirectory
+  | { readonly path: string; readonly offline: true }
+
+export interface LogDirectoriesOptions extends Omit<LogDirectoryOptions, 'topicIds' | 'failed'> {
+  readonly nodeId: number
+  /** That of the metadata log, which may be none of them. */
+  readonly directory: string
+  readonly logDirectories: readonly ConfiguredDirectory[]
+  /** cordoned.log.dirs */
+  isCordoned?(path: string): boolean
+  topicIds(of: LogDirectory): Iterable<readonly [string, Uuid]>
+  /** It has just gone offline. */
+  directoryFailed(directory: LogDirectory): void
+}
+
+type Place = Pick<Partition, 'topic' | 'index'>
+
+/** Wishes for replicas that are not here yet; beyond it the oldest is forgotten. */
+const MOST_WISHES = 100_000
+
+export class LogDirectories {
+  /** As configured, in that order. */
+  readonly paths: readonly string[]
+  /** Those that were usable at the start. */
+  readonly all: readonly LogDirectory[]
+  readonly #options: LogDirectoriesOptions
+  readonly #only: LogDirectory | undefined
+  readonly #places = new Map<string, LogDirectory>()
+  /** Partitions whose records may be where they cannot be read. They stay offline. */
+  readonly #lost = new Set<string>()
+  readonly #wishes = new Map<string, LogDirectory>()
+
+  constructor(options: LogDirectoriesOptions) {
+    this.#options = options
+    this.paths = options.logDirectories.map(({ path }) => path)
+    const usable = options.logDirectories.filter((each) => 'id' in each)
+    this.all = usable.map((each) => {
+      const made: LogDirectory = new LogDirectory(each, {
+        ...options,
+        opened: () => this.partitionsIn(made),
+        topicIds: () => options.topicIds(made),
+        failed: (error) => this.failed(made, error),
+      })
+      return made
+    })
+    this.#only = this.paths.length === 1 ? this.all[0] : undefined
+  }
+
+  get areSeveral(): boolean {
+    return this.#only === undefined
+  }
+
+  online(): LogDirectory[] {
+    return this.all.filter(({ isOnline }) => isOnline)
+  }
+
+  hasOffline(): boolean {
+    return this.online().length < this.paths.length
+  }
+
+  isCordoned(path: string): boolean {
+    return this.#options.isCordoned?.(path) === true
+  }
+
+  /** Of a partition that was placed. */
+  of({ topic, index }: Place): LogDirectory | undefined {
+    return this.#only ?? this.#places.get(`${topic}-${index}`)
+  }
+
+  /** Those whose logs are open; may be gone through over several turns. */
+  *partitionsIn(directory: LogDirectory): Generator<Partition, void> {
+    for (const partition of this.#options.opened()) {
+      if (this.of(partition) === directory) yield partition
+    }
+  }
+
+  /**
+   * Finds the replica of this broker, or a place for it; undefined where its records may be in a
+   * directory that is offline. `isStarting`: an earlier process may have had the replica.
+   */
+  place(
+    topic: TopicImage,
+    partition: PartitionImage,
+    isStarting: boolean,
+  ): LogDirectory | undefined {
+    if (this.#only !== undefined) return this.#only
+    const name = `${topic.name}-${partition.index}`
+    const known = this.#places.get(name)
+    if (known !== undefined || this.#lost.has(name)) return known
+    const chosen = this.#find(topic, partition, isStarting)
+    this.#wishes.delete(name)
+    if (chosen === undefined) this.#lost.add(name)
+    else this.set({ topic: topic.name, index: partition.index }, chosen)
+    return chosen
+  }
+
+  set({ topic, index }: Place, directory: LogDirectory): void {
+    const name = `${topic}-${index}`
+    const before = this.#places.get(name)
+    if (before !== undefined) before.count--
+    this.#places.set(name, directory)
+    directory.count++
+  }
+
+  /** AlterReplicaLogDirs comes before a reassignment has brought the replica here. */
+  wish({ topic, index }: Place, directory: LogDirectory): void {
+    if (this.#wishes.size >= MOST_WISHES) this.#wishes.delete(this.#wishes.keys().next().value!)
+    this.#wishes.set(`${topic}-${index}`, directory)
+  }
+
+  /** The replica is deleted: its directory goes with `removeReleased`. */
+  release(topic: string, index: number): void {
+    for (const { names, isOnline } of this.all) if (isOnline) names.release(topic, index)
+    if (this.#only !== undefined) return
+    const name = `${topic}-${index}`
+    const before = this.#places.get(name)
+    if (before !== undefined) before.count--
+    this.#places.delete(name)
+    this.#lost.delete(name)
+  }
+
+  removeReleased(): void {
+    for (const { names } of this.online()) names.removeReleased()
+  }
+
+  /**
+   * An operation on the directory has failed. True when it is offline now. It is not for want of
+   * room or for one damaged file, nor where the broker has nothing to go on with: the directory is
+   * its last, or has the metadata log.
+   */
+  failed(directory: LogDirectory | undefined, error: unknown): boolean {
+    if (directory === undefined) return false
+    if (!directory.isOnline) return true
+    const isSpared = directory.path === this.#options.directory || this.online().length === 1
+    if (isSpared || !isOfDisk(error)) return false
+    directory.goOffline()
+    const what = `the log directory ${directory.path} is offline until the next start`
+    this.#options.note('error', `${what}, with ${directory.count} partitions: ${String(error)}`)
+    this.#options.directoryFailed(directory)
+    return true
+  }
+
+  // Checkpoints: each directory has its own files.
+
+  /** False when they could not be written somewhere. */
+  write(): boolean {
+    return this.online().filter(({ checkpoints }) => !checkpoints.write()).length === 0
+  }
+
+  /** Those of the directories of these partitions, in the background. */
+  writeLater(partitions: readonly Place[], told?: (isWritten: boolean) => void): void {
+    const concerned = this.online().filter((each) =>
+      partitions.some((one) => this.of(one) === each),
+    )
+    let left = concerned.length
+    let areWritten = true
+    if (left === 0) this.#options.clock.endOfTurn(() => told?.(true))
+    for (const { checkpoints } of concerned) {
+      checkpoints.writeLater((isWritten) => {
+        areWritten &&= isWritten
+        if (--left === 0) told?.(areWritten)
+      })
+    }
+  }
+
+  writeIfMoved(): void {
+    for (const { checkpoints } of this.online()) checkpoints.writeIfMoved()
+  }
+
+  #find(topic: TopicImage, partition: PartitionImage, isStarting: boolean) {
+    const { nodeId, note } = this.#options
+    const name = `${topic.name}-${partition.index}`
+    const assignedId = directoryIn(partition, nodeId)
+    const assigned = this.online().find(({ id }) => id === assignedId)
+    const { isr, eligibleLeaderReplicas, lastKnownElr } = partition
+    const mayLead = [isr, eligibleLeaderReplicas, lastKnownElr].some((ids) => ids.includes(nodeId))
+    const holders = this.#having('live', topic, partition.index)
+    if (assigned !== undefined && holders.includes(assigned)) return assigned
+    if (holders.length > 1 && mayLead) {
+      const paths = holders.map(({ path }) => path).join(' and ')
+      note('error', `${name} is offline: it is in ${paths}; remove one of them, and start again`)
+      return undefined
+    }
+    if (holders.length > 0) return holders[0]
+    const [arriving] = this.#having('future', topic, partition.index)
+    if (this.hasOffline()) {
+      const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
+      // A new replica would be empty, and could lead in place of the one that has the records.
+      const mayBeThere = isUnknown ? isStarting && mayLead : assigned === undefined
+      if (mayBeThere || arriving !== undefined) return undefined
+    }
+    return arriving ?? assigned ?? this.#emptiest(name)
+  }
+
+  #having(state: 'live' | 'future', topic: TopicImage, index: number): LogDirectory[] {
+    return this.online().filter((directory) => {
+      try {
+        const { names } = directory
+        if (state === 'live') return names.holds(topic.name, index, topic.id)
+        return names.futureOf(topic.name, index, topic.id) !== undefined
+      } catch (error) {
+        // Otherwise it may have the partition: opening it there says what is wrong.
+        return !this.failed(directory, error)
+      }
+    })
+  }
+
+  /** By the number of partitions, as in Apache Kafka: a size says little of a new partition. */
+  #emptiest(name: string): LogDirectory {
+    const open = this.online().filter(({ path }) => !this.isCordoned(path))
+    const wished = this.#wishes.get(name)
+    if (wished !== undefined && open.includes(wished)) return wished
+    // The controller may have placed the replica before it heard that all are cordoned.
+    const allowed = open.length > 0 ? open : this.online()
+    return allowed.reduce((best, each) => (each.count < best.count ? each : best))
+  }
+}
+
+/** The file system has refused, and not for want of space or descriptors. */
+export function isOfDisk(error: unknown): boolean {
+  if (!(error instanceof Error) || shortageOf(error) !== undefined) return false
+  return /^E[A-Z]+$/.test(codeOf(error)) || isOfDisk(error.cause)
+}

@@ -1,0 +1,133 @@
+// The part of kafka-reassign-partitions that obeys "log_dirs": moves of replicas between the log
+// directories of their brokers, and where they stand.
+import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/index.ts'
+import type { CommandContext } from '../context.ts'
+import { javaError } from './java-error.ts'
+import type { NamedPartition } from './json-file.ts'
+import { ToolRefusal } from './options.ts'
+
+export interface Replica extends NamedPartition {
+  readonly broker: number
+}
+
+export interface DirectoryMove extends Replica {
+  readonly path: string
+}
+
+/** `future`: where a copy of the replica is growing. */
+type Places = (replica: Replica) => { readonly current?: string; readonly future?: string }
+
+const RETRY_MS = 100
+
+/** A broker that is down has nothing: it does not keep others from their moves. */
+export async function placesOn(client: Client, brokers: Iterable<number>): Promise<Places> {
+  const places = new Map<string, ReturnType<Places>>()
+  for (const broker of new Set(brokers)) {
+    const reply = await client
+      .send(DescribeLogDirs, { topics: null }, { to: broker })
+      .catch(() => undefined)
+    for (const { logDir, topics } of reply?.results ?? []) {
+      for (const { name: topic, partitions } of topics) {
+        for (const { partitionIndex: partition, isFutureKey } of partitions) {
+          const name = nameOf({ topic, partition, broker })
+          places.set(name, { ...places.get(name), [isFutureKey ? 'future' : 'current']: logDir })
+        }
+      }
+    }
+  }
+  return (replica) => places.get(nameOf(replica)) ?? {}
+}
+
+/** Asks again for replicas that a reassignment has still to bring. Throws ToolRefusal. */
+export async function beginMoves(
+  { client, context }: { readonly client: Client; readonly context: CommandContext },
+  moves: readonly DirectoryMove[],
+  timeoutMs: number,
+): Promise<void> {
+  const { clock } = context
+  const until = clock.monotonic() + timeoutMs
+  for (let left = inOrder(moves); ;) {
+    const absent: DirectoryMove[] = []
+    for (const move of left) {
+      const { topic, partition, broker, path } = move
+      if (!(await begin(client, move))) absent.push(move)
+      else {
+        const replica = `replica ${topic}-${partition} with broker ${broker} `
+        context.out(`Successfully started moving log directory to ${path} for ${replica}\n`)
+      }
+    }
+    if (absent.length === 0) return
+    if (clock.monotonic() >= until) {
+      const what = `log directory move${absent.length === 1 ? '' : 's'}`
+      const names = absent.map(nameOf).join(',')
+      throw new ToolRefusal(`Timed out before ${what} could be started for: ${names}`)
+    }
+    left = absent
+    await new Promise<void>((resolve) => clock.at(clock.monotonic() + RETRY_MS, resolve))
+  }
+}
+
+/** False where the broker has no such replica yet. */
+async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
+  const dirs = [{ path: move.path, topics: [{ name: move.topic, partitions: [move.partition] }] }]
+  const { results } = await client.send(AlterReplicaLogDirs, { dirs }, { to: move.broker })
+  const errorCode = results[0]?.partitions[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
+  if (errorCode === errors.NONE) return true
+  if (errorCode === errors.REPLICA_NOT_AVAILABLE) return false
+  const why = javaError(errorCode, null)
+  throw new ToolRefusal(`Error: Failed to alter dir for ${nameOf(move)}: ${why}`)
+}
+
+/** A line for each move, and those that take back the ones that go on. */
+export async function statesOf(
+  client: Client,
+  moves: readonly DirectoryMove[],
+): Promise<{
+  readonly lines: string[]
+  readonly back: DirectoryMove[]
+  readonly areOver: boolean
+}> {
+  const places = await placesOn(
+    client,
+    moves.map(({ broker }) => broker),
+  )
+  const found = inOrder(moves).map((move) => ({ move, ...places(move) }))
+  return {
+    lines: found.map(({ move, current, future }) => lineOf(move, current, future)),
+    back: found.flatMap(({ move, current, future }) =>
+      current === undefined || future === undefined ? [] : [{ ...move, path: current }],
+    ),
+    areOver: found.every(({ current, future }) => current !== undefined && future === undefined),
+  }
+}
+
+/** In the words of Apache Kafka's tool, which scripts look for. */
+function lineOf(move: DirectoryMove, current?: string, future?: string): string {
+  const { topic, partition, broker, path } = move
+  const which = `Partition ${topic}-${partition}`
+  if (current === undefined) {
+    const guess = 'There is likely an offline log directory on the broker.'
+    return `${which} is not found in any live log dir on broker ${broker}. ${guess}`
+  }
+  if (future === path) return `Reassignment of replica ${nameOf(move)} is still in progress.`
+  if (future !== undefined) {
+    return `${which} on broker ${broker} is being moved to log dir ${future} instead of ${path}.`
+  }
+  return current === path
+    ? `Reassignment of replica ${nameOf(move)} completed successfully.`
+    : `${which} on broker ${broker} is not being moved from log dir ${current} to ${path}.`
+}
+
+function nameOf({ topic, partition, broker }: Replica): string {
+  return `${topic}-${partition}-${broker}`
+}
+
+function inOrder(moves: readonly DirectoryMove[]): DirectoryMove[] {
+  const byTopic = (one: string, other: string): number => (one === other ? 0 : one < other ? -1 : 1)
+  return moves.toSorted(
+    (a, b) => a.broker - b.broker || byTopic(a.topic, b.topic) || a.partition - b.partition,
+  )
+}

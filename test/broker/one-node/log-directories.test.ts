@@ -1,0 +1,378 @@
+// A broker with several log directories: how they are filled, moves between them, and one that
+// fails.
+import { describe, expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { batchOf } from '../../support/batches.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import {
+  append,
+  createTopic,
+  deleteTopic,
+  offsetAt,
+  produced,
+  produceDraft,
+  read,
+  readAll,
+} from '../../support/requests.ts'
+
+const THREE = ['log.dirs=/data,/b,/c']
+const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
+
+const start = (set = THREE) => BrokerBench.start({ set })
+
+function described(bench) {
+  return bench.link().ask(DescribeLogDirs, 5, { topics: null }).results
+}
+
+/** By directory: its partitions, or its error. */
+function layout(bench) {
+  const rows = described(bench).map(({ logDir, errorCode, topics }) => {
+    const names = topics.flatMap(({ name, partitions }) =>
+      partitions.map((one) => `${name}-${one.partitionIndex}${one.isFutureKey ? ' future' : ''}`),
+    )
+    return [logDir, errorCode === 0 ? names : errorName(errorCode)]
+  })
+  return Object.fromEntries(rows)
+}
+
+function move(bench, path, name = 't', index = 0) {
+  const dirs = [{ path, topics: [{ name, partitions: [index] }] }]
+  const { results } = bench.link().ask(AlterReplicaLogDirs, 2, { dirs })
+  return errorName(results[0].partitions[0].errorCode)
+}
+
+function configure(bench, name, value) {
+  const configs = [{ name, value, configOperation: 0 }]
+  const resources = [{ resourceType: 4, resourceName: '1', configs }]
+  const draft = { resources, validateOnly: false }
+  expect(bench.link().ask(IncrementalAlterConfigs, 1, draft).responses[0].errorCode).toBe(0)
+}
+
+function write(bench, partition, value = 'x') {
+  const draft = produceDraft('t', batchOf([value]), { partition })
+  return errorName(produced(bench.link().ask(Produce, 9, draft)).errorCode)
+}
+
+const partitionsOf = (bench) =>
+  bench.link().ask(Metadata, 12, { topics: [{ name: 't' }] }).topics[0].partitions
+const leaders = (bench) => partitionsOf(bench).map(({ leaderId }) => leaderId)
+const onDisk = (bench, path) => bench.memory.readdir(path).filter((name) => name.startsWith('t-'))
+
+function breakDisk(bench, directory, code = 'EIO') {
+  bench.files.decide(({ path, kind }) => {
+    const isHit = `${path}/`.startsWith(`${directory}/`) && (code === 'EIO' || kind === 'write')
+    return isHit ? { kind: 'fail', code } : undefined
+  })
+}
+
+/** The directory that the metadata names for a partition of t. */
+function assigned(bench, index = 0) {
+  const [id] = bench.parts.metadata.image().topicsByName.get('t').partitions[index].directories
+  return bench.parts.partitions.directories.all.find((each) => each.id === id)?.path
+}
+
+/** t-0 in /data, t-1 in /b and t-2 in /c, each with a record. */
+async function filled() {
+  const bench = await start()
+  createTopic(bench.link(), 't', { partitions: 3 })
+  for (const index of [0, 1, 2]) append(bench.link(), 't', [`v${index}`], index)
+  return bench
+}
+
+describe('placing', () => {
+  test('fills the emptiest directory, tells the controller, and holds over restarts', async () => {
+    const bench = await filled()
+    createTopic(bench.link(), 'u', { partitions: 2 })
+    const expected = { '/data': ['t-0', 'u-0'], '/b': ['t-1', 'u-1'], '/c': ['t-2'] }
+    expect(layout(bench)).toEqual(expected)
+    expect([0, 1, 2].map((index) => assigned(bench, index))).toEqual(['/data', '/b', '/c'])
+    await bench.stop()
+    expect(bench.memory.stat('/c/.kafka_cleanshutdown')).toBeDefined()
+    await bench.start()
+    expect(bench.memory.stat('/c/.kafka_cleanshutdown')).toBeUndefined()
+    bench.crash()
+    // The metadata log is found in the last of them too.
+    await bench.start(['log.dirs=/c,/b,/data'])
+    expect(layout(bench)).toEqual(expected)
+    expect(readAll(bench.link(), 't', 2)).toEqual(['v2'])
+    deleteTopic(bench.link(), 't')
+    bench.settle()
+    expect(['/data', '/b', '/c'].flatMap((path) => onDisk(bench, path))).toEqual([])
+  })
+
+  test('a directory that is added later gets the new partitions', async () => {
+    const bench = await start([])
+    createTopic(bench.link(), 't', { partitions: 2 })
+    append(bench.link(), 't', ['a'])
+    await bench.stop()
+    await bench.start(['log.dirs=/data,/b'])
+    createTopic(bench.link(), 'u', { partitions: 2 })
+    expect(layout(bench)).toEqual({ '/data': ['t-0', 't-1'], '/b': ['u-0', 'u-1'] })
+  })
+
+  test('a cordoned directory gets nothing, and once it is empty it can go', async () => {
+    const bench = await filled()
+    configure(bench, 'cordoned.log.dirs', '/b')
+    expect(described(bench).map(({ isCordoned }) => isCordoned)).toEqual([false, true, false])
+    createTopic(bench.link(), 'u', { partitions: 2 })
+    expect(move(bench, '/b')).toBe('INVALID_REPLICA_ASSIGNMENT')
+    expect(move(bench, '/c', 't', 1)).toBe('NONE')
+    bench.advance(1000)
+    expect(layout(bench)['/b']).toEqual([])
+    await bench.stop()
+    await bench.start(['log.dirs=/data,/c'])
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+  })
+
+  test('metadata.log.dir has the metadata log and no partition', async () => {
+    const bench = await start(['metadata.log.dir=/meta'])
+    createTopic(bench.link(), 't')
+    append(bench.link(), 't', ['a'])
+    await bench.stop()
+    await bench.start()
+    expect(layout(bench)).toEqual({ '/data': ['t-0'] })
+    expect(assigned(bench)).toBe('/data')
+    expect(bench.memory.readdir('/meta')).toContain('__cluster_metadata-0')
+    expect(bench.memory.readdir('/data')).not.toContain('__cluster_metadata-0')
+  })
+
+  test('a metadata log stays where it is when metadata.log.dir is set later', async () => {
+    const bench = await start([])
+    createTopic(bench.link(), 't')
+    append(bench.link(), 't', ['a'])
+    await bench.stop()
+    await bench.start(['metadata.log.dir=/meta'])
+    expect(readAll(bench.link(), 't')).toEqual(['a'])
+    expect(bench.memory.stat('/meta')).toBeUndefined()
+  })
+})
+
+describe('a start is refused', () => {
+  const changed = (bench, path, change) => {
+    const file = `${path}/meta.properties`
+    writeFile(bench.memory, file, Buffer.from(change(readFile(bench.memory, file)!.toString())))
+  }
+
+  test('for a directory of another node, and for a copy of one', async () => {
+    const bench = await filled()
+    await bench.stop()
+    changed(bench, '/c', (text) => text.replace('node.id=1', 'node.id=2'))
+    await expect(bench.start()).rejects.toThrow('The log directory /c belongs to node 2')
+    changed(bench, '/c', () => readFile(bench.memory, '/b/meta.properties')!.toString())
+    await expect(bench.start()).rejects.toThrow('/b and /c have the same directory id')
+  })
+
+  test('without the directory of the metadata log, and with that one alone', async () => {
+    const bench = await filled()
+    await bench.stop()
+    await expect(bench.start(['log.dirs=/b,/c'])).rejects.toThrow('but no __cluster_metadata-0')
+    await expect(bench.start(['log.dirs=/new,/b'])).rejects.toThrow('no directory has their')
+    await expect(bench.start(['log.dirs=/data'])).rejects.toThrow('not the only log directory')
+    await bench.start()
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+  })
+})
+
+describe('a move', () => {
+  const LARGE = Array.from({ length: 12 }, (_, i) => `${i}`.padEnd(100_000, '.'))
+
+  /** Of t-0, from /data to /b; it would take twelve seconds. */
+  async function underWay() {
+    const bench = await start()
+    createTopic(bench.link(), 't', { configs: { 'segment.bytes': '1048576' } })
+    for (const value of LARGE) append(bench.link(), 't', [value])
+    configure(bench, THROTTLE, '100000')
+    expect(move(bench, '/b')).toBe('NONE')
+    bench.advance(1000)
+    return bench
+  }
+  const isWhole = (bench, more: string[] = []) =>
+    readAll(bench.link(), 't').join() === [...LARGE, ...more].join()
+
+  test('keeps to its throttle, shows its lag, and takes what is written meanwhile', async () => {
+    const bench = await underWay()
+    append(bench.link(), 't', ['late'])
+    bench.advance(5000)
+    expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': ['t-0 future'], '/c': [] })
+    const [{ offsetLag }] = described(bench)[1].topics[0].partitions
+    expect([offsetLag > 0, offsetLag < 9, assigned(bench)]).toEqual([true, true, '/data'])
+    bench.advance(10_000)
+    expect(layout(bench)).toEqual({ '/data': [], '/b': ['t-0'], '/c': [] })
+    expect(assigned(bench)).toBe('/b')
+    expect([onDisk(bench, '/data'), onDisk(bench, '/b')]).toEqual([[], ['t-0']])
+    append(bench.link(), 't', ['later'])
+    expect(isWhole(bench, ['late', 'later'])).toBe(true)
+  })
+
+  test('ends when the partition is to stay, to go elsewhere, or is deleted', async () => {
+    const bench = await underWay()
+    expect(move(bench, '/c')).toBe('NONE')
+    expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': ['t-0 future'] })
+    expect(move(bench, '/data')).toBe('NONE')
+    expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': [] })
+    expect(move(bench, '/b')).toBe('NONE')
+    deleteTopic(bench.link(), 't')
+    bench.advance(2000)
+    expect(['/data', '/b', '/c'].flatMap((path) => onDisk(bench, path))).toEqual([])
+  })
+
+  test('is taken up by the next start', async () => {
+    const bench = await underWay()
+    await bench.stop()
+    await bench.start()
+    expect(layout(bench)['/b']).toEqual(['t-0 future'])
+    bench.advance(15_000)
+    expect([onDisk(bench, '/data'), onDisk(bench, '/b')]).toEqual([[], ['t-0']])
+    expect(isWhole(bench)).toBe(true)
+  })
+
+  test('brings no deleted record back, and no sequence of a producer', async () => {
+    const bench = await start()
+    createTopic(bench.link(), 't')
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+    const send = () =>
+      produced(bench.link().ask(Produce, 9, produceDraft('t', batchOf(['a', 'b'], producer))))
+    send()
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 1 }] }]
+    bench.link().ask(DeleteRecords, 2, { topics, timeoutMs: 1000 })
+    move(bench, '/b')
+    bench.advance(1000)
+    expect(send()).toMatchObject({ errorCode: 0, baseOffset: 0 })
+    bench.crash(() => 'synced')
+    await bench.start()
+    expect(layout(bench)['/b']).toEqual(['t-0'])
+    expect([-2, -1].map((end) => offsetAt(bench.link(), 't', end).offset)).toEqual([1, 2])
+    expect(read(bench.link(), 't', { offset: 1 }).at(-1)).toBe('b')
+  })
+
+  test('of a partition without records, and of one that is not here yet', async () => {
+    const bench = await start()
+    createTopic(bench.link(), 't')
+    expect([move(bench, '/c'), move(bench, '/c', 'u'), move(bench, '/d')]).toEqual([
+      'NONE',
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      'LOG_DIR_NOT_FOUND',
+    ])
+    bench.advance(1000)
+    createTopic(bench.link(), 'u')
+    expect(layout(bench)['/c']).toEqual(['t-0', 'u-0'])
+    append(bench.link(), 't', ['a'])
+    expect(readAll(bench.link(), 't')).toEqual(['a'])
+  })
+
+  test.each(['synced', 'written'] as const)(
+    'loses nothing when the power goes at any operation, with %s bytes left',
+    async (survival) => {
+      let ended = 0
+      for (let at = 0; ended === 0; at++) {
+        const bench = await start(['log.dirs=/data,/b'])
+        createTopic(bench.link(), 't', { configs: { 'flush.messages': '1' } })
+        append(bench.link(), 't', ['a', 'b'])
+        let left = at
+        bench.files.decide(({ kind }) => {
+          const changes = !['open', 'close', 'stat', 'read', 'readdir', 'size'].includes(kind)
+          return changes && left-- === 0 ? { kind: 'die', bytes: 0 } : undefined
+        })
+        move(bench, '/b')
+        bench.advance(300)
+        if (left >= 0) ended = at
+        bench.crash(() => survival)
+        await bench.start()
+        bench.advance(300)
+        const places = ['/data', '/b'].filter((path) => onDisk(bench, path).length > 0)
+        expect([at, readAll(bench.link(), 't'), places]).toEqual([
+          at,
+          ['a', 'b'],
+          [assigned(bench)],
+        ])
+      }
+      expect(ended).toBeGreaterThan(20)
+    },
+  )
+
+  test('to a disk that is full or fails leaves the partition where it is', async () => {
+    const bench = await underWay()
+    breakDisk(bench, '/b', 'ENOSPC')
+    bench.advance(5000)
+    expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': [] })
+    move(bench, '/c')
+    breakDisk(bench, '/c')
+    bench.advance(5000)
+    expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': 'KAFKA_STORAGE_ERROR' })
+    expect([isWhole(bench), assigned(bench)]).toEqual([true, '/data'])
+  })
+})
+
+describe('a directory that fails', () => {
+  test('takes its partitions along and no others, until a start finds it whole', async () => {
+    const bench = await filled()
+    createTopic(bench.link(), 'idle', { partitions: 3 })
+    breakDisk(bench, '/b')
+    expect([0, 1, 2].map((index) => write(bench, index))).toEqual([
+      'NONE',
+      'KAFKA_STORAGE_ERROR',
+      'NONE',
+    ])
+    expect(partitionsOf(bench)[1]).toMatchObject({ leaderId: -1, offlineReplicas: [1] })
+    expect(bench.parts!.metadata.image().topicsByName.get('idle')!.partitions[1]!.leader).toBe(-1)
+    expect([move(bench, '/b'), move(bench, '/c', 't', 1)]).toEqual(
+      Array(2).fill('KAFKA_STORAGE_ERROR'),
+    )
+    createTopic(bench.link(), 'u', { partitions: 2 })
+    bench.advance(60_000)
+    expect(layout(bench)).toEqual({
+      '/data': ['t-0', 'idle-0', 'u-0'],
+      '/b': 'KAFKA_STORAGE_ERROR',
+      '/c': ['t-2', 'idle-2', 'u-1'],
+    })
+    expect(bench.failures).toEqual([])
+    expect(bench.lines.filter((line) => line.startsWith('ERROR'))).toEqual([
+      expect.stringContaining('/b is offline until the next start, with 2 partitions'),
+    ])
+    await bench.stop()
+
+    await bench.start()
+    expect([leaders(bench), write(bench, 0)]).toEqual([[1, -1, 1], 'NONE'])
+    expect(onDisk(bench, '/data').concat(onDisk(bench, '/c'))).toEqual(['t-0', 't-2'])
+    bench.crash()
+
+    await bench.start()
+    expect(leaders(bench)).toEqual([1, 1, 1])
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+  })
+
+  test('is noticed by its checkpoints where nobody writes to it', async () => {
+    const bench = await filled()
+    breakDisk(bench, '/c')
+    bench.advance(120_000)
+    expect(leaders(bench)).toEqual([1, 1, -1])
+  })
+
+  test('a full one is not offline, and goes on when there is room', async () => {
+    const bench = await filled()
+    breakDisk(bench, '/b', 'ENOSPC')
+    expect([write(bench, 1), write(bench, 2)]).toEqual(['KAFKA_STORAGE_ERROR', 'NONE'])
+    bench.advance(5000)
+    expect(write(bench, 1)).toBe('KAFKA_STORAGE_ERROR')
+    bench.files.decide(() => undefined)
+    bench.advance(5000)
+    expect(write(bench, 1)).toBe('NONE')
+  })
+
+  test('an empty one in its place leads nothing, and the old one can come back', async () => {
+    const bench = await filled()
+    await bench.stop()
+    await bench.start(['log.dirs=/data,/new,/c'])
+    expect(leaders(bench)).toEqual([1, -1, 1])
+    await bench.stop()
+    await bench.start(['log.dirs=/data,/new,/b,/c'])
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+  })
+})
