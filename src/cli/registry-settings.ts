@@ -40,7 +40,8 @@ export interface RegistryWords {
 const PREFIX = 'SCHEMA_REGISTRY_'
 const OF_CLIENT = /^kafkastore\.((security|sasl|ssl)\..*)$/
 /** For clients of a registry, for Java, and what Kubernetes sets for a service of this name. */
-const NO_SETTING = /^(url|basic\.auth\..*|(.+\.)?opts|jmx\..*|log4j\..*|service\..*|port\.\d+.*)$/
+const NO_SETTING =
+  /^(url|basic\.auth\..*|(.+\.)?opts|jmx\..*|cub\..*|log4j\..*|service\..*|port\.\d+.*)$/
 const DEFAULT_PORT = 8081
 
 /** Throws StartFailure. */

@@ -14,12 +14,12 @@ export interface Earlier {
 }
 
 export type Job =
-  /** Answered with one text. `form` is 'canonical', 'normalized', or a value of `format=`. */
+  /** Answered with the text, and with a reason if only a stored schema may be like this. `form` is
+   * 'canonical', 'normalized', or a value of `format=`. */
   | {
       readonly kind: 'spell'
       readonly source: SchemaSource
       readonly form: string
-      readonly isNew: boolean
     }
   /** Answered with the reasons against the first earlier version that has any. */
   | {
@@ -43,12 +43,21 @@ const MOST_REASONS = 50
 
 export function examine(job: Job): Outcome {
   try {
-    if (job.kind === 'compare') return { texts: reasonsOf(job) }
-    const schema = parseSchema(job.source, { isNew: job.isNew })
-    return { texts: [job.form === 'normalized' ? schema.normalized() : schema.formatted(job.form)] }
+    return { texts: job.kind === 'compare' ? reasonsOf(job) : spellingOf(job.source, job.form) }
   } catch (error) {
     if (error instanceof InvalidSchema) return { invalid: error.message }
     throw error
+  }
+}
+
+function spellingOf(source: SchemaSource, form: string): string[] {
+  const spelled = (schema: Schema): string =>
+    form === 'normalized' ? schema.normalized() : schema.formatted(form)
+  try {
+    return [spelled(parseSchema(source, { isNew: true }))]
+  } catch (error) {
+    if (!(error instanceof InvalidSchema)) throw error
+    return [spelled(parseSchema(source)), error.message]
   }
 }
 

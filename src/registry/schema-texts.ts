@@ -19,11 +19,13 @@ const ENTRY_LENGTH = 1024
 /** Earlier versions in one job: other jobs have their turn between two. */
 const COMPARED_AT_ONCE = 16
 
+type Spelling = readonly [text: string, notAsNew?: string]
+
 export class SchemaTexts {
   readonly #catalog: Catalog
   readonly #examiner: Examiner
   /** By a digest of the job, the oldest first. */
-  readonly #spellings = new Map<string, string>()
+  readonly #spellings = new Map<string, Spelling>()
   #remembered = 0
   readonly #ofVersions = new WeakMap<Version, Map<string, string>>()
 
@@ -44,12 +46,17 @@ export class SchemaTexts {
   /** The text in a form of `Job`. Rejects with RestError. */
   async spelled(subject: string, content: Content, form: string, isNew = false): Promise<string> {
     const source = this.#sourceOf(subject, content, isNew)
-    const job: Job = { kind: 'spell', source, form, isNew }
-    const key = createHash('sha256').update(JSON.stringify(job)).digest('base64')
-    const known = this.#spellings.get(key)
-    if (known !== undefined) return known
-    const [text] = (await this.#examined(job)) as [string]
-    this.#remember(key, text)
+    const key = keyOf(source, form)
+    let spelling = this.#spellings.get(key)
+    if (spelling === undefined) {
+      spelling = (await this.#examined({ kind: 'spell', source, form })) as Spelling
+      this.#remember(key, spelling)
+      // Such a text may be stored next, and is its own canonical form.
+      const isStorable = form === 'canonical' || form === 'normalized'
+      if (isStorable) this.#remember(keyOf({ ...source, text: spelling[0] }, 'canonical'), spelling)
+    }
+    const [text, notAsNew] = spelling
+    if (isNew && notAsNew !== undefined) throw unparsed(source.type, notAsNew)
     return text
   }
 
@@ -103,7 +110,7 @@ export class SchemaTexts {
   async #examined(job: Job): Promise<readonly string[]> {
     const outcome = await this.#examiner.examine(job)
     if ('texts' in outcome) return outcome.texts
-    throw refusal('invalidSchema', `Invalid schema of type ${job.source.type}: ${outcome.invalid}`)
+    throw unparsed(job.source.type, outcome.invalid)
   }
 
   /** A new schema may not refer to a soft-deleted version. */
@@ -142,11 +149,11 @@ export class SchemaTexts {
     throw invalid(`its reference ${name} is version ${version} of '${subject}', which is not there`)
   }
 
-  #remember(key: string, text: string): void {
+  #remember(key: string, spelling: Spelling): void {
     if (this.#spellings.has(key)) return
-    this.#spellings.set(key, text)
-    this.#remembered += Math.max(text.length, ENTRY_LENGTH)
-    for (const [oldest, { length }] of this.#spellings) {
+    this.#spellings.set(key, spelling)
+    this.#remembered += Math.max(spelling[0].length, ENTRY_LENGTH)
+    for (const [oldest, [{ length }]] of this.#spellings) {
       if (this.#remembered <= MOST_REMEMBERED) break
       this.#spellings.delete(oldest)
       this.#remembered -= Math.max(length, ENTRY_LENGTH)
@@ -156,6 +163,17 @@ export class SchemaTexts {
 
 export function isInvalidSchema(error: unknown): error is RestError {
   return error instanceof RestError && error.errorCode === CODES.invalidSchema
+}
+
+function keyOf({ type, text, references = [] }: SchemaSource, form: string): string {
+  const hash = createHash('sha256')
+  const parts = [type, form, text, ...references.flatMap((one) => [one.name, one.text])]
+  for (const part of parts) hash.update(`${part.length} `).update(part)
+  return hash.digest('base64')
+}
+
+function unparsed(type: SchemaType, why: string): RestError {
+  return refusal('invalidSchema', `Invalid schema of type ${type}: ${why}`)
 }
 
 function invalid(why: string): RestError {

@@ -74,7 +74,11 @@ export class SchemasTopic {
     const { topic: name, log } = this.#options
     const { brokers } = await this.#client.metadata([])
     const replicationFactor = Math.min(this.#options.replicationFactor, brokers.length)
-    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+    // A record has the schema as a string of JSON, with each quote escaped.
+    const configs = [
+      { name: 'cleanup.policy', value: 'compact' },
+      { name: 'max.message.bytes', value: `${4 * MIB}` },
+    ]
     const wanted = { name, numPartitions: 1, replicationFactor, configs }
     const { errorCode } = (await createTopics(this.#client, [wanted]))[0]!
     if (errorCode === errors.NONE)

@@ -41,6 +41,8 @@ export interface RestPortOptions {
 
 /** Of all bodies that are being received or served. */
 const MOST_HELD_BYTES = 64 * 1024 * 1024
+/** A connection may send requests without waiting for their answers. */
+const MOST_UNANSWERED = 4096
 /** A connection keeps its login for so long: checking a password of SCRAM takes milliseconds. */
 const LOGIN_MS = 5000
 const EVERYBODY: RestUser = { mayWrite: () => true }
@@ -61,6 +63,7 @@ export class RestPort {
   #serve!: (handler: RestHandler) => void
   #listening!: Listening
   #heldBytes = 0
+  #unanswered = 0
 
   private constructor(options: RestPortOptions) {
     this.#options = options
@@ -105,6 +108,8 @@ export class RestPort {
 
   /** Never rejects. */
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (this.#unanswered >= MOST_UNANSWERED) return void request.socket.destroy()
+    this.#unanswered++
     const held = { bytes: 0 }
     try {
       this.#refuseStranger(request)
@@ -123,6 +128,7 @@ export class RestPort {
         body: JSON.stringify({ error_code: errorCode, message }),
       })
     } finally {
+      this.#unanswered--
       this.#heldBytes -= held.bytes
     }
   }

@@ -15,6 +15,32 @@ function recorded(name: string) {
     .map((line) => JSON.parse(line))
 }
 
+/** By path, where the documentation of Confluent's registry has another answer than Karapace. */
+const OF_CONFLUENT = {
+  'GET /config/none': 40408,
+  'DELETE /config/orders-value': { compatibilityLevel: 'FULL_TRANSITIVE' },
+  'GET /subjects?deleted=true': ['common.proto', 'item-value', 'orders-value', 'pay-value'],
+}
+
+test('answers as Karapace was recorded to, but for the spelling of schemas and the order of subjects', async () => {
+  const { whole } = await (await onKafka()).start()
+  for (const { method, path, body, status, answer } of recorded('answers')) {
+    const line = `${method} ${path}`
+    const got = await whole(line, body)
+    const parsed = (one) =>
+      one.schema?.startsWith('{') ? { ...one, schema: JSON.parse(one.schema) } : one
+    const given =
+      line === 'GET /subjects' ? answer.toSorted((a, b) => a.localeCompare(b)) : parsed(answer)
+    const code = answer.error_code === 409 ? 40901 : answer.error_code
+    const outcome = got.body.error_code ?? parsed(got.body)
+    expect({ line, status: got.status, outcome }).toMatchObject({
+      line,
+      status,
+      outcome: OF_CONFLUENT[line] ?? code ?? given,
+    })
+  }
+})
+
 describe('the topic', () => {
   test("has the records of Confluent's registry, and a new registry reads them", async () => {
     const kafka = await onKafka()
@@ -107,6 +133,7 @@ describe('the topic', () => {
 
   test('refuses a schema over its limit, and takes the next', async () => {
     const kafka = await onKafka(['message.max.bytes=2000'])
+    await kafka.create()
     const { register } = await kafka.start()
     expect(await register('a', avro({ name: 'id', type: 'int', doc: 'x'.repeat(3000) }))).toBe(
       42209,

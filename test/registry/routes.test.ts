@@ -38,6 +38,13 @@ describe('registering', () => {
     expect(jobs.length).toBe(before)
   })
 
+  test('a wrong default is refused in a new schema, unless the config forgives it', async () => {
+    const { ask, register } = await inMemory()
+    const wrong = avro({ name: 'id', type: 'int', default: 'none' })
+    await ask('PUT /config/a', { validateNewSchemas: false })
+    expect([await register('a', wrong), await register('b', wrong)]).toEqual([1, 42201])
+  })
+
   test('the refusal of an incompatible schema names level, version and field', async () => {
     const { whole, register } = await inMemory()
     await register('a', ONE)

@@ -56,7 +56,7 @@ async function inRun(use, words: readonly string[] = []) {
         current = programs
         return run()
       }
-      await use({ ask, connect, as, ended })
+      await use({ ask, connect, as, ended, environment })
       return 0
     },
   })
@@ -169,4 +169,25 @@ test('workers are known by their command lines', () => {
   for (const other of ['go test ./...', 'mvn test', 'pytest -n 2', 'node server.js', 'npx jest']) {
     expect(isWorker(other)).toBe(false)
   }
+})
+
+test('behind SCHEMA_REGISTRY_URL each worker has a registry, which its reset empties', async () => {
+  const { code, error } = await inRun(
+    async ({ ask, as, environment }) => {
+      const registry = async (path, body?: object) => {
+        const sent = body && { method: 'POST', body: JSON.stringify(body) }
+        const options = { ...sent, headers: { connection: 'close' } }
+        return (await fetch(environment.SCHEMA_REGISTRY_URL + path, options)).json()
+      }
+      for (const pid of [11, 12]) {
+        await as(gw(pid), () => registry(`/subjects/of-${pid}/versions`, { schema: '"int"' }))
+      }
+      expect(await as(gw(12), () => registry('/subjects'))).toEqual(['of-12'])
+      await as(gw(12), () => ask('POST', '/reset'))
+      expect(await as(gw(12), () => registry('/subjects'))).toEqual([])
+      expect(await as(gw(11), () => registry('/subjects'))).toEqual(['of-11'])
+    },
+    ['--schema-registry'],
+  )
+  expect([code, error]).toEqual([0, ''])
 })
