@@ -2,6 +2,7 @@
 #   docker build -f docker/Dockerfile -t samsa .
 #   docker run --rm -p 9092:9092 samsa
 # Configure it with the variables of those images: KAFKA_NUM_PARTITIONS=3 is num.partitions=3.
+# With those of confluentinc/cp-schema-registry it is a schema registry (docs/schema-registry.md).
 ARG NODE_IMAGE=node:22-bookworm-slim
 FROM ${NODE_IMAGE} AS build
 WORKDIR /build
@@ -19,7 +20,6 @@ WORKDIR /home/node
 VOLUME /data
 EXPOSE 9092
 ENV SAMSA_CONTAINER=true
-HEALTHCHECK --interval=5s --timeout=5s --start-period=5s \
-  CMD file=/mnt/shared/config/server.properties; samsa ready $([ -f "$file" ] && echo "$file")
+HEALTHCHECK --interval=5s --timeout=5s --start-period=5s CMD samsa-health
 ENTRYPOINT ["samsa-entrypoint"]
 CMD ["/etc/confluent/docker/run"]

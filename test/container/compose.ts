@@ -1,4 +1,4 @@
-// The broker's service of a compose file, as an engine would start it.
+// A service of a compose file, as an engine would start it.
 import path from 'node:path'
 import { runProgram } from '../apache/program.ts'
 

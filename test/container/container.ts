@@ -5,7 +5,7 @@ import path from 'node:path'
 import { programOutput, runProgram, startProgram } from '../apache/program.ts'
 import type { Service } from './compose.ts'
 import type { Image } from './image.ts'
-import type { Networks } from './networks.ts'
+import type { Networks, Side } from './networks.ts'
 
 const START_MS = 60_000
 
@@ -21,7 +21,12 @@ export interface Container {
   kill(): Promise<number | null>
 }
 
-export function startContainer(image: Image, networks: Networks, service: Service): Container {
+export function startContainer(
+  image: Image,
+  networks: Networks,
+  service: Service,
+  side: Side = 'broker',
+): Container {
   const environment = [
     ...image.environment,
     'HOME=/home/node',
@@ -33,7 +38,7 @@ export function startContainer(image: Image, networks: Networks, service: Servic
   writeFileSync(path.join(root, 'etc', 'hosts'), networks.hosts('broker'))
   for (const { from, to } of service.mounts ?? []) mount(from, to, root)
   const inside = ['chroot', '--userspec=1000:1000', root, 'env', '-i', '-C', '/home/node']
-  const enter = ['netns', 'exec', networks.name('broker')]
+  const enter = ['netns', 'exec', networks.name(side)]
   const mounts = [
     `mount -t proc proc ${root}/proc`,
     `mount --rbind /dev ${root}/dev`,

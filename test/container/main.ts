@@ -16,6 +16,8 @@ import { MODULES } from './testcontainers.ts'
 const INSIDE: Readonly<Record<string, number>> = {
   'host-and-container': 19_092,
   kraft: 19_092,
+  'schema-registry': 29_092,
+  'schema-registry-sasl': 29_092,
   'apache-ssl': 19_093,
   'confluent-sasl-ssl': 19_093,
 }
@@ -28,6 +30,7 @@ const LOGINS: Readonly<Record<string, readonly string[]>> = {
   'bitnami-tls': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
   'confluent-sasl-ssl': [...options('SASL_SSL', 'PLAIN'), ...TLS, ...USER],
   'confluent-scram': [...options('SASL_PLAINTEXT', 'SCRAM-SHA-512'), ...USER],
+  'schema-registry-sasl': [...options('SASL_PLAINTEXT', 'PLAIN'), ...USER],
   'testcontainers-scram': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
   'testcontainers-scram-zookeeper': [...options('SASL_SSL', 'SCRAM-SHA-512'), ...TLS, ...USER],
 }
@@ -45,8 +48,10 @@ const isWanted = (name: string): boolean => wanted.length === 0 || wanted.includ
 const image = buildImage()
 const networks = new Networks()
 let running: Container | undefined
+let registry: Container | undefined
 process.on('exit', () => {
   void running?.kill()
+  void registry?.kill()
   networks.remove()
   image.remove()
 })
@@ -56,7 +61,9 @@ let passed = 0
 for (const file of readdirSync(folder).filter((each) => each.endsWith('.yml'))) {
   const name = path.basename(file, '.yml')
   if (!isWanted(name)) continue
-  await check(name, readCompose(path.join(folder, file), 'broker'), INSIDE[name] ?? 9092)
+  const serviceOf = (service: string): Service => readCompose(path.join(folder, file), service)
+  const beside = name.startsWith('schema-registry') ? serviceOf('schema-registry') : undefined
+  await check(name, serviceOf('broker'), INSIDE[name] ?? 9092, beside)
 }
 for (const { name, service, start, ready, afterwards, inside = 9092 } of MODULES) {
   if (!isWanted(name)) continue
@@ -70,14 +77,45 @@ for (const { name, service, start, ready, afterwards, inside = 9092 } of MODULES
 }
 process.stdout.write(`${passed} passed, 0 failed\n`)
 
-async function check(name: string, service: Service, inside: number): Promise<void> {
+async function check(
+  name: string,
+  service: Service,
+  inside: number,
+  beside?: Service,
+): Promise<void> {
+  // Before its broker: `depends_on` does not wait either.
+  registry = beside && startContainer(image, networks, beside, 'client')
   running = startContainer(image, networks, service)
   await running.line(READY)
   await reached(name, service, inside)
   if (service.healthcheck !== undefined) await running.run(service.healthcheck)
+  await running.run('samsa-health')
+  if (beside !== undefined) await servesSchemas(name, beside)
   if (name in TYPED) await running.run(TYPED[name]!)
   assert.equal(await running.stop(), 0, `${name} did not stop cleanly`)
   done(name)
+}
+
+/** A schema that the host registers is found from the broker's container, also after a restart. */
+async function servesSchemas(name: string, service: Service): Promise<void> {
+  const { host, container } = service.ports[0]!
+  const curl = ['curl', '-sS', ...(name in LOGINS ? ['-u', 'client:client-secret'] : [])]
+  await registry!.line(/Server started, listening for requests/)
+  for (const line of [service.healthcheck!, 'samsa-health']) await registry!.run(line)
+  const stop = await networks.publish(service.ports, 'client')
+  const url = `http://localhost:${host}/subjects/a-value/versions`
+  const body = JSON.stringify({ schema: '"string"' })
+  assert.match(await networks.run('host', [...curl, '-d', body, url]), /"id":1,/)
+  if (name in LOGINS)
+    assert.match(await networks.run('host', ['curl', '-sS', url]), /"error_code":401/)
+  stop()
+  assert.equal(await registry!.stop(), 0, `the registry of ${name} did not stop cleanly`)
+  registry = startContainer(image, networks, service, 'client')
+  await registry.line(/Server started, listening for requests/)
+  const inside = `http://schema-registry:${container}/schemas/ids/1/schema`
+  assert.equal(await networks.run('broker', [...curl, inside]), '"string"')
+  await registry.stop()
+  registry = undefined
 }
 
 /** A record that a client on the host sends is read by one in another container, and back. */

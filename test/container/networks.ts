@@ -1,5 +1,5 @@
 // Three network namespaces joined by a bridge, as an engine lays them out: the host with the bridge, the
-// broker's container and a client's. Everything is removed at the end.
+// broker's container and a client's, which may be a schema registry. Everything is removed at the end.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,12 +18,12 @@ const ADDRESSES: Readonly<Record<Side, string>> = {
 const PROXY = `const net = require('node:net')
 let left = process.argv.length - 1
 for (const pair of process.argv.slice(1)) {
-  const [from, to] = pair.split(':').map(Number)
+  const [from, to, address] = pair.split(':')
   net.createServer((near) => {
-    const far = net.connect(to, '${ADDRESSES.broker}')
+    const far = net.connect(Number(to), address)
     near.pipe(far).pipe(near)
     for (const one of [near, far]) one.on('error', () => { near.destroy(); far.destroy() })
-  }).listen(from, () => --left === 0 && console.log('listening'))
+  }).listen(Number(from), () => --left === 0 && console.log('listening'))
 }`
 
 export class Networks {
@@ -57,13 +57,14 @@ export class Networks {
 
   /** The host does not know the names of containers. */
   hosts(side: Side): string {
-    const containers = side === 'host' ? '' : `${ADDRESSES.broker} broker\n`
+    const containers =
+      side === 'host' ? '' : `${ADDRESSES.broker} broker\n${ADDRESSES.client} schema-registry\n`
     return `127.0.0.1 localhost\n${containers}`
   }
 
   /** Publishes ports until the returned function is called. */
-  async publish(ports: Service['ports']): Promise<() => void> {
-    const pairs = ports.map(({ host, container }) => `${host}:${container}`)
+  async publish(ports: Service['ports'], side: Side = 'broker'): Promise<() => void> {
+    const pairs = ports.map(({ host, container }) => `${host}:${container}:${ADDRESSES[side]}`)
     const words = ['netns', 'exec', this.name('host'), process.execPath, '-e', PROXY, ...pairs]
     const proxy = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] })
     endsWithUs(proxy)

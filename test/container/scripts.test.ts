@@ -52,3 +52,14 @@ test('kafka-configs asks the listener between brokers in place of ZooKeeper', ()
     'kafka configs --alter --bootstrap-server localhost:19092 --user ann\n',
   )
 })
+
+test.each([
+  [{ SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'broker:9092' }, 'schema-registry'],
+  [
+    { SCHEMA_REGISTRY_URL: 'http://registry', SCHEMA_REGISTRY_PORT: 'tcp://10.0.0.1:8081' },
+    'broker',
+  ],
+  [{ SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'broker:9092', KAFKA_NODE_ID: '1' }, 'broker'],
+])('with %j a container is a %s', (variables, role) => {
+  expect(run(path.join(bin, 'samsa-role'), [], variables).stdout).toBe(`${role}\n`)
+})
