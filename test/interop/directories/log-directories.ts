@@ -8,6 +8,7 @@ import { list, type Message, Wire } from './wire.ts'
 import { begin } from './workload.ts'
 
 const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
+const FAST = '1000000000'
 
 export async function logDirectories(trial: Trial): Promise<void> {
   const home = trial.directory()
@@ -16,6 +17,7 @@ export async function logDirectories(trial: Trial): Promise<void> {
   await format(place, 'samsa')
   let running = await start(trial, place, '4.4.0')
   await begin(running)
+  await throttle(running, FAST)
   const before = await viewOf(running)
   const turns: [BrokerName, string][] = [
     ['samsa', other],
@@ -31,7 +33,7 @@ export async function logDirectories(trial: Trial): Promise<void> {
     trial.expect(`${what}: some are under way`, copies.length > 0, copies.length)
     await running.end('stop')
     running = await start(trial, place, next)
-    await throttle(running, '1000000000')
+    await throttle(running, FAST)
     const isOver = async () => (await replicas(running)).every((each) => each.logDir === target)
     await until(`${what} to end`, 120_000, isOver)
     const changed = differences(before, await viewOf(running))
