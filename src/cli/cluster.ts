@@ -1,5 +1,5 @@
 // `samsa cluster`: several nodes on this machine, started in one terminal, watched, killed and
-// paused from another.
+// paused from another, and handed over to Apache Kafka.
 import { nearest } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from './arguments.ts'
@@ -8,16 +8,16 @@ import { portNumber } from './configuration.ts'
 import { CONNECTION_OPTIONS } from './connection.ts'
 import type { CommandContext } from './context.ts'
 import { asTyped } from './hints.ts'
-import { type Command, sendCommand } from './cluster/control.ts'
-import { type LauncherStatus, launch } from './cluster/launcher.ts'
-import { DEFAULT_DIRECTORY, MOST_VOTERS, placeOf, withPlace } from './cluster/plan.ts'
+import type { Command } from './cluster/control.ts'
+import { type LauncherStatus, launch, obeyed } from './cluster/launcher.ts'
+import { DEFAULT_DIRECTORY, hostIn, MOST_VOTERS, placeOf, withPlace } from './cluster/plan.ts'
 import { CONSOLE_OPTIONS } from './start-console.ts'
 import type { ClusterView } from './cluster/view.ts'
 
 export const clusterDeclaration = {
   name: 'cluster',
   summary: 'Runs several brokers on this machine as one cluster; Ctrl-C stops them all.',
-  operands: ['start|status|kill|pause|resume|restart|add|stop', '[NODE...]'],
+  operands: ['start|status|kill|pause|resume|restart|add|stop|hand-over', '[NODE...]'],
   actions: {
     start: 'Starts all nodes, three where nothing is said.',
     status: 'Prints nodes, controller and partitions; --watch shows a failover as it happens.',
@@ -26,7 +26,8 @@ export const clusterDeclaration = {
     'resume N': 'Lets it go on.',
     'restart N': 'Stops a node, if it runs, and starts it.',
     add: 'Starts one more broker; --voter: which also elects controllers.',
-    stop: 'Stops all nodes.',
+    'stop [N]': 'Stops all nodes, or one.',
+    'hand-over [N]': 'Lets Apache Kafka continue all nodes, or one, while clients go on.',
   },
   options: {
     nodes: { type: 'string', short: 'n', value: 'N', doc: 'start: how many nodes; 3.' },
@@ -49,6 +50,24 @@ export const clusterDeclaration = {
       value: 'KEY=VALUE',
       doc: 'start: sets a configuration key of every node, also for later starts.',
     },
+    host: {
+      type: 'string',
+      value: 'NAME',
+      doc: 'Where the nodes listen; localhost. start: of a new cluster; hand-over: of one that runs.',
+    },
+    to: {
+      type: 'string',
+      value: 'FOLDER',
+      doc: 'hand-over: to this unpacked Apache Kafka, in place.',
+    },
+    back: { type: 'boolean', doc: 'hand-over: from Apache Kafka to Samsa, in place.' },
+    plan: {
+      type: 'string',
+      value: 'HOST,...',
+      doc: 'hand-over: writes the files and commands of a move to these machines.',
+    },
+    'dry-run': { type: 'boolean', doc: 'hand-over: only says what stands in the way.' },
+    force: { type: 'boolean', doc: 'hand-over: takes risks, such as topics with one replica.' },
     ...CONSOLE_OPTIONS,
     'command-config': CONNECTION_OPTIONS['command-config'],
     voter: { type: 'boolean', doc: 'add: the new node votes in the election of controllers.' },
@@ -60,13 +79,16 @@ export const clusterDeclaration = {
     'samsa cluster status --watch',
     'samsa cluster kill 2',
     'samsa cluster restart 2',
+    'samsa cluster hand-over --to /opt/kafka_2.13-4.4.0',
   ],
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof clusterDeclaration>['options']
 
 const ON_NODES = ['kill', 'pause', 'resume', 'restart']
-const ON_ALL = ['start', 'status', 'add', 'stop']
+const ON_ALL = ['start', 'status', 'add']
+const ON_ALL_OR_NODES = ['stop', 'hand-over']
+const OF_HAND_OVER = ['to', 'back', 'plan', 'dry-run', 'force'] as const
 
 export async function cluster(
   unsecured: CommandContext,
@@ -76,30 +98,50 @@ export async function cluster(
   const context = withCommandConfig(unsecured, options['command-config'])
   const [action = '', ...nodes] = operands
   const directory = options['data-dir'] ?? DEFAULT_DIRECTORY
-  const isOnNode = ON_NODES.includes(action)
-  if (!isOnNode && !ON_ALL.includes(action)) {
-    const all = [...ON_ALL, ...ON_NODES]
-    const near = nearest(action, all)
-    const hint = near === undefined ? `allowed is ${all.join(', ')}.` : `did you mean ${near}?`
-    throw usageFailure(`samsa cluster does not know '${action}': ${hint}`)
-  }
-  if (isOnNode && !(nodes.length > 0 && nodes.every((node) => /^\d{1,9}$/.test(node)))) {
-    throw usageFailure(`samsa cluster ${action} needs the id of a node, such as 2.`)
-  }
-  if (!isOnNode && nodes.length > 0) {
-    throw usageFailure(
-      `samsa cluster ${action} does not know what to do with '${nodes[0]}': it is about the whole ` +
-        'cluster, whose directory --data-dir names.',
-    )
-  }
+  checkWords(action, nodes, options)
   try {
-    if (action === 'start') return await launch(context, { ...wishesOf(options), directory })
     if (action === 'status') return await status(context, directory, options)
+    if (action === 'start') return await start(context, directory, options)
+    if (action === 'hand-over') {
+      const { handOver } = await import('./cluster/hand-over/command.ts')
+      const launching = { ...wishesOf(options), voters: undefined, directory }
+      return await handOver(context, options, launching, nodes.map(Number))
+    }
     return await command(context, directory, { name: action as Command['name'], nodes, options })
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     throw new StartFailure(withPlace(error.sentence, directory), error.exitCode, error.cause)
   }
+}
+
+/** Throws StartFailure. */
+function checkWords(action: string, nodes: readonly string[], options: Options): void {
+  const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
+  if (!all.includes(action)) {
+    const near = nearest(action, all)
+    const hint = near === undefined ? `allowed is ${all.join(', ')}.` : `did you mean ${near}?`
+    throw usageFailure(`samsa cluster does not know '${action}': ${hint}`)
+  }
+  const stranger = nodes.find((node) => ON_ALL.includes(action) || !/^\d{1,9}$/.test(node))
+  if (ON_NODES.includes(action) && (nodes.length === 0 || stranger !== undefined)) {
+    throw usageFailure(`samsa cluster ${action} needs the id of a node, such as 2.`)
+  }
+  if (stranger !== undefined) {
+    const some = ON_ALL.includes(action) ? '' : ', or about nodes by their ids'
+    throw usageFailure(
+      `samsa cluster ${action} does not know what to do with '${stranger}': it is about the whole ` +
+        `cluster, whose directory --data-dir names${some}.`,
+    )
+  }
+  const stray = OF_HAND_OVER.find((name) => options[name] !== undefined && options[name] !== false)
+  if (stray !== undefined && action !== 'hand-over') {
+    throw usageFailure(`--${stray} is an option of a hand-over, not of ${action}.`)
+  }
+}
+
+function start(context: CommandContext, directory: string, options: Options): Promise<number> {
+  const host = options.host === undefined ? undefined : hostIn('--host', options.host)
+  return launch(context, { ...wishesOf(options), host, directory })
 }
 
 /** What the launcher does, for each node in turn. */
@@ -114,7 +156,7 @@ async function command(
       : [{ name, ...(options.voter && { voter: true }) }]
   // One after the other, so that a restart of all leaves a majority at any time.
   for (const each of commands) {
-    const reply = (await sendCommand(directory, each)) as { readonly text: string } | undefined
+    const reply = (await obeyed(context, directory, each)) as { readonly text: string } | undefined
     if (reply === undefined) throw noCluster(directory)
     const text = asTyped(withPlace(reply.text, directory), context.program)
     context.out(`${options.json ? JSON.stringify(reply) : text}\n`)
@@ -162,7 +204,7 @@ async function status(
   if (isScreen) context.out('\n'.repeat(Math.min(size().rows, MOST_ROWS) - 1))
   try {
     for (;;) {
-      const found = await sendCommand(directory, { name: 'status' })
+      const found = await obeyed(context, directory, { name: 'status' })
       if (found === undefined) {
         if (before === undefined) throw noCluster(directory)
         if (!json) context.out('The cluster has stopped.\n')

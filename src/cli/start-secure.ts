@@ -3,6 +3,7 @@
 import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../config/load.ts'
+import { propertyValue } from '../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Logger } from '../telemetry/log.ts'
 import { portNumber } from './configuration.ts'
@@ -138,13 +139,6 @@ function loginModule(password: string): string {
 function quoted(text: string, quote: '"' | "'"): string {
   const escaped = text.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)
   return quote + escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r') + quote
-}
-
-/** Java reads a file of properties as ISO 8859-1, with escapes. */
-function propertyValue(text: string): string {
-  return text
-    .replaceAll('\\', '\\\\')
-    .replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 /** Makes the files that are missing, empty or outdated; returns the password. */

@@ -23,6 +23,13 @@ export function parseProperties(text: string): Property[] {
   return entries
 }
 
+/** Java reads a file of properties as ISO 8859-1, with escapes. */
+export function propertyValue(text: string): string {
+  return text
+    .replaceAll('\\', '\\\\')
+    .replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 interface LogicalLine {
   readonly text: string
   readonly line: number

@@ -5,6 +5,7 @@ export type Question =
   | { readonly about: 'refused' }
   | { readonly about: 'clients' }
   | { readonly about: 'metrics' }
+  | { readonly about: 'programs' }
   | { readonly about: 'segments'; readonly topic: string }
 
 export type QuestionAbout<About extends keyof Reports> = Extract<Question, { about: About }>
@@ -13,7 +14,14 @@ export interface Reports {
   readonly refused: RefusedReport
   readonly clients: ClientsReport
   readonly metrics: MetricsReport
+  readonly programs: ProgramsReport
   readonly segments: SegmentsReport
+}
+
+/** Which program runs a node: `Samsa`, or such as `Apache Kafka 4.4.0`. The launcher of a cluster
+ * answers for all of its nodes. */
+export interface ProgramsReport {
+  readonly nodes: readonly { readonly id: number; readonly program: string }[]
 }
 
 /** Only how many, for whoever asks again and again. */

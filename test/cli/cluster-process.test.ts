@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { pause } from '../../base/clock.ts'
+import { runningApache } from '../../src/cli/cluster/apache-process.ts'
 import { pidFile, settingsFile } from '../../src/cli/cluster/plan.ts'
 import { endLeftovers, reasonIn } from '../../src/cli/cluster/process.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
@@ -24,6 +25,25 @@ test('a paused node that a killed launcher has left goes on and ends', async () 
   writeFileSync(pidFile(directory, 3), `${process.pid}\n${settingsFile(directory, 3)}\n`)
   await endLeftovers({ fs: nodeFileSystem(), pause }, directory, [1, 2, 3])
   expect(await ended).toBe(7)
+})
+
+test('an Apache Kafka is found by its settings file, and no pid file gets it killed', async () => {
+  const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
+  const words = ['-e', program, 'kafka.Kafka', 'node4.properties']
+  const node = spawn(process.execPath, words, {
+    cwd: directory,
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+  })
+  await new Promise((resolve) => node.once('message', resolve))
+  const ended = new Promise((resolve) => node.once('exit', resolve))
+  writeFileSync(pidFile(directory, 4), `${node.pid}\nnode4.properties\n`)
+  await endLeftovers({ fs: nodeFileSystem(), pause: () => Promise.resolve() }, directory, [4])
+  const found = [4, 5].map((id) => runningApache(directory, id))
+  node.disconnect()
+  expect(await ended).toBe(7)
+  // Only Linux tells the working directory of another process.
+  if (process.platform !== 'linux') return
+  expect(found).toEqual([{ pid: node.pid, isByHand: true, wasPaused: false }, undefined])
 })
 
 test.each([

@@ -45,6 +45,7 @@ const REPORTS: Answers = {
   },
   clients: clientsOf,
   metrics: async (of) => ({ nodeId: of.node.id, families: await nodeMetrics(of) }),
+  programs: ({ node }) => ({ nodes: [{ id: node.id, program: 'Samsa' }] }),
   segments: segmentsOf,
 }
 

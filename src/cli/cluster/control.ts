@@ -4,12 +4,29 @@ import { connect, createServer, type Server } from 'node:net'
 import path from 'node:path'
 import { StartFailure } from '../../config/start-failure.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import type { ApacheKafka } from './plan.ts'
 
 export interface Command {
-  readonly name: 'status' | 'kill' | 'pause' | 'resume' | 'restart' | 'add' | 'stop'
+  /** swap: stops a node and starts it with another program or address. leave: the launcher ends and
+   * the nodes go on, which only those of Apache Kafka can. */
+  readonly name:
+    | 'status'
+    | 'kill'
+    | 'pause'
+    | 'resume'
+    | 'restart'
+    | 'add'
+    | 'stop'
+    | 'swap'
+    | 'leave'
+  /** stop: all where there is none. */
   readonly node?: number
   /** add: with a vote. */
   readonly voter?: boolean
+  /** swap: its next program; Samsa where there is none. */
+  readonly apache?: ApacheKafka
+  /** swap: its next address. */
+  readonly host?: string
 }
 
 /** What the launcher answers: a value for JSON, or the sentence of a failure. */

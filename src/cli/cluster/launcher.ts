@@ -1,39 +1,60 @@
 // `samsa cluster start`: runs the nodes as processes of their own, says who listens where, and does
-// what other terminals ask for until it is stopped.
+// what other terminals ask for until it is stopped. Nodes of Apache Kafka need no launcher: when it
+// runs all of them, the launcher ends and they go on.
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { ConsoleDoor } from '../console-door.ts'
 import type { CommandContext } from '../context.ts'
 import type { Address } from '../../net/network.ts'
-import { asTyped, LEVEL_LINE } from '../hints.ts'
+import { asTyped, LEVEL_LINE, shellWord } from '../hints.ts'
 import { type ConsoleWishes, openConsole } from '../start-console.ts'
 import { nameAndVersion } from '../version.ts'
+import { findApache, runningApache, startApache } from './apache-process.ts'
 import { type Command, sendCommand, serveCommands, socketPath } from './control.ts'
-import { ClusterNodes } from './nodes.ts'
+import { ClusterNodes, type ClusterNodesOptions } from './nodes.ts'
 import {
+  addressText,
+  APACHE_KAFKA,
+  apacheScript,
+  apacheSettingsFile,
   checkPlan,
-  clientPort,
+  clientAddress,
   type ClusterPlan,
+  hasOtherSettings,
+  hostOf,
+  isHandedOver,
   minimumOf,
   MOST_NODES,
   MOST_VOTERS,
   namesMinimum,
   nodeIds,
+  openWarning,
   withPlace,
   planFor,
   planOfNode,
   type PlanWishes,
+  programName,
   readPlan,
+  SAMSA,
   votes,
   writePlan,
 } from './plan.ts'
 import { endLeftovers, startProcess } from './process.ts'
+import { swap } from './swap.ts'
 
 export interface LaunchOptions extends PlanWishes {
   readonly directory: string
   readonly json: boolean
   readonly console: ConsoleWishes
+  /** Work of the command that started this launcher; it begins when all nodes run. */
+  readonly whenReady?: () => Promise<void>
+}
+
+/** How nodes become processes. */
+export interface Processes extends Required<Pick<ClusterNodesOptions, 'find'>> {
+  readonly samsa: ClusterNodesOptions['start']
+  readonly apache: ClusterNodesOptions['start']
 }
 
 /** What `status` needs to know of the processes. */
@@ -46,6 +67,10 @@ export interface LauncherStatus {
     readonly state: string
     readonly pid: number | null
     readonly votes: boolean
+    /** `Samsa`, or such as `Apache Kafka 4.4.0`. Launchers of earlier releases do not say. */
+    readonly program?: string
+    /** Somebody started Apache Kafka on its directory, without a hand-over. */
+    readonly isByHand?: true
   }[]
 }
 
@@ -64,8 +89,42 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
   } catch (error) {
     throw directoryFailure(directory, error)
   }
-  const launcher = new Launcher(context, options, plan)
-  return launcher.run(stopSignal)
+  return new Launcher(context, options, plan).run(stopSignal)
+}
+
+/** As sendCommand. Where no launcher runs and Apache Kafka has nodes, this process is one for as
+ * long as the command takes. */
+export async function obeyed(
+  context: CommandContext,
+  directory: string,
+  command: Command,
+): Promise<unknown> {
+  const reply = await sendCommand(directory, command)
+  if (reply !== undefined) return reply
+  const plan = readPlan(context.fs, directory)
+  if (plan?.apache === undefined) return undefined
+  const { name, node = -1 } = command
+  if (name === 'add' && isHandedOver(plan)) throw usageFailure(NO_LAUNCHER)
+  const isOfSamsa = nodeIds(plan).includes(node) && plan.apache[node] === undefined
+  if (name === 'add' || isOfSamsa) return undefined
+  const isRunning = nodeIds(plan).some((id) => runningApache(directory, id) !== undefined)
+  if (!isRunning && name !== 'restart') return undefined
+  const options = { directory, json: false, voters: undefined, port: undefined, set: [] }
+  const quiet = { ...context, log: () => undefined }
+  return new Launcher(quiet, { ...options, console: NO_CONSOLE }, plan).obeyOnce(command)
+}
+
+const NO_CONSOLE = { 'console-port': undefined, 'no-console': true }
+const NO_LAUNCHER =
+  'Apache Kafka runs all nodes, and a node of Samsa needs a launcher: samsa cluster hand-over ' +
+  '--back with the id of one node starts it.'
+
+function localProcesses(context: CommandContext, directory: string): Processes {
+  return {
+    samsa: (id, events) => startProcess(context, directory, id, events),
+    apache: (id, events) => startApache(directory, id, events),
+    find: (id, events) => findApache(directory, id, events),
+  }
 }
 
 /** Writes what the nodes read. Rejects with StartFailure. */
@@ -76,8 +135,16 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const before = readPlan(fs, directory)
   let plan = planFor(before, options, random)
   if (before === undefined && alone !== undefined) plan = { ...plan, ...alone }
-  for (const warning of checkPlan(plan, directory)) {
+  for (const warning of [...checkPlan(plan, directory), ...warningsOf(plan, options)]) {
     context.error(`samsa: ${asTyped(warning, program)}\n`)
+  }
+  for (const id of nodeIds(plan).filter((each) => hasOtherSettings(fs, directory, plan, each))) {
+    const found = runningApache(directory, id)
+    if (found?.isByHand !== true) continue
+    throw usageFailure(
+      `Apache Kafka (pid ${found.pid}) runs on the settings of node ${id}, which this start would ` +
+        'change: stop it first.',
+    )
   }
   const count = plan.nodes === 1 ? '1 node' : `${plan.nodes} nodes`
   const isNew = before === undefined && alone === undefined
@@ -88,26 +155,51 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   if (plan.growing === 'files') {
     const { moveIntoNode } = await import('./grow.ts')
     await moveIntoNode(fs, directory, plan, () => writePlan(fs, directory, plan))
-    plan = { ...plan, growing: 'topics' }
+    const { growing: _growing, ...moved } = plan
+    plan = plan.voters === 1 ? moved : { ...moved, growing: 'topics' }
   }
   writePlan(fs, directory, plan)
   return plan
 }
 
-class Launcher {
+function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): string[] {
+  const unreached = (set.length > 0 ? Object.keys(plan.apache ?? {}) : []).map(
+    (id) =>
+      `--set does not reach node ${id}: Apache Kafka reads ${apacheSettingsFile(directory, Number(id))}.`,
+  )
+  const open = openWarning(plan, directory, hostOf(plan, plan.first))
+  return open === undefined ? unreached : [...unreached, open]
+}
+
+/** Commands that write the plan, or rely on it. */
+const ONE_AT_A_TIME: readonly Command['name'][] = ['swap', 'leave', 'add']
+
+export class Launcher {
   readonly #context: CommandContext
   readonly #options: LaunchOptions
   #plan: ClusterPlan
   readonly #nodes: ClusterNodes
   #stop: (how: string) => void = () => undefined
+  /** 'leaves': the nodes of a cluster that was handed over outlive this launcher. */
+  #atEnd: 'stops' | 'leaves' = 'stops'
+  /** The node that is on its way to another program or address. */
+  #swapping: number | undefined
+  #console: ConsoleDoor | undefined
 
-  constructor(context: CommandContext, options: LaunchOptions, plan: ClusterPlan) {
+  constructor(
+    context: CommandContext,
+    options: LaunchOptions,
+    plan: ClusterPlan,
+    processes = localProcesses(context, options.directory),
+  ) {
     this.#context = context
     this.#options = options
     this.#plan = plan
     this.#nodes = new ClusterNodes({
       clock: context.clock,
-      start: (id, events) => startProcess(context, options.directory, id, events),
+      start: (id, events) =>
+        (this.#plan.apache?.[id] === undefined ? processes.samsa : processes.apache)(id, events),
+      find: processes.find,
       lost: (id, how, why) =>
         this.#tell(
           { event: 'lost', node: id, how },
@@ -123,34 +215,69 @@ class Launcher {
     })
     // A launcher that was killed has left it.
     removeFile(this.#context.fs, socketPath(directory))
-    const server = await serveCommands(directory, (command) => this.#obey(command))
+    const server = await serveCommands(directory, (command) => this.obey(command))
     let exitCode = 0
-    let console: ConsoleDoor | undefined
+    const ids = nodeIds(this.#plan)
+    const wereRunning = ids.filter((id) => this.#nodes.adopt(id))
+    if (isHandedOver(this.#plan) && wereRunning.length > 0) this.#atEnd = 'leaves'
     try {
-      const started = Promise.all(nodeIds(this.#plan).map((id) => this.#nodes.start(id)))
+      const started = this.startAll()
       const first = await Promise.race([started, stopSignal, asked])
-      if (typeof first !== 'string') {
-        console = await this.#openConsole()
-        this.#announce(console?.port)
-        void this.#setMinimum().then(() => this.#widen())
-        await Promise.race([stopSignal, asked])
-      }
+      if (typeof first !== 'string') await this.#serve(Promise.race([stopSignal, asked]))
       // What is still starting ends with the rest.
       started.catch(() => undefined)
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
-      this.#context.error(`samsa: ${asTyped(error.sentence, this.#context.program)}\n`)
+      const sentence = withPlace(error.sentence, directory)
+      this.#context.error(`samsa: ${asTyped(sentence, this.#context.program)}\n`)
       exitCode = error.exitCode
     } finally {
-      console?.close()
+      this.#console?.close()
+      if (this.#atEnd === 'leaves') this.#nodes.releaseAll()
       await this.#nodes.stopAll()
       server.close()
     }
-    this.#tell({ event: 'stopped' }, 'All nodes have stopped.')
+    if (this.#atEnd === 'stops') this.#tell({ event: 'stopped' }, 'All nodes have stopped.')
+    else this.#tell({ event: 'left', nodes: ids }, leftText(directory, ids))
     return exitCode
   }
 
-  async #obey({ name, node = -1, voter = false }: Command): Promise<unknown> {
+  async startAll(): Promise<void> {
+    await Promise.all(nodeIds(this.#plan).map((id) => this.#nodes.start(id)))
+  }
+
+  /** From the moment that all nodes run until `end`. */
+  async #serve(end: Promise<unknown>): Promise<void> {
+    const { whenReady } = this.#options
+    if (isHandedOver(this.#plan)) this.#atEnd = 'leaves'
+    if (this.#atEnd === 'leaves' && whenReady === undefined) return
+    this.#console = await this.#openConsole()
+    if (whenReady === undefined) this.#announce()
+    void this.#setMinimum().then(() => this.#widen())
+    const work = whenReady?.()
+    // Work that the end cuts short has nothing more to say.
+    work?.catch(() => undefined)
+    await Promise.race([work?.then(() => end) ?? end, end])
+  }
+
+  /** For one command, without a socket: it starts no node unasked, and all go on after it. */
+  async obeyOnce(command: Command): Promise<unknown> {
+    try {
+      // A restart that waits for a majority answers early: the old process has to be gone by then.
+      if (command.name === 'restart') await this.obey({ ...command, name: 'stop' })
+      return await this.obey(command)
+    } finally {
+      this.#nodes.releaseAll()
+    }
+  }
+
+  async obey(command: Command): Promise<unknown> {
+    const { name, node = -1, voter = false } = command
+    for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
+    const isAboutSwapped = node === this.#swapping && (name === 'restart' || name === 'stop')
+    if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
+      throw usageFailure(`Node ${this.#swapping} is being handed over: wait until it runs again.`)
+    }
     switch (name) {
       case 'status':
         return this.#status()
@@ -167,11 +294,54 @@ class Launcher {
         return this.#restart(node)
       case 'add':
         return voter ? this.#addVoter() : this.#add()
+      case 'swap':
+        return this.#swap(node, command)
+      case 'leave':
+        if (!isHandedOver(this.#plan)) throw usageFailure('Nodes of Samsa need their launcher.')
+        this.#atEnd = 'leaves'
+        this.#stop('leave')
+        return { event: 'left', text: leftText(this.#options.directory, nodeIds(this.#plan)) }
       case 'stop':
-        await this.#nodes.stopAll()
-        this.#stop('stop')
-        return { event: 'stopped', text: 'All nodes have stopped.' }
+        return command.node === undefined ? this.#stopAll() : this.#stopOne(node)
     }
+  }
+
+  async #stopAll(): Promise<unknown> {
+    this.#atEnd = 'stops'
+    await this.#nodes.stopAll()
+    this.#stop('stop')
+    return { event: 'stopped', text: 'All nodes have stopped.' }
+  }
+
+  async #stopOne(node: number): Promise<unknown> {
+    await this.#nodes.stop(node)
+    return this.#did({ event: 'node stopped', node }, `Node ${node} has stopped.`)
+  }
+
+  async #swap(node: number, wish: Command): Promise<unknown> {
+    const { fs, clock } = this.#context
+    const { directory, whenReady } = this.#options
+    const usePlan = (plan: ClusterPlan): void => {
+      this.#plan = plan
+    }
+    this.#swapping = node
+    // Samsa's nodes end with the launcher, and those of Apache Kafka should not go on without them.
+    this.#atEnd = 'stops'
+    const wasHandedOver = isHandedOver(this.#plan)
+    try {
+      await swap({ fs, clock, directory, nodes: this.#nodes, usePlan }, this.#plan, node, wish)
+    } catch (error) {
+      if (wasHandedOver) this.#atEnd = 'leaves'
+      throw error
+    } finally {
+      this.#swapping = undefined
+    }
+    if (wish.host !== undefined && this.#plan.hosts === undefined) await this.#reopenConsole()
+    const { program, address } = this.#status().nodes.find(({ id }) => id === node)!
+    const event = { event: 'swapped', node, program, address }
+    const text = `${program} runs node ${node} at ${address}.`
+    // The command in this terminal says it itself.
+    return whenReady === undefined ? this.#did(event, text) : { ...event, text }
   }
 
   /** Alone it would wait for its successors without an end: then the answer says for whom. */
@@ -184,7 +354,8 @@ class Launcher {
     const running = others.filter(({ state }) => state === 'running' || state === 'starting')
     const count = running.length + (votes(plan, node) ? 1 : 0)
     const text = `Node ${node} runs again.`
-    if (count > voters / 2 || !all.some(({ id }) => id === node)) {
+    const isRefused = !all.some(({ id, isByHand }) => id === node && isByHand !== true)
+    if (count > voters / 2 || isRefused) {
       await restarted
       return this.#did({ event: 'restarted', node }, text)
     }
@@ -226,7 +397,7 @@ class Launcher {
 
   /** Of the nodes that get the copies of a partition. */
   #addresses(): Address[] {
-    return this.#copies().map((id) => ({ host: 'localhost', port: clientPort(this.#plan, id) }))
+    return this.#copies().map((id) => clientAddress(this.#plan, id))
   }
 
   #copies(): number[] {
@@ -262,7 +433,7 @@ class Launcher {
     this.#plan = { ...this.#plan, nodes: nodes + 1 }
     writePlan(this.#context.fs, this.#options.directory, this.#plan)
     await this.#nodes.start(id)
-    const address = `localhost:${clientPort(this.#plan, id)}`
+    const address = addressText(clientAddress(this.#plan, id))
     const text = `Node ${id} has joined at ${address}; it has no vote in the election of controllers.`
     return this.#did({ event: 'added', node: id, address }, text)
   }
@@ -276,7 +447,7 @@ class Launcher {
       throw usageFailure(`At most ${MOST_VOTERS} nodes vote here: add it without --voter.`)
     }
     const { clock, pause, network } = this.#context
-    const bootstrap = voting.map((id) => ({ host: 'localhost', port: clientPort(this.#plan, id) }))
+    const bootstrap = voting.map((id) => clientAddress(this.#plan, id))
     const asking = { network: await network(), clock, pause, bootstrap }
     const { awaitVote, nameVoters } = await import('./vote.ts')
     await nameVoters(asking)
@@ -285,16 +456,19 @@ class Launcher {
     writePlan(this.#context.fs, this.#options.directory, this.#plan)
     await this.#nodes.start(id)
     await awaitVote(asking, id)
-    const address = `localhost:${clientPort(this.#plan, id)}`
+    const address = addressText(clientAddress(this.#plan, id))
     const text = `Node ${id} has joined at ${address} and votes: ${voting.length + 1} nodes do now.`
     return this.#did({ event: 'added', node: id, address, votes: true }, text)
   }
 
   #status(): LauncherStatus {
     const { clusterId } = this.#plan
-    const nodes = this.#nodes.list().map(({ id, state, pid = null }) => {
-      const address = `localhost:${clientPort(this.#plan, id)}`
-      return { id, address, state, pid, votes: votes(this.#plan, id) }
+    const nodes = this.#nodes.list().map(({ id, state, pid = null, isByHand }) => {
+      const address = addressText(clientAddress(this.#plan, id))
+      const apache = this.#plan.apache?.[id]
+      const node = { id, address, state, pid, votes: votes(this.#plan, id) }
+      if (isByHand !== true) return { ...node, program: programName(apache) }
+      return { ...node, program: APACHE_KAFKA, isByHand }
     })
     return { clusterId, directory: this.#options.directory, nodes }
   }
@@ -312,24 +486,46 @@ class Launcher {
   }
 
   /** One for all nodes, which outlives each of them. */
-  #openConsole(): Promise<ConsoleDoor | undefined> {
-    const { console: wishes } = this.#options
+  #openConsole(wishes = this.#options.console): Promise<ConsoleDoor | undefined> {
     const ids = nodeIds(this.#plan)
     const isWanted = wishes['console-port'] !== undefined || !isAsApache(this.#plan)
     if (!isWanted) return Promise.resolve(undefined)
     return openConsole(this.#context, wishes, {
-      addresses: ids.map((id) => ({ host: 'localhost', port: clientPort(this.#plan, id) })),
-      askNodes: (question) => this.#nodes.ask(question),
+      addresses: ids.map((id) => clientAddress(this.#plan, id)),
+      askNodes: (question) => {
+        if (question.about !== 'programs') return this.#nodes.ask(question)
+        for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
+        const nodes = this.#status().nodes.map(({ id, program = SAMSA }) => ({ id, program }))
+        return Promise.resolve([{ nodes }])
+      },
       host: '127.0.0.1',
     })
   }
 
-  #announce(consolePort: number | undefined): void {
+  /** At the same port, for nodes that have another address now. */
+  async #reopenConsole(): Promise<void> {
+    if (this.#console === undefined) return
+    const { port } = this.#console
+    this.#console.close()
+    this.#console = await this.#openConsole({ 'console-port': `${port}`, 'no-console': false })
+  }
+
+  #announce(): void {
+    const consolePort = this.#console?.port
     const status = this.#status()
     const took = Math.round(this.#context.uptime())
     const text = readyText(status, took, consolePort)
     this.#tell({ event: 'ready', ...status, consolePort, took }, text)
   }
+}
+
+function leftText(directory: string, ids: readonly number[]): string {
+  const scripts = ids.map((id) => `  sh ${shellWord(apacheScript(directory, id))}\n`).join('')
+  return (
+    'Apache Kafka runs all nodes and goes on without Samsa. These start them again:\n' +
+    `${scripts}To look at them, or to take them back:\n` +
+    '  samsa cluster status\n  samsa cluster hand-over --back'
+  )
 }
 
 function isAsApache({ set }: ClusterPlan): boolean {
@@ -343,7 +539,12 @@ export function readyText(
   consolePort?: number,
 ): string {
   const [first] = nodes
-  const rows = nodes.map(({ id, address }) => `  node ${id}     ${address}\n`).join('')
+  const rows = nodes
+    .map(
+      ({ id, address, program = SAMSA }) =>
+        `  node ${id}     ${address}${program === SAMSA ? '' : `  ${program}`}\n`,
+    )
+    .join('')
   const page = consolePort === undefined ? '' : `  console    http://localhost:${consolePort}\n`
   const at = first!.address === 'localhost:9092' ? '' : ` --bootstrap-server ${first!.address}`
   const ready = nodes.length === 1 ? '1 node is ready' : `${nodes.length} nodes are ready`

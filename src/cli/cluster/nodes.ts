@@ -14,6 +14,17 @@ export interface NodeProcess {
   ask(question: Question): Promise<unknown>
   /** Asks for a stop without successors, as all nodes stop. */
   end(): void
+  /** Only where Apache Kafka runs the node. */
+  readonly apache?: ApacheProcess
+}
+
+export interface ApacheProcess {
+  /** Somebody started it on the settings of Samsa's node. The launcher never stops it unasked. */
+  readonly isByHand: boolean
+  /** It stood still when it was found. */
+  readonly wasPaused: boolean
+  /** Stops watching it: it goes on without the launcher. */
+  release(): void
 }
 
 export interface ProcessEvents {
@@ -28,6 +39,8 @@ export interface NodeStatus {
   readonly state: NodeState
   /** undefined without a process. */
   readonly pid: number | undefined
+  /** Apache Kafka runs it, and not because of a hand-over. */
+  readonly isByHand?: true
 }
 
 interface Node {
@@ -42,6 +55,8 @@ interface Node {
 export interface ClusterNodesOptions {
   readonly clock: Clock
   start(id: number, events: ProcessEvents): NodeProcess
+  /** An Apache Kafka that runs on the directory of that node, and that nobody watches yet. */
+  find?(id: number, events: Pick<ProcessEvents, 'ended'>): NodeProcess | undefined
   /** A node ended although nobody asked for it. */
   lost(id: number, how: string, why: string): void
 }
@@ -49,6 +64,10 @@ export interface ClusterNodesOptions {
 /** A stop may take 5 s: who has not ended by then is killed, and its logs are read at the next
  * start as after any kill. */
 const STOP_MS = 4000
+/** For a node that gives its partitions to others first, and for any stop of Apache Kafka alone. */
+const ORDERLY_STOP_MS = 120_000
+/** Apache Kafka waits for a controller before it ends, and when all nodes stop none may be left. */
+const APACHE_END_MS = 20_000
 
 const STOPPING = 'The cluster is stopping.'
 
@@ -66,11 +85,13 @@ export class ClusterNodes {
       id,
       state,
       pid: process?.pid,
+      ...(process?.apache?.isByHand === true && { isByHand: true }),
     }))
   }
 
-  /** Resolves when clients can connect. Rejects with StartFailure when the process ends before. */
-  async start(id: number): Promise<void> {
+  /** Whether the node has a process, which may be an Apache Kafka that this launcher did not start.
+   * Two programs on one directory would damage it. */
+  adopt(id: number): boolean {
     const node: Node = this.#nodes.get(id) ?? {
       id,
       state: 'ended',
@@ -79,8 +100,32 @@ export class ClusterNodes {
       why: '',
     }
     this.#nodes.set(id, node)
-    node.state = 'starting'
-    const process = this.#options.start(id, {
+    if (node.process !== undefined || this.#isStopping) return node.process !== undefined
+    const process = this.#options.find?.(id, {
+      ended: (how, why) => {
+        if (node.process === process) this.#ended(node, how, why)
+      },
+    })
+    if (process === undefined) return false
+    node.process = process
+    node.state = process.apache?.wasPaused === true ? 'paused' : 'running'
+    return true
+  }
+
+  /** Resolves when clients can connect. Rejects with StartFailure when the process ends before. */
+  async start(id: number): Promise<void> {
+    if (this.#isStopping) throw new StartFailure(STOPPING)
+    if (!this.adopt(id)) this.#spawn(this.#known(id))
+    const node = this.#known(id)
+    while (node.state === 'starting') await changed(node)
+    if (node.state === 'running' || node.state === 'paused') return
+    if (this.#isStopping) throw new StartFailure(STOPPING)
+    if (node.state === 'killed') throw new StartFailure(`Node ${id} was killed while it started.`)
+    throw new StartFailure(`Node ${id} did not start: ${node.why}`)
+  }
+
+  #spawn(node: Node): void {
+    const process = this.#options.start(node.id, {
       ready: () => {
         if (node.process !== process || node.state !== 'starting') return
         node.state = 'running'
@@ -91,11 +136,7 @@ export class ClusterNodes {
       },
     })
     node.process = process
-    while (node.state === 'starting') await changed(node)
-    if (node.state === 'running' || node.state === 'paused') return
-    if (this.#isStopping) throw new StartFailure(STOPPING)
-    if (node.state === 'killed') throw new StartFailure(`Node ${id} was killed while it started.`)
-    throw new StartFailure(`Node ${id} did not start: ${node.why}`)
+    node.state = 'starting'
   }
 
   /** What each running node says. */
@@ -125,23 +166,54 @@ export class ClusterNodes {
     if (node.state !== 'paused') throw usageFailure(`Node ${id} is not paused.`)
     node.state = 'running'
     node.process!.signal('SIGCONT')
+    // It may have been paused while it started.
+    wake(node)
   }
 
   /** Stops the node, if it runs, and starts it. */
   async restart(id: number): Promise<void> {
-    const node = this.#known(id)
-    if (node.process !== undefined) await this.#stop(node)
+    const node = this.#own(id)
+    const isApache = node.process?.apache !== undefined
+    if (node.process !== undefined) await this.#stop(node, isApache ? ORDERLY_STOP_MS : STOP_MS)
     await this.start(id)
   }
 
-  /** Within 5 s, a majority or none. */
-  async stopAll(): Promise<void> {
-    this.#isStopping = true
-    const running = [...this.#nodes.values()].filter(({ process }) => process !== undefined)
-    await Promise.all(running.map((node) => this.#stop(node, true)))
+  /** Stops the node, if it runs, with the time to give its partitions to others. */
+  async stop(id: number): Promise<void> {
+    const node = this.#own(id)
+    if (node.process !== undefined) await this.#stop(node, ORDERLY_STOP_MS)
   }
 
-  async #stop(node: Node, withAll = false): Promise<void> {
+  /** Samsa's nodes end within 5 s, a majority or none. Those of Apache Kafka go before them, while
+   * there are controllers to let them go. */
+  async stopAll(): Promise<void> {
+    this.#isStopping = true
+    this.#release(({ isByHand }) => isByHand)
+    const running = (): Node[] => [...this.#nodes.values()].filter(({ process }) => process)
+    const ofApache = running().filter(({ process }) => process!.apache !== undefined)
+    if (ofApache.length > 0) {
+      await Promise.all(ofApache.map((node) => this.#stop(node, APACHE_END_MS, true)))
+    }
+    await Promise.all(running().map((node) => this.#stop(node, STOP_MS, true)))
+  }
+
+  /** The nodes of Apache Kafka go on without this launcher. */
+  releaseAll(): void {
+    this.#release(() => true)
+  }
+
+  #release(isChosen: (apache: ApacheProcess) => boolean): void {
+    for (const node of this.#nodes.values()) {
+      const apache = node.process?.apache
+      if (apache === undefined || !isChosen(apache)) continue
+      apache.release()
+      node.process = undefined
+      node.state = 'ended'
+      wake(node)
+    }
+  }
+
+  async #stop(node: Node, patienceMs: number, withAll = false): Promise<void> {
     const { clock } = this.#options
     const process = node.process!
     const wasPaused = node.state === 'paused'
@@ -149,7 +221,7 @@ export class ClusterNodes {
     if (withAll) process.end()
     else process.signal('SIGTERM')
     if (wasPaused) process.signal('SIGCONT')
-    const late: Alarm = clock.at(clock.monotonic() + STOP_MS, () => process.signal('SIGKILL'))
+    const late: Alarm = clock.at(clock.monotonic() + patienceMs, () => process.signal('SIGKILL'))
     while (node.process === process) await changed(node)
     late.cancel()
   }
@@ -168,6 +240,15 @@ export class ClusterNodes {
     if (node !== undefined && !this.#isStopping) return node
     if (this.#isStopping) throw usageFailure(STOPPING)
     throw usageFailure(`There is no node ${id}: there are ${[...this.#nodes.keys()].join(', ')}.`)
+  }
+
+  #own(id: number): Node {
+    const node = this.#known(id)
+    if (node.process?.apache?.isByHand !== true) return node
+    throw usageFailure(
+      `Node ${id} is run by an Apache Kafka that was started by hand (pid ${node.process.pid}): ` +
+        'stop it where it was started.',
+    )
   }
 
   #withProcess(id: number): Node {

@@ -1,6 +1,8 @@
 // What a directory of `samsa cluster` holds: cluster.json says which nodes there are, and each node
 // has its data (node1/), its settings (node1.properties, written anew at each start of the cluster)
 // and its log (node1.log). Every node can be started by hand with `samsa start node1.properties`.
+// A node that was handed over to Apache Kafka has node1.apache.properties and node1.apache.sh
+// besides, which no start writes again.
 import path from 'node:path'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
@@ -9,10 +11,12 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { isWildcard } from '../../config/listeners.ts'
 import { loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { refuseUnsupported } from '../../config/supported.ts'
-import { shellWord } from '../hints.ts'
+import type { Address } from '../../net/network.ts'
+import { bracketed, shellWord } from '../hints.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'
 
@@ -27,11 +31,11 @@ export function withPlace(text: string, directory: string): string {
 }
 
 const ABOUT_CLUSTER =
-  /\bsamsa cluster (?:start|status|kill|pause|resume|restart|add|stop)\b(?: \d+)?/g
+  /\bsamsa cluster (?:start|status|kill|pause|resume|restart|add|stop|hand-over)\b(?: \d+)?/g
 
 export const CLUSTER_FILE = 'cluster.json'
 /** Controllers listen so far above the port of their node's clients. */
-const CONTROLLER_PORTS = 100
+export const CONTROLLER_PORTS = 100
 export const MOST_NODES = 50
 export const MOST_VOTERS = 9
 
@@ -52,6 +56,51 @@ export interface ClusterPlan {
   /** The first node was alone before: 'files' are on their way into its directory, then 'topics'
    * get their other replicas. */
   readonly growing?: 'files' | 'topics'
+  /** Name or address on which the nodes listen; localhost by default. */
+  readonly host?: string
+  /** By node id, where it differs from `host`: the nodes get a new address one after the other. */
+  readonly hosts?: Readonly<Record<number, string>>
+  /** By node id: the nodes that Apache Kafka runs. Samsa runs the others. */
+  readonly apache?: Readonly<Record<number, ApacheKafka>>
+}
+
+/** An unpacked Apache Kafka. */
+export interface ApacheKafka {
+  /** Absolute. */
+  readonly folder: string
+  /** Such as 4.4.0. */
+  readonly release: string
+}
+
+export const SAMSA = 'Samsa'
+export const APACHE_KAFKA = 'Apache Kafka'
+
+/** For people: `Samsa` or `Apache Kafka 4.4.0`. */
+export function programName(apache: ApacheKafka | undefined): string {
+  return apache === undefined ? SAMSA : `${APACHE_KAFKA} ${apache.release}`
+}
+
+/** Apache Kafka runs every node: none needs a launcher. */
+export function isHandedOver(plan: ClusterPlan): boolean {
+  return nodeIds(plan).every((id) => plan.apache?.[id] !== undefined)
+}
+
+/** `apache` undefined: Samsa runs that node. */
+export function withProgram(
+  { apache: before, ...plan }: ClusterPlan,
+  id: number,
+  apache: ApacheKafka | undefined,
+): ClusterPlan {
+  const { [id]: _former, ...others } = before ?? {}
+  const all = apache === undefined ? others : { ...others, [id]: apache }
+  return Object.keys(all).length === 0 ? plan : { ...plan, apache: all }
+}
+
+export function withHost(before: ClusterPlan, id: number, host: string): ClusterPlan {
+  const { hosts: _former, ...plan } = before
+  const hosts = { ...before.hosts, [id]: host }
+  const isOfAll = nodeIds(plan).every((each) => (hosts[each] ?? hostOf(plan, each)) === host)
+  return isOfAll ? { ...plan, host } : { ...plan, hosts }
 }
 
 /** undefined where no cluster has been. Throws StartFailure. */
@@ -88,6 +137,8 @@ export interface PlanWishes {
   /** undefined: as before, or 9092. */
   readonly port: number | undefined
   readonly set: readonly string[]
+  /** undefined: as before, or localhost. */
+  readonly host?: string | undefined
 }
 
 /** The nodes of the next start. Throws StartFailure. */
@@ -103,6 +154,7 @@ export function planFor(
         'and add others with samsa cluster add.',
     )
   }
+  if (before !== undefined) refuseOtherAddress(before, port, wishes.host)
   const nodes = before?.nodes ?? voters
   if (port < 1 || port + CONTROLLER_PORTS + MOST_NODES > 65_536) {
     throw usageFailure(
@@ -118,6 +170,23 @@ export function planFor(
     voters,
     nodes,
     set: wishes.set.length > 0 ? wishes.set : (before?.set ?? []),
+    ...(before === undefined && wishes.host !== undefined && { host: wishes.host }),
+  }
+}
+
+/** The settings of Apache Kafka, and the metadata log where voters change, name the old one. */
+function refuseOtherAddress(before: ClusterPlan, port: number, host: string | undefined): void {
+  if (host !== undefined && nodeIds(before).some((id) => hostOf(before, id) !== host)) {
+    throw usageFailure(
+      `This cluster listens on ${hostOf(before, before.first)}: start it without --host. Then ` +
+        `samsa cluster hand-over --host ${host} moves one node after the other.`,
+    )
+  }
+  if (port !== before.port && before.apache !== undefined) {
+    throw usageFailure(
+      `Apache Kafka runs nodes of this cluster, and their settings name its ports from ${before.port} ` +
+        'on: start it without --port.',
+    )
   }
 }
 
@@ -164,8 +233,20 @@ export function writePlan(fs: FileSystem, directory: string, plan: ClusterPlan):
   }
   replaceFile(fs, join(directory, CLUSTER_FILE), `${JSON.stringify(plan, null, 2)}\n`)
   for (const id of nodeIds(plan)) {
-    replaceFile(fs, settingsFile(directory, id), settingsOf(plan, directory, id))
+    if (hasOtherSettings(fs, directory, plan, id)) {
+      replaceFile(fs, settingsFile(directory, id), settingsOf(plan, directory, id))
+    }
   }
+}
+
+/** The file of that node is not what the plan says. */
+export function hasOtherSettings(
+  fs: FileSystem,
+  directory: string,
+  plan: ClusterPlan,
+  id: number,
+): boolean {
+  return readFile(fs, settingsFile(directory, id))?.toString() !== settingsOf(plan, directory, id)
 }
 
 export function nodeIds({ first, nodes }: ClusterPlan): number[] {
@@ -176,12 +257,66 @@ export function clientPort({ first, port }: ClusterPlan, id: number): number {
   return port + id - first
 }
 
+/** `option` is its name for messages. Throws StartFailure. */
+export function hostIn(option: string, text: string): string {
+  const host = text.replace(/^\[(.*)\]$/, '$1')
+  const isName = /^\w[\w.-]*$/.test(host) || /^[\da-f]*(:[\da-f.]*){2,}$/i.test(host)
+  if (isName && !isWildcard(host)) return host
+  throw usageFailure(`${option} has '${text}': allowed is one name or address that others reach.`)
+}
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || /^127(\.\d+){3}$/.test(host)
+}
+
+/** undefined unless nodes on that address would let in other machines without a login. */
+export function openWarning(
+  plan: ClusterPlan,
+  directory: string,
+  host: string,
+): string | undefined {
+  if (isLoopback(host)) return undefined
+  const text = settingsOf(plan, directory, plan.first)
+  const config = loadConfig({ file: { name: settingsFile(directory, plan.first), text } })
+  const asksAll = config.listeners.every(({ protocol }) => {
+    if (protocol === 'SSL') return config.get('ssl.client.auth') === 'required'
+    return protocol !== 'PLAINTEXT'
+  })
+  if (asksAll) return undefined
+  return `The nodes ask for no login: everybody who reaches ${host} can read, write and delete all topics.`
+}
+
+export function hostOf({ host = 'localhost', hosts }: ClusterPlan, id: number): string {
+  return hosts?.[id] ?? host
+}
+
+export function clientAddress(plan: ClusterPlan, id: number): Address {
+  return { host: hostOf(plan, id), port: clientPort(plan, id) }
+}
+
+export function controllerAddress(plan: ClusterPlan, id: number): Address {
+  return { host: hostOf(plan, id), port: clientPort(plan, id) + CONTROLLER_PORTS }
+}
+
+export function addressText({ host, port }: Address): string {
+  return `${bracketed(host)}:${port}`
+}
+
 export function dataDirectory(directory: string, id: number): string {
   return join(directory, `node${id}`)
 }
 
 export function settingsFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.properties`
+}
+
+export function apacheSettingsFile(directory: string, id: number): string {
+  return `${dataDirectory(directory, id)}.apache.properties`
+}
+
+/** Starts Apache Kafka on the directory of that node, for the launcher and for people. */
+export function apacheScript(directory: string, id: number): string {
+  return `${dataDirectory(directory, id)}.apache.sh`
 }
 
 export function logFile(directory: string, id: number): string {
@@ -202,12 +337,12 @@ export function votes({ first, voters, joined = [] }: ClusterPlan, id: number): 
   return id < first + voters || joined.includes(id)
 }
 
-function settingsOf(plan: ClusterPlan, directory: string, id: number): string {
+export function settingsOf(plan: ClusterPlan, directory: string, id: number): string {
   const isVoter = votes(plan, id)
-  const controllerPort = (of: number): number => clientPort(plan, of) + CONTROLLER_PORTS
+  const controller = (of: number): string => addressText(controllerAddress(plan, of))
   const first = nodeIds(plan).slice(0, plan.voters)
-  const voters = first.map((voter) => `${voter}@localhost:${controllerPort(voter)}`)
-  const servers = first.map((voter) => `localhost:${controllerPort(voter)}`)
+  const voters = first.map((voter) => `${voter}@${controller(voter)}`)
+  const servers = first.map(controller)
   // Who voted at first stands in the settings, who got a vote later in the log alone.
   const quorum =
     plan.joined?.includes(id) === true
@@ -216,8 +351,8 @@ function settingsOf(plan: ClusterPlan, directory: string, id: number): string {
           'controller.quorum.auto.join.enable=true',
         ]
       : [`controller.quorum.voters=${voters.join(',')}`]
-  const listeners = [`PLAINTEXT://localhost:${clientPort(plan, id)}`]
-  if (isVoter) listeners.push(`CONTROLLER://localhost:${controllerPort(id)}`)
+  const listeners = [`PLAINTEXT://${addressText(clientAddress(plan, id))}`]
+  if (isVoter) listeners.push(`CONTROLLER://${controller(id)}`)
   const copies = Math.min(3, plan.voters)
   const inSync = Math.max(1, copies - 1)
   const settings = [

@@ -1,14 +1,16 @@
 // One node of `samsa cluster` as a process: its log, its pid file, and what it said last. A
 // launcher that was killed leaves paused nodes behind, which the next one ends by these files.
-import { spawn, spawnSync } from 'node:child_process'
-import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import path from 'node:path'
 import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { CommandContext } from '../context.ts'
 import { OF_CLUSTER, READY } from '../process-life.ts'
 import { Asker } from '../asking.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
 import { logFile, pidFile, settingsFile } from './plan.ts'
+import { isApacheKafka, processOf, signalTo } from './process-table.ts'
 
 export function startProcess(
   context: CommandContext,
@@ -35,7 +37,12 @@ export function startProcess(
   )
   closeSync(output)
   const started = `${child.pid ?? ''}\n${settingsFile(directory, id)}\n`
-  writeFile(context.fs, pidFile(directory, id), Buffer.from(started))
+  try {
+    writeFile(context.fs, pidFile(directory, id), Buffer.from(started))
+  } catch (error) {
+    // A node starts on a full disk, and only a paused one that was left behind needs this file.
+    if (shortageOf(error) !== 'space') throw error
+  }
   const asker = new Asker((message) => {
     if (child.connected) child.send(message)
   })
@@ -65,10 +72,10 @@ export function startProcess(
 /** The end of a log, where a process says why it ended. */
 const TAIL_BYTES = 16 * 1024
 
-function textFrom(file: string, start: number): string {
+export function textFrom(file: string, start: number, mostBytes = TAIL_BYTES): string {
   const log = openSync(file, 'r')
   const { size } = fstatSync(log)
-  const bytes = Buffer.alloc(Math.max(0, Math.min(size - start, TAIL_BYTES)))
+  const bytes = Buffer.alloc(Math.max(0, Math.min(size - start, mostBytes)))
   readSync(log, bytes, { position: size - bytes.length })
   closeSync(log)
   return bytes.toString()
@@ -101,30 +108,15 @@ export async function endLeftovers(
     const file = pidFile(directory, id)
     const [pidText = '', settings = ''] = readFile(fs, file)?.toString().split('\n') ?? []
     const pid = Number(pidText)
-    const isLeft = (): boolean => commandOf(pid).includes(settings)
+    const isLeft = (): boolean => {
+      const words = processOf(pid)?.words ?? []
+      return words.join(' ').includes(settings) && !isApacheKafka(words)
+    }
     if (pid > 0 && settings !== '' && isLeft()) {
       signalTo(pid, 'SIGCONT')
       for (let waited = 0; waited < LONGEST_MS && isLeft(); waited += LOOK_MS) await pause(LOOK_MS)
       if (isLeft()) signalTo(pid, 'SIGKILL')
     }
     removeFile(fs, file)
-  }
-}
-
-function signalTo(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal)
-  } catch {
-    // It has ended just now.
-  }
-}
-
-/** The command line of a process; '' when there is none. Another program may have the pid now. */
-function commandOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8')
-  } catch {
-    if (process.platform === 'linux') return ''
-    return spawnSync('ps', ['-o', 'args=', '-p', `${pid}`], { encoding: 'utf8' }).stdout ?? ''
   }
 }

@@ -8,6 +8,7 @@ import { Client, LATEST } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { parseAddress } from '../connection.ts'
 import type { LauncherStatus } from './launcher.ts'
+import { SAMSA } from './plan.ts'
 
 export interface PartitionView {
   readonly name: string
@@ -24,8 +25,15 @@ export interface PartitionView {
 export interface ClusterView {
   readonly status: LauncherStatus
   /** -1: none that the asked node knows; null: no node answers. */
-  readonly controller: { readonly id: number; readonly epoch: number } | null
+  readonly controller: ControllerView | null
   readonly partitions: readonly PartitionView[]
+}
+
+export interface ControllerView {
+  readonly id: number
+  readonly epoch: number
+  /** Nodes that the launcher does not know vote too, such as those on other machines. */
+  readonly hasOtherVoters?: true
 }
 
 /** A paused node takes connections and answers nothing. */
@@ -47,7 +55,7 @@ export class Observer {
         const client = await this.#clientOf(address)
         const { topics } = await client.send(Metadata, { topics: null })
         // Without a majority a broker still tells of its topics, and finds no controller to ask.
-        const controller = await controllerOf(client).catch(() => ({ id: -1, epoch: -1 }))
+        const controller = await controllerOf(client, status).catch(() => ({ id: -1, epoch: -1 }))
         const ends = await this.#highWatermarks(status, topics)
         const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
           all.map((partition) => {
@@ -132,12 +140,15 @@ export class Observer {
 
 type Topics = Awaited<ReturnType<Client['metadata']>>['topics']
 
-async function controllerOf(client: Client): Promise<{ id: number; epoch: number }> {
+async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<ControllerView> {
   const partitions = [{ partitionIndex: 0 }]
   const draft = { topics: [{ topicName: '__cluster_metadata', partitions }] }
   const reply = await client.send(DescribeQuorum, draft)
   const found = reply.topics[0]?.partitions[0]
-  return { id: found?.leaderId ?? -1, epoch: found?.leaderEpoch ?? -1 }
+  const voters = found?.currentVoters ?? []
+  const hasOthers = voters.some(({ replicaId }) => !nodes.some(({ id }) => id === replicaId))
+  const leader = { id: found?.leaderId ?? -1, epoch: found?.leaderEpoch ?? -1 }
+  return hasOthers ? { ...leader, hasOtherVoters: true } : leader
 }
 
 /** More changed partitions of a topic than these are told in one line. */
@@ -146,9 +157,10 @@ const MOST_CHANGES = 4
 /** One line for each thing that has changed between two looks. */
 export function changesOf(before: ClusterView, after: ClusterView): string[] {
   const lines: string[] = []
-  for (const { id, state } of after.status.nodes) {
-    const was = before.status.nodes.find((node) => node.id === id)?.state
-    if (was !== state) lines.push(`node ${id} is ${state}`)
+  for (const { id, state, program } of after.status.nodes) {
+    const was = before.status.nodes.find((node) => node.id === id)
+    if (was !== undefined && was.program !== program) lines.push(`node ${id} goes to ${program}`)
+    if (was?.state !== state) lines.push(`node ${id} is ${state}`)
   }
   const { controller } = after
   if (controller === null || before.controller === null) return lines
@@ -243,14 +255,16 @@ export function drawn(view: ClusterView, { news = [], height, longer }: DrawOpti
   const lack = lackText(view)
   if (lack !== undefined) head.push(lack)
   const isKnown = view.controller !== null || partitions.length > 0
+  const isMixed = status.nodes.some(({ program = SAMSA }) => program !== SAMSA)
   const nodes = table([
-    ['node', 'address', 'state', 'pid', 'leads', 'in sync'],
-    ...status.nodes.map(({ id, address, state, pid, votes }) => {
+    ['node', 'address', 'state', 'pid', 'leads', 'in sync', isMixed ? 'program' : ''],
+    ...status.nodes.map(({ id, address, state, pid, votes, program = SAMSA }) => {
       const own = partitions.filter(({ replicas }) => replicas.includes(id))
       const leads = own.filter((partition) => partition.leader === id).length
       const inSync = own.filter((partition) => partition.inSync.includes(id)).length
       const counts = isKnown ? [`${leads}`, `${inSync} of ${own.length}`] : ['?', '?']
-      return [`${id}${votes ? '' : ' (no vote)'}`, address, state, `${pid ?? '-'}`, ...counts]
+      const name = `${id}${votes ? '' : ' (no vote)'}`
+      return [name, address, state, `${pid ?? '-'}`, ...counts, isMixed ? program : '']
     }),
   ])
   const above = [...head, '', ...nodes]
@@ -279,7 +293,8 @@ function leaderText({ controller, partitions }: ClusterView): string {
 }
 
 /** What follows from too few controllers; undefined where there are enough. */
-function lackText({ status }: ClusterView): string | undefined {
+function lackText({ status, controller }: ClusterView): string | undefined {
+  if (controller?.hasOtherVoters === true) return undefined
   const voters = status.nodes.filter(({ votes }) => votes)
   const count = voters.filter(({ state }) => state === 'running').length
   if (count > voters.length / 2) return undefined

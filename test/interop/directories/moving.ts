@@ -11,6 +11,8 @@ import { requireKcat } from '../prepare.ts'
 import type { Trial } from '../trial.ts'
 
 const DOCUMENT = 'docs/moving.md'
+/** The stories before it have clusters: test/interop/hand-over plays them. */
+const FIRST = '\n## One data directory, by hand'
 const NEWER = '\n## Copying topics'
 const TOOLS = 'org.apache.kafka.tools'
 /** The script takes a minute on a machine of its own. */
@@ -40,7 +42,11 @@ interface Block {
 
 export async function moving(trial: Trial, version: ApacheVersion): Promise<void> {
   requireKcat()
-  const whole = readFileSync(DOCUMENT, 'utf8')
+  const page = readFileSync(DOCUMENT, 'utf8')
+  const first = page.indexOf(FIRST)
+  if (first < 0) throw new Error(`${DOCUMENT} has no section${FIRST}`)
+  // Lines keep their numbers.
+  const whole = page.slice(0, first).replaceAll(/[^\n]/g, '') + page.slice(first)
   // Apache Kafka 3 has no format that is newer.
   const text = version.startsWith('3.') ? whole.slice(0, whole.indexOf(NEWER)) : whole
   const blocks = blocksOf(text)

@@ -1,0 +1,134 @@
+// One node that Apache Kafka runs, as a process: started by its script, or found running. It has no
+// pid file and no channel to the launcher, so that it outlives one and the next finds it again by
+// its command line, whoever started it.
+import { spawn } from 'node:child_process'
+import { closeSync, existsSync, fstatSync, openSync, realpathSync, statSync } from 'node:fs'
+import path from 'node:path'
+import type { ApacheProcess, NodeProcess, ProcessEvents } from './nodes.ts'
+import { apacheScript, apacheSettingsFile, logFile, settingsFile } from './plan.ts'
+import {
+  apacheProcesses,
+  isApacheKafka,
+  processOf,
+  settingsArgument,
+  signalTo,
+  workingDirectoryOf,
+} from './process-table.ts'
+import { textFrom } from './process.ts'
+
+const LOOK_MS = 100
+const STARTED = 'Kafka Server started'
+
+export function startApache(directory: string, id: number, events: ProcessEvents): NodeProcess {
+  const log = logFile(directory, id)
+  const output = openSync(log, 'a')
+  const { size: start } = fstatSync(output)
+  const child = spawn('sh', [path.resolve(apacheScript(directory, id))], {
+    // Ctrl-C reaches the launcher alone, which stops the nodes.
+    detached: true,
+    stdio: ['ignore', output, output],
+  })
+  closeSync(output)
+  let read = start
+  const looks = setInterval(() => {
+    const size = sizeOf(log)
+    if (size === read) return
+    const isReady =
+      size > read &&
+      textFrom(log, Math.max(start, read - STARTED.length), Infinity).includes(STARTED)
+    read = size
+    if (!isReady) return
+    clearInterval(looks)
+    events.ready()
+  }, LOOK_MS)
+  const ended = (how: string, why: string): void => {
+    clearInterval(looks)
+    events.ended(how, why)
+  }
+  child.on('error', (error) => ended('no process', error.message))
+  child.on('exit', (code, signal) => ended(signal ?? `exit code ${code}`, reasonSince(log, start)))
+  const release = (): void => {
+    clearInterval(looks)
+    child.unref()
+  }
+  const apache = { isByHand: false, wasPaused: false, release }
+  return nodeProcess(child.pid ?? -1, (name) => child.kill(name), apache)
+}
+
+export function findApache(
+  directory: string,
+  id: number,
+  events: Pick<ProcessEvents, 'ended'>,
+): NodeProcess | undefined {
+  const found = runningApache(directory, id)
+  if (found === undefined) return undefined
+  const { pid, isByHand, wasPaused } = found
+  const log = logFile(directory, id)
+  const start = sizeOf(log)
+  const looks = setInterval(() => {
+    const words = processOf(pid)?.words
+    if (words !== undefined && (words.length === 0 || isApacheKafka(words))) return
+    clearInterval(looks)
+    events.ended('Apache Kafka', isByHand ? 'it was started by hand.' : reasonSince(log, start))
+  }, LOOK_MS)
+  const apache = { isByHand, wasPaused, release: () => clearInterval(looks) }
+  return nodeProcess(pid, (name) => signalTo(pid, name), apache)
+}
+
+/** The Apache Kafka that reads one of the two settings files of that node. */
+export function runningApache(
+  directory: string,
+  id: number,
+): { readonly pid: number; readonly isByHand: boolean; readonly wasPaused: boolean } | undefined {
+  const ofSamsa = realPath(settingsFile(directory, id))
+  const ofApache = realPath(apacheSettingsFile(directory, id))
+  for (const each of apacheProcesses()) {
+    const { pid, isPaused: wasPaused } = each
+    const file = realPath(path.resolve(workingDirectoryOf(pid), settingsArgument(each)))
+    if (file === ofApache || file === ofSamsa) return { pid, wasPaused, isByHand: file === ofSamsa }
+  }
+  return undefined
+}
+
+function nodeProcess(
+  pid: number,
+  signal: (name: NodeJS.Signals) => unknown,
+  apache: ApacheProcess,
+): NodeProcess {
+  return {
+    pid,
+    signal: (name) => void signal(name),
+    // The console has only Kafka's protocol for it.
+    ask: () => Promise.resolve(undefined),
+    end: () => void signal('SIGTERM'),
+    apache,
+  }
+}
+
+function realPath(file: string): string {
+  return existsSync(file) ? realpathSync(file) : path.resolve(file)
+}
+
+function sizeOf(file: string): number {
+  return statSync(file, { throwIfNoEntry: false })?.size ?? 0
+}
+
+/** Several stack traces follow the first failure. */
+const REASON_BYTES = 256 * 1024
+
+function reasonSince(log: string, start: number): string {
+  const reason = javaReason(existsSync(log) ? textFrom(log, start, REASON_BYTES) : '')
+  return `${reason === undefined ? '' : `${reason}; `}see ${log}.`
+}
+
+/** Why Java or Apache Kafka ended, by its output: the deepest cause of the last exception. */
+export function javaReason(text: string): string | undefined {
+  const lines = text.split('\n').map((line) => line.trimEnd())
+  const thrown =
+    /^(?:Caused by: |Exception in thread "\S+" )?(?:\w+\.)+(\w*(?:Exception|Error)\b.*)/
+  const ofJava =
+    /^Error\b|^Unrecognized |^Invalid .* size|^Could not reserve|: not found$|No such file/
+  const exception = lines.findLast((line) => thrown.test(line))
+  const reason = exception?.replace(thrown, '$1') ?? lines.find((line) => ofJava.test(line))
+  return reason?.replace(/\.$/, '')
+}

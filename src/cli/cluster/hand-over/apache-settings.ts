@@ -1,0 +1,147 @@
+// The settings of a node of Samsa as Apache Kafka has to read them, to do the same: defaults of the
+// development profile are written out, and so is what Samsa finds by itself, such as the format of
+// a key store. Samsa's own keys are left out.
+import path from 'node:path'
+import { textOf } from '../../../config/file-text.ts'
+import { brokerKey, withoutListenerPrefix } from '../../../config/keys/index.ts'
+import { type BrokerConfig, loadConfig } from '../../../config/load.ts'
+import { parseProperties, propertyValue } from '../../../config/properties.ts'
+import { StartFailure } from '../../../config/start-failure.ts'
+import { type Finding, listed, note, obstacle } from './findings.ts'
+
+export type Settings = ReadonlyMap<string, string>
+
+export interface ApacheSettings {
+  readonly settings: Settings
+  /** Keys of `settings` that Samsa's profile had set. */
+  readonly ofProfile: readonly string[]
+  /** Java is told of it by a system property. */
+  readonly jaasFile: string | undefined
+  readonly findings: readonly Finding[]
+}
+
+/** Content of a file; undefined when it is not there. */
+type ReadFile = (file: string) => Uint8Array | undefined
+
+const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+/** They have done their work at the first start, or get another form here. */
+const SPENT = /^samsa\.(cluster\.id|release\.version|profile|scram\.users|jaas\.file)$/
+
+/** `text` is the node's file. Throws StartFailure where Samsa would not start with it. */
+export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
+  const config = loadConfig({ file: { name: 'settings', text } })
+  const written = settingsIn(text)
+  const settings = new Map([...written].filter(([name]) => !name.startsWith('samsa.')))
+  const findings: Finding[] = []
+  const own = [...written.keys()].filter((name) => name.startsWith('samsa.') && !SPENT.test(name))
+  if (own.length > 0) findings.push(note(`Apache Kafka has nothing for ${listed(own)}.`))
+  const idle = [...settings.keys()].filter((name) => {
+    return brokerKey(withoutListenerPrefix(name))?.used === false && !name.endsWith('store.type')
+  })
+  if (idle.length > 0) {
+    findings.push(note(`Apache Kafka obeys ${listed(idle)}, which had no effect so far.`))
+  }
+  // Samsa takes the authorizers of ZooKeeper's time for the standard one.
+  if (config.get('authorizer.class.name') !== '') {
+    settings.set('authorizer.class.name', STANDARD_AUTHORIZER)
+  }
+  findings.push(...nameStores(settings, read), ...loginFindings(settings))
+  const profile = profileOf(config, settings)
+  const jaasFile = config.get('samsa.jaas.file')
+  return {
+    settings: new Map([...settings, ...profile]),
+    ofProfile: [...profile.keys()],
+    jaasFile: jaasFile === null ? undefined : path.resolve(jaasFile),
+    findings,
+  }
+}
+
+/** Of a properties file; the last of a name counts. */
+export function settingsIn(text: string): Map<string, string> {
+  return new Map(parseProperties(text).map(({ name, value }) => [name, value]))
+}
+
+/** Members that joined with a short session, and groups with short heartbeats, would be refused
+ * without these. Empty where the node's own values suit only Apache Kafka's defaults. */
+function profileOf(config: BrokerConfig, settings: Settings): Settings {
+  const profile = [...config.explicit].filter(
+    ([name]) => name.startsWith('group.') && !settings.has(name),
+  )
+  const text = linesOf([...settings, ...profile, ['samsa.profile', 'kafka']])
+  try {
+    loadConfig({ file: { name: 'settings', text } })
+    return new Map(profile)
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    return new Map(profile.filter(([name]) => name === 'group.min.session.timeout.ms'))
+  }
+}
+
+const STORE = /^((?:listener\.name\.[^.]+\.)?ssl\.(?:key|trust)store\.)(location|key|certificates)$/
+
+/** Samsa knows a store by its content, Apache Kafka by its type. Changes `settings`. */
+function nameStores(settings: Map<string, string>, read: ReadFile): Finding[] {
+  return [...settings].flatMap(([name, value]) => {
+    const [, store, part] = STORE.exec(name) ?? []
+    if (store === undefined || value.trim() === '') return []
+    if (part === 'location') settings.set(name, path.resolve(value.trim()))
+    const bytes = part === 'location' ? read(value.trim()) : Buffer.from(value)
+    if (bytes === undefined) return obstacle(`${name} is ${value}, which is not there.`)
+    const text = textOf(bytes) ?? ''
+    if (!text.includes('-----BEGIN ')) {
+      // Java reads both of its formats under either name.
+      settings.set(`${store}type`, bytes[0] === DER_SEQUENCE ? 'PKCS12' : 'JKS')
+      return []
+    }
+    settings.set(`${store}type`, 'PEM')
+    // Apache Kafka refuses a password for such a store; that of its key is another setting.
+    const password = settings.get(`${store}password`)
+    const ofKey = store.replace(/keystore\.$/, 'key.password')
+    if (password !== undefined && text.includes('ENCRYPTED') && !settings.has(ofKey)) {
+      settings.set(ofKey, password)
+    }
+    settings.delete(`${store}password`)
+    if (!/-----BEGIN (RSA|EC|DSA) PRIVATE KEY/.test(text)) return []
+    return obstacle(
+      `Apache Kafka reads private keys in PKCS#8 only, and that of ${name} is not: ` +
+        'openssl pkcs8 -topk8 converts it.',
+    )
+  })
+}
+
+const DER_SEQUENCE = 0x30
+const WITHOUT_MECHANISM =
+  /^(listener\.name\.[^.]+\.)?sasl\.(jaas\.config|server\.callback\.handler\.class)$/
+
+function loginFindings(settings: Settings): Finding[] {
+  return [...settings.keys()]
+    .filter((name) => WITHOUT_MECHANISM.test(name))
+    .map((name) =>
+      obstacle(
+        `Apache Kafka ignores ${name}: it reads that key only behind ` +
+          'listener.name.LISTENER.MECHANISM., such as listener.name.plaintext.plain.',
+      ),
+    )
+}
+
+/** The file that Apache Kafka reads. */
+export function settingsText(
+  { settings, ofProfile }: Pick<ApacheSettings, 'settings' | 'ofProfile'>,
+  heading: string,
+): string {
+  const own = [...settings].filter(([name]) => !ofProfile.includes(name))
+  const profile = [...settings].filter(([name]) => ofProfile.includes(name))
+  const why = "\n# Defaults of Samsa's development profile: clients may rely on them.\n"
+  return `# ${heading}\n${linesOf(own)}${profile.length === 0 ? '' : why + linesOf(profile)}`
+}
+
+function linesOf(settings: readonly (readonly [string, string])[]): string {
+  const key = (name: string): string => propertyValue(name).replaceAll(/[ =:]/g, '\\$&')
+  return settings.map(([name, value]) => `${key(name)}=${propertyValue(value)}\n`).join('')
+}
+
+/** Keys in which two files differ. */
+export function differingKeys(one: Settings, other: Settings): string[] {
+  const names = new Set([...one.keys(), ...other.keys()])
+  return [...names].filter((name) => one.get(name)?.trim() !== other.get(name)?.trim())
+}

@@ -1,0 +1,292 @@
+// `samsa cluster hand-over`: from options to a goal, and the launcher that carries it out. That is
+// the one in another terminal, or this process where none runs.
+import path from 'node:path'
+import { removeFile } from '../../../../storage/fs/whole-file.ts'
+import { inspectDirectory } from '../../../broker/assembly/inspect-directory.ts'
+import { directoryFailure } from '../../../config/data-directory.ts'
+import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import { wrapped } from '../../arguments.ts'
+import type { CommandContext } from '../../context.ts'
+import { asTyped, shellWord } from '../../hints.ts'
+import { runningApache } from '../apache-process.ts'
+import { type Command, sendCommand } from '../control.ts'
+import { launch, type LaunchOptions, obeyed } from '../launcher.ts'
+import {
+  apacheScript,
+  type ClusterPlan,
+  hostIn,
+  isHandedOver,
+  nodeIds,
+  planFor,
+  planOfNode,
+  readPlan,
+  withPlace,
+  withProgram,
+  writePlan,
+} from '../plan.ts'
+import { installationIn } from './apache-folder.ts'
+import type { Finding } from './findings.ts'
+import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals.ts'
+import { serversOf, stepsText } from './move-files.ts'
+import { machinesIn, moveFindings, moveOf, newNodesOn, writeMove } from './move-plan.ts'
+import { clusterFindings, nodesLeft, roll, type Rolling, statusOf } from './rolling.ts'
+import { nodesNamed, surveyOf } from './survey.ts'
+import { localTools } from './tools.ts'
+
+export interface HandOverOptions {
+  readonly to: string | undefined
+  readonly back: boolean
+  readonly host: string | undefined
+  readonly plan: string | undefined
+  readonly force: boolean
+  readonly 'dry-run': boolean
+  readonly 'command-config': string | undefined
+}
+
+/** One run of the command. */
+interface Run {
+  readonly context: CommandContext
+  readonly options: HandOverOptions
+  /** For a launcher that this command has to be. */
+  readonly launching: LaunchOptions
+  readonly on: Rolling
+  /** Empty: all nodes. */
+  readonly chosen: readonly number[]
+}
+
+export async function handOver(
+  context: CommandContext,
+  options: HandOverOptions,
+  launching: LaunchOptions,
+  chosen: readonly number[],
+): Promise<number> {
+  const { to, back, host, plan: machines } = options
+  if ([to, back || undefined, host, machines].filter((each) => each !== undefined).length !== 1) {
+    throw usageFailure(
+      'A hand-over needs one of --to FOLDER, --back, --host NAME and --plan HOSTS.',
+    )
+  }
+  if (chosen.length > 0 && to === undefined && !back) {
+    throw usageFailure('--host and --plan are about all nodes: leave out the ids.')
+  }
+  const run = { context, options, launching, chosen, on: await rollingOf(context, launching) }
+  if (machines !== undefined) return writeMovePlan(run, machines)
+  const { on } = run
+  if (back) return inPlace(run, toSamsa(on))
+  if (host !== undefined) return inPlace(run, toHost(on, on, hostIn('--host', host)))
+  const apache = installationIn(context.fs, to!, context.environment)
+  return inPlace(run, toApache(on, localTools(), apache, `--to ${shellWord(to!)}`))
+}
+
+async function rollingOf(
+  context: CommandContext,
+  { directory, json }: LaunchOptions,
+): Promise<Rolling> {
+  const { fs, clock, pause, program } = context
+  return {
+    fs,
+    clock,
+    pause,
+    directory,
+    network: await context.network(),
+    async send(command: Command) {
+      const isLook = command.name === 'status'
+      const reply = await (isLook
+        ? obeyed(context, directory, command)
+        : sendCommand(directory, command))
+      if (reply !== undefined) return reply
+      throw new StartFailure(`No cluster runs in ${directory}: samsa cluster start starts it.`)
+    },
+    tell(event, text) {
+      context.log(
+        `${json ? JSON.stringify(event) : asTyped(withPlace(text, directory), program)}\n`,
+      )
+    },
+  }
+}
+
+async function inPlace(run: Run, goal: Goal): Promise<number> {
+  const { context, options, launching, on, chosen } = run
+  const hasLauncher = (await sendCommand(on.directory, { name: 'status' })) !== undefined
+  const { plan, isAlone } = planOf(run, hasLauncher)
+  const stranger = chosen.find((id) => !nodeIds(plan).includes(id))
+  if (stranger !== undefined) {
+    throw usageFailure(`There is no node ${stranger}: there are ${nodeIds(plan).join(', ')}.`)
+  }
+  const moving = nodesLeft(plan, goal, chosen)
+  if (moving.length === 0) {
+    on.tell({ event: 'nothing to do' }, `No node is left to go to ${goal.name}.`)
+    if (hasLauncher && !options['dry-run']) await finish(run, true)
+    return 0
+  }
+  on.tell(
+    { event: 'checking', nodes: moving },
+    `Checking whether ${nodesNamed(moving)} can go to ${goal.name} ...`,
+  )
+  const findings = await goal.check(plan, moving)
+  const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
+  if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
+  else if (isAlone) findings.push(...goal.checkLevels(levelsOnDisk(on)))
+  judge(run, findings)
+  if (options['dry-run']) {
+    const rest = isUp || isAlone ? '' : ' Levels and topics are checked when the cluster runs.'
+    on.tell({ event: 'checked' }, `Nothing stands in the way.${rest}`)
+    return 0
+  }
+  const work = async (): Promise<void> => {
+    if (!isUp && !isAlone) judge(run, await clusterFindings(on, goal, moving))
+    await roll(on, goal, chosen)
+    await finish(run, hasLauncher)
+  }
+  if (hasLauncher) return work().then(() => 0)
+  if (isAlone) await untilStopped(run)
+  if (goal.takesEnded) takeEnded(run, moving)
+  const whenReady = options.back
+    ? () => work().catch((error: unknown) => keepNodes(run, error))
+    : work
+  return launch(context, { ...launching, ...(isAlone && { voters: 1 }), whenReady })
+}
+
+/** As the launcher has it, or will have it. */
+function planOf({ context, launching }: Run, hasLauncher: boolean) {
+  const { directory, port, set } = launching
+  const before = readPlan(context.fs, directory)
+  if (hasLauncher && (port !== undefined || set.length > 0)) {
+    throw usageFailure('The cluster runs with its ports and settings: leave out --port and --set.')
+  }
+  if (before !== undefined)
+    return { plan: planFor(before, launching, context.random), isAlone: false }
+  const alone = planOfNode(context.fs, directory)
+  if (alone === undefined) {
+    throw usageFailure(
+      `There is no cluster in ${directory}: --data-dir names another, also the directory of ` +
+        'samsa start.',
+    )
+  }
+  const plan = planFor(undefined, { ...launching, voters: 1 }, context.random)
+  return { plan: { ...plan, ...alone } satisfies ClusterPlan, isAlone: true }
+}
+
+/** Of the directory of `samsa start`, before anything in it moves. */
+function levelsOnDisk({ fs, directory }: Rolling): Map<string, number> {
+  const levels = new Map<string, number>()
+  for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
+    if (record.name === 'FeatureLevelRecord')
+      levels.set(record.value.name, record.value.featureLevel)
+  }
+  return levels
+}
+
+const LOOK_MS = 100
+
+/** That process belongs to another terminal, or to a supervisor that would start it again. */
+async function untilStopped({ on, context }: Run): Promise<void> {
+  if (!(await on.fs.isHeld(on.directory))) return
+  const text = `Stop the broker of ${on.directory} now, with Ctrl-C in its terminal`
+  if (context.isInteractive !== true) throw new StartFailure(`${text}, and run this command again.`)
+  on.tell({ event: 'waiting', lack: 'the broker still runs.' }, `${text}. Waiting for that ...`)
+  while (await on.fs.isHeld(on.directory)) await on.pause(LOOK_MS)
+}
+
+/** Nodes that do not run go back without a start of Apache Kafka, which may be what fails. */
+function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): void {
+  const ended = moving.filter((id) => runningApache(directory, id) === undefined)
+  if (ended.length === 0) return
+  const plan = ended.reduce(
+    (each, id) => withProgram(each, id, undefined),
+    readPlan(fs, directory)!,
+  )
+  try {
+    writePlan(fs, directory, plan)
+  } catch (error) {
+    throw directoryFailure(directory, error)
+  }
+  for (const id of ended) removeFile(fs, apacheScript(directory, id))
+}
+
+/** The cluster ran before this command, and its nodes of Samsa would end with it. */
+function keepNodes({ context, on }: Run, error: unknown): void {
+  if (!(error instanceof StartFailure) || isHandedOver(readPlan(on.fs, on.directory)!)) throw error
+  const text = `${error.sentence}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
+  context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
+}
+
+async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
+  const { nodes } = await statusOf(on)
+  if (isHandedOver(readPlan(on.fs, on.directory)!)) {
+    const { text } = (await on.send({ name: 'leave' })) as { readonly text: string }
+    // A launcher in this terminal says it itself.
+    if (hasLauncher) on.tell({ event: 'left', nodes: nodes.map(({ id }) => id) }, text)
+    return
+  }
+  const rows = nodes.map(({ id, address, program }) => `  node ${id}  ${address}  ${program}`)
+  const stay = hasLauncher ? [] : ['The cluster goes on in this terminal; Ctrl-C stops it.']
+  on.tell({ event: 'done', nodes }, ['All nodes run and are in sync:', ...rows, ...stay].join('\n'))
+}
+
+const MARGIN = 'obstacle  '.length
+
+/** Prints the findings. Throws StartFailure where one of them ends the command. */
+function judge({ context, on, options, launching }: Run, findings: readonly Finding[]): void {
+  const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
+  for (const { kind, text } of findings) {
+    const typed = asTyped(withPlace(text, on.directory), context.program)
+    const lines = wrapped(typed, width).join(`\n${' '.repeat(MARGIN)}`)
+    const line = JSON.stringify({ event: 'finding', kind, text: typed })
+    context.log(`${launching.json ? line : kind.padEnd(MARGIN) + lines}\n`)
+  }
+  const has = (kind: Finding['kind']): boolean => findings.some((each) => each.kind === kind)
+  if (has('obstacle'))
+    throw new StartFailure('No node has moved: see above what stands in the way.')
+  if (has('risk') && !options.force) {
+    throw new StartFailure('No node has moved: --force takes the risks above.')
+  }
+}
+
+async function writeMovePlan(run: Run, machines: string): Promise<number> {
+  const { context, options, on } = run
+  const addresses = machinesIn(machines)
+  const plan = readPlan(on.fs, on.directory)
+  if (plan === undefined) {
+    const isAlone = planOfNode(on.fs, on.directory) !== undefined
+    const advice = isAlone
+      ? 'stop its broker, and samsa cluster start --nodes 1 runs it as one'
+      : '--data-dir names another'
+    throw usageFailure(`There is no cluster in ${on.directory}: ${advice}.`)
+  }
+  const survey = await surveyOf(on, await statusOf(on))
+  const newNodes = newNodesOn(plan, addresses)
+  const { findings } = settingsForApache(on, plan, plan.first)
+  judge(run, [...moveFindings(plan, survey, newNodes), ...findings])
+  if (options['dry-run']) {
+    on.tell({ event: 'checked' }, 'Nothing stands in the way.')
+    return 0
+  }
+  // The scripts change their working directory.
+  const isRelative = /^[\w.-]+\//.test(context.program)
+  const program = isRelative ? shellWord(path.resolve(context.program)) : context.program
+  const move = moveOf(on, plan, survey, {
+    newNodes,
+    program,
+    clientFile: options['command-config'],
+  })
+  let folder
+  try {
+    folder = writeMove(on, move)
+  } catch (error) {
+    throw directoryFailure(on.directory, error)
+  }
+  on.tell(
+    {
+      event: 'planned',
+      folder,
+      nodes: newNodes,
+      steps: move.steps.length,
+      bootstrapServers: serversOf(newNodes),
+    },
+    `The plan is in ${folder}; nothing has changed yet.\n` +
+      `Copy it to the new machines, read README.txt, set KAFKA to the folder of\nApache Kafka ${move.release}, and run:\n` +
+      stepsText(move).trimEnd(),
+  )
+  return 0
+}

@@ -1,0 +1,157 @@
+// What stands in the way of a hand-over, as sentences: judges the facts of a survey and of the
+// machine, and asks nobody.
+import { METADATA_VERSION } from '../../../broker/controller/features.ts'
+import {
+  FEATURE_LEVELS,
+  levelOfRelease,
+  nameOfLevel,
+  NEWEST_RELEASED_LEVEL,
+} from '../../../broker/controller/releases.ts'
+import { size } from '../../log-print.ts'
+import type { PartitionFacts, Survey } from './survey.ts'
+
+export interface Finding {
+  /** An obstacle ends the command, a risk does unless --force is given, a note never. */
+  readonly kind: 'obstacle' | 'risk' | 'note'
+  readonly text: string
+}
+
+export function obstacle(text: string): Finding {
+  return { kind: 'obstacle', text }
+}
+
+export function risk(text: string): Finding {
+  return { kind: 'risk', text }
+}
+
+export function note(text: string): Finding {
+  return { kind: 'note', text }
+}
+
+/** Such as 4.3: the first release that knows this metadata.version. */
+export function releaseOf(level: number): string {
+  return nameOfLevel(level)?.split('-')[0] ?? 'of a later release'
+}
+
+/** Whether that release of Apache Kafka can continue a cluster of these feature levels. */
+export function levelFindings(release: string, levels: ReadonlyMap<string, number>): Finding[] {
+  const newest = levelOfRelease(release)
+  if (newest === undefined) {
+    const known = releaseOf(NEWEST_RELEASED_LEVEL)
+    return [
+      note(
+        `Apache Kafka ${release} is newer than the ${known} that this Samsa knows. The way back ` +
+          'stays open as long as no feature level is raised.',
+      ),
+    ]
+  }
+  const level = levels.get(METADATA_VERSION) ?? 0
+  if (level > newest) {
+    return [
+      obstacle(
+        `The cluster is at level ${nameOfLevel(level) ?? level}, which cannot be lowered, and Apache ` +
+          `Kafka ${release} ends at ${nameOfLevel(newest)}: take Apache Kafka ${releaseOf(level)}.`,
+      ),
+    ]
+  }
+  return [...levels].flatMap(([feature, found]) => {
+    const { since = 0, needs = since } = FEATURE_LEVELS.get(feature)?.[found] ?? {}
+    if (needs <= newest) return []
+    return obstacle(
+      `The cluster has ${feature} ${found}, which Apache Kafka ${release} does not: take Apache ` +
+        `Kafka ${releaseOf(needs)}.`,
+    )
+  })
+}
+
+/** What clients lose while one of the `moving` nodes is away. */
+export function absenceFindings(
+  survey: Survey,
+  moving: readonly number[],
+  nodeCount: number,
+): Finding[] {
+  if (nodeCount === 1) return [note('The only node stops for a moment: clients wait meanwhile.')]
+  const concerned = survey.partitions.filter(({ replicas }) =>
+    replicas.some((id) => moving.includes(id)),
+  )
+  const alone = concerned.filter(({ replicas }) => replicas.length === 1)
+  const tight = concerned.filter(
+    ({ replicas, minInsyncReplicas }) =>
+      replicas.length > 1 && minInsyncReplicas >= replicas.length,
+  )
+  const findings: Finding[] = []
+  if (alone.length > 0) {
+    findings.push(
+      risk(
+        `Topics with one replica are offline while their node moves: ${topicsOf(alone)}. ` +
+          'kafka-reassign-partitions.sh gives them more.',
+      ),
+    )
+  }
+  if (tight.length > 0) {
+    findings.push(
+      risk(
+        'Topics whose min.insync.replicas needs every replica take no writes with acks=all while ' +
+          `a node moves: ${topicsOf(tight)}.`,
+      ),
+    )
+  }
+  if (survey.voters.length < 3 && survey.voters.some((id) => moving.includes(id))) {
+    findings.push(
+      risk(
+        'With fewer than three voters no leader can change while one of them moves: ' +
+          'samsa cluster add --voter starts another.',
+      ),
+    )
+  }
+  return [...findings, ...hiddenFindings(survey)]
+}
+
+export function hiddenFindings({ hidden }: Survey): Finding[] {
+  if (hidden.length === 0) return []
+  return [
+    risk(
+      `This user may not describe ${listed(hidden)}, so nothing shows how their replicas stand: ` +
+        'name a user with more rights in --command-config.',
+    ),
+  ]
+}
+
+const MEBIBYTE = 1024 * 1024
+/** What a JVM of Apache Kafka takes beside its heap. */
+const BESIDE_HEAP_BYTES = 256 * MEBIBYTE
+/** For the log of the process, checkpoints and a snapshot of the metadata. */
+const LEAST_DISK_BYTES = 32 * MEBIBYTE
+
+export function memoryFindings(heapBytes: number, count: number, freeBytes: number): Finding[] {
+  const needed = count * (heapBytes + BESIDE_HEAP_BYTES)
+  if (needed <= freeBytes) return []
+  return [
+    risk(
+      `Apache Kafka needs about ${size(needed)} of memory for ${count === 1 ? 'this node' : `${count} nodes`}, ` +
+        `and ${size(freeBytes)} are free: KAFKA_HEAP_OPTS=-Xmx400M makes each smaller.`,
+    ),
+  ]
+}
+
+/** Apache Kafka ends where a write fails, while Samsa goes on. */
+export function diskFindings(directory: string, usableBytes: number): Finding[] {
+  if (usableBytes >= LEAST_DISK_BYTES) return []
+  return [
+    obstacle(
+      `The disk of ${directory} has ${size(usableBytes)} left, and Apache Kafka ends on a full ` +
+        `one: make room for at least ${size(LEAST_DISK_BYTES)}.`,
+    ),
+  ]
+}
+
+function topicsOf(partitions: readonly PartitionFacts[]): string {
+  return listed([...new Set(partitions.map(({ topic }) => topic))].toSorted())
+}
+
+const MOST_NAMES = 5
+
+export function listed(names: readonly string[]): string {
+  const more = names.length > MOST_NAMES ? ` and ${names.length - MOST_NAMES} more` : ''
+  return names.slice(0, MOST_NAMES).join(', ') + more
+}

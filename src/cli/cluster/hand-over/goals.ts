@@ -1,0 +1,210 @@
+// The three ways in which nodes change in place: to Apache Kafka, back to Samsa, to another
+// address. Each says which nodes are left, what stands in its way, and what the launcher is told.
+import type { FileSystem } from '../../../../storage/fs/fs.ts'
+import { readFile } from '../../../../storage/fs/whole-file.ts'
+import { codeOf } from '../../../../storage/fs/fs-error.ts'
+import { isFeatureSupported, KRAFT_VERSION } from '../../../broker/controller/features.ts'
+import { levelOfRelease, NEWEST_RELEASED_LEVEL } from '../../../broker/controller/releases.ts'
+import { textOf } from '../../../config/file-text.ts'
+import { brokerKey } from '../../../config/keys/index.ts'
+import type { Network } from '../../../net/network.ts'
+import type { Command } from '../control.ts'
+import {
+  apacheSettingsFile,
+  clientAddress,
+  type ClusterPlan,
+  hostOf,
+  nodeIds,
+  openWarning,
+  programName,
+  SAMSA,
+  settingsOf,
+} from '../plan.ts'
+import { type Asking, nameVoters } from '../vote.ts'
+import {
+  heapBytes,
+  type Installation,
+  javaFindings,
+  settingsFindings,
+  type Tools,
+  unknownKeyFindings,
+  writeApacheFiles,
+} from './apache-folder.ts'
+import {
+  type ApacheSettings,
+  apacheSettings,
+  differingKeys,
+  settingsIn,
+} from './apache-settings.ts'
+import {
+  diskFindings,
+  type Finding,
+  levelFindings,
+  listed,
+  memoryFindings,
+  note,
+  obstacle,
+  risk,
+} from './findings.ts'
+import { nodesNamed } from './survey.ts'
+
+export interface Goal {
+  /** Completes "Node 2 goes to ...". */
+  readonly name: string
+  /** The options that ask for it. */
+  readonly words: string
+  isReached(plan: ClusterPlan, id: number): boolean
+  /** A node that does not run may go there at once, since the cluster does without it already. */
+  readonly takesEnded: boolean
+  /** Checks that need no running cluster. */
+  check(plan: ClusterPlan, moving: readonly number[]): Promise<Finding[]>
+  checkLevels(levels: ReadonlyMap<string, number>): Finding[]
+  /** Before a node stops. Gives what the launcher has to know. */
+  prepare(plan: ClusterPlan, id: number): Promise<Pick<Command, 'apache' | 'host'>>
+}
+
+export interface Place {
+  readonly fs: FileSystem
+  readonly directory: string
+}
+
+export function settingsForApache(
+  { fs, directory }: Place,
+  plan: ClusterPlan,
+  id: number,
+): ApacheSettings {
+  return apacheSettings(settingsOf(plan, directory, id), (file) => readFile(fs, file))
+}
+
+export function toApache(place: Place, tools: Tools, apache: Installation, words: string): Goal {
+  const { folder, release } = apache
+  return {
+    name: programName(apache),
+    words,
+    isReached: (plan, id) => plan.apache?.[id] !== undefined,
+    takesEnded: false,
+    async check(plan, moving) {
+      const settings = settingsForApache(place, plan, moving[0]!)
+      const findings = [
+        ...(await javaFindings(tools, apache)),
+        ...diskFindings(place.directory, place.fs.space(place.directory).usableBytes),
+        ...memoryFindings(heapBytes(apache), moving.length, tools.freeMemory()),
+        ...settings.findings,
+      ]
+      if (findings.some(({ kind }) => kind === 'obstacle')) return findings
+      const isOlder = (levelOfRelease(release) ?? Infinity) < NEWEST_RELEASED_LEVEL
+      const chosen = [...settingsIn(plan.set.join('\n')).keys()].filter((name) => {
+        return isOlder && settings.settings.has(name) && isDocumented(name)
+      })
+      return [
+        ...findings,
+        ...(await settingsFindings(tools, apache, settings)),
+        ...(await unknownKeyFindings(tools, apache, chosen)),
+      ]
+    },
+    checkLevels: (levels) => levelFindings(release, levels),
+    prepare(plan, id) {
+      writeApacheFiles(place, id, apache, settingsForApache(place, plan, id))
+      return Promise.resolve({ apache: { folder, release } })
+    },
+  }
+}
+
+/** Apache Kafka lists neither its internal keys nor those of its authorizer. */
+function isDocumented(name: string): boolean {
+  const key = brokerKey(name)
+  const isOfAuthorizer = name === 'super.users' || name === 'allow.everyone.if.no.acl.found'
+  return key !== undefined && key.internal !== true && !isOfAuthorizer
+}
+
+export function toSamsa(place: Place): Goal {
+  return {
+    name: SAMSA,
+    words: '--back',
+    isReached: (plan, id) => plan.apache?.[id] === undefined,
+    takesEnded: true,
+    check: (plan, moving) => Promise.resolve(editFindings(place, plan, moving)),
+    checkLevels: (levels) =>
+      [...levels]
+        .filter(([feature, level]) => !isFeatureSupported(feature, level))
+        .map(([feature, level]) =>
+          obstacle(`The cluster has ${feature} ${level} now, which this Samsa does not know.`),
+        ),
+    prepare: () => Promise.resolve({}),
+  }
+}
+
+/** With another value Samsa would not find the node's partitions, or be another node. */
+const IDENTITY_KEYS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'node.id', 'process.roles']
+
+/** Samsa continues with its own settings: what people have changed in the other files is lost. */
+function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]): Finding[] {
+  const edits = moving.flatMap((id) => {
+    const file = apacheSettingsFile(place.directory, id)
+    const bytes = readFile(place.fs, file)
+    if (bytes === undefined) return []
+    const ours = settingsForApache(place, plan, id).settings
+    return differingKeys(settingsIn(textOf(bytes) ?? ''), ours).map((key) => ({ file, key }))
+  })
+  const named = (some: typeof edits): string => {
+    const [keys, files] = [some.map(({ key }) => key), some.map(({ file }) => file)]
+    return `${listed([...new Set(keys)])} in ${listed([...new Set(files)])}`
+  }
+  const ofIdentity = edits.filter(({ key }) => IDENTITY_KEYS.includes(key))
+  if (ofIdentity.length > 0) {
+    return [
+      obstacle(
+        `Samsa's own settings differ from ${named(ofIdentity)}: change that back, or stop the ` +
+          'node and let samsa start read the file.',
+      ),
+    ]
+  }
+  if (edits.length === 0) return []
+  return [
+    risk(
+      `Samsa goes on with its own settings, which differ from ${named(edits)}. --set changes ` +
+        'them when no launcher runs.',
+    ),
+  ]
+}
+
+export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: string): Goal {
+  return {
+    name: host,
+    words: `--host ${host}`,
+    isReached: (plan, id) => hostOf(plan, id) === host,
+    takesEnded: false,
+    async check(plan) {
+      const ofApache = nodeIds(plan).filter((id) => plan.apache?.[id] !== undefined)
+      const findings = [...(await hostFindings(asking.network, host))]
+      if (ofApache.length > 0) {
+        findings.push(
+          obstacle(
+            `Apache Kafka runs ${nodesNamed(ofApache)}, with settings that Samsa does not change: ` +
+              'samsa cluster hand-over --back comes first.',
+          ),
+        )
+      }
+      const warning = openWarning(plan, place.directory, host)
+      return warning === undefined ? findings : [...findings, risk(warning)]
+    },
+    checkLevels: (levels) =>
+      (levels.get(KRAFT_VERSION) ?? 0) > 0
+        ? []
+        : [note('The metadata log will name the voters (kraft.version 1), for good.')],
+    async prepare(plan) {
+      // Fixed voters would look for each other at the addresses that they started with.
+      await nameVoters({ ...asking, bootstrap: nodeIds(plan).map((id) => clientAddress(plan, id)) })
+      return { host }
+    },
+  }
+}
+
+async function hostFindings(network: Network, host: string): Promise<Finding[]> {
+  try {
+    await (await network.listen({ host, port: 0 }, () => undefined)).close()
+    return []
+  } catch (error) {
+    return [obstacle(`${host} is no name or address of this machine (${codeOf(error)}).`)]
+  }
+}

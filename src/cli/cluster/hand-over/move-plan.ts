@@ -1,0 +1,185 @@
+// `samsa cluster hand-over --plan`: from a running cluster and the names of other machines to the
+// files of a move. Changes nothing in the cluster.
+import path from 'node:path'
+import { readMetaProperties } from '../../../../storage/directory/identity.ts'
+import { makeDirectory } from '../../../../storage/fs/durable-directory.ts'
+import { join } from '../../../../storage/fs/path.ts'
+import { readFile, replaceFile } from '../../../../storage/fs/whole-file.ts'
+import {
+  cordonsDirectories,
+  KRAFT_VERSION,
+  METADATA_VERSION,
+} from '../../../broker/controller/features.ts'
+import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
+import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import type { Address } from '../../../net/network.ts'
+import { shellWord } from '../../hints.ts'
+import {
+  addressText,
+  clientAddress,
+  type ClusterPlan,
+  CONTROLLER_PORTS,
+  controllerAddress,
+  dataDirectory,
+  hostIn,
+  hostOf,
+  isLoopback,
+  MOST_NODES,
+  nodeIds,
+  votes,
+} from '../plan.ts'
+import { settingsIn } from './apache-settings.ts'
+import { type Finding, hiddenFindings, note, obstacle, releaseOf, risk } from './findings.ts'
+import { type Place, settingsForApache } from './goals.ts'
+import { type Move, MOVE_FILE, moveFiles, type MovingNode, type OldNode } from './move-files.ts'
+import { reassignmentSteps } from './reassignments.ts'
+import type { Survey } from './survey.ts'
+
+const DEFAULT_PORT = 9092
+const LAST_PORT = 65_535 - CONTROLLER_PORTS
+
+/** Of `--plan a,b:9093`. Throws StartFailure. */
+export function machinesIn(text: string): Address[] {
+  const machines = text.split(',').map((each) => {
+    const [, host = each.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(each.trim()) ?? []
+    const port = Number(digits ?? DEFAULT_PORT)
+    if (port >= 1 && port <= LAST_PORT) return { host: hostIn('--plan', host), port }
+    throw usageFailure(`--plan has '${each}': allowed is a port from 1 to ${LAST_PORT}.`)
+  })
+  const taken = machines.flatMap((each) => [each, controllerOn(each)]).map(addressText)
+  const twice = taken.find((address, i) => taken.indexOf(address) !== i)
+  if (twice === undefined) return machines
+  throw usageFailure(`--plan needs ${twice} for two nodes: give each its own machine or port.`)
+}
+
+function controllerOn({ host, port }: Address): Address {
+  return { host, port: port + CONTROLLER_PORTS }
+}
+
+/** Their ids lie above all that `samsa cluster add` can give, and are the same in each plan. */
+export function newNodesOn({ first }: ClusterPlan, machines: readonly Address[]): MovingNode[] {
+  const firstId = Math.ceil((first + MOST_NODES) / 100) * 100 + 1
+  const voters = [5, 3, 1].find((count) => count <= machines.length)!
+  return machines.map((address, i) => {
+    return { id: firstId + i, address, controller: i < voters ? controllerOn(address) : undefined }
+  })
+}
+
+export function moveFindings(
+  plan: ClusterPlan,
+  survey: Survey,
+  newNodes: readonly MovingNode[],
+): Finding[] {
+  const findings = hiddenFindings(survey)
+  const isLocal = nodeIds(plan).some((id) => isLoopback(hostOf(plan, id)))
+  if (isLocal && newNodes.some(({ address }) => !isLoopback(address.host))) {
+    findings.push(
+      obstacle(
+        'The nodes listen where other machines do not reach them. First give them a name of this ' +
+          'machine: samsa cluster hand-over --host NAME',
+      ),
+    )
+  }
+  const widest = survey.partitions.reduce(
+    (most, { replicas }) => Math.max(most, replicas.length),
+    0,
+  )
+  const copies = Math.max(widest, Math.min(3, plan.voters))
+  if (copies > newNodes.length) {
+    findings.push(
+      obstacle(
+        `Partitions have ${copies} replicas, and --plan names ${newNodes.length} for them: name ` +
+          'more machines, or wait until no partition moves.',
+      ),
+    )
+  }
+  if (levelAtStart(KRAFT_VERSION, survey.levels.get(METADATA_VERSION) ?? 0) === 0) {
+    findings.push(
+      obstacle('Voters change from level 3.9 on: kafka-features.sh upgrade --release-version 3.9'),
+    )
+  }
+  const old = nodeIds(plan).flatMap((id) => [clientAddress(plan, id), controllerAddress(plan, id)])
+  const taken = newNodes
+    .flatMap(({ address }) => [address, controllerOn(address)].map(addressText))
+    .find((address) => old.some((each) => addressText(each) === address))
+  if (taken !== undefined) findings.push(obstacle(`An old node listens at ${taken}.`))
+  if (plan.hosts !== undefined) {
+    findings.push(risk('The nodes have different addresses: a change of --host has not ended.'))
+  }
+  if (newNodes.length > 1 && survey.partitions.some(({ replicas }) => replicas.length === 1)) {
+    findings.push(note('Topics with one replica keep one. The step files can name more.'))
+  }
+  return findings
+}
+
+export interface MoveWishes {
+  readonly newNodes: readonly MovingNode[]
+  /** How this program is called, in any working directory. */
+  readonly program: string
+  readonly clientFile: string | undefined
+}
+
+/** Throws StartFailure. */
+export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: MoveWishes): Move {
+  const { newNodes, program, clientFile } = wishes
+  const level = survey.levels.get(METADATA_VERSION) ?? 0
+  const cluster = (words: string): string =>
+    `${program} cluster ${words} --data-dir ${shellWord(path.resolve(place.directory))}`
+  // A status that fails means that the cluster has stopped, unless the program is not found.
+  const stop = (words: string): string =>
+    `${program} --version >/dev/null\nif ${cluster('status')} >/dev/null 2>&1; then\n  ${cluster(words)}\nfi`
+  const oldNodes = nodeIds(plan).map((id): OldNode => {
+    const controller = votes(plan, id) ? controllerAddress(plan, id) : undefined
+    const directoryId = directoryIdOf(place, id)
+    return {
+      id,
+      address: clientAddress(plan, id),
+      controller,
+      directoryId,
+      stop: stop(`stop ${id}`),
+    }
+  })
+  return {
+    clusterId: plan.clusterId,
+    release: releaseOf(Math.max(level, levelOfRelease('4.0')!)),
+    oldNodes,
+    newNodes,
+    settings: settingsForApache(place, plan, plan.first),
+    steps: reassignmentSteps(
+      survey.partitions,
+      newNodes.map(({ id }) => id),
+    ),
+    hasNamedVoters: (survey.levels.get(KRAFT_VERSION) ?? 0) > 0,
+    canCordon: cordonsDirectories(level),
+    clientFile: clientFile === undefined ? undefined : path.resolve(clientFile),
+    end: stop('stop'),
+  }
+}
+
+function directoryIdOf({ fs, directory }: Place, id: number): string {
+  const found = readMetaProperties(fs, dataDirectory(directory, id))
+  if (typeof found === 'object' && found.directoryId !== undefined) return found.directoryId
+  throw new StartFailure(`${dataDirectory(directory, id)} has no meta.properties with its id.`)
+}
+
+/** Gives the folder. Settings of new nodes that are there stay: people edit them, and nodes may run
+ * on them. */
+export function writeMove({ fs, directory }: Place, move: Move): string {
+  const folder = join(directory, 'hand-over')
+  makeDirectory(fs, folder)
+  const files = moveFiles(move)
+  const isKept = (name: string): boolean =>
+    name.endsWith('.properties') &&
+    hasSameListeners(readFile(fs, join(folder, name)), files.get(name))
+  for (const name of fs.readdir(folder)) {
+    if (MOVE_FILE.test(name) && !files.has(name)) fs.unlink(join(folder, name))
+  }
+  for (const [name, text] of files) if (!isKept(name)) replaceFile(fs, join(folder, name), text)
+  return folder
+}
+
+function hasSameListeners(found: Buffer | undefined, text = ''): boolean {
+  const [before, after] = [settingsIn(found?.toString() ?? ''), settingsIn(text)]
+  const keys = ['listeners', 'controller.quorum.bootstrap.servers']
+  return keys.every((key) => before.get(key) === after.get(key))
+}

@@ -1,0 +1,146 @@
+// A hand-over in place: checks first, then has the launcher swap one node after the other, each
+// when the cluster is whole again. It keeps no state of its own. cluster.json says which nodes have
+// moved, so that the same command goes on after any interruption.
+import { codeOf } from '../../../../storage/fs/fs-error.ts'
+import { StartFailure } from '../../../config/start-failure.ts'
+import type { Command } from '../control.ts'
+import type { LauncherStatus } from '../launcher.ts'
+import { type ClusterPlan, nodeIds, readPlan } from '../plan.ts'
+import { absenceFindings, type Finding, obstacle } from './findings.ts'
+import type { Goal, Place } from './goals.ts'
+import { downIn, nodesNamed, type Reach, standingOf, surveyOf } from './survey.ts'
+
+export interface Rolling extends Place, Reach {
+  readonly pause: (ms: number) => Promise<void>
+  /** To the launcher. Rejects with StartFailure, also when it is gone. */
+  readonly send: (command: Command) => Promise<unknown>
+  /** One step of progress, for programs and for people. */
+  readonly tell: (event: object, text: string) => void
+}
+
+/** Those of `chosen` that have not moved yet; of all nodes where none is chosen. */
+export function nodesLeft(plan: ClusterPlan, goal: Goal, chosen: readonly number[]): number[] {
+  const ids = nodeIds(plan).filter((id) => chosen.length === 0 || chosen.includes(id))
+  return ids.filter((id) => !goal.isReached(plan, id))
+}
+
+/** What the running cluster says against it. Replicas and voters that are behind are waited for. */
+export async function clusterFindings(
+  on: Rolling,
+  goal: Goal,
+  moving: readonly number[],
+): Promise<Finding[]> {
+  const status = await statusOf(on)
+  const byHand = status.nodes.filter(({ isByHand }) => isByHand).map(({ id }) => id)
+  if (byHand.length > 0) {
+    return [
+      obstacle(
+        `An Apache Kafka that was started by hand runs ${nodesNamed(byHand)}: stop it, and ` +
+          `samsa cluster restart ${byHand[0]} gives the node back to the launcher.`,
+      ),
+    ]
+  }
+  const ended = endedOf(status, goal, moving)
+  const down = downIn({ ...status, nodes: status.nodes.filter(({ id }) => !ended.includes(id)) })
+  if (down !== undefined) return [obstacle(`N${down.slice(1)}`)]
+  // Without them the cluster may have no controller to ask.
+  if (ended.length > 0) return []
+  const survey = await surveyOf(on, status)
+  return [
+    ...goal.checkLevels(survey.levels),
+    ...absenceFindings(survey, moving, status.nodes.length),
+  ]
+}
+
+/** Rejects with StartFailure, which says where the hand-over stands. */
+export async function roll(on: Rolling, goal: Goal, chosen: readonly number[]): Promise<void> {
+  const left = (): number[] => nodesLeft(readPlan(on.fs, on.directory)!, goal, chosen)
+  const count = left().length
+  try {
+    for (let next = await nextNode(on, goal, left); next !== undefined;) {
+      const step = count - left().length + 1
+      const began = on.clock.monotonic()
+      const node = next
+      on.tell(
+        { event: 'moving', node, to: goal.name, step, of: count },
+        `Node ${node} goes to ${goal.name} (${step} of ${count}) ...`,
+      )
+      const wish = await prepared(on, goal, node)
+      await on.send({ name: 'swap', node, ...wish })
+      next = await nextNode(on, goal, left)
+      const took = Math.round(on.clock.monotonic() - began)
+      on.tell({ event: 'moved', node, took }, `  done after ${(took / 1000).toFixed(1)} s`)
+    }
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    const again = `samsa cluster hand-over ${[goal.words, ...chosen].join(' ')}`
+    const stand =
+      left().length === 0
+        ? `All have gone to ${goal.name}; samsa cluster status shows how they are.`
+        : `Left to move: ${nodesNamed(left())}. This goes on from there:\n  ${again}`
+    throw new StartFailure(`${error.sentence}\n${stand}`, error.exitCode, error.cause)
+  }
+}
+
+async function prepared(on: Rolling, goal: Goal, id: number): Promise<Partial<Command>> {
+  try {
+    return await goal.prepare(readPlan(on.fs, on.directory)!, id)
+  } catch (error) {
+    const code = codeOf(error)
+    if (code !== 'ENOSPC' && code !== 'EACCES' && code !== 'EROFS' && code !== 'EDQUOT') throw error
+    const why = code === 'ENOSPC' ? 'the disk is full' : code
+    throw new StartFailure(`${on.directory} cannot be written (${why}); node ${id} runs as before.`)
+  }
+}
+
+const LOOK_MS = 500
+/** A shorter wait is not worth a line. */
+const TELL_MS = 3000
+/** For one and the same lack. */
+const PATIENCE_MS = 600_000
+
+/** Waits until the cluster can spare a node. undefined when it is whole and none is left. */
+async function nextNode(
+  on: Rolling,
+  goal: Goal,
+  left: () => number[],
+): Promise<number | undefined> {
+  const { clock } = on
+  let last = { lack: '', since: 0 }
+  let told = { lack: '', at: clock.monotonic() }
+  for (;;) {
+    const status = await statusOf(on)
+    const [ended] = endedOf(status, goal, left())
+    if (ended !== undefined) return ended
+    const standing = await standingOf(on, status)
+    // The active controller goes last, which costs one election.
+    if ('controller' in standing)
+      return left().find((id) => id !== standing.controller) ?? left()[0]
+    const { lack } = standing
+    const now = clock.monotonic()
+    if (lack !== last.lack) last = { lack, since: now }
+    if (now - last.since >= PATIENCE_MS) {
+      throw new StartFailure(`Nothing has changed for ${PATIENCE_MS / 60_000} minutes: ${lack}`)
+    }
+    if (lack !== told.lack && now - told.at >= TELL_MS) {
+      told = { lack, at: now }
+      on.tell({ event: 'waiting', lack }, `  waiting: ${lack}`)
+    }
+    await on.pause(LOOK_MS)
+  }
+}
+
+function endedOf({ nodes }: LauncherStatus, goal: Goal, moving: readonly number[]): number[] {
+  const ended = nodes.filter(
+    ({ id, pid }) => goal.takesEnded && pid === null && moving.includes(id),
+  )
+  return ended.map(({ id }) => id)
+}
+
+export async function statusOf({ send }: Pick<Rolling, 'send'>): Promise<LauncherStatus> {
+  const status = (await send({ name: 'status' })) as LauncherStatus
+  if (status.nodes.every(({ program }) => program !== undefined)) return status
+  throw new StartFailure(
+    'The launcher is of an earlier Samsa: stop the cluster and start it again.',
+  )
+}

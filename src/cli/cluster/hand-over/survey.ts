@@ -1,0 +1,211 @@
+// What a hand-over asks the cluster: whether it can spare a node now, and the facts that decide
+// whether and how it can move. Speaks Kafka's protocol only, so that both programs answer.
+import type { Clock } from '../../../../base/clock.ts'
+import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
+import { Metadata } from '../../../../protocol/api/03-metadata.ts'
+import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
+import { DescribeLogDirs } from '../../../../protocol/api/35-describe-log-dirs.ts'
+import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { RESOURCE_TOPIC } from '../../../broker/controller/image.ts'
+import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
+import { StartFailure } from '../../../config/start-failure.ts'
+import type { Network } from '../../../net/network.ts'
+import { PeerError } from '../../../net/peer.ts'
+import { parseAddress } from '../../connection.ts'
+import type { LauncherStatus } from '../launcher.ts'
+
+export interface Reach {
+  readonly network: Network
+  readonly clock: Clock
+}
+
+/** `lack` completes "Waiting: ...". */
+export type Standing = { readonly controller: number } | { readonly lack: string }
+
+const PATIENCE_MS = 10_000
+
+/** Whole means that every node runs and says that all replicas are in sync, and that every voter
+ * has the committed metadata. One node alone may not have heard yet that another has left. */
+export async function standingOf(reach: Reach, status: LauncherStatus): Promise<Standing> {
+  const down = downIn(status)
+  if (down !== undefined) return { lack: down }
+  try {
+    return await asking(reach, status, async (client) => {
+      for (const { id } of status.nodes) {
+        const lack = await replicaLack(client, status, id)
+        if (lack !== undefined) return { lack }
+      }
+      return quorumStanding(client, status)
+    })
+  } catch (error) {
+    if (!isOfCluster(error)) throw error
+    return { lack: `a node does not answer (${error.message}).` }
+  }
+}
+
+/** The first node that does not run, and how it does again. */
+export function downIn({ nodes }: LauncherStatus): string | undefined {
+  const node = nodes.find(({ state }) => state !== 'running')
+  if (node === undefined) return undefined
+  const { id, state } = node
+  if (state === 'starting' || state === 'stopping') return `node ${id} is ${state}.`
+  if (state === 'paused') return `node ${id} is paused: samsa cluster resume ${id} lets it go on.`
+  return `node ${id} does not run: samsa cluster restart ${id} starts it.`
+}
+
+async function replicaLack(
+  client: Client,
+  { nodes }: LauncherStatus,
+  to: number,
+): Promise<string | undefined> {
+  const { brokers, topics } = await client.send(Metadata, { topics: null }, { to })
+  const absent = nodes.find(({ id, address }) => {
+    const { host } = parseAddress(address)
+    return !brokers.some((broker) => broker.nodeId === id && (broker.host === host || id !== to))
+  })
+  if (absent !== undefined) return `node ${absent.id} has not joined the cluster yet.`
+  const behind = topics
+    .flatMap(({ partitions }) => partitions)
+    .map(({ replicaNodes, isrNodes }) => replicaNodes.filter((id) => !isrNodes.includes(id)))
+    .filter((ids) => ids.length > 0)
+  if (behind.length === 0) return undefined
+  const ids = [...new Set(behind.flat())].toSorted((a, b) => a - b)
+  const partitions = behind.length === 1 ? '1 partition' : `${behind.length} partitions`
+  return `${nodesNamed(ids)} ${ids.length === 1 ? 'is' : 'are'} not in sync in ${partitions}.`
+}
+
+async function quorumStanding(client: Client, { nodes }: LauncherStatus): Promise<Standing> {
+  const { quorum, listeners } = await quorumOf(client)
+  const behind = quorum.currentVoters.find(
+    ({ logEndOffset }) => logEndOffset < quorum.highWatermark,
+  )
+  if (behind !== undefined)
+    return { lack: `voter ${behind.replicaId} is behind with the metadata.` }
+  // Where the log names the voters, one that has moved tells the leader of its address.
+  const unheard = nodes.find(({ id, address }) => {
+    const known = listeners.find(({ nodeId }) => nodeId === id)?.listeners ?? []
+    return known.length > 0 && !known.some(({ host }) => host === parseAddress(address).host)
+  })
+  if (unheard === undefined) return { controller: quorum.leaderId }
+  return { lack: `the other voters do not know the address of node ${unheard.id} yet.` }
+}
+
+async function quorumOf(client: Client) {
+  const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
+  const reply = await client.send(DescribeQuorum, { topics })
+  const quorum = reply.topics[0]?.partitions[0]
+  const errorCode = quorum?.errorCode ?? reply.errorCode
+  if (quorum === undefined || errorCode !== errors.NONE) {
+    throw new KafkaError(errorCode, 'DescribeQuorum')
+  }
+  return { quorum, listeners: reply.nodes }
+}
+
+/** `node 2`, `nodes 2 and 3`. */
+export function nodesNamed(ids: readonly number[]): string {
+  if (ids.length === 1) return `node ${ids[0]}`
+  return `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
+}
+
+export interface PartitionFacts {
+  readonly topic: string
+  readonly index: number
+  readonly isInternal: boolean
+  readonly replicas: readonly number[]
+  readonly minInsyncReplicas: number
+  /** Of its largest replica. */
+  readonly bytes: number
+}
+
+export interface Survey {
+  /** Finalized feature levels. */
+  readonly levels: ReadonlyMap<string, number>
+  readonly voters: readonly number[]
+  readonly partitions: readonly PartitionFacts[]
+  /** Topics that nodes keep and that this user may not describe. */
+  readonly hidden: readonly string[]
+}
+
+/** Rejects with StartFailure. */
+export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Survey> {
+  try {
+    return await asking(reach, status, async (client) => {
+      const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
+      const { finalizedFeatures } = await client.send(ApiVersions, software)
+      const { quorum } = await quorumOf(client)
+      const sizes = await sizesOf(client, status)
+      const { topics } = await client.metadata(null)
+      const names = topics.map(({ name }) => name!)
+      const minimums = await minimumsOf(client, names)
+      const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
+        all.map(({ partitionIndex: index, replicaNodes: replicas }) => {
+          const bytes = sizes.get(name!)?.get(index) ?? 0
+          const minInsyncReplicas = minimums.get(name!) ?? 1
+          return { topic: name!, index, isInternal, replicas, minInsyncReplicas, bytes }
+        }),
+      )
+      const described = new Set(names)
+      return {
+        levels: new Map(finalizedFeatures.map((each) => [each.name, each.maxVersionLevel])),
+        voters: quorum.currentVoters.map(({ replicaId }) => replicaId),
+        partitions,
+        hidden: [...sizes.keys()].filter((name) => !described.has(name)),
+      }
+    })
+  } catch (error) {
+    if (!isOfCluster(error)) throw error
+    throw new StartFailure(
+      `The cluster cannot be asked (${error.message}). Where it has logins, --command-config ` +
+        'names a user who may describe the cluster and all topics.',
+      1,
+      error,
+    )
+  }
+}
+
+/** By topic and partition. */
+async function sizesOf(client: Client, { nodes }: LauncherStatus) {
+  const sizes = new Map<string, Map<number, number>>()
+  for (const { id: to } of nodes.filter(({ state }) => state === 'running')) {
+    const { results } = await client.send(DescribeLogDirs, { topics: null }, { to })
+    for (const { name, partitions } of results.flatMap(({ topics }) => topics)) {
+      const ofTopic = sizes.get(name) ?? new Map<number, number>()
+      if (partitions.length > 0) sizes.set(name, ofTopic)
+      for (const { partitionIndex: index, partitionSize } of partitions) {
+        ofTopic.set(index, Math.max(partitionSize, ofTopic.get(index) ?? 0))
+      }
+    }
+  }
+  return sizes
+}
+
+async function minimumsOf(client: Client, topics: readonly string[]): Promise<Map<string, number>> {
+  const configurationKeys = ['min.insync.replicas']
+  const resources = topics.map((resourceName) => {
+    return { resourceType: RESOURCE_TOPIC, resourceName, configurationKeys }
+  })
+  const { results } = await client.send(DescribeConfigs, { resources })
+  return new Map(results.map((each) => [each.resourceName, Number(each.configs[0]?.value ?? 1)]))
+}
+
+/** A client for one look: addresses change during a hand-over. */
+async function asking<Value>(
+  reach: Reach,
+  { nodes }: LauncherStatus,
+  ask: (client: Client) => Promise<Value>,
+): Promise<Value> {
+  const running = nodes.filter(({ state }) => state === 'running')
+  const bootstrap = running.map(({ address }) => parseAddress(address))
+  const options = { bootstrap, clientId: 'samsa-cluster', requestTimeoutMs: PATIENCE_MS }
+  const client = await connectClient({ ...reach, ...options })
+  try {
+    return await ask(client)
+  } finally {
+    await client.close()
+  }
+}
+
+function isOfCluster(error: unknown): error is Error {
+  return error instanceof KafkaError || error instanceof ClientError || error instanceof PeerError
+}

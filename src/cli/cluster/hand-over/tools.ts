@@ -1,0 +1,39 @@
+// The programs and the memory of this machine, for the checks before a hand-over.
+import { execFile } from 'node:child_process'
+import { freemem, totalmem } from 'node:os'
+import path from 'node:path'
+import { thisMachine } from '../../machine.ts'
+import type { Ran, Tools } from './apache-folder.ts'
+
+const PATIENCE_MS = 300_000
+/** The documentation of all keys has 0.3 MB. */
+const MOST_PRINTED_BYTES = 16 * 1024 * 1024
+
+export function localTools(): Tools {
+  return {
+    async run(words, input) {
+      if (input === undefined) return ran(words)
+      const machine = thisMachine()
+      const folder = machine.temporary()
+      try {
+        const file = path.join(folder.path, 'server.properties')
+        machine.keepSecret(file, input)
+        return await ran([...words, file])
+      } finally {
+        folder.remove()
+      }
+    },
+    // Only Linux counts the cache of files as free.
+    freeMemory: () => (process.platform === 'linux' ? freemem() : totalmem()),
+  }
+}
+
+function ran([program, ...words]: readonly string[]): Promise<Ran | undefined> {
+  const limits = { timeout: PATIENCE_MS, maxBuffer: MOST_PRINTED_BYTES }
+  return new Promise((resolve) => {
+    execFile(program!, words, limits, (error, out, errors) => {
+      const isMissing = error?.code === 'ENOENT' || error?.code === 'EACCES'
+      resolve(isMissing ? undefined : { isOk: error === null, printed: `${out}\n${errors}` })
+    })
+  })
+}
