@@ -523,6 +523,8 @@ export interface NodeFacts {
   readonly address: string
   readonly rack: string | null
   readonly isFenced: boolean
+  /** `Samsa`, or such as `Apache Kafka 4.4.0`; null: Kafka's protocol does not tell. */
+  readonly program: string | null
   readonly leads: number
   readonly replicas: number
   /** Of its logs; null: it does not answer. */

@@ -9,14 +9,16 @@ import type { NodeFacts, NodesFacts, QuorumFacts } from './contract.ts'
 
 export async function describeNodes(around: Around): Promise<NodesFacts> {
   const client = await around.client()
-  const [{ brokers }, { topics }, quorum] = await Promise.all([
+  const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
     client.send(DescribeCluster, {
       includeClusterAuthorizedOperations: false,
       includeFencedBrokers: true,
     }),
     client.metadata(null),
     quorumOf(client),
+    around.reports({ about: 'programs' }),
   ])
+  const programs = reports.flatMap((report) => report.nodes)
   const partitions = topics.flatMap((topic) => topic.partitions)
   const count = (isCounted: (partition: (typeof partitions)[number]) => boolean): number =>
     partitions.reduce((sum, each) => sum + (isCounted(each) ? 1 : 0), 0)
@@ -26,6 +28,7 @@ export async function describeNodes(around: Around): Promise<NodesFacts> {
       address: `${host}:${port}`,
       rack,
       isFenced,
+      program: programs.find((each) => each.id === id)?.program ?? null,
       leads: count(({ leaderId }) => leaderId === id),
       replicas: count(({ replicaNodes }) => replicaNodes.includes(id)),
       bytes: isFenced ? null : await bytesOn(client, id),

@@ -19,6 +19,12 @@ test('a node says what it leads, and that it is the active controller', async ()
   })
 })
 
+test('the program of a node is known where the console can ask beside the protocol', async () => {
+  expect((await bench.ask('nodes', {})).nodes).toMatchObject([{ program: null }])
+  const watched = await ConsoleBench.ofBroker()
+  expect((await watched.ask('nodes', {})).nodes).toMatchObject([{ program: 'Samsa' }])
+})
+
 test('a setting tells where it comes from, and is changed and taken back', async () => {
   const name = 'message.max.bytes'
   const before = await setting(name, { node: 1 })

@@ -28,6 +28,7 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
   const known = new Set(nodes.map(({ id }) => id))
   const controllers = (quorum?.replicas ?? []).filter(({ id }) => !known.has(id))
   const most = Math.max(1, ...nodes.map(({ leads }) => leads))
+  const isMixed = nodes.some(({ program }) => program !== null && program !== 'Samsa')
   return (
     <table>
       <thead>
@@ -50,7 +51,7 @@ function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
       </thead>
       <tbody>
         {nodes.map((node) => (
-          <Node key={node.id} node={node} quorum={quorum} most={most} />
+          <Node key={node.id} node={node} quorum={quorum} most={most} isMixed={isMixed} />
         ))}
         {controllers.map(({ id }) => (
           <tr key={id}>
@@ -71,14 +72,17 @@ interface NodeProps {
   readonly quorum: NodesFacts['quorum']
   /** Partitions that the busiest node leads. */
   readonly most: number
+  /** Not all nodes are Samsa's: each names its program. */
+  readonly isMixed: boolean
 }
 
-function Node({ node, quorum, most }: NodeProps) {
-  const { id, address, rack, isFenced, leads, replicas, bytes } = node
+function Node({ node, quorum, most, isMixed }: NodeProps) {
+  const { id, address, rack, isFenced, program, leads, replicas, bytes } = node
   return (
     <tr>
       <td>
-        {id} {isFenced ? <span class="badge bad">down</span> : null}
+        {id} {isMixed ? <span class="faint">{program} </span> : null}
+        {isFenced ? <span class="badge bad">down</span> : null}
       </td>
       <td class="mono wide-only">
         {address}
