@@ -159,6 +159,12 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/broker/raft/', 'src/broker/partition/', 'src/link/', 'src/cli/cluster/'],
   },
   {
+    name: 'hand-over',
+    command: 'npm run interop -- hand-over',
+    covers: 'clusters go to Apache Kafka 4.4, 4.3 and 4.0 and back under load; both kinds together',
+    touchedBy: ['src/cli/cluster/', 'src/broker/raft/', 'test/interop/hand-over/'],
+  },
+  {
     name: 'logs',
     command: 'npm run interop -- logs cleaners --seed=$SEED',
     covers: "formats of storage/ and the cleaner, read and compacted by Apache Kafka's code",

@@ -191,23 +191,28 @@ class Story {
 }
 
 /** A tmpfs that only we see: a process holds its namespace, and is the way to it from outside. */
-class Disk {
+export class Disk {
+  /** Where it is for programs that were started behind the words of `enter` (root only). */
+  readonly directory: string
+  readonly enter: readonly string[]
   readonly #root: string
 
-  private constructor(root: string) {
-    this.#root = root
+  private constructor(holder: string, directory: string) {
+    this.directory = directory
+    this.enter = ['nsenter', '--mount', '--target', holder]
+    this.#root = `/proc/${holder}/root${directory}`
   }
 
-  static async mount(trial: Trial): Promise<Disk> {
+  static async mount(trial: Trial, megabytes = DISK_MEGABYTES): Promise<Disk> {
     const directory = trial.directory()
     // As root the mount needs no user namespace, which some systems forbid.
     const script =
       'unshare -m true 2>/dev/null && set -- -m "$1" || set -- -rm "$1"; ' +
-      `exec unshare "$1" sh -c 'mount -t tmpfs -o size=${DISK_MEGABYTES}m tmpfs "$1" && ` +
+      `exec unshare "$1" sh -c 'mount -t tmpfs -o size=${megabytes}m tmpfs "$1" && ` +
       `printf "{\\"event\\":\\"mounted\\",\\"pid\\":%d}\\n" $$ && exec cat' sh "$2"`
     const holder = new Child(trial, 'a tmpfs by unshare', 'sh', ['-c', script, 'sh', directory])
     const { pid } = await holder.first('mounted', 10_000)
-    const disk = new Disk(`/proc/${String(pid)}/root${directory}`)
+    const disk = new Disk(String(pid), directory)
     mkdirSync(disk.path('data'))
     return disk
   }

@@ -2,7 +2,7 @@
 // [--scenario=TEXT] [--write] [--kills=FROM-TO] [--minutes=N] [--seed=N]`: real clients and tools against a broker of
 // this checkout, one check per file. `--prepare` only fetches what is needed. The brokers run as Apache Kafka would
 // (samsa.profile=kafka) unless `--development` is given. `--client` and `--scenario` say which part of the matrix
-// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, limits or cut-off; `--write`
+// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, limits, cut-off or hand-over; `--write`
 // writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster, limits,
 // full-load, share-kills and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
 // `--secure` lets the nodes of cluster and full-load ask for TLS and a login on each listener.
@@ -19,6 +19,7 @@ import { fullLoad } from './full-load.ts'
 import { groups } from './groups/check.ts'
 import { descriptors } from './descriptors.ts'
 import { directories } from './directories/check.ts'
+import { handOver } from './hand-over/check.ts'
 import { java } from './java.ts'
 import { kafkajs } from './kafkajs.ts'
 import { kcat } from './kcat.ts'
@@ -73,6 +74,7 @@ const checks: readonly Check[] = [
   streamsUpgrade,
   streamsKills,
   streamsCost,
+  handOver,
   packed,
 ]
 

@@ -55,11 +55,13 @@ export class Trial {
   readonly #profile: string
   readonly #print: (line: string) => void
   readonly #keepsFailed: boolean
+  readonly #options: TrialOptions
   #isKept = false
   readonly #cleanUps: (() => Promise<void> | void)[] = []
   readonly #brokers: Cluster[] = []
 
   constructor(options: TrialOptions) {
+    this.#options = options
     this.#profile = options.profile
     this.isFull = options.isFull ?? false
     this.settings = options.settings ?? new Map<string, string>()
@@ -96,6 +98,23 @@ export class Trial {
   /** Runs when the check ends, last first. */
   after(cleanUp: () => Promise<void> | void): void {
     this.#cleanUps.push(cleanUp)
+  }
+
+  /** A part of a check with a trial of its own: what it started ends with it, and the next part runs after a crash. */
+  async part(name: string, play: (trial: Trial) => Promise<void>): Promise<void> {
+    this.#print(`  ${name}`)
+    const own = new Trial({ ...this.#options, print: (line) => this.#print(`  ${line}`) })
+    try {
+      await play(own)
+    } catch (error) {
+      own.expect(
+        `it comes to its end: ${error instanceof Error ? error.stack : String(error)}`,
+        false,
+      )
+    }
+    await own.end(false)
+    this.passed += own.passed
+    this.failures.push(...own.failures)
   }
 
   directory(): string {

@@ -1,0 +1,283 @@
+// One cluster of `samsa cluster` that changes hands, as a user has it: its commands, an Apache Kafka to hand it
+// to, and on request TLS, logins, ACLs and a quota.
+import { spawn } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { systemClock } from '../../../base/clock.ts'
+import { systemRandom } from '../../../base/random.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-quotas.ts'
+import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { standingOf } from '../../../src/cli/cluster/hand-over/survey.ts'
+import type { LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
+import {
+  apacheProcesses,
+  settingsArgument,
+  signalTo,
+} from '../../../src/cli/cluster/process-table.ts'
+import { bootstrapOf } from '../../../src/cli/connection.ts'
+import { createTopics } from '../../../src/client/admin.ts'
+import { type Client, connectClient } from '../../../src/client/index.ts'
+import { parseProperties } from '../../../src/config/properties.ts'
+import type { Network } from '../../../src/net/network.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { clientSecurity } from '../../../src/security/client-security.ts'
+import { securedNetwork } from '../../../src/security/secured-network.ts'
+import { stablePort } from '../../apache/port.ts'
+import { endsWithUs, localEnvironment } from '../../apache/program.ts'
+import { securedLogin } from '../secured.ts'
+import { sleep, type Trial, until } from '../trial.ts'
+import { type Release, SMALL_JVM, unpack } from './distribution.ts'
+
+export const TOPICS = ['in', 'out', 'counts']
+export const PARTITIONS = 3
+/** For a machine that has other work. */
+export const PATIENCE_MS = 900_000
+const QUOTA = 5_000_000
+const SAMSA = [process.execPath, path.resolve('bin', 'samsa')]
+const FEW = ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'].map(
+  (name) => `${name}.num.partitions=3`,
+)
+
+export interface SceneOptions {
+  readonly release?: Release
+  readonly isSecure?: boolean
+  /** Where the cluster lies, and the words before each command that lead there. */
+  readonly place?: { readonly directory: string; readonly enter: readonly string[] }
+}
+
+/** A command under way. */
+export interface Running {
+  /** Both outputs, so far. */
+  printed(): string
+  /** Its exit code. */
+  readonly ended: Promise<number | null>
+  /** Rejects where it ends before it has printed that. */
+  says(text: string): Promise<void>
+  signal(name: NodeJS.Signals): void
+}
+
+export class Scene {
+  readonly home: string
+  readonly directory: string
+  /** The folder of Apache Kafka. */
+  readonly kafka: string
+  readonly release: Release
+  port = 0
+  /** Of clients, and of the administrator; undefined without logins. */
+  clientFile: string | undefined
+  adminFile: string | undefined
+  readonly #trial: Trial
+  readonly #options: SceneOptions
+
+  constructor(trial: Trial, options: SceneOptions = {}) {
+    this.#trial = trial
+    this.#options = options
+    this.home = trial.directory()
+    this.directory = options.place?.directory ?? path.join(this.home, 'cluster')
+    this.kafka = path.join(this.home, 'kafka')
+    this.release = options.release ?? '4.4.0'
+    unpack(this.kafka, this.release)
+    // Nodes of Apache Kafka outlive whoever started them.
+    const endApache = (): void => {
+      for (const each of apacheProcesses()) {
+        const file = settingsArgument(each)
+        const isOurs = [this.home, this.directory].some((place) => file.startsWith(`${place}/`))
+        if (isOurs) signalTo(each.pid, 'SIGKILL')
+      }
+    }
+    process.once('exit', endApache)
+    trial.after(async () => {
+      endApache()
+      process.off('exit', endApache)
+      // Until nodes that end with their launcher have left the directory.
+      await sleep(3000)
+    })
+  }
+
+  /** Three nodes of Samsa at the level of the release, with the topics of the clients. */
+  async start(): Promise<Running> {
+    const level = `samsa.release.version=${this.release.replace(/\.\d+$/, '')}`
+    const set = [...FEW, level, ...(this.#options.isSecure === true ? await this.#secure() : [])]
+    this.port = await freePorts()
+    const words = ['start', '--port', `${this.port}`, '--no-console']
+    const launcher = this.begin([...words, ...set.flatMap((each) => ['--set', each])])
+    await launcher.says('nodes are ready')
+    await this.asking(await this.brokers(), this.adminFile, async (client) => {
+      const topics = TOPICS.map((name) => ({ name, numPartitions: PARTITIONS }))
+      await createTopics(client, topics)
+      if (this.adminFile !== undefined) await setRules(client)
+    })
+    return launcher
+  }
+
+  async #secure(): Promise<string[]> {
+    const before = { ...process.env }
+    const { set } = await securedLogin(this.home)
+    // The next scene may have no logins.
+    for (const name of Object.keys(process.env)) if (!(name in before)) delete process.env[name]
+    this.clientFile = path.join(this.home, 'client.properties')
+    this.adminFile = path.join(this.home, 'admin.properties')
+    const ofClient = readFileSync(this.clientFile, 'utf8')
+    writeFileSync(
+      this.adminFile,
+      ofClient.replace('"alice"', '"node"').replace('"secret"', '"between"'),
+    )
+    const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+    return [...set, `authorizer.class.name=${authorizer}`, 'super.users=User:node']
+  }
+
+  /** `samsa cluster WORDS`. */
+  begin(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Running {
+    const login = this.adminFile === undefined ? [] : ['--command-config', this.adminFile]
+    return this.samsa(['cluster', ...words, '--data-dir', this.directory, ...login], variables)
+  }
+
+  samsa(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Running {
+    return this.program([...(this.#options.place?.enter ?? []), ...SAMSA, ...words], variables)
+  }
+
+  program([name, ...words]: readonly string[], variables: NodeJS.ProcessEnv = {}): Running {
+    const env = { ...localEnvironment(), ...SMALL_JVM, ...variables }
+    const child = spawn(name!, words, { env, stdio: ['ignore', 'pipe', 'pipe'] })
+    endsWithUs(child)
+    let printed = ''
+    let hasEnded = false
+    for (const output of [child.stdout, child.stderr]) {
+      output.setEncoding('utf8').on('data', (text: string) => (printed += text))
+    }
+    const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
+    void ended.then(() => (hasEnded = true))
+    this.#trial.after(() => void child.kill('SIGKILL'))
+    return {
+      printed: () => printed,
+      ended,
+      signal: (signal) => void child.kill(signal),
+      async says(text) {
+        await until(`'${text}'`, PATIENCE_MS, () => hasEnded || printed.includes(text))
+        if (!printed.includes(text)) throw new Error(`${words.join(' ')} ended with:\n${printed}`)
+      },
+    }
+  }
+
+  /** To its end. Rejects where it fails. */
+  async run(...words: readonly string[]): Promise<string> {
+    return succeeded(this.begin(words))
+  }
+
+  async status(): Promise<LauncherStatus> {
+    return (JSON.parse(await this.run('status', '--json')) as { status: LauncherStatus }).status
+  }
+
+  async brokers(): Promise<string> {
+    return (await this.status()).nodes.map(({ address }) => address).join(',')
+  }
+
+  async expectPrograms(what: string, expected: readonly ('samsa' | 'apache')[]): Promise<void> {
+    const found = (await this.status()).nodes.map(({ program, state }) => `${program} ${state}`)
+    const names = { samsa: 'Samsa', apache: `Apache Kafka ${this.release}` }
+    this.#trial.equal(
+      what,
+      found,
+      expected.map((each) => `${names[each]} running`),
+    )
+  }
+
+  /** Resolves with the active controller when all nodes are in sync. */
+  async whole(): Promise<number> {
+    const reach = { network: await networkOf(this.adminFile), clock: systemClock() }
+    const status = await this.status()
+    for (const began = performance.now(); ; await sleep(500)) {
+      const standing = await standingOf(reach, status)
+      if ('controller' in standing) return standing.controller
+      if (performance.now() - began > PATIENCE_MS) throw new Error(standing.lack)
+    }
+  }
+
+  /** Each of these brokers refuses what no ACL allows, and knows the quota. */
+  async expectRules(brokers: string): Promise<void> {
+    if (this.adminFile === undefined) return
+    const found: unknown[] = []
+    for (const broker of brokers.split(',')) {
+      const asked = { topics: [{ name: 'forbidden' }], allowAutoTopicCreation: true }
+      const { topics } = await this.asking(broker, this.clientFile, (client) =>
+        client.send(Metadata, asked),
+      )
+      const { entries } = await this.asking(broker, this.adminFile, (client) =>
+        client.send(DescribeClientQuotas, { components: [], strict: false }),
+      )
+      found.push([topics[0]?.errorCode, entries?.[0]?.values[0]?.value])
+    }
+    const expected = brokers.split(',').map(() => [errors.TOPIC_AUTHORIZATION_FAILED, QUOTA])
+    this.#trial.equal('each node obeys the ACLs and has the quota', found, expected)
+  }
+
+  async asking<Value>(
+    brokers: string,
+    file: string | undefined,
+    ask: (client: Client) => Promise<Value>,
+  ): Promise<Value> {
+    const network = await networkOf(file)
+    const client = await connectClient({
+      network,
+      clock: systemClock(),
+      bootstrap: bootstrapOf(brokers),
+    })
+    try {
+      return await ask(client)
+    } finally {
+      await client.close()
+    }
+  }
+}
+
+/** What it printed. Rejects where it fails. */
+export async function succeeded(command: Running): Promise<string> {
+  const code = await command.ended
+  if (code !== 0) throw new Error(`exit code ${code}:\n${command.printed()}`)
+  return command.printed()
+}
+
+async function networkOf(file: string | undefined): Promise<Network> {
+  if (file === undefined) return tcpNetwork()
+  const entries = parseProperties(readFileSync(file, 'utf8'))
+  const properties = new Map(entries.map(({ name, value }) => [name, value]))
+  const security = await clientSecurity(properties, (name) => readFileSync(name))
+  return securedNetwork(tcpNetwork(), security, { clock: systemClock(), random: systemRandom() })
+}
+
+const [TOPIC, GROUP, TRANSACTIONAL_ID] = [2, 3, 5]
+const [LITERAL, PREFIXED] = [3, 4]
+const [ALL, ALLOW] = [2, 3]
+
+async function setRules(client: Client): Promise<void> {
+  const resources = [
+    ...[...TOPICS, 'streams-'].map((name) => [TOPIC, name, PREFIXED] as const),
+    [GROUP, '*', LITERAL] as const,
+    [TRANSACTIONAL_ID, '*', LITERAL] as const,
+  ]
+  const creations = resources.map(([resourceType, resourceName, resourcePatternType]) => {
+    const entry = { principal: 'User:alice', host: '*', operation: ALL, permissionType: ALLOW }
+    return { resourceType, resourceName, resourcePatternType, ...entry }
+  })
+  await client.send(CreateAcls, { creations })
+  const entity = [{ entityType: 'user', entityName: 'alice' }]
+  const ops = [{ key: 'producer_byte_rate', value: QUOTA, remove: false }]
+  await client.send(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false })
+}
+
+/** Nodes take a port and the one 100 above it. */
+const SPAN = 103
+
+/** The first of a row of ports that are all free. */
+export async function freePorts(): Promise<number> {
+  let first = await stablePort()
+  for (let last = first; last - first < SPAN;) {
+    const port = await stablePort()
+    if (port !== last + 1) first = port
+    last = port
+  }
+  return first
+}
