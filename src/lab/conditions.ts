@@ -280,6 +280,10 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
       return settings?.commits === how
     }),
     living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
+    form(`every consumer of ${NAME} needs (\\d+) ms`, (view, group, ms) => {
+      const all = consumersOf(view, group).filter(isAlive)
+      return all.length > 0 && all.every(({ settings }) => settings?.workMs === Number(ms))
+    }),
     living('works in the background', ({ settings }) => settings?.worksAside === true),
     living('needs (\\d+) ms', ({ settings }, _view, ms) => settings?.workMs === Number(ms)),
     living('has ([a-z.]+)=(\\S+)', (consumer, _view, name, value) => {

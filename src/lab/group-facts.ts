@@ -9,6 +9,11 @@ export function isAlive({ state }: ClientRow): boolean {
   return state !== 'dead' && state !== 'left'
 }
 
+/** In the order in which they came. */
+export function groupsIn(view: View): string[] {
+  return [...new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))]
+}
+
 /** Also those that have ended. */
 export function consumersOf(view: View, group: string): ClientRow[] {
   return [...view.clients.values()].filter((client) => client.group === group)

@@ -3,7 +3,7 @@
 import { wordsOf } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
-import { homeOf } from './group-facts.ts'
+import { fateOfWork, groupsIn, homeOf, isAlive } from './group-facts.ts'
 import { t, translated } from './language.ts'
 import { isLost, isOf, lostFrom } from './loss.ts'
 import {
@@ -146,6 +146,7 @@ function tellOfClient(
     if (state === 'failed') say(t`The transaction ${name} has failed: begin again`, 'bad', true)
   }
   if (settings === undefined) return
+  if (isAlive(before) && !isAlive(after)) tellOfMissed(name, view, say)
   if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
     const ms = settings.pollIntervalMs
     say(t`${name} has not polled for ${ms} ms, so it is out of its group`, 'bad', true)
@@ -163,9 +164,20 @@ function tellOfClient(
   }
 }
 
+function tellOfMissed(name: string, view: View, say: Say): void {
+  const count = [...view.work].filter(([place, row]) => {
+    return row.heldBy === name && fateOfWork(view, place, row) === 'missed'
+  }).length
+  if (count === 0) return
+  const text =
+    count === 1
+      ? t`${name} had committed a record that it had not done: its group misses it`
+      : t`${name} had committed ${count} records that it had not done: its group misses them`
+  say(text, 'bad', true)
+}
+
 function tellOfCoordinator(partition: PartitionRow, view: View, say: Say): void {
-  const groups = new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))
-  for (const group of groups) {
+  for (const group of groupsIn(view)) {
     if (homeOf(view, group) !== partition) continue
     if (partition.leader < 0) say(t`The group ${group} has no coordinator`, 'bad')
     else say(t`Node ${partition.leader} is the coordinator of the group ${group}`)

@@ -165,7 +165,7 @@ async function take(browser: Browser, { name, moment, place, look }: Wanted): Pr
   const page: Page = await browser.newPage({ viewport: { width, height }, colorScheme })
   await page.goto(`${server.address}#run=${place}`)
   await page.locator('.node').first().waitFor()
-  await page.locator('.caption progress').waitFor({ state: 'detached' })
+  await page.locator('.caption progress').waitFor({ state: 'detached', timeout: 300_000 })
   await page.waitForTimeout(100)
   for (const query of moment.clicks ?? []) {
     // A message has no size of its own, so Playwright would wait for it.

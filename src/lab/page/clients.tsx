@@ -1,7 +1,7 @@
 // Producers, consumers and stream applications, beside the nodes that they talk to.
 import { useState } from 'preact/hooks'
 import { type Act, USUAL_PACE } from '../acts.ts'
-import { isAlive, lagsOf, settingsOf } from '../group-facts.ts'
+import { groupsIn, isAlive, lagsOf, settingsOf } from '../group-facts.ts'
 import { nextName } from '../instructions.ts'
 import { phrase, t, translated } from '../language.ts'
 import type { ClientRow, View } from '../tables.ts'
@@ -37,31 +37,45 @@ interface ClientsProps {
   readonly act: (act: Act) => void
 }
 
-export function Clients({ view, act }: ClientsProps) {
-  const clients = [...view.clients].filter(([id]) => Number(id) !== PRODUCER)
-  const groups = [...new Set(clients.flatMap(([, { group }]) => group ?? []))]
+export function Producers({ view, act }: ClientsProps) {
   const topics = topicsOf(view)
-  const cardsOf = (group: string | null) =>
-    clients
-      .filter(([, client]) => client.group === group)
-      .map(([id, client]) =>
+  const others = [...view.clients].filter(
+    ([id, { kind }]) => kind !== 'consumer' && Number(id) !== PRODUCER,
+  )
+  return (
+    <div class="clients">
+      <Writer view={view} act={act} />
+      {others.map(([id, client]) =>
         client.flow === undefined ? (
           <ClientCard key={id} {...{ id, client, view, act }} />
         ) : (
           <SteadyCard key={id} flow={client.flow} {...{ id, topics, act }} />
         ),
-      )
-  return (
-    <div class="clients">
-      <Writer view={view} act={act} />
-      {cardsOf(null)}
+      )}
       <MoreClients view={view} act={act} />
-      {groups.map((group) => (
-        <div key={group} class="members">
-          <GroupCard {...{ group, view, act }} />
-          {cardsOf(group)}
-        </div>
-      ))}
+    </div>
+  )
+}
+
+/** The newest group first, and in each the consumers that still run: those are looked at. */
+export function Consumers({ view, act }: ClientsProps) {
+  const clients = [...view.clients].toSorted(
+    ([, one], [, other]) => Number(isAlive(other)) - Number(isAlive(one)),
+  )
+  return (
+    <div class="clients groups">
+      {groupsIn(view)
+        .toReversed()
+        .map((group) => (
+          <div key={group} class="members">
+            <GroupCard {...{ group, view, act }} />
+            {clients
+              .filter(([, client]) => client.group === group)
+              .map(([id, client]) => (
+                <ClientCard key={id} {...{ id, client, view, act }} />
+              ))}
+          </div>
+        ))}
     </div>
   )
 }

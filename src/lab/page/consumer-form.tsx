@@ -93,7 +93,11 @@ interface FieldsProps<Fields> {
 
 function MoreSettings({ draft, change }: FieldsProps<Draft>) {
   return (
-    <details>
+    <details
+      onToggle={({ currentTarget }) =>
+        currentTarget.closest('form')!.scrollIntoView({ block: 'nearest' })
+      }
+    >
       <summary>{t`More settings`}</summary>
       <div class="settings">
         <Choice

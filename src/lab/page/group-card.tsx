@@ -1,6 +1,6 @@
 // A consumer group above its consumers: its coordinator, its lag, and what went wrong in its work.
 import type { Act } from '../acts.ts'
-import { consumersOf, homeOf, isAlive, lagOf, outcomeOf } from '../group-facts.ts'
+import { consumersOf, homeOf, isAlive, lagOf, lagsOf, outcomeOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { GroupForm } from './consumer-form.tsx'
@@ -19,6 +19,7 @@ export function GroupCard({ group, view, act }: GroupProps) {
   const pace = consumersOf(view, group).findLast(isAlive)?.settings
   const coordinator = homeOf(view, group)?.leader ?? -1
   const lag = lagOf(view, group)
+  const lags = [...lagsOf(view, group).values()]
   const { twice, missed, overtaken } = outcomeOf(view, group)
   return (
     <section class="group" data-group={group}>
@@ -38,6 +39,7 @@ export function GroupCard({ group, view, act }: GroupProps) {
         <span class="faint">
           {coordinator < 0 ? t`no coordinator` : t`coordinator: node ${coordinator}`}
         </span>
+        {lags.length > 1 && <span class="faint">{t`lag by partition: ${lags.join(', ')}`}</span>}
         {twice > 0 && <span class="badge warn">{t`${twice} done again`}</span>}
         {missed > 0 && <span class="badge bad">{t`${missed} missed`}</span>}
         {overtaken > 0 && <span class="badge bad">{t`${overtaken} out of order`}</span>}

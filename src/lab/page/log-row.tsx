@@ -1,6 +1,7 @@
 // One replica's log as a row of records. All replicas of a partition begin at the same offset, so
 // what one of them lacks is a hole under the others.
 import { isAborted } from '../aborted.ts'
+import { groupsIn } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { lostFrom } from '../loss.ts'
 import type { LogRow, RecordRow, View } from '../tables.ts'
@@ -17,6 +18,8 @@ interface LogProps {
   readonly to: number
   /** Some node has records before them. */
   readonly hasOlder: boolean
+  /** Narrow records, so that more of them fit. */
+  readonly isDense: boolean
   readonly isDown: boolean
   readonly select: (place: string) => void
   readonly selected: string | undefined
@@ -33,9 +36,7 @@ export function LogView(props: LogProps) {
   // Consumers read from the leader.
   const isRead = partition?.leader === node
   const signs = isRead ? signsOf(view, name) : []
-  const groups = isRead
-    ? [...new Set([...view.clients.values()].flatMap((one) => one.group ?? []))]
-    : []
+  const groups = isRead ? groupsIn(view) : []
   const offsets = Array.from({ length: Math.max(0, to - from) }, (_, i) => from + i)
   return (
     <div class={`log ${isMetadata ? 'metadata' : ''}`} data-log={key}>
@@ -48,7 +49,7 @@ export function LogView(props: LogProps) {
         />
         <span class="epoch">{isMetadata ? t`term ${log.epoch}` : t`epoch ${log.epoch}`}</span>
       </div>
-      <ol class={`records ${groups.length > 0 ? 'is-read' : ''}`}>
+      <ol class={`records ${props.isDense ? 'dense' : ''} ${groups.length > 0 ? 'is-read' : ''}`}>
         {hasOlder && (
           <Older
             count={Math.max(0, Math.min(from, log.end) - log.start)}
@@ -126,12 +127,16 @@ function Signs({ signs, showsOffsets = false }: SignsProps) {
           }
         >
           {showsOffsets && `${offset} `}
-          <span class="long">{name}</span>
-          <span class="short">{name.replace(/^(\w)\w*-(?=\d+$)/, '$1')}</span>
+          {kind === 'reads' ? shortName(name) : name}
         </span>
       ))}
     </>
   )
+}
+
+/** c2 for consumer-2: a sign is as narrow as a record. */
+function shortName(name: string): string {
+  return name.replace(/^(\w)\w*-(?=\d+$)/, '$1')
 }
 
 interface CellProps {
@@ -210,7 +215,7 @@ function Hole({ offset, log, lost, isNext, signs, edge }: CellProps & { readonly
   return (
     <li class={`cell lost ${lost === undefined ? 'unsynced' : ''}`} title={title}>
       <span class="offset">
-        {offset} <b>{lost === undefined ? t`no disk` : t`lost`}</b>
+        {offset} <b>{lost === undefined ? t`unsaved` : t`lost`}</b>
       </span>
       <s class="value">{what}</s>
       <Signs signs={signs} />

@@ -1,7 +1,7 @@
 // A lane for each node: what it is just now, and its logs.
 import type { Act } from '../acts.ts'
 import { controllerOf } from '../conditions.ts'
-import { homeOf } from '../group-facts.ts'
+import { groupsIn, homeOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { isInternal } from '../story.ts'
 import type { NodeRow, View } from '../tables.ts'
@@ -14,10 +14,16 @@ const METADATA = '__cluster_metadata-0'
 /** So many gaps between segments are as wide as a record. */
 const GAPS_A_CELL = 4
 
+/** How many records fit into a row, at their usual width and at the narrow one of long logs. */
+interface Columns {
+  readonly usual: number
+  readonly dense: number
+}
+
 interface NodesProps {
   readonly view: View
   readonly act: (act: Act) => void
-  readonly columns: number
+  readonly columns: Columns
   readonly showsQuorum: boolean
   readonly selected: string | undefined
   readonly select: (record: string) => void
@@ -107,8 +113,7 @@ function NodeSigns({ id, node, view }: SignsProps) {
     paused: t`paused`,
     running: undefined,
   }[node.state]
-  const groups = [...new Set([...view.clients.values()].flatMap(({ group }) => group ?? []))]
-  const own = groups.filter((group) => homeOf(view, group)?.leader === id)
+  const own = groupsIn(view).filter((group) => homeOf(view, group)?.leader === id)
   return (
     <p class="signs">
       {state !== undefined && <span class="badge bad">{state}</span>}
@@ -163,7 +168,7 @@ function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
 
 /** The newest records, the same offsets on every node, and the place of the next one. Where older
  * ones do not fit, the first place says so. */
-function rangeOf(name: string, view: View, columns: number) {
+function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   const isMetadata = name === METADATA
   const logs = [...view.nodes.keys()].flatMap((id) => view.logs.get(`${id}/${name}`) ?? [])
   const ends = logs.map(({ end, unsynced = {} }) =>
@@ -171,12 +176,15 @@ function rangeOf(name: string, view: View, columns: number) {
   )
   const to = Math.max(0, ...ends) + (isMetadata ? 0 : 1)
   if (isMetadata) {
-    return { from: Math.max(0, to - Math.max(1, Math.floor(columns / 2.1))), to, hasOlder: false }
+    const from = Math.max(0, to - Math.max(1, Math.floor(usual / 2.1)))
+    return { from, to, hasOlder: false, isDense: false }
   }
+  const isDense = to + Number(logs.some(({ segments }) => segments.length > 1)) > usual
+  const columns = isDense ? dense : usual
   const gaps = logs.map(
     ({ segments }) => segments.filter((base) => base > 0 && base > to - columns).length,
   )
-  const most = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 2) / GAPS_A_CELL))
+  const most = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_A_CELL))
   const hasOlder = logs.some(({ start }) => start < to - most)
-  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder }
+  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder, isDense }
 }

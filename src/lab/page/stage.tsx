@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Act, wordsOf } from '../acts.ts'
 import { t } from '../language.ts'
 import type { Moment } from '../story.ts'
-import { Clients } from './clients.tsx'
+import { Consumers, Producers } from './clients.tsx'
 import { Messages } from './messages.tsx'
 import { Nodes } from './nodes.tsx'
 import type { Player } from './player.ts'
@@ -32,8 +32,9 @@ export function Stage({ player, run, selected, select }: StageProps) {
   const cluster = useMemo(
     () => (
       <>
-        <Clients view={view} act={act} />
+        <Producers view={view} act={act} />
         <Nodes {...{ view, act, columns, showsQuorum, selected, select }} />
+        <Consumers view={view} act={act} />
       </>
     ),
     [run, shown, columns, showsQuorum, selected],
@@ -121,7 +122,8 @@ function lastOf(moments: readonly Moment[], time: number): Moment | undefined {
 /** How many records of a log fit beside each other. */
 function useColumns() {
   const field = useRef<HTMLDivElement>(null)
-  const [columns, setColumns] = useState(8)
+  const [usual, setUsual] = useState(8)
+  const [dense, setDense] = useState(8)
   useEffect(() => {
     const observer = new ResizeObserver(() => {
       const records = field.current?.querySelector('.records') ?? null
@@ -130,11 +132,13 @@ function useColumns() {
       const cell = Number.parseFloat(getComputedStyle(records).getPropertyValue('--cell'))
       const { paddingLeft, paddingRight } = getComputedStyle(records)
       const padding = Number.parseFloat(paddingLeft) + Number.parseFloat(paddingRight)
-      const fitting = Math.floor((records.clientWidth - padding + GAP_PX) / (cell + GAP_PX))
-      setColumns(Math.max(3, fitting))
+      const room = records.clientWidth - padding + GAP_PX
+      const fitting = (width: number): number => Math.max(3, Math.floor(room / (width + GAP_PX)))
+      setUsual(fitting(cell))
+      setDense(fitting(Number.parseFloat(getComputedStyle(records).getPropertyValue('--dense'))))
     })
     observer.observe(field.current!)
     return () => observer.disconnect()
   }, [])
-  return [field, columns] as const
+  return [field, useMemo(() => ({ usual, dense }), [usual, dense])] as const
 }
