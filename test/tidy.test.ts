@@ -60,7 +60,15 @@ const LAYERS: Record<string, readonly string[]> = {
   'src/registry': ['base', 'protocol', 'src/net', 'src/client', 'src/rest', 'src/telemetry'],
   'src/registry/formats': ['base'],
   'src/registry/serde': ['base', 'src/net', 'src/rest', 'src/registry/formats'],
-  'src/streams': ['base', 'protocol', 'storage', 'src/net', 'src/client', 'src/security'],
+  'src/streams': [
+    'base',
+    'protocol',
+    'storage',
+    'src/net',
+    'src/client',
+    'src/security',
+    'src/registry/bundled-formats.ts',
+  ],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/rest': ['base', 'src/net', 'src/telemetry'],
   'src/console': [

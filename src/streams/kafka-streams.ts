@@ -22,6 +22,7 @@ import { wayTo } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
 import { Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
+import { preparation, type Prepare } from './runtime/preparation.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
@@ -285,6 +286,7 @@ export class KafkaStreams {
         this.#options.processingGuarantee === 'exactly_once_v2'
           ? exactlyOnce(producing, consumer, group)
           : atLeastOnce(producer, consumer),
+      prepare: this.#prepare(),
       persist: (work) => this.#persist('producing', work),
       warn: (message, error) => this.#warn(message, error),
     })
@@ -356,6 +358,14 @@ export class KafkaStreams {
     })
   }
 
+  #prepare(): Prepare {
+    return preparation(async (error) => {
+      if (this.#stopped.signal.aborted) throw error
+      this.#warn('a serde tries again', error)
+      await this.#pause()
+    })
+  }
+
   #pause(): Promise<void> {
     return new Promise((resolve) => this.#clock.at(this.#clock.monotonic() + RETRY_MS, resolve))
   }
@@ -369,6 +379,7 @@ export class KafkaStreams {
         codecs: this.#codecs,
         signal: this.#stopped.signal,
         metadataMaxAgeMs: this.#metadataMaxAgeMs(),
+        prepare: (records) => this.#prepare()(source, records),
         apply: (key, value, timestamp) => {
           if (key !== null) kept.restore(key, value, timestamp)
         },

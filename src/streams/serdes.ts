@@ -7,6 +7,11 @@ export interface Serde<T> {
   serialize(value: T): Uint8Array
   /** Throws if the bytes are not a valid value. */
   deserialize(bytes: Uint8Array): T
+  /**
+   * For a serde that has to fetch something, such as a schema, before it can read these bytes. The
+   * runtime waits for the promise, and calls again after a rejection.
+   */
+  prepare?(bytes: Uint8Array): Promise<unknown> | undefined
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -80,6 +85,7 @@ function json<T = unknown>(check?: (value: unknown) => T): Serde<T> {
 /** Keys of a table with time windows: the key, then the start of the window. */
 function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
   return {
+    ...preparedAs(key),
     serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.start),
     deserialize(from) {
       const [rest, start] = splitTime(from)
@@ -91,6 +97,7 @@ function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
 /** Keys of a table with session windows: the key, then end and start of the session. */
 function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   return {
+    ...preparedAs(key),
     serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.end, window.start),
     deserialize(from) {
       const [withEnd, start] = splitTime(from)
@@ -98,6 +105,11 @@ function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
       return { key: key.deserialize(rest), window: { start, end } }
     },
   }
+}
+
+/** The times stand behind the key, and a schema is named before it. */
+function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
+  return key.prepare === undefined ? {} : { prepare: (from) => key.prepare!(from) }
 }
 
 /** Serdes for common types. Any object with `serialize` and `deserialize` is a serde too. */
@@ -133,7 +145,12 @@ function refused(method: string, result: string): Error {
 /** Changes on their way through a repartition topic, in the format of Kafka Streams since 3.5. */
 export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
   const [OLD, NEW, BOTH] = [0, 1, 2]
+  const prepare = (from: Uint8Array) => {
+    const [length, at] = from.at(-1) === BOTH ? readVarint(from) : [0, 0]
+    return Promise.all([of.prepare!(from.subarray(at)), of.prepare!(from.subarray(at + length))])
+  }
   return {
+    ...(of.prepare !== undefined && { prepare }),
     serialize({ newValue, oldValue }) {
       const fresh = newValue === null ? null : of.serialize(newValue)
       const old = oldValue === null ? null : of.serialize(oldValue)

@@ -12,6 +12,8 @@ import {
   parseSchema,
   SCHEMA_TYPES,
 } from '../formats/format.ts'
+import { parseProto } from '../formats/protobuf/syntax.ts'
+import { wellKnownFile } from '../formats/protobuf/well-known.ts'
 import { shortened } from '../formats/refusal.ts'
 import type { SchemaKey } from './wire.ts'
 
@@ -36,6 +38,7 @@ export interface SchemaReference {
 export interface SchemaToRegister {
   readonly type: SchemaType
   readonly text: string
+  /** Default for Protobuf: for each import the latest version of the subject with its path. */
   readonly references?: readonly SchemaReference[] | undefined
 }
 
@@ -76,6 +79,7 @@ interface Entry {
 
 interface Answer {
   readonly id?: unknown
+  readonly version?: unknown
   readonly schema: string
   readonly schemaType?: unknown
   readonly references?: readonly SchemaReference[] | null
@@ -150,12 +154,27 @@ export class RegistryClient {
     given: SchemaToRegister,
     { isLookUp = false } = {},
   ): Promise<RegisteredSchema> {
-    const { type, text, references = [] } = given
+    const { type, text, references = await this.#importsOf(given) } = given
     const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
     const answer = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
     const id = (answer as Answer | null)?.id
     if (typeof id !== 'number') throw this.#strange()
     return this.schema(id)
+  }
+
+  async #importsOf({ type, text }: SchemaToRegister): Promise<SchemaReference[]> {
+    const references: SchemaReference[] = []
+    for (const { path } of type === 'PROTOBUF' ? parseProto(text).imports : []) {
+      if (wellKnownFile(path) !== undefined) continue
+      try {
+        const { version } = await this.#answer('GET', `${pathOf(path)}/versions/latest`)
+        references.push({ name: path, subject: path, version: Number(version) })
+      } catch (error) {
+        // The registry says what is missing, if the schema needs it.
+        if (!(error instanceof RegistryError) || error.status !== 404) throw error
+      }
+    }
+    return references
   }
 
   #entry(key: SchemaKey): Entry | undefined {

@@ -13,6 +13,7 @@ import {
 } from '../../client/index.ts'
 import type { Task } from '../task.ts'
 import type { Names, PlannedTask } from './plan.ts'
+import type { Prepare } from './preparation.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
 
 /** Its place in one partition. */
@@ -36,6 +37,7 @@ export interface ActiveTaskOptions {
   readonly client: Client
   readonly codecs: Codecs
   readonly consumer: Consumer
+  readonly prepare: Prepare
 }
 
 export class ActiveTask {
@@ -59,10 +61,10 @@ export class ActiveTask {
 
   /** Reads the state, finds the place to go on, and makes the processors. */
   async open(): Promise<void> {
-    const { planned, names, client, codecs, task } = this.#options
+    const { planned, names, client, task } = this.#options
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
-      this.#changelogEnds.set(changelog.topic, await restore(client, codecs, changelog, store))
+      this.#changelogEnds.set(changelog.topic, await restore(this.#options, changelog, store))
     }
     const committed = await this.#committedOffsets()
     const { partition } = this
@@ -118,6 +120,14 @@ export class ActiveTask {
   /** Notes how far this instance wrote a changelog. */
   wrote(topic: string, end: number): void {
     if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)
+  }
+
+  /** Lets the serdes of the topic fetch what they need for these records. */
+  prepare({ topic, records }: Polled): Promise<void> | undefined {
+    return this.#options.prepare(
+      this.task.queues.get(this.places.get(topic)!.name)!.source,
+      records,
+    )
   }
 
   /** Takes the next records of a topic in. */

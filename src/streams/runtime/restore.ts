@@ -2,6 +2,7 @@
 import type { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../client/index.ts'
 import type { StateStore } from '../state/state-store.ts'
+import type { Prepare, Received } from './preparation.ts'
 
 const RETRY_MS = 500
 
@@ -12,14 +13,14 @@ export interface Changelog {
 
 /** Applies the changelog to the store, from its beginning to its end. Returns the end. */
 export async function restore(
-  client: Client,
-  codecs: Codecs,
+  { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
   store: StateStore,
 ): Promise<number> {
   let end = await endOf(client, { topic, partition })
   const options = { codecs, partitions: [partition], committed: true }
   for await (const records of consume(client, topic, options)) {
+    await prepare(store.serdes, records)
     for (const { key, value, timestamp, offset } of records) {
       if (key !== null) store.restore(key, value, timestamp)
       end = Math.max(end, offset + 1)
@@ -37,6 +38,7 @@ export interface GlobalUpdates {
   readonly signal: AbortSignal
   /** New partitions are found within this time. */
   readonly metadataMaxAgeMs: number
+  prepare(records: readonly Received[]): Promise<void> | undefined
   apply(key: Uint8Array | null, value: Uint8Array | null, timestamp: number): void
   warn(error: unknown): void
 }
@@ -49,6 +51,7 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
     const from = new Map(positions)
     const options = { codecs: to.codecs, signal, follow, from, committed: true }
     for await (const records of consume(client, topic, options)) {
+      await to.prepare(records)
       for (const { key, value, timestamp, partition, offset } of records) {
         to.apply(key, value, timestamp)
         positions.set(partition, offset + 1)

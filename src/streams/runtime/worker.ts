@@ -20,6 +20,7 @@ import { Outbox } from './outbox.ts'
 import type { OpenOutlet, Outlet } from './outlets.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
+import type { Prepare } from './preparation.ts'
 import { purge } from './topics.ts'
 
 export interface WorkerOptions {
@@ -34,6 +35,7 @@ export interface WorkerOptions {
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
   readonly openOutlet: OpenOutlet
+  readonly prepare: Prepare
   /** Tries again while it is the cluster that fails. */
   readonly persist: <T>(work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
@@ -140,6 +142,8 @@ export class Worker {
   async work(polled: readonly Polled[]): Promise<void> {
     for (const one of polled) {
       const task = this.#taskOf(one)
+      const preparing = task?.active.prepare(one)
+      if (preparing !== undefined) await preparing
       if (task?.isProven === true) this.#receive(task.active, one)
     }
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
@@ -239,7 +243,8 @@ export class Worker {
 
   async #open(planned: PlannedTask): Promise<Running> {
     await this.#drop(planned.id)
-    const { topology, clock, names, client, consumer, codecs, globalStores } = this.#options
+    const { topology, clock, names, client, consumer, codecs, globalStores, prepare } =
+      this.#options
     const { part, partition } = planned
     const outbox = new Outbox()
     const task = new Task({
@@ -258,7 +263,7 @@ export class Worker {
     })
     // Whoever had the task before can write no more when its state is read.
     const outlet = await this.#options.openOutlet(planned.id)
-    const active = new ActiveTask({ planned, task, names, client, consumer, codecs })
+    const active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare })
     try {
       await active.open()
     } catch (error) {

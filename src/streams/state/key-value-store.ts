@@ -41,13 +41,13 @@ class SortedEntries {
 /** A key-value store, from ProcessorContext.getStateStore(). */
 export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K, V> {
   readonly name: string
-  readonly #serdes: StoreSerdes<K, V>
+  readonly serdes: StoreSerdes<K, V>
   readonly #context: StoreContext
   #entries = new SortedEntries()
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
-    this.#serdes = serdes
+    this.serdes = serdes
     this.#context = context
   }
 
@@ -66,15 +66,15 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   getWithTimestamp(key: K): ValueAndTimestamp<V> | null {
-    const found = this.#entries.map.get(keyOf(this.#serdes.key.serialize(key)))
+    const found = this.#entries.map.get(keyOf(this.serdes.key.serialize(key)))
     if (found === undefined) return null
-    return { value: this.#serdes.value.deserialize(found.value), timestamp: found.timestamp }
+    return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
   }
 
   /** Sets the value of a key; null deletes it. Default timestamp: that of the current record. */
   put(key: K, value: V | null, timestamp = this.#context.timestamp()): void {
-    const keyBytes = this.#serdes.key.serialize(key)
-    const valueBytes = value === null ? null : this.#serdes.value.serialize(value)
+    const keyBytes = this.serdes.key.serialize(key)
+    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
     this.#context.log(this.name, keyBytes, valueBytes, timestamp)
     this.restore(keyBytes, valueBytes, timestamp)
   }
@@ -93,8 +93,8 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   range(from: K, to: K): IterableIterator<[K, V]> {
-    const low = keyOf(this.#serdes.key.serialize(from))
-    const high = keyOf(this.#serdes.key.serialize(to))
+    const low = keyOf(this.serdes.key.serialize(from))
+    const high = keyOf(this.serdes.key.serialize(to))
     const keys = this.#entries.keys()
     const first = lowerBound(keys, (key) => key < low)
     const end = lowerBound(keys, (key) => key <= high)
@@ -111,7 +111,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
 
   /** Entries deleted during the iteration are skipped, new ones are not returned. */
   *#entriesOf(keys: readonly string[]): IterableIterator<[K, V]> {
-    const { key, value } = this.#serdes
+    const { key, value } = this.serdes
     for (const id of keys) {
       const found = this.#entries.map.get(id)
       if (found !== undefined) yield [key.deserialize(bytesOf(id)), value.deserialize(found.value)]

@@ -26,7 +26,7 @@ interface Session extends Window {
 /** A session store, from ProcessorContext.getStateStore(). */
 export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V> {
   readonly name: string
-  readonly #serdes: StoreSerdes<K, V>
+  readonly serdes: StoreSerdes<K, V>
   readonly #retentionMs: number
   readonly #context: StoreContext
   /** By key; those of one key by their end, then by their start. */
@@ -36,7 +36,7 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
 
   constructor(name: string, serdes: StoreSerdes<K, V>, retentionMs: number, context: StoreContext) {
     this.name = name
-    this.#serdes = serdes
+    this.serdes = serdes
     this.#retentionMs = retentionMs
     this.#context = context
   }
@@ -57,23 +57,23 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     earliestEnd: number,
     latestStart: number,
   ): IterableIterator<[Windowed<K>, V]> {
-    const sessions = this.#sessions.get(keyOf(this.#serdes.key.serialize(key))) ?? []
+    const sessions = this.#sessions.get(keyOf(this.serdes.key.serialize(key))) ?? []
     for (const { start, end, value } of sessions.slice()) {
       if (end < earliestEnd || start > latestStart) continue
-      yield [{ key, window: { start, end } }, this.#serdes.value.deserialize(value)]
+      yield [{ key, window: { start, end } }, this.serdes.value.deserialize(value)]
     }
   }
 
   *all(): IterableIterator<[Windowed<K>, V]> {
     for (const id of [...this.#sessions.keys()].sort()) {
-      yield* this.fetch(this.#serdes.key.deserialize(bytesOf(id)))
+      yield* this.fetch(this.serdes.key.deserialize(bytesOf(id)))
     }
   }
 
   /** Sets the value of a session; null deletes the session. */
   put({ key, window }: Windowed<K>, value: V | null): void {
-    const keyBytes = this.#serdes.key.serialize(key)
-    const valueBytes = value === null ? null : this.#serdes.value.serialize(value)
+    const keyBytes = this.serdes.key.serialize(key)
+    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
     const logged = withTimes(keyBytes, window.end, window.start)
     this.#context.log(this.name, logged, valueBytes, this.#context.timestamp())
     this.#set(keyOf(keyBytes), window, valueBytes)

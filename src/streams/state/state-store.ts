@@ -5,6 +5,8 @@ import type { Serde } from '../serdes.ts'
 /** A state store. */
 export interface StateStore {
   readonly name: string
+  /** Those that have a `prepare` see the records of the changelog before `restore` does. */
+  readonly serdes?: Readonly<Record<'key' | 'value', Pick<Serde<unknown>, 'prepare'>>>
   /** Applies a record of the changelog. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void
 }

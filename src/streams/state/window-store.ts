@@ -34,7 +34,7 @@ const SEQUENCE = Buffer.alloc(4)
 /** A window store, from ProcessorContext.getStateStore(). */
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {
   readonly name: string
-  readonly #serdes: StoreSerdes<K, V>
+  readonly serdes: StoreSerdes<K, V>
   readonly #options: WindowStoreOptions
   readonly #context: StoreContext
   #windows = new Map<number, Map<string, Stored>>()
@@ -48,7 +48,7 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     context: StoreContext,
   ) {
     this.name = name
-    this.#serdes = serdes
+    this.serdes = serdes
     this.#options = options
     this.#context = context
   }
@@ -65,22 +65,22 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   }
 
   fetchWithTimestamp(key: K, start: number): ValueAndTimestamp<V> | null {
-    const found = this.#windows.get(start)?.get(keyOf(this.#serdes.key.serialize(key)))
+    const found = this.#windows.get(start)?.get(keyOf(this.serdes.key.serialize(key)))
     if (found === undefined) return null
-    return { value: this.#serdes.value.deserialize(found.value), timestamp: found.timestamp }
+    return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
   }
 
   *fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]> {
-    const id = keyOf(this.#serdes.key.serialize(key))
+    const id = keyOf(this.serdes.key.serialize(key))
     for (const start of this.#startsBetween(from, to)) {
       const found = this.#windows.get(start)?.get(id)
-      if (found !== undefined) yield [start, this.#serdes.value.deserialize(found.value)]
+      if (found !== undefined) yield [start, this.serdes.value.deserialize(found.value)]
     }
   }
 
   /** All entries: earliest windows first, then in the order of the serialized keys. */
   *all(): IterableIterator<[Windowed<K>, V]> {
-    const { key, value } = this.#serdes
+    const { key, value } = this.serdes
     for (const start of this.#starts.slice()) {
       const window = { start, end: start + this.#options.windowSizeMs }
       for (const id of [...(this.#windows.get(start)?.keys() ?? [])].sort()) {
@@ -93,8 +93,8 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
 
   /** Sets the value of a window; null deletes it. */
   put(key: K, value: V | null, start: number, timestamp = this.#context.timestamp()): void {
-    const keyBytes = this.#serdes.key.serialize(key)
-    const valueBytes = value === null ? null : this.#serdes.value.serialize(value)
+    const keyBytes = this.serdes.key.serialize(key)
+    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
     const logged = Buffer.concat([withTimes(keyBytes, start), SEQUENCE])
     this.#context.log(this.name, logged, valueBytes, timestamp)
     this.#set(keyBytes, start, valueBytes, timestamp)
