@@ -2,11 +2,12 @@
 // with --follow, it goes on until it is stopped. No group is joined and nothing is committed.
 import { withCommandConfig } from './command-config.ts'
 import { Codecs } from '../../protocol/records/index.ts'
-import { type Client, type ConsumedRecord, consume as read } from '../client/index.ts'
+import { type Client, consume as read } from '../client/index.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from './arguments.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from './connection.ts'
 import type { CommandContext } from './context.ts'
+import { READING_OPTIONS, recordReader, type ShownRecord } from './record-schemas.ts'
 
 export const consumeDeclaration = {
   name: 'consume',
@@ -27,8 +28,13 @@ export const consumeDeclaration = {
     committed: { type: 'boolean', doc: 'Leaves out open and aborted transactions.' },
     partition: { type: 'string', value: 'N', doc: 'Reads this partition only.' },
     max: { type: 'string', short: 'n', value: 'N', doc: 'Ends after so many records.' },
+    ...READING_OPTIONS,
   },
-  examples: ['samsa consume greetings --from-beginning', 'samsa consume orders --follow --json'],
+  examples: [
+    'samsa consume greetings --from-beginning',
+    'samsa consume orders --follow --json',
+    'samsa consume orders --schema-registry http://localhost:8081',
+  ],
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof consumeDeclaration>['options']
@@ -40,6 +46,11 @@ export async function consume(context: CommandContext, words: readonly string[])
   const partitions = numberOf('--partition', options.partition)
   let left = numberOf('--max', options.max) ?? Infinity
   const print = options.json ? jsonLine : textLine(options)
+  const reader = await recordReader(
+    context,
+    options,
+    options.json || options['key-separator'] !== undefined,
+  )
   const stopping = new AbortController()
   void context.stopSignal().then(() => stopping.abort())
   return withClient(
@@ -60,7 +71,7 @@ export async function consume(context: CommandContext, words: readonly string[])
           ...(partitions === undefined ? {} : { partitions: [partitions] }),
         })
         for await (const records of batches) {
-          const shown = records.slice(0, left)
+          const shown = await reader.read(records.slice(0, left))
           context.out(Buffer.concat(shown.map(print)))
           left -= shown.length
           if (left === 0 || stopping.signal.aborted) break
@@ -69,7 +80,7 @@ export async function consume(context: CommandContext, words: readonly string[])
       } catch (error) {
         throw unknownTopic(error, topic, ', --wait waits for it')
       }
-      return 0
+      return reader.finish()
     },
   )
 }
@@ -107,26 +118,30 @@ async function waitFor(
 const NEWLINE = Buffer.from('\n')
 const EMPTY = Buffer.alloc(0)
 
-function textLine(options: Options): (record: ConsumedRecord) => Uint8Array {
+function textLine(options: Options): (record: ShownRecord) => Uint8Array {
   const separator = options['key-separator']
   const between = separator === undefined ? undefined : Buffer.from(separator)
-  return ({ key, value }) => {
-    const line = [value ?? EMPTY, NEWLINE]
-    return Buffer.concat(between === undefined ? line : [key ?? EMPTY, between, ...line])
+  const bytesOf = (record: ShownRecord, of: 'key' | 'value') => {
+    const decoded = record.decoded?.[of]
+    return decoded === undefined ? (record[of] ?? EMPTY) : Buffer.from(decoded.json)
+  }
+  return (record) => {
+    const line = [bytesOf(record, 'value'), NEWLINE]
+    return Buffer.concat(between === undefined ? line : [bytesOf(record, 'key'), between, ...line])
   }
 }
 
-function jsonLine(record: ConsumedRecord): Uint8Array {
-  const { partition, offset, timestamp, key, value, headers } = record
-  const shown = {
-    partition,
-    offset,
-    timestamp,
-    key: textOf(key),
-    value: textOf(value),
+/** Decoded JSON goes in as text, which keeps the digits of its numbers. */
+function jsonLine(record: ShownRecord): Uint8Array {
+  const { partition, offset, timestamp, headers, decoded } = record
+  const part = (of: 'key' | 'value') => decoded?.[of]?.json ?? JSON.stringify(textOf(record[of]))
+  const before = JSON.stringify({ partition, offset, timestamp }).slice(0, -1)
+  const behind = JSON.stringify({
     headers: headers.map((header) => [header.key, textOf(header.value)]),
-  }
-  return Buffer.from(`${JSON.stringify(shown)}\n`)
+    keySchema: decoded?.key?.schema,
+    valueSchema: decoded?.value?.schema,
+  }).slice(1)
+  return Buffer.from(`${before},"key":${part('key')},"value":${part('value')},${behind}\n`)
 }
 
 /** Text where the bytes are UTF-8, otherwise { base64 }. */

@@ -18,6 +18,7 @@ import { type Arguments, type CommandDeclaration, parseArguments } from './argum
 import { CONNECTION_OPTIONS, withClient } from './connection.ts'
 import type { CommandContext } from './context.ts'
 import { Lines } from './lines.ts'
+import { recordWriter, WRITING_OPTIONS } from './record-schemas.ts'
 import { utf8Input } from './text-input.ts'
 
 export const produceDeclaration = {
@@ -35,8 +36,13 @@ export const produceDeclaration = {
     partition: { type: 'string', value: 'N', doc: 'Sends everything to this partition.' },
     compression: { type: 'string', value: 'CODEC', doc: 'none, gzip, snappy, lz4 or zstd.' },
     acks: { type: 'string', value: 'N', doc: 'all (default), 1 or 0.' },
+    ...WRITING_OPTIONS,
   },
-  examples: ['echo hello | samsa produce greetings', 'samsa produce orders -k : < orders.txt'],
+  examples: [
+    'echo hello | samsa produce greetings',
+    'samsa produce orders -k : < orders.txt',
+    'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
+  ],
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof produceDeclaration>['options']
@@ -44,7 +50,7 @@ type Options = Arguments<typeof produceDeclaration>['options']
 export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(produceDeclaration, words)
   const topic = operands[0]!
-  const toRecord = recordMaker(options, context.clock)
+  const recordOf = recordMaker(options, context.clock)
   const sending = {
     acks: acksOf(options.acks),
     compression: compressionOf(options.compression),
@@ -54,6 +60,8 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
+      const encode = await recordWriter(context, options, topic)
+      const toRecord = (line: Uint8Array) => encode(recordOf(line))
       const lines = new Lines()
       const sender = new Sender(context, client, topic, sending)
       if (context.isInteractive) {
@@ -77,7 +85,7 @@ const PATIENCE_MS = 120_000
 const MOST_NAMED_LINES = 10
 
 class Sender {
-  /** Lines that no broker takes. */
+  /** Lines that no broker takes, or that do not fit their schema. */
   refused = 0
   readonly #context: CommandContext
   readonly #topic: string
@@ -102,12 +110,17 @@ class Sender {
   }
 
   /** Settles when each record has arrived or is refused; rejects when no more can be sent. */
-  async send(records: readonly ProducerRecord[]): Promise<void> {
+  async send(records: readonly (ProducerRecord | Error)[]): Promise<void> {
     if (records.length === 0) return
     await new Promise<void>((resolve) => {
       let left = records.length
       for (const record of records) {
         const line = ++this.#line
+        if (record instanceof Error) {
+          this.#refuse(line, record)
+          if (--left === 0) resolve()
+          continue
+        }
         this.#producer.send(this.#topic, record, (error) => {
           this.#told(line, error)
           if (--left === 0) resolve()
@@ -133,9 +146,12 @@ class Sender {
     else if (!isOfOneRecord(error)) {
       this.#failure ??= error
       this.#lostFrom = Math.min(this.#lostFrom, line)
-    } else if (++this.refused <= MOST_NAMED_LINES) {
-      this.#context.error(`samsa: line ${line} was not sent: ${error.message}\n`)
-    }
+    } else this.#refuse(line, error)
+  }
+
+  #refuse(line: number, error: Error): void {
+    if (++this.refused > MOST_NAMED_LINES) return
+    this.#context.error(`samsa: line ${line} was not sent: ${error.message}\n`)
   }
 
   #troubled(error: Error | null): void {

@@ -1,0 +1,279 @@
+// The schemas of `samsa consume` and `samsa produce`: keys and values as JSON, through a registry
+// or by a file. The formats are loaded only if one of these options is given.
+import { readFile } from '../../storage/fs/whole-file.ts'
+import type { ConsumedRecord, ProducerRecord } from '../client/index.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
+import type { RecordCodec, RegistryClient, SchemaType } from '../registry/serde/index.ts'
+import { schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
+import { type CommandContext, readText } from './context.ts'
+
+const text = <Value extends string>(value: Value, doc: string) =>
+  ({ type: 'string', value, doc }) as const
+
+const MESSAGES = {
+  'value-message': text('NAME', "Protobuf's message; the first where nothing is given."),
+  'key-message': text('NAME', 'The same for keys.'),
+} as const
+
+export const READING_OPTIONS = {
+  'schema-registry': text('URL', 'Prints Avro, Protobuf and JSON Schema records as JSON.'),
+  'value-schema': text(
+    'FILE',
+    'For values without a registry: .avsc, .proto or a descriptor file.',
+  ),
+  'key-schema': text('FILE', 'The same for keys.'),
+  ...MESSAGES,
+} as const
+
+export const WRITING_OPTIONS = {
+  'schema-registry': text(
+    'URL',
+    'Values are JSON, and are sent with the latest schema of TOPIC-value.',
+  ),
+  'value-schema': text(
+    'FILE',
+    '.avsc, .proto or .json. With a registry it is registered; or give an id, or latest.',
+  ),
+  'key-schema': text('FILE', 'The same for keys, which are text otherwise.'),
+  'value-subject': text('NAME', 'In place of TOPIC-value.'),
+  'key-subject': text('NAME', 'In place of TOPIC-key.'),
+  ...MESSAGES,
+} as const
+
+type Part = 'key' | 'value'
+type Options = { readonly [Name in keyof typeof WRITING_OPTIONS]?: string | undefined }
+type Formats = typeof import('../registry/bundled-formats.ts')
+
+interface Decoded {
+  readonly json: string
+  readonly schema?: {
+    readonly id: number
+    readonly type: string
+    readonly name: string | undefined
+  }
+}
+
+export interface ShownRecord extends ConsumedRecord {
+  readonly decoded?: Readonly<Record<Part, Decoded | undefined>>
+}
+
+export interface RecordReader {
+  /** Rejects with StartFailure if the registry cannot be asked. */
+  read(records: readonly ConsumedRecord[]): Promise<readonly ShownRecord[]>
+  /** Returns the exit code. */
+  finish(): number
+}
+
+const MOST_NAMED_RECORDS = 10
+
+/** A key or value that cannot be decoded is named and shown as it is. */
+export async function recordReader(
+  context: CommandContext,
+  options: Options,
+  showsKeys: boolean,
+): Promise<RecordReader> {
+  const opened = await open(context, options)
+  if (opened === undefined) return plainReader(context)
+  const { formats, registry } = opened
+  const records = registry && new formats.SchemaRecords(registry)
+  const [key, value] = [
+    fileCodec(context, formats, options, 'key'),
+    fileCodec(context, formats, options, 'value'),
+  ]
+  let [failures, exitCode] = [0, 0]
+  const decode = async (
+    record: ConsumedRecord,
+    part: Part,
+    file: RecordCodec | undefined,
+  ): Promise<Decoded | undefined> => {
+    const bytes = record[part]
+    if (bytes === null) return undefined
+    try {
+      if (file !== undefined) return { json: file.decode(bytes) }
+      const found = await records?.decode(bytes, schemaHeader(record.headers, part))
+      return (
+        found && { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
+      )
+    } catch (error) {
+      if (!isRefusal(error) || (error.status ?? 404) !== 404) throw asFailure(error)
+      // A key of eight bytes is often a number that only looks like the id of a schema.
+      if (part === 'key' && error.status === 404) return undefined
+      exitCode = EXIT_FAILURE
+      const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
+      const hint =
+        file !== undefined && schemaKeyOf(bytes) !== undefined
+          ? ' It may need --schema-registry.'
+          : ''
+      if (++failures <= MOST_NAMED_RECORDS)
+        context.error(`samsa: ${what} is shown as it is. ${error.message}${hint}\n`)
+      return undefined
+    }
+  }
+  return {
+    async read(batch) {
+      const shown: ShownRecord[] = []
+      for (const record of batch) {
+        const decoded = {
+          key: showsKeys ? await decode(record, 'key', key) : undefined,
+          value: await decode(record, 'value', value),
+        }
+        shown.push({ ...record, decoded })
+      }
+      return shown
+    },
+    finish() {
+      if (failures > MOST_NAMED_RECORDS)
+        context.error(`samsa: ${failures - MOST_NAMED_RECORDS} more could not be decoded.\n`)
+      return exitCode
+    },
+  }
+}
+
+/** Tells a person once why the values look like that. */
+function plainReader(context: CommandContext): RecordReader {
+  let mayHint = context.isInteractive === true
+  return {
+    read(records) {
+      if (
+        mayHint &&
+        records.some(({ value }) => value !== null && schemaKeyOf(value) !== undefined)
+      ) {
+        context.error(
+          'These values seem to have a schema: --schema-registry URL prints them as JSON.\n',
+        )
+        mayHint = false
+      }
+      return Promise.resolve(records)
+    },
+    finish: () => 0,
+  }
+}
+
+/** The function gives an error for a line that does not fit. The JSON `null` is no value. */
+export async function recordWriter(
+  context: CommandContext,
+  options: Options,
+  topic: string,
+): Promise<(line: ProducerRecord) => ProducerRecord | Error> {
+  const opened = await open(context, options)
+  if (opened === undefined) return (line) => line
+  const { formats, registry } = opened
+  const writerOf = async (part: Part): Promise<Pick<RecordCodec, 'encode'> | undefined> => {
+    if (registry === undefined) return fileCodec(context, formats, options, part)
+    const [given, named] = [options[`${part}-schema`], options[`${part}-subject`]]
+    if (part === 'key' && (given ?? named) === undefined) return undefined
+    const subject = named ?? `${topic}-${part}`
+    try {
+      const found = await registered(context, registry, subject, given ?? 'latest')
+      return new formats.SchemaRecords(registry).writer(found, options[`${part}-message`])
+    } catch (error) {
+      const isUnknown = isRefusal(error) && error.code === 40_401
+      throw isUnknown
+        ? new StartFailure(
+            `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
+          )
+        : asFailure(error)
+    }
+  }
+  const [key, value] = [await writerOf('key'), await writerOf('value')]
+  const encode = (writer: typeof key, bytes: Uint8Array | null) => {
+    if (writer === undefined || bytes === null) return bytes
+    const json = Buffer.from(bytes).toString()
+    return json.trim() === 'null' ? null : writer.encode(json)
+  }
+  return (line) => {
+    try {
+      return { ...line, key: encode(key, line.key), value: encode(value, line.value) }
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      return error
+    }
+  }
+}
+
+function registered(
+  context: CommandContext,
+  registry: RegistryClient,
+  subject: string,
+  given: string,
+) {
+  if (given === 'latest') return registry.version(subject)
+  if (/^\d{1,9}$/.test(given)) return registry.schema(Number(given))
+  const schema = readText(context, given)
+  if (typeOf(given, schema) === 'PROTOBUF' && !given.endsWith('.proto')) {
+    throw usageFailure(
+      `${given} cannot be registered: give a file that ends in .avsc, .proto or .json.`,
+    )
+  }
+  return registry.register(subject, { type: typeOf(given, schema), text: schema })
+}
+
+async function open(
+  context: CommandContext,
+  options: Options,
+): Promise<{ formats: Formats; registry: RegistryClient | undefined } | undefined> {
+  const url = options['schema-registry']
+  for (const part of ['key', 'value'] as const) {
+    if (url !== undefined) break
+    if (options[`${part}-subject`] !== undefined)
+      throw usageFailure(`--${part}-subject needs --schema-registry.`)
+    if (options[`${part}-message`] !== undefined && options[`${part}-schema`] === undefined) {
+      throw usageFailure(`--${part}-message needs --${part}-schema or --schema-registry.`)
+    }
+  }
+  if ((url ?? options['value-schema'] ?? options['key-schema']) === undefined) return undefined
+  const formats = await import('../registry/bundled-formats.ts')
+  if (url === undefined) return { formats, registry: undefined }
+  try {
+    return {
+      formats,
+      registry: new formats.RegistryClient({
+        url,
+        network: await context.network(),
+        clock: context.clock,
+      }),
+    }
+  } catch (error) {
+    throw isRefusal(error) ? usageFailure(`--schema-registry: ${error.message}`) : error
+  }
+}
+
+function fileCodec(
+  context: CommandContext,
+  formats: Formats,
+  options: Options,
+  part: Part,
+): RecordCodec | undefined {
+  const path = options[`${part}-schema`]
+  if (path === undefined) return undefined
+  // For a file that cannot be read, this has the sentence.
+  const schema =
+    /\.(avsc|json|proto)$/.test(path) || context.fs.stat(path)?.kind !== 'file'
+      ? readText(context, path)
+      : undefined
+  const bytes = schema === undefined ? readFile(context.fs, path)! : Buffer.from(schema)
+  try {
+    return formats.codecOfFile({
+      type: typeOf(path, schema ?? ''),
+      bytes,
+      message: options[`${part}-message`],
+    })
+  } catch (error) {
+    throw isRefusal(error) ? usageFailure(`${path}: ${error.message}`) : error
+  }
+}
+
+/** Avro's schemas are kept in .json files too. */
+function typeOf(path: string, schema: string): SchemaType {
+  if (path.endsWith('.avsc')) return 'AVRO'
+  if (!path.endsWith('.json')) return 'PROTOBUF'
+  return /"type"\s*:\s*"record"/.test(schema) ? 'AVRO' : 'JSON'
+}
+
+function isRefusal(error: unknown): error is Error & { status?: number; code?: number } {
+  return ['InvalidRecord', 'InvalidSchema', 'RegistryError'].includes((error as Error).name)
+}
+
+function asFailure(error: unknown): unknown {
+  return isRefusal(error) ? new StartFailure(error.message, EXIT_FAILURE, error) : error
+}
