@@ -77,7 +77,8 @@ class Comparison {
     const found = effort.descend(() => this.#shapes(reader, writer))
     if (found.length > 0 && assumed.has(meanwhile)) this.#shared.isWrong = true
     pairs.set(writer, found)
-    effort.spend(found.length)
+    // A new pair costs several times what a known one does.
+    effort.spend(3 + found.length)
     return found
   }
 
@@ -254,7 +255,7 @@ class Comparison {
     for (const [source, part] of patterns) {
       try {
         const spend = (steps: number) => this.#shared.effort.spend(steps / 4)
-        this.#shared.effort.spend(1)
+        this.#shared.effort.spend(4)
         if (shapes.schema.pattern(source)?.finds(name, spend) === true) return part
       } catch (error) {
         if (!(error instanceof MatchTooCostly)) throw error

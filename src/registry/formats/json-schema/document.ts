@@ -20,8 +20,9 @@ const NUMBERS = words('minimum maximum multipleOf exclusiveMinimum exclusiveMaxi
 
 /** The address of a text without `$id`. */
 const HOME = 'registry://schemas/'
-const MAX_ADDRESS_LENGTH = 2000
+const MAX_ADDRESS_LENGTH = 500
 const MAX_PATTERN_LENGTH = 10_000
+const MAX_PATTERNS = 5000
 
 /** A schema with an address of its own. */
 interface Resource {
@@ -67,6 +68,7 @@ export class JsonSchema {
   /** undefined for a pattern that only JavaScript's own engine reads, which cannot be stopped. */
   pattern(source: string): JavaPattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
+    if (this.#patterns.size > MAX_PATTERNS) fail(`There are more than ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
