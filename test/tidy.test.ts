@@ -78,6 +78,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/net',
     'src/client',
     'src/config',
+    'src/registry/serde',
     'src/security',
     'src/telemetry',
   ],

@@ -19,6 +19,8 @@ export interface DoorOptions {
   readonly bootstrap: string
   /** Asks the brokers what Kafka's protocol does not tell. */
   readonly askNodes: AskNodes
+  /** The URL of the brokers' schema registry. */
+  readonly registry?: string | undefined
   /** Password of the page; without it there is none. */
   readonly token?: string
 }

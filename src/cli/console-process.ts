@@ -28,8 +28,9 @@ export interface ConsoleProcess {
 
 /** `ended` is called when it takes no more connections. */
 export function startConsole(options: DoorOptions, ended: () => void): ConsoleProcess {
-  const { bootstrap, askNodes, token } = options
+  const { bootstrap, askNodes, token, registry } = options
   const words = ['console', '-b', bootstrap]
+  if (registry !== undefined) words.push('--schema-registry', registry)
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     env: { ...process.env, [HANDED_SOCKETS]: '1', [PAGE_TOKEN]: token },

@@ -6,9 +6,16 @@ import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import path from 'node:path'
 import process from 'node:process'
+import { usageFailure } from '../config/start-failure.ts'
 import { httpServer } from '../net/http-server.ts'
 import { ASKS_FOR_TOKEN, bringsToken } from '../net/token.ts'
-import { type ConsoleOptions, ConsoleServer, searchHere, searchInThread } from '../console/index.ts'
+import {
+  type ConsoleOptions,
+  ConsoleServer,
+  problemWith,
+  searchHere,
+  searchInThread,
+} from '../console/index.ts'
 import { type CommandDeclaration, parseArguments } from './arguments.ts'
 import { Asker, type AskNodes } from './asking.ts'
 import { builtFiles } from './built-files.ts'
@@ -21,7 +28,7 @@ import {
   type IdleConsole,
   PAGE_TOKEN,
 } from './console-process.ts'
-import { clustersOf, type NamedCluster } from './console-clusters.ts'
+import { clustersOf, type NamedCluster, registryOf } from './console-clusters.ts'
 import { listenNear } from './console-port.ts'
 import type { CommandContext } from './context.ts'
 import { bracketed, DEFAULT_ADDRESS, shellWord } from './hints.ts'
@@ -45,6 +52,12 @@ export const consoleDeclaration = {
       multiple: true,
       value: 'NAME=PLACE',
       doc: 'One of several clusters: HOST:PORT, or a file with the properties of a Java client.',
+    },
+    'schema-registry': {
+      type: 'string',
+      multiple: true,
+      value: 'URL',
+      doc: 'Reads and writes records with its schemas; NAME=URL for one of several clusters.',
     },
     'read-only': { type: 'boolean', doc: 'Refuses everything that would change the cluster.' },
     logs: {
@@ -102,10 +115,14 @@ export async function runConsole(
 
 async function optionsOf(
   context: CommandContext,
-  { servers, file, isReadOnly, dataDirectories }: NamedCluster,
+  cluster: NamedCluster,
   isAlone: boolean,
 ): Promise<ConsoleOptions> {
   const { clock, random, fs } = context
+  const { servers, file, isReadOnly, dataDirectories } = cluster
+  const registry = await registryOf(context, cluster)
+  const problem = registry && problemWith(registry)
+  if (problem !== undefined) throw usageFailure(problem)
   const bootstrap = bootstrapOf(servers)
   const network = await withCommandConfig(context, file).network()
   const program = path.join(builtFiles(), 'console.cjs')
@@ -118,8 +135,12 @@ async function optionsOf(
     // A thread cannot be given the connections of this one, which know how to log in.
     startSearch:
       file === undefined
-        ? searchInThread(program, bootstrap, isAlone ? clock : undefined)
-        : searchHere({ network, clock, bootstrap }),
+        ? searchInThread(
+            { program, bootstrap, registry: registry?.url },
+            isAlone ? clock : undefined,
+          )
+        : searchHere({ network, clock, bootstrap }, registry),
+    registry,
     version: version(),
     firstRecord: firstRecord(context.program, bootstrap, file),
     isReadOnly,

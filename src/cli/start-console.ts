@@ -30,6 +30,8 @@ export interface Looked {
   readonly askNodes: AskNodes
   /** '' in a container, whose own loopback is of no use to anyone. */
   readonly host: string
+  /** The URL of the brokers' schema registry. */
+  readonly registry?: string | undefined
   /** Password of the page. */
   readonly token?: string
 }

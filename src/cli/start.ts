@@ -135,7 +135,7 @@ export async function start(
   let console: ConsoleDoor | undefined
   try {
     await ports.serve(forClients(config, broker))
-    console = await consoleOf({ context, config, token }, parsed.options, broker)
+    console = await consoleOf({ context, config, token }, parsed.options, broker, ports.registry)
   } catch (error) {
     await ports.stop()
     await broker.stop()
@@ -178,6 +178,7 @@ function consoleOf(
   { context, config, token }: Omit<PortSurroundings, 'log'>,
   options: Arguments<typeof startDeclaration>['options'],
   broker: RunningBroker,
+  registry: string | undefined,
 ): Promise<ConsoleDoor | undefined> | undefined {
   if (!hasConsole(context, config, options)) return undefined
   const { listeners } = broker
@@ -189,6 +190,7 @@ function consoleOf(
   if (found === undefined) return undefined
   return openConsole(context, options, {
     addresses: [found],
+    ...(registry !== undefined && { registry }),
     askNodes: async (question) => {
       const report = await reportOf(broker, question)
       return report === undefined ? [] : [report]

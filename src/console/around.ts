@@ -5,9 +5,11 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, connectClient } from '../client/index.ts'
 import type { Address, Network } from '../net/network.ts'
+import type { RegistryOptions } from '../registry/serde/index.ts'
 import { CONSOLE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { Question, QuestionAbout, Reports } from '../telemetry/report.ts'
 import type { ClusterEntry, SearchLine } from './contract.ts'
+import { Schemas } from './schemas.ts'
 import type { SearchJob } from './search.ts'
 
 /** Searches where it disturbs nobody, until the signal is aborted. */
@@ -22,6 +24,7 @@ export interface ConsoleOptions {
   readonly random: Random
   readonly fs: FileSystem
   readonly startSearch: StartSearch
+  readonly registry?: RegistryOptions | undefined
   /** Of Samsa. */
   readonly version: string
   /** A command that people paste to write a first record into this cluster. */
@@ -42,10 +45,12 @@ const PATIENCE_MS = 15_000
 export class Around {
   readonly options: ConsoleOptions
   readonly codecs = new Codecs()
+  readonly schemas: Schemas
   #client: Promise<Client> | undefined
 
   constructor(options: ConsoleOptions) {
     this.options = options
+    this.schemas = new Schemas(options.registry)
   }
 
   /** For questions that are answered at once. Rejects with ClientError while no broker answers. */

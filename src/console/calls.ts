@@ -3,6 +3,8 @@ import { createAcls, deleteAcl, deleteUser, listAcls, listUsers, setPassword } f
 import { addressOf, type Around } from './around.ts'
 import type { AnswerOf, Calls, ClusterFacts, LineOf } from './contract.ts'
 import { describeClients } from './clients.ts'
+import { describeSchema, describeSchemaFile, listSubjects } from './encoding.ts'
+import { keepDecoders } from './export.ts'
 import {
   describeGroup,
   figuresOfGroups,
@@ -82,6 +84,10 @@ export const calls: CallTable = {
   users: listUsers,
   setPassword,
   deleteUser,
+  subjects: listSubjects,
+  schema: describeSchema,
+  schemaFile: describeSchemaFile,
+  keepDecoders,
 }
 
 async function describeCluster(around: Around): Promise<ClusterFacts> {
@@ -90,7 +96,7 @@ async function describeCluster(around: Around): Promise<ClusterFacts> {
     client.metadata([]),
     around.reports({ about: 'refused' }),
   ])
-  const { bootstrap, version, firstRecord, isReadOnly } = around.options
+  const { bootstrap, version, firstRecord, isReadOnly, registry } = around.options
   return {
     clusterId: clusterId ?? '',
     address: addressOf(bootstrap),
@@ -99,6 +105,12 @@ async function describeCluster(around: Around): Promise<ClusterFacts> {
     isReadOnly,
     brokers: brokers.map(({ nodeId: id, host, port }) => ({ id, address: `${host}:${port}` })),
     controllerId,
+    registry: registry === undefined ? null : withoutLogins(registry.url),
     refused: reports?.reduce((sum, { count }) => sum + count, 0) ?? null,
   }
+}
+
+function withoutLogins(urls: string): string {
+  const each = urls.split(/,\s*(?=https?:)/)
+  return each.map((url) => url.replace(/^(\s*https?:\/\/)?.*@/is, '$1')).join(', ')
 }

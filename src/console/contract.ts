@@ -17,7 +17,7 @@ export interface Calls {
   readonly emptyTopic: { asked: { topic: string }; answer: Nothing }
   readonly copyRecords: { asked: { from: string; to: string }; line: CopyLine }
   readonly records: { asked: RecordsWish; answer: RecordsPage }
-  readonly record: { asked: RecordPlace; answer: WholeRecord }
+  readonly record: { asked: RecordPlace & WithDecoders; answer: WholeRecord }
   readonly outcomes: { asked: OutcomesWish; answer: readonly TransactionOutcome[] }
   readonly live: { asked: LiveWish; line: LiveLine }
   readonly search: { asked: SearchWish; line: SearchLine }
@@ -47,6 +47,11 @@ export interface Calls {
   readonly users: { asked: Nothing; answer: readonly UserFacts[] }
   readonly setPassword: { asked: NewPassword; answer: Nothing }
   readonly deleteUser: { asked: { user: string }; answer: Nothing }
+  readonly subjects: { asked: Nothing; answer: readonly string[] }
+  readonly schema: { asked: SchemaName; answer: SchemaFacts }
+  readonly schemaFile: { asked: SchemaFile; answer: Pick<SchemaFacts, 'messages'> }
+  /** For `/export?decoders=ID`: an address has no room for a file. */
+  readonly keepDecoders: { asked: Decoders; answer: { id: string } }
 }
 
 /** never for calls that give lines. */
@@ -100,6 +105,8 @@ export interface ClusterFacts {
   readonly isReadOnly: boolean
   readonly brokers: readonly { readonly id: number; readonly address: string }[]
   readonly controllerId: number
+  /** The URL of its schema registry, without a login. */
+  readonly registry: string | null
   /** Different refusals that are kept; null: the cluster does not tell. */
   readonly refused: number | null
 }
@@ -166,6 +173,63 @@ export interface Shown {
   readonly isBinary?: true
   /** `text` is not all. */
   readonly isCut?: true
+  /** Set where `text` is decoded: "Avro shop.Order, schema 3". */
+  readonly format?: string
+  /** Why it is not decoded. */
+  readonly problem?: string
+}
+
+export type PlainFormat = 'text' | 'json' | 'long' | 'int' | 'double' | 'hex'
+
+/** For records that do not name their schema. */
+export interface SchemaFile {
+  readonly as: 'avro' | 'protobuf'
+  readonly name: string
+  readonly base64: string
+  /** Protobuf's; default: the first. */
+  readonly message?: string
+}
+
+export type Decoder = { readonly as: PlainFormat } | SchemaFile
+
+/** A part without a decoder is read by the registry if it names a schema, otherwise as it is. */
+export interface Decoders {
+  readonly key?: Decoder
+  readonly value?: Decoder
+}
+
+export interface WithDecoders {
+  /** Without it nothing is decoded. */
+  readonly decoders?: Decoders
+}
+
+export type Decoded =
+  | {
+      readonly text: string
+      readonly format: string
+      readonly isJson: boolean
+      /** Of the registry. */
+      readonly schema?: { readonly id: number; readonly message?: string }
+    }
+  | { readonly problem: string }
+
+/** A subject stands for its latest version. */
+export type SchemaName = { readonly subject: string } | { readonly id: number }
+
+export type Encoder =
+  | Decoder
+  | ({ readonly as: 'registry'; readonly message?: string } & SchemaName)
+
+export interface Encoders {
+  readonly key?: Encoder
+  readonly value?: Encoder
+}
+
+export interface SchemaFacts {
+  readonly id: number
+  readonly text: string
+  /** Of Protobuf. */
+  readonly messages: readonly string[]
 }
 
 export type TransactionMark = 'committed' | 'aborted' | 'open' | 'waiting'
@@ -191,7 +255,7 @@ export type Place =
   | { readonly at: 'offset'; readonly offset: number }
   | { readonly at: 'time'; readonly time: number }
 
-export interface RecordsWish {
+export interface RecordsWish extends WithDecoders {
   readonly topic: string
   /** null: all. */
   readonly partitions: readonly number[] | null
@@ -227,6 +291,7 @@ export interface WholeRecord {
   readonly key: Content
   readonly value: Content
   readonly headers: readonly (readonly [name: string, value: Content])[]
+  readonly decoded?: { readonly key?: Decoded | undefined; readonly value?: Decoded | undefined }
 }
 
 /** Transactional records of one partition, whose transactions may have ended since. */
@@ -241,7 +306,7 @@ export interface TransactionOutcome {
   readonly transaction: TransactionMark
 }
 
-export interface LiveWish {
+export interface LiveWish extends WithDecoders {
   readonly topic: string
   readonly from: Offsets
 }
@@ -253,7 +318,7 @@ export interface LiveLine {
   readonly skipped: number
 }
 
-export interface SearchWish {
+export interface SearchWish extends WithDecoders {
   readonly topic: string
   readonly partitions: readonly number[] | null
   readonly text?: string
@@ -292,6 +357,8 @@ export interface RecordDraft {
 export interface ProduceWish {
   readonly topic: string
   readonly records: readonly RecordDraft[]
+  /** Turn the text of keys and values into bytes. */
+  readonly encoders?: Encoders
 }
 
 export interface ProducedTo {

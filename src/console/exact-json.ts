@@ -16,13 +16,17 @@ export function parseExact(text: string): unknown {
 }
 
 /** As JSON.stringify, for what parseExact gives. */
-export function textOfExact(value: unknown): string | undefined {
+export function textOfExact(value: unknown, indent = 0): string | undefined {
   let hasLong = false
-  const text = JSON.stringify(value, (_, each: unknown) => {
-    if (typeof each !== 'bigint') return each
-    hasLong = true
-    return `${MARK}${each}`
-  }) as string | undefined
+  const text = JSON.stringify(
+    value,
+    (_, each: unknown) => {
+      if (typeof each !== 'bigint') return each
+      hasLong = true
+      return `${MARK}${each}`
+    },
+    indent,
+  ) as string | undefined
   return hasLong ? text!.replace(MARKED, '$1') : text
 }
 

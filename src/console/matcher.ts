@@ -2,15 +2,19 @@
 // have it, and their records are never looked at one by one.
 import type { BatchView, RecordCursor } from '../../protocol/records/index.ts'
 import { addTimestamp, decodeHeaders } from '../../protocol/records/index.ts'
+import type { Decoded } from './contract.ts'
+import type { DecodedAt, Part } from './decoding.ts'
 import { parseExact } from './exact-json.ts'
 import { compileExpression, type Expression, type Subject } from './expression.ts'
+import { bufferOf } from './plain-codecs.ts'
 import { timesIn } from './zoned-time.ts'
 
 export interface Matcher {
   /** False: no record in these bytes fits. */
   mayHave(records: Uint8Array): boolean
-  /** Whether the record fits that the cursor stands on. */
-  fits(cursor: RecordCursor, batch: BatchView, partition: number): boolean
+  /** Whether the record fits that the cursor stands on. A decoded part counts in place of its
+   * bytes; `mayHave` knows nothing of those. */
+  fits(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean
   /** Fields that no record had. */
   unknown(): string[]
 }
@@ -52,10 +56,11 @@ class TextMatcher implements Matcher {
     return this.#isIn(records, 0, records.length)
   }
 
-  fits(cursor: RecordCursor): boolean {
+  fits(cursor: RecordCursor, _batch: BatchView, _partition: number, decoded?: DecodedAt): boolean {
     const { bytes, keyStart, keyLength, valueStart, valueLength, headerCount } = cursor
-    if (this.#isIn(bytes, valueStart, valueLength)) return true
-    if (this.#isIn(bytes, keyStart, keyLength)) return true
+    if (this.#isInText(decoded?.('value')) ?? this.#isIn(bytes, valueStart, valueLength))
+      return true
+    if (this.#isInText(decoded?.('key')) ?? this.#isIn(bytes, keyStart, keyLength)) return true
     if (headerCount === 0) return false
     return decodeHeaders(cursor).some(({ key, value }) => {
       return this.#pattern.test(key) || (value !== null && this.#isIn(value, 0, value.length))
@@ -64,6 +69,13 @@ class TextMatcher implements Matcher {
 
   unknown(): string[] {
     return []
+  }
+
+  /** undefined for a part that is not decoded. */
+  #isInText(decoded: Decoded | undefined): boolean | undefined {
+    return decoded === undefined || 'problem' in decoded
+      ? undefined
+      : this.#pattern.test(decoded.text)
   }
 
   #isIn(bytes: Uint8Array, start: number, length: number): boolean {
@@ -79,10 +91,6 @@ function patternOf(text: string): string {
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
     .replaceAll('/', String.raw`\\?/`)
     .replaceAll(/"\s*([:,])\s*/g, String.raw`"\s*$1\s*`)
-}
-
-function bufferOf(bytes: Uint8Array, start = 0, length = bytes.length): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, length)
 }
 
 function escapeOf(char: string): string {
@@ -102,13 +110,20 @@ class ExpressionMatcher implements Matcher {
     return true
   }
 
-  fits(cursor: RecordCursor, batch: BatchView, partition: number): boolean {
-    return this.#expression.matches(new RecordSubject(cursor, batch, partition, this.#timeOf))
+  fits(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean {
+    const place = { cursor, batch, partition }
+    return this.#expression.matches(new RecordSubject(place, this.#timeOf, decoded))
   }
 
   unknown(): string[] {
     return this.#expression.unknown()
   }
+}
+
+interface Place {
+  readonly cursor: RecordCursor
+  readonly batch: BatchView
+  readonly partition: number
 }
 
 /** Decodes what an expression asks for, and nothing else. */
@@ -117,10 +132,12 @@ class RecordSubject implements Subject {
   readonly #cursor: RecordCursor
   readonly #batch: BatchView
   readonly #timeOf: TimeOf
+  readonly #decoded: DecodedAt | undefined
   #value: unknown
   #key: unknown
 
-  constructor(cursor: RecordCursor, batch: BatchView, partition: number, timeOf: TimeOf) {
+  constructor({ cursor, batch, partition }: Place, timeOf: TimeOf, decoded: DecodedAt | undefined) {
+    this.#decoded = decoded
     this.partition = partition
     this.#timeOf = timeOf
     this.#cursor = cursor
@@ -129,12 +146,12 @@ class RecordSubject implements Subject {
 
   get key(): unknown {
     const { keyStart, keyLength } = this.#cursor
-    return (this.#key ??= this.#opened(keyStart, keyLength))
+    return (this.#key ??= this.#opened('key', keyStart, keyLength))
   }
 
   get value(): unknown {
     const { valueStart, valueLength } = this.#cursor
-    return (this.#value ??= this.#opened(valueStart, valueLength))
+    return (this.#value ??= this.#opened('value', valueStart, valueLength))
   }
 
   get headers(): Record<string, string | null> {
@@ -156,8 +173,12 @@ class RecordSubject implements Subject {
     return this.#timeOf(this.timestamp)
   }
 
-  #opened(start: number, length: number): unknown {
+  #opened(part: Part, start: number, length: number): unknown {
     if (length < 0) return null
+    const decoded = this.#decoded?.(part)
+    if (decoded !== undefined && 'text' in decoded) {
+      return decoded.isJson ? parseExact(decoded.text) : decoded.text
+    }
     const text = bufferOf(this.#cursor.bytes, start, length).toString()
     if (!/^\s*[[{]/.test(text)) return text
     try {

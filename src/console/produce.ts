@@ -2,6 +2,7 @@
 import { consume, type Client, type OutgoingRecord } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { CopyLine, ProducedTo, ProduceWish, RecordDraft, Written } from './contract.ts'
+import { encoded } from './encoding.ts'
 import { partitionsOf } from './leaders.ts'
 import { Refused } from './sentences.ts'
 import { bytesOf } from './shown.ts'
@@ -9,9 +10,10 @@ import { writeInOrder } from './write-in-order.ts'
 
 export async function writeRecords(
   around: Around,
-  { topic, records }: ProduceWish,
+  { topic, records, encoders = {} }: ProduceWish,
 ): Promise<Written> {
-  return writeInOrder(await around.client(), topic, records.map(outgoing))
+  const all = await encoded(around, records.map(outgoing), encoders)
+  return writeInOrder(await around.client(), topic, all)
 }
 
 /** For programs: waits for missing leaders, and any failure is a refusal. */

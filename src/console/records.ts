@@ -24,7 +24,9 @@ import type {
   RecordsWish,
   TransactionOutcome,
   WholeRecord,
+  WithDecoders,
 } from './contract.ts'
+import { Decoding } from './decoding.ts'
 import { readablePartitions } from './leaders.ts'
 import { Refused } from './sentences.ts'
 import { contentOf, rowOf } from './shown.ts'
@@ -42,14 +44,17 @@ export async function recordsPage(around: Around, wish: RecordsWish): Promise<Re
   ])
   const isNewest = place.at === 'newest'
   const begin = isNewest ? ends : await beginning(client, topic, place, { starts, ends })
-  const found = await readMerged(client, topic, {
-    codecs: around.codecs,
-    towards: isNewest ? 'older' : 'newer',
-    from: wish.next === undefined ? begin : mapOf(wish.next),
-    until: isNewest ? starts : ends,
-    count: Math.min(MOST_ROWS, wish.count),
-    row: rowOf,
-  })
+  const decoding = new Decoding(around.schemas, wish.decoders)
+  const found = await decoding.complete(() =>
+    readMerged(client, topic, {
+      codecs: around.codecs,
+      towards: isNewest ? 'older' : 'newer',
+      from: wish.next === undefined ? begin : mapOf(wish.next),
+      until: isNewest ? starts : ends,
+      count: Math.min(MOST_ROWS, wish.count),
+      row: (record) => rowOf(record, decoding),
+    }),
+  )
   return {
     rows: await withOutcomes(client, topic, found.rows),
     next: Object.fromEntries(found.next),
@@ -108,18 +113,24 @@ async function withOutcomes(
 
 export async function wholeRecord(
   around: Around,
-  { topic, partition, offset }: RecordPlace,
+  { topic, partition, offset, decoders }: RecordPlace & WithDecoders,
 ): Promise<WholeRecord> {
   const client = await around.client()
   await readablePartitions(client, topic, [partition])
-  const { rows } = await readMerged(client, topic, {
-    codecs: around.codecs,
-    towards: 'newer',
-    from: new Map([[partition, offset]]),
-    until: new Map([[partition, offset + 1]]),
-    count: 1,
-    row: whole,
-  })
+  const decoding = new Decoding(around.schemas, decoders)
+  const { rows } = await decoding.complete(() =>
+    readMerged(client, topic, {
+      codecs: around.codecs,
+      towards: 'newer',
+      from: new Map([[partition, offset]]),
+      until: new Map([[partition, offset + 1]]),
+      count: 1,
+      row: (record) => ({
+        ...whole(record),
+        ...(decoders && { decoded: decoding.record(record) }),
+      }),
+    }),
+  )
   const found = rows[0]
   if (found !== undefined) return found
   const why = 'Retention or compaction has deleted it, or it was never a record.'
@@ -167,7 +178,7 @@ const LEADERLESS_MS = 5000
 
 export async function* live(
   around: Around,
-  { topic, from }: LiveWish,
+  { topic, from, decoders }: LiveWish,
   signal: AbortSignal,
 ): AsyncGenerator<LiveLine> {
   const { codecs } = around
@@ -186,9 +197,12 @@ export async function* live(
     const led = new Map([...wanted].filter(([partition]) => partitions.includes(partition)))
     const reading = { codecs, from: led, follow: true, maxWaitMs: LIVE_WAIT_MS }
     for await (const records of consume(client, topic, { ...reading, signal: end.signal })) {
-      const rows = records
-        .slice(-MOST_LIVE_ROWS)
-        .map((record) => rowOf({ ...record, transaction: outcomeOf(record) }))
+      // A new one each time: a registry that was down is asked again.
+      const decoding = new Decoding(around.schemas, decoders)
+      const newest = records.slice(-MOST_LIVE_ROWS)
+      const rows = await decoding.complete(() =>
+        newest.map((record) => rowOf({ ...record, transaction: outcomeOf(record) }, decoding)),
+      )
       yield { rows, skipped: records.length - rows.length }
     }
   })

@@ -12,10 +12,12 @@ import {
 import { type Client, ClientError, EARLIEST, LATEST, listOffsets } from '../client/index.ts'
 import type { Around } from './around.ts'
 import type { RecordRow, SearchLine, SearchWish } from './contract.ts'
+import { Decoding } from './decoding.ts'
 import { readablePartitions } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
 import { type Piece, type Range, readNewestFirst } from './newest-first.ts'
 import { insertNewest, MOST_FOUND, newestFirst } from './order.ts'
+import { Schemas } from './schemas.ts'
 import { rowOf } from './shown.ts'
 
 /** What a search needs to know, as data: it runs in a thread of its own. */
@@ -50,13 +52,17 @@ const TELL_MS = 100
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** Rejects with KafkaError, PeerError, ClientError. */
-export async function* runSearch(client: Client, job: SearchJob): AsyncGenerator<SearchLine> {
-  const finder = new Finder(job)
+export async function* runSearch(
+  client: Client,
+  job: SearchJob,
+  schemas = new Schemas(undefined),
+): AsyncGenerator<SearchLine> {
+  const finder = new Finder(job, new Decoding(schemas, job.decoders))
   // This client knows the leaders then, and does not wait for those that are missing.
   await client.metadata([job.topic])
   let toldAt = client.clock.monotonic()
   for await (const piece of readNewestFirst(client, job.topic, job.ranges)) {
-    finder.look(piece)
+    await finder.look(piece)
     if (client.clock.monotonic() - toldAt < TELL_MS) continue
     toldAt = client.clock.monotonic()
     yield finder.line(false)
@@ -64,8 +70,16 @@ export async function* runSearch(client: Client, job: SearchJob): AsyncGenerator
   yield finder.line(true)
 }
 
+/** Decompressed; the bytes are lent. Throws ClientError. */
+export function recordsOf(batch: BatchView, codecs: Codecs): Uint8Array {
+  const records = recordBytes(batch, codecs, MAX_DECOMPRESSED_BYTES)
+  if (!ArrayBuffer.isView(records)) throw new ClientError('BAD_BATCH', records.reason)
+  return records
+}
+
 class Finder {
   readonly #matcher: Matcher
+  readonly #decoding: Decoding
   readonly #codecs = new Codecs()
   readonly #cursor = new RecordCursor()
   readonly #since: number
@@ -78,7 +92,8 @@ class Finder {
   #found = 0
   #done = 0
 
-  constructor(job: SearchJob) {
+  constructor(job: SearchJob, decoding: Decoding) {
+    this.#decoding = decoding
     this.#matcher = matcherFor(job)
     this.#since = job.since ?? -Infinity
     this.#until = job.until ?? Infinity
@@ -86,14 +101,19 @@ class Finder {
     this.#total = job.ranges.reduce((sum, { start, end }) => sum + end - start, 0)
   }
 
-  look(piece: Piece): void {
+  async look(piece: Piece): Promise<void> {
     const { bytes, to } = piece
     const batch = new BatchView(bytes)
     let last = piece.from
     for (let at = 0; at < bytes.length;) {
       batch.at(bytes, at)
       last = Math.min(to, batch.nextOffset)
-      if (!batch.isControl) this.#lookInto(batch, piece)
+      if (!batch.isControl) {
+        const records = recordsOf(batch, this.#codecs)
+        const prepared = this.#decoding.prepare(records, batch.recordCount)
+        if (prepared !== undefined) this.#lookInto(batch, await prepared, piece, this.#decoding)
+        else if (this.#matcher.mayHave(records)) this.#lookInto(batch, records, piece)
+      }
       at += nextBatch(bytes, at, bytes.length)
     }
     this.#done += last - piece.from
@@ -113,15 +133,12 @@ class Finder {
     }
   }
 
-  #lookInto(batch: BatchView, piece: Piece): void {
-    const records = recordBytes(batch, this.#codecs, MAX_DECOMPRESSED_BYTES)
-    if (!ArrayBuffer.isView(records)) throw new ClientError('BAD_BATCH', records.reason)
-    if (!this.#matcher.mayHave(records)) return
+  #lookInto(batch: BatchView, records: Uint8Array, piece: Piece, decoding?: Decoding): void {
     const cursor = this.#cursor.at(records, 0, records.length, batch.recordCount)
     while (cursor.next()) {
       const offset = batch.baseOffset + cursor.offsetDelta
       if (offset < piece.from || offset >= piece.to) continue
-      if (!this.#matcher.fits(cursor, batch, piece.partition)) continue
+      if (!this.#matcher.fits(cursor, batch, piece.partition, decoding?.at(cursor))) continue
       const timestamp = timestampOf(batch, cursor)
       if (timestamp < this.#since || timestamp >= this.#until) continue
       this.#found++
@@ -138,7 +155,10 @@ class Finder {
     const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'
     const transaction = batch.isTransactional ? outcome : null
     const { producerId } = batch
-    const row = rowOf({ ...decodeRecord(batch, this.#cursor), partition, producerId, transaction })
+    const row = rowOf(
+      { ...decodeRecord(batch, this.#cursor), partition, producerId, transaction },
+      this.#decoding,
+    )
     this.#fresh.push(...insertNewest(this.#kept, [row], MOST_FOUND))
   }
 }

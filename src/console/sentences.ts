@@ -2,6 +2,7 @@
 import { errorName } from '../../protocol/errors.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { PeerError } from '../net/peer.ts'
+import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
 /** The call cannot be done, for a reason that its sentence tells. */
 export class Refused extends Error {
@@ -40,12 +41,14 @@ export function statusOf(error: unknown): number {
   if (error instanceof Refused) return error.status
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
   if (error instanceof ClientError || error instanceof PeerError) return 502
+  if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
+  if (isAboutSchemas(error)) return 400
   // The page sent something that has not the form of its contract.
   return error instanceof TypeError || error instanceof RangeError ? 400 : 500
 }
 
 export function sentenceOf(error: unknown): string {
-  if (error instanceof Refused) return error.message
+  if (error instanceof Refused || isAboutSchemas(error)) return error.message
   if (error instanceof KafkaError) {
     const hint = HINTS[error.code]
     return `${capital(error.message)}.${hint === undefined ? '' : ` ${hint}`}`
@@ -56,6 +59,11 @@ export function sentenceOf(error: unknown): string {
   if (error instanceof ClientError) return `${capital(error.message)}.`
   if (error instanceof PeerError) return `The connection to the broker failed: ${error.message}.`
   return `This did not work, for a reason that is Samsa's fault: ${String(error)}`
+}
+
+/** Their messages are sentences for people. */
+export function isAboutSchemas(error: unknown): error is Error {
+  return [InvalidRecord, InvalidSchema, RegistryError].some((kind) => error instanceof kind)
 }
 
 function capital(text: string): string {

@@ -148,7 +148,10 @@ async function download(
 ): Promise<void> {
   const topic = query.get('topic') ?? ''
   const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
+  const kept = query.get('decoders')
   const pieces = exportRecords(around, {
+    ...(kept !== null && { decoders: around.schemas.kept(kept) }),
+    isDecoded: query.get('decoded') === 'yes',
     topic,
     format,
     partitions: query.get('partitions')?.split(',').map(Number) ?? null,

@@ -2,7 +2,9 @@
 // what it keeps, so that a record of 10 MB does not stay in memory for its first line.
 import { isUtf8 } from 'node:buffer'
 import type { PlacedRecord } from '../client/index.ts'
-import type { Content, RecordRow, Shown } from './contract.ts'
+import type { Content, Decoded, RecordRow, Shown } from './contract.ts'
+import type { Decoding } from './decoding.ts'
+import { bufferOf } from './plain-codecs.ts'
 
 /** Of a value: enough for a wide row. Smaller values arrive whole, and are opened without asking.
  * */
@@ -12,7 +14,8 @@ const MOST_HEADERS = 50
 /** A character of UTF-8 has at most four bytes: the cut may go through one. */
 const MOST_CUT_BYTES = 3
 
-export function rowOf(record: PlacedRecord): RecordRow {
+export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
+  const decoded = decoding?.record(record)
   const { partition, offset, timestamp, key, value, headers, producerId, transaction } = record
   const shownHeaders = headers.slice(0, MOST_HEADERS).map((header) => {
     return { name: header.key, value: shown(header.value) }
@@ -21,8 +24,8 @@ export function rowOf(record: PlacedRecord): RecordRow {
     partition,
     offset,
     timestamp,
-    key: shown(key),
-    value: shown(value),
+    key: shownAs(key, decoded?.key),
+    value: shownAs(value, decoded?.value),
     headers: shownHeaders,
     ...(headers.length > MOST_HEADERS ? { hasMoreHeaders: true } : {}),
     ...(producerId < 0 ? {} : { producerId }),
@@ -30,6 +33,17 @@ export function rowOf(record: PlacedRecord): RecordRow {
       ? {}
       : { transaction: transaction === 'undecided' ? 'open' : transaction }),
   }
+}
+
+function shownAs(bytes: Uint8Array | null, decoded: Decoded | undefined): Shown | null {
+  if (bytes === null || decoded === undefined) return shown(bytes)
+  if ('problem' in decoded) {
+    // A prefix of zero bytes is valid UTF-8, and invisible.
+    return { ...(bytes[0] === 0 ? inHex(bytes) : shown(bytes)!), problem: decoded.problem }
+  }
+  // A character more than fits, so that the cut is noticed.
+  const head = Buffer.from(decoded.text.slice(0, MOST_TEXT_BYTES + 1))
+  return { ...shown(head)!, bytes: bytes.length, format: decoded.format }
 }
 
 export function shown(bytes: Uint8Array | null): Shown | null {
@@ -43,6 +57,11 @@ export function shown(bytes: Uint8Array | null): Shown | null {
       if (isUtf8(head)) return { text: textOf(head), bytes: length, isCut: true }
     }
   }
+  return inHex(bytes)
+}
+
+function inHex(bytes: Uint8Array): Shown {
+  const { length } = bytes
   const text = bufferOf(bytes.subarray(0, MOST_HEX_BYTES)).toString('hex')
   const binary = { text, bytes: length, isBinary: true } as const
   return length > MOST_HEX_BYTES ? { ...binary, isCut: true } : binary
@@ -60,8 +79,4 @@ export function bytesOf(content: Content): Buffer | null {
 
 function textOf(bytes: Uint8Array): string {
   return bufferOf(bytes).toString('utf8')
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }

@@ -2,20 +2,22 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '../../base/clock.ts'
 import { type ClientOptions, connectClient } from '../client/client.ts'
-import type { Address } from '../net/network.ts'
+import type { RegistryOptions } from '../registry/serde/index.ts'
 import { CONSOLE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { StartSearch } from './around.ts'
 import type { SearchLine } from './contract.ts'
+import { Schemas } from './schemas.ts'
 import type { ThreadData, ThreadMessage } from './search-thread.ts'
 import { runSearch } from './search.ts'
 import { Refused } from './sentences.ts'
 
 /** Between the other work of this thread; it can be stopped wherever it tells how far it is. */
-export function searchHere(options: ClientOptions): StartSearch {
+export function searchHere(options: ClientOptions, registry?: RegistryOptions): StartSearch {
+  const schemas = new Schemas(registry)
   return async function* (job, signal): AsyncGenerator<SearchLine> {
     const client = await connectClient({ ...options, clientId: CONSOLE_CLIENT_ID })
     try {
-      for await (const line of runSearch(client, job)) {
+      for await (const line of runSearch(client, job, schemas)) {
         if (signal.aborted) return
         yield line
       }
@@ -30,13 +32,8 @@ const IN_THREAD = `require(require('node:worker_threads').workerData.program).ru
 /** Until then a new process has the first page to serve. */
 const SPARE_AFTER_MS = 3000
 
-/** `program`: the built console.cjs. With `clock` the first search finds a thread ready. */
-export function searchInThread(
-  program: string,
-  bootstrap: readonly Address[],
-  clock: Clock | undefined,
-): StartSearch {
-  const workerData: ThreadData = { program, bootstrap }
+/** With `clock` the first search finds a thread ready. */
+export function searchInThread(workerData: ThreadData, clock: Clock | undefined): StartSearch {
   const prepare = (): Worker => {
     const worker = new Worker(IN_THREAD, { eval: true, workerData, execArgv: [] })
     worker.unref()

@@ -46,7 +46,7 @@ function cellOf(content: Content): string {
   if (content === null) return ''
   if ('base64' in content) return quoted(BASE64 + content.base64)
   const { text } = content
-  if (text.startsWith(BASE64)) return quoted(BASE64 + base64Of(text))
+  if (text.startsWith(BASE64)) return quoted(BASE64 + base64Of(new TextEncoder().encode(text)))
   return quoted(FORMULA.test(text) && !NUMBER.test(text) ? `'${text}` : text)
 }
 
@@ -54,7 +54,6 @@ function quoted(text: string): string {
   return `"${text.replaceAll('"', '""')}"`
 }
 
-function base64Of(text: string): string {
-  const bytes = new TextEncoder().encode(text)
+export function base64Of(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 }

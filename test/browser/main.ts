@@ -9,6 +9,7 @@ import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
 import type { OwnConsole } from './scene.ts'
+import { SCHEMA_CHECKS } from './schema-checks.ts'
 import { SEARCH_CHECKS } from './search-checks.ts'
 import { TYPING_CHECKS } from './typing-checks.ts'
 import { startBrowser, startConsole, startWithConsole, Visitor } from './visitor.ts'
@@ -35,6 +36,7 @@ const ALL = {
   ...GROUP_CHECKS,
   ...SEARCH_CHECKS,
   ...ADMIN_CHECKS,
+  ...SCHEMA_CHECKS,
 }
 const words = process.argv.slice(2)
 const only = words.find((word) => !(word in CLUSTERS)) ?? ''

@@ -3,7 +3,7 @@
 import { mkdirSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
 import { aclsOf, NEW_ACL } from '../../src/console/page/acl-form.ts'
-import { call } from './scene.ts'
+import { call, register } from './scene.ts'
 import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 
 const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'dark'])[] = [
@@ -15,6 +15,7 @@ const PICTURES: readonly (readonly [name: string, path: string, colorScheme?: 'd
   ['clients', '/clients', 'dark'],
   ['settings', '/topics/payments/settings'],
   ['access', '/access'],
+  ['schemas', '/topics/reviews?live=off&record=0:27', 'dark'],
 ]
 const CUSTOMERS = ['Anna Schmidt', 'Li Wei', 'Fatima Alami', 'José García', 'Olena Kovalenko']
 const STATES = ['OPEN', 'PAID', 'SHIPPED', 'CANCELLED']
@@ -25,7 +26,9 @@ const running = await startWithConsole(
     'log.segment.bytes=1048576',
     'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users=User:ANONYMOUS',
-  ].flatMap((setting) => ['--set', setting]),
+  ]
+    .flatMap((setting) => ['--set', setting])
+    .concat('--schema-registry-port', '0'),
 )
 const clientOf = (clientId: string): Kafka =>
   new Kafka({ clientId, brokers: [running.bootstrap], logLevel: logLevel.NOTHING })
@@ -88,6 +91,29 @@ await reader.connect()
 await reader.subscribe({ topic: 'orders' })
 await reader.run({ eachMessage: async () => undefined })
 
+const fields = Object.entries({ product: 'string', stars: 'int', author: 'string' })
+const review = {
+  type: 'record',
+  name: 'shop.Review',
+  fields: fields.map(([name, type]) => ({ name, type })),
+}
+const { registry } = await call(running, 'cluster', {})
+await register(registry, 'reviews-value', { schema: JSON.stringify(review) })
+await admin.createTopics({ topics: [{ topic: 'reviews' }] })
+await call(running, 'produce', {
+  topic: 'reviews',
+  encoders: { key: { as: 'long' }, value: { as: 'registry', subject: 'reviews-value' } },
+  records: Array.from({ length: 30 }, (_, n) => {
+    const value = {
+      product: `SKU-${(n * 7) % 90}`,
+      stars: 1 + ((n * n) % 5),
+      author: CUSTOMERS[n % 4],
+    }
+    const [key, text] = [`${4_711_000 + n}`, JSON.stringify(value)]
+    return { key: { text: key }, value: { text }, headers: [], partition: 0, timestamp: null }
+  }),
+})
+
 const acls = [
   { principal: 'billing', name: 'orders', second: 'billing' },
   { principal: 'shop', role: 'producer' as const, name: 'orders*' },
@@ -100,6 +126,7 @@ const browser = await startBrowser()
 for (const [name, path, colorScheme = 'light'] of PICTURES) {
   const viewport = { width: 1160, height: 560 }
   const visitor = await Visitor.arrive(browser, running.url, { viewport, colorScheme })
+  await visitor.page.evaluate(`localStorage['decoders  reviews'] = '{"key":{"as":"long"}}'`)
   await visitor.open(path)
   await visitor.page.locator('.row, td, .standing, .setting').first().waitFor()
   // Figures and charts need two answers.

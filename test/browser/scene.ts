@@ -85,6 +85,17 @@ export async function call({ url }: Pick<Scene, 'url'>, name: string, asked: unk
   return JSON.parse(await response.text())
 }
 
+/** Resolves with the id that the registry at this URL gives the schema. */
+export async function register(url: string, subject: string, schema: object): Promise<number> {
+  const response = await fetch(`${url}/subjects/${subject}/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/vnd.schemaregistry.v1+json' },
+    body: JSON.stringify(schema),
+  })
+  if (!response.ok) throw new Error(await response.text())
+  return JSON.parse(await response.text()).id
+}
+
 /** So many records in each of so many partitions. */
 export function numbered(partitions: number, each: number) {
   return Array.from({ length: partitions * each }, (_, n) => {

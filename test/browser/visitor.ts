@@ -39,8 +39,8 @@ export async function startWithConsole(more: readonly string[] = []) {
     logFile: 'logs/console-own.log',
   })
   const [, bootstrap] = await program.line(/listening\s+(localhost:\d+)/, WAIT_MS)
-  const [url] = await program.line(/http:\/\/localhost:\d+/, WAIT_MS)
-  return { url, bootstrap: bootstrap!, stop: async () => void (await program.stop()) }
+  const [, url] = await program.line(/console\s+(http:\/\/localhost:\d+)/, WAIT_MS)
+  return { url: url!, bootstrap: bootstrap!, stop: async () => void (await program.stop()) }
 }
 
 export class Visitor {

@@ -5,7 +5,10 @@ import type { OutgoingRecord, ProduceOptions } from '../../src/client/index.ts'
 import { Around } from '../../src/console/around.ts'
 import { calls } from '../../src/console/calls.ts'
 import type { AnswerOf, Calls, LineOf } from '../../src/console/contract.ts'
+import { Schemas } from '../../src/console/schemas.ts'
 import { runSearch } from '../../src/console/search.ts'
+import type { RegistryOptions } from '../../src/registry/serde/index.ts'
+import { played } from '../rest/played.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 
 const BOOTSTRAP = [{ host: '127.0.0.1', port: 9092 }]
@@ -15,7 +18,7 @@ export class ConsoleBench {
   readonly around: Around
 
   /** With `isWatched` it belongs to the broker, as that of `samsa start`. */
-  constructor(broker: BrokerBench, isWatched = false) {
+  constructor(broker: BrokerBench, isWatched = false, registry?: RegistryOptions) {
     this.broker = broker
     const { network, clock } = broker
     this.around = new Around({
@@ -25,8 +28,13 @@ export class ConsoleBench {
       random: seededRandom(1),
       fs: broker.memory,
       startSearch: async function* (job) {
-        yield* runSearch(await connectClient({ network, clock, bootstrap: BOOTSTRAP }), job)
+        yield* runSearch(
+          await connectClient({ network, clock, bootstrap: BOOTSTRAP }),
+          job,
+          new Schemas(registry),
+        )
       },
+      registry,
       version: 'test',
       firstRecord: 'echo hello | samsa produce greetings',
       isReadOnly: false,
@@ -47,6 +55,8 @@ export class ConsoleBench {
 
   /** Lets virtual time run while `work` waits. */
   async run<T>(work: Promise<T>): Promise<T> {
+    // HTTP takes real turns of the event loop.
+    if (this.around.options.registry !== undefined) return played(this.broker.clock, work)
     const state = { isDone: false }
     const finish = () => {
       state.isDone = true

@@ -1,6 +1,6 @@
 // Key, value or header of an open record: JSON that folds, text, or bytes.
 import { useMemo, useState } from 'preact/hooks'
-import type { Content } from '../contract.ts'
+import type { Content, Decoded } from '../contract.ts'
 import { parseExact } from '../exact-json.ts'
 import { byteLengthOf, count, size } from './format.ts'
 import { JsonTree } from './json-tree.tsx'
@@ -9,14 +9,16 @@ interface ContentProps {
   readonly title: string
   readonly path: string
   readonly content: Content
+  /** Shown in place of the content's text; Hex shows the content. */
+  readonly decoded?: Decoded | undefined
   readonly onFind: (path: string, value: unknown) => void
 }
 
 type Form = 'JSON' | 'Text' | 'Hex'
 
-export function ContentView({ title, path, content, onFind }: ContentProps) {
-  const json = useMemo(() => jsonIn(content), [content])
-  const isText = content !== null && 'text' in content
+export function ContentView({ title, path, content, decoded, onFind }: ContentProps) {
+  const { text, json } = useMemo(() => readable(content, decoded), [content, decoded])
+  const isText = text !== undefined
   const forms: Form[] = [...(json === undefined ? [] : ['JSON' as const]), 'Text', 'Hex']
   const [chosen, setChosen] = useState<Form>()
   const form = chosen ?? (isText ? forms[0]! : 'Hex')
@@ -46,12 +48,17 @@ export function ContentView({ title, path, content, onFind }: ContentProps) {
             {each}
           </button>
         ))}
-        <CopyButton text={() => (isText ? content.text : hexOf(bytesOf(content)))} />
+        <CopyButton text={() => (isText ? text : hexOf(bytesOf(content)))} />
       </header>
+      {decoded === undefined ? null : 'problem' in decoded ? (
+        <p class="notice warn">{decoded.problem}</p>
+      ) : (
+        <p class="faint">{decoded.format}</p>
+      )}
       {form === 'JSON' && json !== undefined ? (
         <JsonTree value={json.value} path={path} onFind={onFind} />
       ) : form === 'Text' && isText ? (
-        <Long text={content.text} />
+        <Long text={text} />
       ) : (
         <Hex content={content} />
       )}
@@ -59,11 +66,20 @@ export function ContentView({ title, path, content, onFind }: ContentProps) {
   )
 }
 
+function readable(content: Content, decoded: Decoded | undefined) {
+  if (decoded !== undefined && 'text' in decoded) {
+    return { text: decoded.text, json: decoded.isJson ? jsonIn(decoded.text) : undefined }
+  }
+  // A prefix of zero bytes is valid UTF-8, and invisible.
+  const isText = content !== null && 'text' in content && !(decoded && content.text[0] === '\0')
+  return isText ? { text: content.text, json: jsonIn(content.text) } : {}
+}
+
 /** Numbers and words alone are better read as the text that they are. */
-function jsonIn(content: Content): { readonly value: unknown } | undefined {
-  if (content === null || !('text' in content) || !/^\s*[[{]/.test(content.text)) return undefined
+function jsonIn(text: string): { readonly value: unknown } | undefined {
+  if (!/^\s*[[{]/.test(text)) return undefined
   try {
-    return { value: parseExact(content.text) }
+    return { value: parseExact(text) }
   } catch {
     return undefined
   }

@@ -1,23 +1,33 @@
 // Downloads records: all of the topic, or those that the view has been narrowed to.
-import { useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
+import type { Decoders } from '../contract.ts'
 import type { TransferFormat } from '../transfer.ts'
 import { pathTo } from './address.ts'
-import { Dialog } from './dialog.tsx'
+import { ask } from './ask.ts'
+import { ClusterContext } from './cluster.ts'
+import { Dialog, Failure } from './dialog.tsx'
 import { ZONE } from './format.ts'
+import { usePolled } from './hooks.ts'
 import { wishIn } from './wish.ts'
 
 interface ExportProps {
   readonly topic: string
   readonly query: URLSearchParams
+  readonly decoders: Decoders
   readonly onClose: () => void
 }
 
-export function ExportDialog({ topic, query, onClose }: ExportProps) {
+export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
   const [format, setFormat] = useState<TransferFormat>('jsonl')
   const [isNarrow, setIsNarrow] = useState(true)
   const { question, text, kind } = wishIn(topic, query)
   const { partitions, place } = question
   const asked = new URLSearchParams({ topic, format })
+  const [isDecoded, setIsDecoded] = useState(false)
+  const kept = usePolled('decoders', 0, (signal) => ask('keepDecoders', decoders, signal))
+  const canDecode = Boolean(useContext(ClusterContext)?.registry ?? decoders.key ?? decoders.value)
+  if (canDecode && kept.answer !== undefined) asked.set('decoders', kept.answer.id)
+  if (isDecoded) asked.set('decoded', 'yes')
   const limits: string[] = []
   const limit = (name: string, value: string, words: string): void => {
     limits.push(words)
@@ -31,36 +41,58 @@ export function ExportDialog({ topic, query, onClose }: ExportProps) {
   if (place.at === 'time') limit('since', `${place.time}`, 'from the chosen time on')
   return (
     <Dialog title={`Export ${topic}`} onClose={onClose}>
-      <div class="stacked">
-        <label class="check">
-          <input type="radio" checked={format === 'jsonl'} onChange={() => setFormat('jsonl')} />
-          JSON lines
-        </label>
-        <label class="check">
-          <input type="radio" checked={format === 'csv'} onChange={() => setFormat('csv')} />
-          CSV, for spreadsheets
-        </label>
-      </div>
+      <Formats format={format} setFormat={setFormat} />
       {limits.length === 0 ? null : (
         <label class="check">
           <input type="checkbox" checked={isNarrow} onChange={() => setIsNarrow(!isNarrow)} />
           Only what is shown: {limits.join('; ')}
         </label>
       )}
-      <p class="faint">Import brings the same bytes back.</p>
+      {canDecode ? (
+        <label class="check">
+          <input type="checkbox" checked={isDecoded} onChange={() => setIsDecoded(!isDecoded)} />
+          Decoded, as the list shows them
+        </label>
+      ) : null}
+      <p class="faint">
+        Import brings {isDecoded ? 'the decoded text, not the' : 'the same'} bytes back.
+      </p>
+      <Failure error={kept.error} />
       <footer>
         <button class="button" onClick={onClose}>
           Cancel
         </button>
-        <a
-          class="button main"
-          href={`${pathTo('export')}?${asked.toString()}`}
-          download
-          onClick={onClose}
-        >
-          Download
-        </a>
+        {canDecode && kept.answer === undefined ? null : (
+          <a
+            class="button main"
+            href={`${pathTo('export')}?${asked.toString()}`}
+            download
+            onClick={onClose}
+          >
+            Download
+          </a>
+        )}
       </footer>
     </Dialog>
+  )
+}
+
+interface FormatsProps {
+  readonly format: TransferFormat
+  readonly setFormat: (format: TransferFormat) => void
+}
+
+function Formats({ format, setFormat }: FormatsProps) {
+  return (
+    <div class="stacked">
+      <label class="check">
+        <input type="radio" checked={format === 'jsonl'} onChange={() => setFormat('jsonl')} />
+        JSON lines
+      </label>
+      <label class="check">
+        <input type="radio" checked={format === 'csv'} onChange={() => setFormat('csv')} />
+        CSV, for spreadsheets
+      </label>
+    </div>
   )
 }

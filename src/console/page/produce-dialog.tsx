@@ -1,11 +1,13 @@
 // Writes records. What is typed stays until it is changed, also when the form is closed: the next
 // record is mostly like the last one.
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useContext, useMemo, useRef, useState } from 'preact/hooks'
 import { Term } from '../../page/term.tsx'
-import type { ProducedTo, WholeRecord, Written } from '../contract.ts'
+import type { Decoders, Encoder, ProducedTo, WholeRecord, Written } from '../contract.ts'
 import { pathTo, withQuery } from './address.ts'
 import { ask } from './ask.ts'
+import { ClusterContext } from './cluster.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
+import { EncoderField, SchemaView } from './encoder-field.tsx'
 import { TextField } from './fields.tsx'
 import { count } from './format.ts'
 import { PartitionField } from './partition-field.tsx'
@@ -13,6 +15,8 @@ import { useKept, usePolled } from './hooks.ts'
 import {
   draftsOf,
   EMPTY,
+  encoderOf,
+  encodersOf,
   type Entry,
   formOf,
   type HeaderEntry,
@@ -21,49 +25,51 @@ import {
   isLarge,
   linesOf,
   type RecordForm,
+  type TopicFormats,
+  withEncoder,
 } from './record-form.ts'
 
 interface ProduceProps {
   readonly topic: string
   readonly partitions: number
+  readonly decoders: Decoders
   /** Fills the form. */
   readonly like?: WholeRecord
   readonly onClose: () => void
 }
 
-export function ProduceDialog({ topic: from, partitions: own, like, onClose }: ProduceProps) {
+export function ProduceDialog({
+  topic: from,
+  partitions: own,
+  decoders,
+  like,
+  onClose,
+}: ProduceProps) {
   const [kept, keep] = useKept(`record form ${from}`, EMPTY)
   const { topic, setTopic, names, partitions } = useTarget(from, own, like !== undefined)
-  const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like)))
-  const [sent, setSent] = useState<SentTo>()
+  const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
   const latest = useRef(form)
   const set = (changes: Partial<RecordForm>): void => {
     latest.current = { ...latest.current, ...changes }
     setForm(latest.current)
     if (!isLarge(latest.current)) keep(latest.current)
   }
-  const records = draftsOf(form)
-  const { isBusy, error, start } = useAction(async () => {
-    setSent(undefined)
-    const answer = await ask('write', { topic, records })
-    if (answer.failure === null) return setSent({ topic, sent: answer.written })
-    const isCut = answer.written.length > 0 && latest.current.value === form.value
-    if (isCut) {
-      const lines = linesOf(form.value)
-      set({ value: { text: answer.left.map((index) => lines[index]).join('\n') } })
-    }
-    throw new Error(failureOf(answer, records.length, isCut))
-  })
+  const subjects = usePolled('subjects', 0, (signal) => ask('subjects', {}, signal))
+  const formats = { topic, decoders, subjects: subjects.answer ?? [] }
+  const { count: total, sent, isBusy, error, start } = useWriting(form, latest, set, formats)
+  // Until the subjects are known, text could be written to a topic that has a schema.
+  const hasNone = useContext(ClusterContext)?.registry === null
+  const isKnown = hasNone || (subjects.answer ?? subjects.error) !== undefined
+  const isReady = total > 0 && topic !== '' && isKnown
   return (
     <Dialog title={`Produce to ${topic}`} onClose={onClose} isWide>
       <form
         onSubmit={(event) => {
           event.preventDefault()
-          start()
+          if (isReady) start()
         }}
         onKeyDown={(event) => {
-          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey) && records.length > 0)
-            start()
+          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey) && isReady) start()
         }}
       >
         {like === undefined ? null : (
@@ -79,20 +85,45 @@ export function ProduceDialog({ topic: from, partitions: own, like, onClose }: P
         )}
         <Key form={form} set={set} partitions={partitions} />
         <Value form={form} set={set} />
+        <Encoding form={form} set={set} formats={formats} />
         <Headers form={form} set={set} />
-        <Failure error={error} />
+        <Failure error={error ?? subjects.error} />
         {sent === undefined ? null : <Sent {...sent} onClose={onClose} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Close
           </button>
-          <button class="button main" disabled={isBusy || records.length === 0 || topic === ''}>
-            {records.length === 1 ? 'Produce' : `Produce ${count(records.length)} records`}
+          <button class="button main" disabled={isBusy || !isReady}>
+            {total === 1 ? 'Produce' : `Produce ${count(total)} records`}
           </button>
         </footer>
       </form>
     </Dialog>
   )
+}
+
+/** `latest` is the form with what was typed while the answer was on its way. */
+function useWriting(
+  form: RecordForm,
+  latest: { readonly current: RecordForm },
+  set: PartProps['set'],
+  formats: TopicFormats,
+) {
+  const { topic } = formats
+  const [sent, setSent] = useState<SentTo>()
+  const records = draftsOf(form)
+  const action = useAction(async () => {
+    setSent(undefined)
+    const answer = await ask('write', { topic, records, encoders: encodersOf(form, formats) })
+    if (answer.failure === null) return setSent({ topic, sent: answer.written })
+    const isCut = answer.written.length > 0 && latest.current.value === form.value
+    if (isCut) {
+      const lines = linesOf(form.value)
+      set({ value: { text: answer.left.map((index) => lines[index]).join('\n') } })
+    }
+    throw new Error(failureOf(answer, records.length, isCut))
+  })
+  return { ...action, count: records.length, sent }
 }
 
 /** The topic that is written to: a record that is sent again may go to another one. */
@@ -191,6 +222,25 @@ function Value({ form, set }: PartProps) {
         onInput={(event) => set({ value: { text: event.currentTarget.value } })}
       />
     </div>
+  )
+}
+
+function Encoding({ form, set, formats }: PartProps & { readonly formats: TopicFormats }) {
+  const [key, value] = (['key', 'value'] as const).map((part) => ({
+    encoder: encoderOf(form, part, formats),
+    decoder: formats.decoders[part],
+    subjects: formats.subjects,
+    set: (encoder: Encoder) => set(withEncoder(form, part, encoder)),
+  }))
+  return (
+    <>
+      <div class="beside">
+        <EncoderField part="Key" {...key!} />
+        <EncoderField part="Value" {...value!} />
+      </div>
+      <SchemaView part="Key" {...key!} />
+      <SchemaView part="Value" {...value!} />
+    </>
   )
 }
 

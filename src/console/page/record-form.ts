@@ -1,6 +1,14 @@
 // The form in which a record is written, and the records that it stands for. A field cannot hold
 // everything that a record can: what it cannot is kept beside it, until somebody types there.
-import type { Content, RecordDraft, WholeRecord } from '../contract.ts'
+import type {
+  Content,
+  Decoded,
+  Decoders,
+  Encoder,
+  Encoders,
+  RecordDraft,
+  WholeRecord,
+} from '../contract.ts'
 import { byteLengthOf, size } from './format.ts'
 
 export interface Entry {
@@ -23,6 +31,8 @@ export interface RecordForm {
   readonly isTombstone: boolean
   /** Each line of the value is a record. */
   readonly isLines: boolean
+  /** Those that were chosen; for the others see `encoderOf`. */
+  readonly encoders?: Encoders
 }
 
 export const EMPTY: RecordForm = {
@@ -37,23 +47,66 @@ export const EMPTY: RecordForm = {
 /** A browser needs minutes to lay out megabytes in a field. */
 const MOST_FIELD_CHARACTERS = 50_000
 
-export function formOf({
-  key,
-  value,
-  headers,
-}: Pick<WholeRecord, 'key' | 'value' | 'headers'>): RecordForm {
+export function formOf(
+  { key, value, headers, decoded = {} }: Pick<WholeRecord, 'key' | 'value' | 'headers' | 'decoded'>,
+  decoders: Decoders = {},
+): RecordForm {
+  const encoderLike = (part: 'key' | 'value'): Encoder => {
+    const own = decoded[part]
+    if (own === undefined || 'problem' in own) return TEXT
+    return own.schema === undefined ? (decoders[part] ?? TEXT) : { as: 'registry', ...own.schema }
+  }
   return {
     ...EMPTY,
-    key: key === null ? EMPTY.key : entryOf(key, 'line'),
-    value: value === null ? EMPTY.value : entryOf(value, 'lines'),
+    key: key === null ? EMPTY.key : entryOf(key, 'line', decoded.key),
+    value: value === null ? EMPTY.value : entryOf(value, 'lines', decoded.value),
     headers: headers.map(([name, content]) => ({ name, value: entryOf(content, 'line') })),
     isTombstone: value === null,
+    encoders: {
+      ...(key !== null && { key: encoderLike('key') }),
+      ...(value !== null && { value: encoderLike('value') }),
+    },
   }
 }
 
+const TEXT = { as: 'text' } as const
+
+/** What tells how a topic is usually written. */
+export interface TopicFormats {
+  readonly topic: string
+  readonly decoders: Decoders
+  readonly subjects: readonly string[]
+}
+
+/** The chosen one, else the topic's decoder, else its subject by Confluent's default naming. */
+export function encoderOf(form: RecordForm, part: 'key' | 'value', formats: TopicFormats): Encoder {
+  const subject = `${formats.topic}-${part}`
+  const usual = formats.subjects.includes(subject) ? ({ as: 'registry', subject } as const) : TEXT
+  return form.encoders?.[part] ?? formats.decoders[part] ?? usual
+}
+
+/** Of the parts that `draftsOf` gives as typed text. Kept content is bytes already. */
+export function encodersOf(form: RecordForm, formats: TopicFormats): Encoders {
+  const isTyped = {
+    key: form.key.kept === undefined,
+    value: form.value.kept === undefined || (form.isLines && !isHidden(form.value)),
+  }
+  const all = (['key', 'value'] as const).map(
+    (part) => [part, encoderOf(form, part, formats)] as const,
+  )
+  return Object.fromEntries(all.filter(([part, { as }]) => isTyped[part] && as !== 'text'))
+}
+
+/** With another encoder the text in the field counts, no longer the bytes that it came from. */
+export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: Encoder): RecordForm {
+  const entry = isHidden(form[part]) ? form[part] : { text: form[part].text }
+  return { ...form, [part]: entry, encoders: { ...form.encoders, [part]: encoder } }
+}
+
 /** A field of one line drops line ends, and one of several lines turns each into LF. */
-function entryOf(kept: Content, field: 'line' | 'lines'): Entry {
-  const text = kept !== null && 'text' in kept ? kept.text : ''
+function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Entry {
+  const shown = decoded ?? kept
+  const text = shown !== null && 'text' in shown ? shown.text : ''
   if (text.length > MOST_FIELD_CHARACTERS) return { text: '', kept }
   if (field === 'line' && /[\r\n]/.test(text)) return { text: '', kept }
   return { text: text.replaceAll(/\r\n?/g, '\n'), kept }

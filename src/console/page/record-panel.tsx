@@ -1,5 +1,5 @@
 // One record as a whole, beside the list.
-import type { Content, RecordRow, Shown, WholeRecord } from '../contract.ts'
+import type { Content, Decoders, RecordRow, Shown, WholeRecord } from '../contract.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
 import { ContentView, CopyButton } from './content.tsx'
@@ -13,18 +13,19 @@ interface PanelProps {
   readonly offset: number
   /** From the list, if it is there. */
   readonly row: RecordRow | undefined
+  readonly decoders: Decoders
   readonly onClose: () => void
   readonly onFind: (path: string, value: unknown) => void
   readonly onSendAgain: (record: WholeRecord) => void
 }
 
 export function RecordPanel(props: PanelProps) {
-  const { topic, partition, offset, row, onClose, onFind, onSendAgain } = props
+  const { topic, partition, offset, row, decoders, onClose, onFind, onSendAgain } = props
   const canChange = useCanChange()
   const known = row === undefined ? undefined : wholeFrom(row)
-  const place = { topic, partition, offset }
+  const place = { topic, partition, offset, decoders }
   const { answer, error } = usePolled(
-    `${partition}:${offset}:${known !== undefined}`,
+    `${partition}:${offset}:${known !== undefined}:${JSON.stringify(decoders)}`,
     0,
     (signal) => (known === undefined ? ask('record', place, signal) : Promise.resolve(known)),
   )
@@ -60,8 +61,20 @@ export function RecordPanel(props: PanelProps) {
           ) : null
         ) : (
           <>
-            <ContentView title="Value" path="value" content={record.value} onFind={onFind} />
-            <ContentView title="Key" path="key" content={record.key} onFind={onFind} />
+            <ContentView
+              title="Value"
+              path="value"
+              content={record.value}
+              decoded={record.decoded?.value}
+              onFind={onFind}
+            />
+            <ContentView
+              title="Key"
+              path="key"
+              content={record.key}
+              decoded={record.decoded?.key}
+              onFind={onFind}
+            />
             <Headers headers={record.headers} onFind={onFind} />
           </>
         )}
@@ -113,6 +126,7 @@ function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): WholeRe
   if (row.hasMoreHeaders === true) return undefined
   const parts = [row.key, row.value, ...row.headers.map(({ value }) => value)]
   if (parts.some((part) => part?.isCut === true || part?.isBinary === true)) return undefined
+  if (parts.some((part) => (part?.format ?? part?.problem) !== undefined)) return undefined
   const headers = row.headers.map(({ name, value }) => [name, contentOf(value)] as const)
   const [key, value] = [contentOf(row.key), contentOf(row.value)]
   return { partition, offset, timestamp, key, value, headers }

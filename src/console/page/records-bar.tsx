@@ -1,4 +1,5 @@
 // Which records are shown: searched for, from which place on, of which partition, and whether live.
+import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { change } from './address.ts'
 import { localTime, ZONE_NAME } from './format.ts'
@@ -11,9 +12,10 @@ import type { Wish } from './wish.ts'
 interface BarProps {
   readonly wish: Wish
   readonly partitions: number
+  readonly children: ComponentChildren
 }
 
-export function RecordsBar({ wish, partitions }: BarProps) {
+export function RecordsBar({ wish, partitions, children }: BarProps) {
   const { question, isLive } = wish
   const partition = question.partitions === null ? '' : question.partitions.join(',')
   const canBeLive = question.place.at === 'newest' && question.search === undefined
@@ -38,6 +40,7 @@ export function RecordsBar({ wish, partitions }: BarProps) {
           ))}
         </select>
       )}
+      {children}
       <button
         class={`button live ${canBeLive && isLive ? 'on' : ''}`}
         aria-pressed={canBeLive && isLive}

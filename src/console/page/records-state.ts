@@ -1,11 +1,18 @@
 // The records that a view lists: pages towards one end of the topic, what comes in meanwhile, or
 // what a search finds. One wish at a time; a new one replaces everything.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Offsets, Place, RecordRow, SearchLine, TransactionMark } from '../contract.ts'
+import type {
+  Offsets,
+  Place,
+  RecordRow,
+  SearchLine,
+  TransactionMark,
+  WithDecoders,
+} from '../contract.ts'
 import { insertNewest, MOST_FOUND, newestFirst } from '../order.ts'
 import { ask, listen, sentenceOf } from './ask.ts'
 
-export interface RecordsQuestion {
+export interface RecordsQuestion extends WithDecoders {
   readonly topic: string
   readonly partitions: readonly number[] | null
   readonly place: Place
@@ -97,12 +104,12 @@ class Reading {
 
   /** The next page; does nothing while one is on its way. */
   async more(): Promise<void> {
-    const { topic, partitions, place, search } = this.#question
+    const { topic, partitions, place, search, decoders = {} } = this.#question
     if (this.#isReading || this.#listed.isAll || search !== undefined) return
     this.#isReading = true
     const next = this.#next === undefined ? {} : { next: this.#next }
     try {
-      const wish = { topic, partitions, place, count: PAGE, ...next }
+      const wish = { topic, partitions, place, decoders, count: PAGE, ...next }
       const page = await ask('records', wish, this.#left.signal)
       if (this.#next === undefined) this.#ends = page.ends
       this.#next = page.next
@@ -143,7 +150,8 @@ class Reading {
   async #follow(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        const wish = { topic: this.#question.topic, from: this.#ends }
+        const { topic, decoders = {} } = this.#question
+        const wish = { topic, decoders, from: this.#ends }
         await listen('live', wish, signal, ({ rows, skipped }) => this.#take(rows, skipped))
       } catch (error) {
         this.#fail(error)
@@ -212,8 +220,14 @@ class Reading {
   }
 
   async #search(): Promise<void> {
-    const { topic, partitions, search, since } = this.#question
-    const wish = { topic, partitions, ...search, ...(since === undefined ? {} : { since }) }
+    const { topic, partitions, search, since, decoders = {} } = this.#question
+    const wish = {
+      topic,
+      partitions,
+      decoders,
+      ...search,
+      ...(since === undefined ? {} : { since }),
+    }
     const found: RecordRow[] = []
     try {
       await listen('search', wish, this.#left.signal, ({ rows, ...progress }) => {

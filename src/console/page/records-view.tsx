@@ -1,15 +1,16 @@
 // The records of a topic: a bar that says which, the list, and the record that is open.
 import type { RefObject } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { RecordRow, Shown, TopicFacts, WholeRecord } from '../contract.ts'
+import type { Decoders, RecordRow, Shown, TopicFacts, WholeRecord } from '../contract.ts'
 import { textOfExact } from '../exact-json.ts'
 import { change } from './address.ts'
+import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from './format.ts'
 import { useKeys } from './hooks.ts'
 import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
-import { type Records, useRecords } from './records-state.ts'
+import { type Records, type RecordsQuestion, useRecords } from './records-state.ts'
 import { Rows, ROW_HEIGHT } from './rows.tsx'
 import { mayBeExpression } from './search-kind.ts'
 import { type Wish, wishIn } from './wish.ts'
@@ -22,22 +23,14 @@ interface RecordsViewProps {
   /** Another number reads again: something was changed here. */
   readonly turn: number
   readonly produce: (like?: WholeRecord) => void
+  readonly decoders: Decoders
+  readonly setDecoders: (decoders: Decoders) => void
 }
 
-export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewProps) {
+export function RecordsView(props: RecordsViewProps) {
+  const { topic, facts, query, turn, produce, decoders, setDecoders } = props
   const wish = wishIn(topic, query)
-  const [returns, setReturns] = useState(0)
-  const records = useRecords(wish.question, wish.isLive, turn + returns)
-  const isBack = records.leaderless.some((each) => (facts?.partitions[each]?.leader ?? -1) >= 0)
-  useEffect(() => {
-    if (isBack) setReturns(returns + 1)
-  }, [isBack])
-  // The live view follows the partitions that there were when it began.
-  const counted = useRef<number>(undefined)
-  useEffect(() => {
-    if (counted.current !== undefined) setReturns((before) => before + 1)
-    counted.current = facts?.partitions.length
-  }, [facts?.partitions.length])
+  const records = useCurrentRecords({ ...wish.question, decoders }, wish.isLive, facts, turn)
   const scroller = useRef<HTMLDivElement>(null)
   const { open } = wish
   const { rows } = records
@@ -69,7 +62,9 @@ export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewP
   }
   return (
     <div class="records">
-      <RecordsBar wish={wish} partitions={facts?.partitions.length ?? 1} />
+      <RecordsBar wish={wish} partitions={facts?.partitions.length ?? 1}>
+        <DecoderButton decoders={decoders} set={setDecoders} />
+      </RecordsBar>
       <Progress records={records} />
       <Failure error={records.error} />
       <Missing of={records} />
@@ -81,6 +76,7 @@ export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewP
             topic={topic}
             {...open}
             row={rows[at]}
+            decoders={decoders}
             onClose={() => show(undefined)}
             onFind={find}
             onSendAgain={produce}
@@ -89,6 +85,28 @@ export function RecordsView({ topic, facts, query, turn, produce }: RecordsViewP
       </div>
     </div>
   )
+}
+
+/** Reads again when a partition has its leader back, or the topic has more partitions. */
+function useCurrentRecords(
+  question: RecordsQuestion,
+  isLive: boolean,
+  facts: TopicFacts | undefined,
+  turn: number,
+): Records {
+  const [returns, setReturns] = useState(0)
+  const records = useRecords(question, isLive, turn + returns)
+  const isBack = records.leaderless.some((each) => (facts?.partitions[each]?.leader ?? -1) >= 0)
+  useEffect(() => {
+    if (isBack) setReturns(returns + 1)
+  }, [isBack])
+  // The live view follows the partitions that there were when it began.
+  const counted = useRef<number>(undefined)
+  useEffect(() => {
+    if (counted.current !== undefined) setReturns((before) => before + 1)
+    counted.current = facts?.partitions.length
+  }, [facts?.partitions.length])
+  return records
 }
 
 function Missing({ of: { leaderless, progress } }: { readonly of: Records }) {
@@ -204,10 +222,16 @@ function Row({ row, isOpen, show }: RowProps) {
 
 function Brief({ shown, none }: { readonly shown: Shown | null; readonly none: string }) {
   if (shown === null) return <span class="brief none">{none}</span>
-  const { text, bytes, isBinary, isCut } = shown
-  if (bytes === 0) return <span class="brief none">empty</span>
+  const { text, bytes, isBinary, isCut, format, problem } = shown
+  if (bytes === 0 && (format === undefined || text === ''))
+    return <span class="brief none">empty</span>
   return (
-    <span class={`brief ${isBinary === true ? 'binary' : ''}`}>
+    <span class={`brief ${isBinary === true ? 'binary' : ''}`} title={format}>
+      {problem === undefined ? null : (
+        <span class="badge warn" title={problem}>
+          not decoded
+        </span>
+      )}
       {isCut === true ? <span class="badge">{size(bytes)}</span> : null}
       <bdi>{isBinary === true ? text.replaceAll(/../g, '$& ') : oneLine(text)}</bdi>
     </span>

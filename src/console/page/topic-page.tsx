@@ -1,9 +1,10 @@
 // One topic: its records, its partitions, who reads it, and what can be done with it.
 import { useState } from 'preact/hooks'
-import type { TopicFacts, WholeRecord } from '../contract.ts'
+import type { Decoders, TopicFacts, WholeRecord } from '../contract.ts'
 import { go, pathTo } from './address.ts'
 import { ask } from './ask.ts'
 import { useCanChange } from './cluster.ts'
+import { useDecoders } from './decoder-dialog.tsx'
 import { Confirm, Failure } from './dialog.tsx'
 import { ExportDialog } from './export-dialog.tsx'
 import { briefCount, count, plural, size } from './format.ts'
@@ -37,6 +38,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
   )
   const [doing, setDoing] = useState<Doing>()
   const [turn, setTurn] = useState(0)
+  const [decoders, setDecoders] = useDecoders(topic)
   const canChange = useCanChange()
   const produce = (like?: WholeRecord): void => {
     if (canChange) setDoing(like === undefined ? { what: 'produce' } : { what: 'produce', like })
@@ -93,9 +95,9 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       ) : tab === 'settings' ? (
         <SettingsView of={{ topic }} query={query} />
       ) : (
-        <RecordsView topic={topic} facts={facts} query={query} turn={turn} produce={produce} />
+        <RecordsView {...{ topic, facts, query, turn, produce, decoders, setDecoders }} />
       )}
-      <Doings topic={topic} facts={facts} query={query} doing={doing} done={done} />
+      <Doings {...{ topic, facts, query, decoders, doing, done }} />
     </section>
   )
 }
@@ -120,21 +122,22 @@ interface DoingsProps {
   readonly topic: string
   readonly facts: TopicFacts | undefined
   readonly query: URLSearchParams
+  readonly decoders: Decoders
   readonly doing: Doing | undefined
   readonly done: () => void
 }
 
-function Doings({ topic, facts, query, doing, done }: DoingsProps) {
+function Doings({ topic, facts, query, decoders, doing, done }: DoingsProps) {
   const partitions = facts?.partitions.length ?? 1
   switch (doing?.what) {
     case undefined:
       return null
     case 'produce': {
       const like = doing.like === undefined ? {} : { like: doing.like }
-      return <ProduceDialog topic={topic} partitions={partitions} {...like} onClose={done} />
+      return <ProduceDialog {...{ topic, partitions, decoders }} {...like} onClose={done} />
     }
     case 'export':
-      return <ExportDialog topic={topic} query={query} onClose={done} />
+      return <ExportDialog topic={topic} query={query} decoders={decoders} onClose={done} />
     case 'import':
       return facts === undefined ? null : <ImportDialog topic={facts} onClose={done} />
     case 'grow':

@@ -1,0 +1,144 @@
+// Chooses how the keys and values of a topic are read. The browser remembers it for the topic.
+import { useContext, useState } from 'preact/hooks'
+import type { Decoder, Decoders, PlainFormat, SchemaFile } from '../contract.ts'
+import { base64Of } from '../transfer.ts'
+import { CLUSTER } from './address.ts'
+import { ask } from './ask.ts'
+import { ClusterContext } from './cluster.ts'
+import { Dialog, Failure, Form, useAction } from './dialog.tsx'
+import { Choice } from './fields.tsx'
+import { size } from './format.ts'
+import { usePolled, useRemembered } from './hooks.ts'
+
+export const PLAIN_FORMATS: readonly (readonly [PlainFormat, string])[] = [
+  ['text', 'Text'],
+  ['json', 'JSON'],
+  ['long', '64-bit number'],
+  ['int', '32-bit number'],
+  ['double', 'Double'],
+  ['hex', 'Hex'],
+]
+const CHOICES = [
+  ['auto', 'Automatic'],
+  ...PLAIN_FORMATS,
+  ['avro', 'Avro, by a schema file'],
+  ['protobuf', 'Protobuf, by a descriptor file'],
+] as const
+/** A browser keeps 5 MB for all topics together. */
+const MOST_FILE_BYTES = 1024 * 1024
+
+export function useDecoders(topic: string): readonly [Decoders, (decoders: Decoders) => void] {
+  return useRemembered<Decoders>(`decoders ${CLUSTER ?? ''} ${topic}`, {})
+}
+
+interface ButtonProps {
+  readonly decoders: Decoders
+  readonly set: (decoders: Decoders) => void
+}
+
+export function DecoderButton({ decoders, set }: ButtonProps) {
+  const [isOpen, setIsOpen] = useState(false)
+  const chosen = [decoders.key, decoders.value].map((each) => each?.as ?? 'auto')
+  return (
+    <>
+      <button class="button" title="How keys and values are read" onClick={() => setIsOpen(true)}>
+        Decode
+        {chosen.every((as) => as === 'auto') ? null : (
+          <span class="badge">{chosen.join(' · ')}</span>
+        )}
+      </button>
+      {isOpen ? <DecoderDialog {...{ decoders, set }} onClose={() => setIsOpen(false)} /> : null}
+    </>
+  )
+}
+
+function DecoderDialog({ decoders, set, onClose }: ButtonProps & { readonly onClose: () => void }) {
+  const [key, setKey] = useState(decoders.key)
+  const [value, setValue] = useState(decoders.value)
+  const registry = useContext(ClusterContext)?.registry
+  const action = useAction(() => {
+    set({ ...(key && { key }), ...(value && { value }) })
+    onClose()
+    return Promise.resolve()
+  })
+  const isReady = [key, value].every((each) => !isOfFile(each) || each.base64 !== '')
+  return (
+    <Dialog title="Decode records" onClose={onClose}>
+      <Form action={action} title="Apply" isReady={isReady} onClose={onClose}>
+        <DecoderField part="Key" decoder={key} set={setKey} />
+        <DecoderField part="Value" decoder={value} set={setValue} />
+        <p class="faint">
+          Automatic reads text, JSON and{' '}
+          {registry
+            ? `records with a schema of ${registry}.`
+            : 'bytes. With --schema-registry URL it also reads records of a registry.'}{' '}
+          This browser remembers the choice for this topic.
+        </p>
+      </Form>
+    </Dialog>
+  )
+}
+
+export function isOfFile(decoder: { readonly as: string } | undefined): decoder is SchemaFile {
+  return decoder?.as === 'avro' || decoder?.as === 'protobuf'
+}
+
+interface FieldProps<Chosen> {
+  readonly part: string
+  readonly decoder: Chosen
+  readonly set: (decoder: Chosen) => void
+}
+
+function DecoderField({ part, decoder, set }: FieldProps<Decoder | undefined>) {
+  const choose = (as: (typeof CHOICES)[number][0]): void => {
+    if (as === 'avro' || as === 'protobuf') set({ as, name: '', base64: '' })
+    else set(as === 'auto' ? undefined : { as })
+  }
+  return (
+    <>
+      <Choice label={part} value={decoder?.as ?? 'auto'} choices={CHOICES} set={choose} />
+      {isOfFile(decoder) ? <FileField key={decoder.as} {...{ part, decoder, set }} /> : null}
+    </>
+  )
+}
+
+function FileField({ part, decoder, set }: FieldProps<SchemaFile>) {
+  const { as, name, base64, message } = decoder
+  const { answer } = usePolled(base64, 0, async (signal) => {
+    return base64 === '' ? [] : (await ask('schemaFile', decoder, signal)).messages
+  })
+  const { error, start } = useAction(async (file: File | undefined) => {
+    if (file === undefined) return
+    if (file.size > MOST_FILE_BYTES)
+      throw new Error(`The file has more than ${size(MOST_FILE_BYTES)}.`)
+    const read = { as, name: file.name, base64: base64Of(new Uint8Array(await file.arrayBuffer())) }
+    const [first] = (await ask('schemaFile', read)).messages
+    set(first === undefined ? read : { ...read, message: first })
+  })
+  return (
+    <>
+      <label class="stacked">
+        <span>{name === '' ? FILES[as] : `Now ${name}`}</span>
+        <input
+          type="file"
+          aria-label={`File for the ${part.toLowerCase()}`}
+          onChange={(event) => start(event.currentTarget.files?.[0])}
+        />
+      </label>
+      <Failure error={error} />
+      {message === undefined ? null : (
+        <Choice
+          label={`Message of the ${part.toLowerCase()}`}
+          value={message}
+          choices={(answer ?? [message]).map((each) => [each, each] as const)}
+          set={(chosen) => set({ ...decoder, message: chosen })}
+        />
+      )}
+    </>
+  )
+}
+
+const FILES = {
+  avro: 'An .avsc file, for records that do not name their schema',
+  protobuf: 'What protoc --include_imports -o FILE writes, or one .proto file',
+} as const

@@ -1,0 +1,72 @@
+// Chooses how the text of a key or value becomes bytes, and shows the schema that it has to fit.
+import type { Decoder, Encoder } from '../contract.ts'
+import { parseExact, textOfExact } from '../exact-json.ts'
+import { ask } from './ask.ts'
+import { isOfFile, PLAIN_FORMATS } from './decoder-dialog.tsx'
+import { Failure } from './dialog.tsx'
+import { Choice } from './fields.tsx'
+import { usePolled } from './hooks.ts'
+
+interface EncoderProps {
+  readonly part: 'Key' | 'Value'
+  readonly encoder: Encoder
+  /** Of the topic: its file is offered. */
+  readonly decoder: Decoder | undefined
+  readonly subjects: readonly string[]
+  readonly set: (encoder: Encoder) => void
+}
+
+export function EncoderField({ part, encoder, decoder, subjects, set }: EncoderProps) {
+  const offered: Encoder[] = [
+    ...PLAIN_FORMATS.map(([as]) => ({ as })),
+    ...(isOfFile(decoder) ? [decoder] : []),
+    ...subjects.map((subject) => ({ as: 'registry', subject }) as const),
+    encoder,
+  ]
+  const byTitle = new Map(offered.map((each) => [titleOf(each), each]))
+  return (
+    <Choice
+      label={`${part} as`}
+      value={titleOf(encoder)}
+      choices={Array.from(byTitle.keys(), (title) => [title, title] as const)}
+      set={(title) => set(byTitle.get(title)!)}
+    />
+  )
+}
+
+function titleOf(encoder: Encoder): string {
+  if (isOfFile(encoder)) return `File ${encoder.name}`
+  if (encoder.as !== 'registry') return PLAIN_FORMATS.find(([as]) => as === encoder.as)![1]
+  return 'subject' in encoder ? `Subject ${encoder.subject}` : `Schema ${encoder.id}`
+}
+
+/** Nothing for an encoder without a registry. */
+export function SchemaView({ part, encoder, set }: Pick<EncoderProps, 'part' | 'encoder' | 'set'>) {
+  const { answer, error } = usePolled(titleOf(encoder), 0, (signal) => {
+    return encoder.as === 'registry' ? ask('schema', encoder, signal) : Promise.resolve(undefined)
+  })
+  if (answer === undefined || encoder.as !== 'registry') return <Failure error={error} />
+  const { id, text, messages } = answer
+  return (
+    <>
+      {messages.length < 2 ? null : (
+        <Choice
+          label={`Message of the ${part.toLowerCase()}`}
+          value={encoder.message ?? messages[0]!}
+          choices={messages.map((each) => [each, each] as const)}
+          set={(message) => set({ ...encoder, message })}
+        />
+      )}
+      <details class="schema">
+        <summary>
+          The {part.toLowerCase()} is JSON that fits schema {id}
+        </summary>
+        <pre class="long">{messages.length > 0 ? text : indented(text)}</pre>
+      </details>
+    </>
+  )
+}
+
+function indented(json: string): string {
+  return textOfExact(parseExact(json), 2) ?? json
+}

@@ -1,0 +1,93 @@
+// Keys and values without a schema, to and from text. Numbers are big-endian, as Java's serializers
+// write them. Each function throws InvalidRecord.
+import { InvalidRecord } from '../registry/serde/index.ts'
+
+export const PLAIN_CODECS = {
+  text: {
+    format: 'text',
+    isJson: false,
+    decode: textOf,
+    encode: (text: string) => Buffer.from(text),
+  },
+  json: {
+    format: 'JSON',
+    isJson: true,
+    decode: (bytes: Uint8Array) => checkedJson(textOf(bytes)),
+    encode: (text: string) => Buffer.from(checkedJson(text)),
+  },
+  hex: {
+    format: 'hex',
+    isJson: false,
+    decode: (bytes: Uint8Array) => bufferOf(bytes).toString('hex'),
+    encode: bytesOfHex,
+  },
+  long: {
+    format: '64-bit number',
+    isJson: true,
+    decode: (bytes: Uint8Array) => `${sized(bytes, 8).readBigInt64BE()}`,
+    encode: (text: string) => bytesOfInteger(text, 64),
+  },
+  int: {
+    format: '32-bit number',
+    isJson: true,
+    decode: (bytes: Uint8Array) => `${sized(bytes, 4).readInt32BE()}`,
+    encode: (text: string) => bytesOfInteger(text, 32),
+  },
+  double: { format: 'double', isJson: true, decode: textOfDouble, encode: bytesOfDouble },
+} as const
+
+export function bufferOf(bytes: Uint8Array, start = 0, length = bytes.length): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, length)
+}
+
+/** Bytes that are no UTF-8 become U+FFFD. */
+function textOf(bytes: Uint8Array): string {
+  return bufferOf(bytes).toString()
+}
+
+function checkedJson(text: string): string {
+  try {
+    JSON.parse(text)
+    return text
+  } catch (error) {
+    throw new InvalidRecord(`This is no JSON: ${(error as Error).message}.`)
+  }
+}
+
+function sized(bytes: Uint8Array, length: number): Buffer {
+  if (bytes.length === length) return bufferOf(bytes)
+  throw new InvalidRecord(`Such a number has ${length} bytes, and this has ${bytes.length}.`)
+}
+
+function bytesOfHex(text: string): Buffer {
+  const digits = text.replaceAll(/\s/g, '')
+  if (digits.length % 2 === 0 && !/[^\da-f]/i.test(digits)) return Buffer.from(digits, 'hex')
+  throw new InvalidRecord('Hex has two of the digits 0-9 and a-f for each byte.')
+}
+
+function bytesOfInteger(text: string, bits: 32 | 64): Buffer {
+  const number = /^\s*-?\d{1,20}\s*$/.test(text) ? BigInt(text) : undefined
+  if (number === undefined || BigInt.asIntN(bits, number) !== number) {
+    const most = 2n ** BigInt(bits - 1)
+    throw new InvalidRecord(`Allowed is a whole number from -${most} to ${most - 1n}.`)
+  }
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64BE(number)
+  return bytes.subarray(8 - bits / 8)
+}
+
+/** JSON has no NaN and no Infinity: they stand between quotes. */
+function textOfDouble(bytes: Uint8Array): string {
+  const number = sized(bytes, 8).readDoubleBE()
+  return Number.isFinite(number) ? `${number}` : `"${number}"`
+}
+
+function bytesOfDouble(text: string): Buffer {
+  const word = text.trim().replace(/^"(.*)"$/, '$1')
+  if (word === '' || (Number.isNaN(Number(word)) && word !== 'NaN')) {
+    throw new InvalidRecord('Allowed is a number such as -1.5 or 2e10.')
+  }
+  const bytes = Buffer.alloc(8)
+  bytes.writeDoubleBE(Number(word))
+  return bytes
+}
