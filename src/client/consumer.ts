@@ -144,6 +144,11 @@ export class Consumer {
     this.#membership?.rejoin()
   }
 
+  /** Leaves the group as after `maxPollIntervalMs`: commits fail, and the next poll joins. */
+  async stepOut(): Promise<void> {
+    await this.#membership?.stepOut()
+  }
+
   /** For offsets that a transaction commits in the name of this member. */
   committer(): Committer {
     return this.#membership?.committer() ?? { memberId: '', generationId: -1 }

@@ -150,6 +150,12 @@ export class Membership {
     this.#polledAt = isPolling ? Infinity : this.#client.clock.monotonic()
   }
 
+  /** Leaves the group until the consumer's next call of `join`. */
+  stepOut(): Promise<void> {
+    this.#tell('outside')
+    return this.#leave()
+  }
+
   /** Leaves the group, if a coordinator answers. */
   async close(): Promise<void> {
     this.#state = 'closed'
@@ -221,8 +227,7 @@ export class Membership {
     if (this.#is('outside')) return
     const sentAt = this.#client.clock.monotonic()
     if (sentAt - this.#polledAt > (this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS)) {
-      this.#tell('outside')
-      return this.#leave()
+      return this.stepOut()
     }
     // Heartbeats go on during a rebalance: the session must outlast the work until the next poll.
     const isCurrent = await this.#member.heartbeat()
