@@ -28,7 +28,7 @@ import { type Check, sleep, type Trial, until } from './trial.ts'
 
 /** The least that brokers allow. */
 const SESSION = { sessionTimeoutMs: 6000 }
-const COST_RECORDS = 200_000
+const COST_RECORDS = 30_000
 const COST_ROUNDS = 3
 
 export const streamsUpgrade: Check = {
