@@ -5,6 +5,7 @@ import { seededRandom } from '../../base/random.ts'
 import { installationIn } from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import { toApache, toSamsa } from '../../src/cli/cluster/hand-over/goals.ts'
 import { clusterFindings, roll } from '../../src/cli/cluster/hand-over/rolling.ts'
+import { standingOf } from '../../src/cli/cluster/hand-over/survey.ts'
 import { Launcher, type LauncherStatus } from '../../src/cli/cluster/launcher.ts'
 import { planFor, readPlan, writePlan } from '../../src/cli/cluster/plan.ts'
 import { drawn } from '../../src/cli/cluster/view.ts'
@@ -195,6 +196,17 @@ test.each([
   expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
 })
 
+test('a node that was put back on a full disk is written down when there is room', async () => {
+  const { state, on, goal, status } = await scene()
+  state.failures.set(1, 'no room.')
+  state.isFull = () => state.starts.length > 0
+  await expect(done(roll(on, goal, [1]))).rejects.toThrow('It runs with Samsa again')
+  expect(readPlan(on.fs, '/c')).toHaveProperty('apache')
+  state.isFull = () => false
+  await status()
+  expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
+})
+
 test('no node stops while another is dead: the command says for whom it waits', async () => {
   const { state, on, goal } = await scene()
   const victim = activeController()
@@ -221,6 +233,20 @@ test('an Apache Kafka that was started by hand counts as running, and gets no se
   await done(on.send({ name: 'stop' }))
   expect(state.starts).toEqual([])
   expect([1, 2, 3].filter((id) => bench.node(id) !== undefined)).toEqual([2])
+})
+
+test('a voter has arrived at localhost when the others know it at 127.0.0.1', async () => {
+  const { on, status } = await scene()
+  const found = await status()
+  const at = (host) => {
+    const nodes = found.nodes.map((node) =>
+      node.id === 3 ? { ...node, address: `${host}:9003` } : node,
+    )
+    return done(standingOf(on, { ...found, nodes }, host))
+  }
+  await bench.pass(1000)
+  expect(await at('localhost')).toHaveProperty('controller')
+  expect(await at('127.0.0.2')).toEqual({ lack: expect.stringContaining('address of node 3') })
 })
 
 test('topics that clients would miss are named before any node stops', async () => {

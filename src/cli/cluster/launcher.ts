@@ -41,7 +41,7 @@ import {
   writePlan,
 } from './plan.ts'
 import { endLeftovers, startProcess } from './process.ts'
-import { swap } from './swap.ts'
+import { swap, written } from './swap.ts'
 
 export interface LaunchOptions extends PlanWishes {
   readonly directory: string
@@ -184,6 +184,8 @@ export class Launcher {
   #atEnd: 'stops' | 'leaves' = 'stops'
   /** The node that is on its way to another program or address. */
   #swapping: number | undefined
+  /** A node was put back on a full disk: cluster.json still names its other program. */
+  #isUnwritten = false
   #console: ConsoleDoor | undefined
 
   constructor(
@@ -233,6 +235,7 @@ export class Launcher {
       exitCode = error.exitCode
     } finally {
       this.#console?.close()
+      this.#writeAgain()
       if (this.#atEnd === 'leaves') this.#nodes.releaseAll()
       await this.#nodes.stopAll()
       server.close()
@@ -274,6 +277,7 @@ export class Launcher {
   async obey(command: Command): Promise<unknown> {
     const { name, node = -1, voter = false } = command
     for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
+    this.#writeAgain()
     const isAboutSwapped = node === this.#swapping && (name === 'restart' || name === 'stop')
     if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
       throw usageFailure(`Node ${this.#swapping} is being handed over: wait until it runs again.`)
@@ -306,6 +310,12 @@ export class Launcher {
     }
   }
 
+  #writeAgain(): void {
+    if (!this.#isUnwritten || this.#swapping !== undefined) return
+    const place = { fs: this.#context.fs, directory: this.#options.directory }
+    this.#isUnwritten = written(place, this.#plan) !== undefined
+  }
+
   async #stopAll(): Promise<unknown> {
     this.#atEnd = 'stops'
     await this.#nodes.stopAll()
@@ -324,12 +334,20 @@ export class Launcher {
     const usePlan = (plan: ClusterPlan): void => {
       this.#plan = plan
     }
+    const unwritten = (): void => {
+      this.#isUnwritten = true
+    }
     this.#swapping = node
     // Samsa's nodes end with the launcher, and those of Apache Kafka should not go on without them.
     this.#atEnd = 'stops'
     const wasHandedOver = isHandedOver(this.#plan)
     try {
-      await swap({ fs, clock, directory, nodes: this.#nodes, usePlan }, this.#plan, node, wish)
+      await swap(
+        { fs, clock, directory, nodes: this.#nodes, usePlan, unwritten },
+        this.#plan,
+        node,
+        wish,
+      )
     } catch (error) {
       if (wasHandedOver) this.#atEnd = 'leaves'
       throw error

@@ -26,6 +26,8 @@ export interface Swapping {
   readonly nodes: ClusterNodes
   /** The plan by which nodes start from now on. */
   readonly usePlan: (plan: ClusterPlan) => void
+  /** cluster.json could not be given the plan by which they start. */
+  readonly unwritten: () => void
 }
 
 /** A start that takes longer waits for something that does not come. */
@@ -49,7 +51,7 @@ export async function swap(
   }
   // Apache Kafka does not see Samsa's lock: no script may invite it to a directory in use.
   if (before.apache?.[id] === undefined) removeFile(fs, apacheScript(directory, id))
-  written(on, before)
+  if (written(on, before) !== undefined) on.unwritten()
   const whyNotBack = await started(on, before, id)
   const place = (plan: ClusterPlan): string =>
     host === undefined ? `with ${programName(plan.apache?.[id])}` : `at ${hostOf(plan, id)}`
@@ -61,7 +63,10 @@ export async function swap(
 }
 
 /** undefined, or why the plan could not be written. */
-function written({ fs, directory }: Swapping, plan: ClusterPlan): string | undefined {
+export function written(
+  { fs, directory }: Pick<Swapping, 'fs' | 'directory'>,
+  plan: ClusterPlan,
+): string | undefined {
   try {
     writePlan(fs, directory, plan)
     return undefined

@@ -10,7 +10,7 @@ import type { CommandContext } from '../../context.ts'
 import { asTyped, shellWord } from '../../hints.ts'
 import { runningApache } from '../apache-process.ts'
 import { type Command, sendCommand } from '../control.ts'
-import { launch, type LaunchOptions, obeyed } from '../launcher.ts'
+import { launch, type LauncherStatus, type LaunchOptions, obeyed } from '../launcher.ts'
 import {
   apacheScript,
   type ClusterPlan,
@@ -205,8 +205,11 @@ function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): v
 }
 
 /** The cluster ran before this command, and its nodes of Samsa would end with it. */
-function keepNodes({ context, on }: Run, error: unknown): void {
+async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
   if (!(error instanceof StartFailure) || isHandedOver(readPlan(on.fs, on.directory)!)) throw error
+  const found = (await sendCommand(on.directory, { name: 'status' })) as LauncherStatus | undefined
+  // Ctrl-C has cut the work short.
+  if (found === undefined || found.nodes.some(({ state }) => state === 'stopping')) throw error
   const text = `${error.sentence}\nThe cluster goes on in this terminal; Ctrl-C stops it.`
   context.error(`samsa: ${asTyped(withPlace(text, on.directory), context.program)}\n`)
 }

@@ -53,6 +53,8 @@ export interface Goal {
   readonly name: string
   /** The options that ask for it. */
   readonly words: string
+  /** Only where the nodes get another address. */
+  readonly host?: string
   isReached(plan: ClusterPlan, id: number): boolean
   /** A node that does not run may go there at once, since the cluster does without it already. */
   readonly takesEnded: boolean
@@ -171,6 +173,7 @@ function editFindings(place: Place, plan: ClusterPlan, moving: readonly number[]
 export function toHost(place: Place, asking: Omit<Asking, 'bootstrap'>, host: string): Goal {
   return {
     name: host,
+    host,
     words: `--host ${host}`,
     isReached: (plan, id) => hostOf(plan, id) === host,
     takesEnded: false,

@@ -266,16 +266,20 @@ done
   const body = `move() {
   told=$(tool reassign-partitions --execute --additional --reassignment-json-file "$1" \\
     --throttle "\${THROTTLE:-50000000}") || { echo "$told" >&2; exit 1; }
-  # The last --verify takes the throttle away.
-  while told=$(tool reassign-partitions --verify --reassignment-json-file "$1") || true; do
-    left=$(echo "$told" | grep -c 'still in progress') || break
-    echo "  $left still on their way"
+  # The last --verify takes the throttle away. A broker may hear of the end a moment late.
+  doubts=0
+  while :; do
+    told=$(tool reassign-partitions --verify --reassignment-json-file "$1") || true
+    if left=$(echo "$told" | grep -c 'still in progress'); then
+      echo "  $left still on their way"
+    elif echo "$told" | grep -q 'is complete' && ! echo "$told" | grep -q 'rather than'; then
+      return
+    else
+      doubts=$((doubts + 1))
+      [ "$doubts" -lt 10 ] || { echo "$told" >&2; exit 1; }
+    fi
     sleep 2
   done
-  if echo "$told" | grep -q 'rather than' || ! echo "$told" | grep -q 'is complete'; then
-    echo "$told" >&2
-    exit 1
-  fi
 }
 
 ${moves.join('')}echo 'All partitions have moved.'

@@ -112,7 +112,7 @@ async function nextNode(
     const status = await statusOf(on)
     const [ended] = endedOf(status, goal, left())
     if (ended !== undefined) return ended
-    const standing = await standingOf(on, status)
+    const standing = await standingOf(on, status, goal.host)
     // The active controller goes last, which costs one election.
     if ('controller' in standing)
       return left().find((id) => id !== standing.controller) ?? left()[0]

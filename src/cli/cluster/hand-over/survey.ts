@@ -26,8 +26,13 @@ export type Standing = { readonly controller: number } | { readonly lack: string
 const PATIENCE_MS = 10_000
 
 /** Whole means that every node runs and says that all replicas are in sync, and that every voter
- * has the committed metadata. One node alone may not have heard yet that another has left. */
-export async function standingOf(reach: Reach, status: LauncherStatus): Promise<Standing> {
+ * has the committed metadata. One node alone may not have heard yet that another has left. Where
+ * nodes go to a `newHost`, the other voters have to know of those that are there. */
+export async function standingOf(
+  reach: Reach,
+  status: LauncherStatus,
+  newHost?: string,
+): Promise<Standing> {
   const down = downIn(status)
   if (down !== undefined) return { lack: down }
   try {
@@ -36,7 +41,7 @@ export async function standingOf(reach: Reach, status: LauncherStatus): Promise<
         const lack = await replicaLack(client, status, id)
         if (lack !== undefined) return { lack }
       }
-      return quorumStanding(client, status)
+      return quorumStanding(client, status, newHost)
     })
   } catch (error) {
     if (!isOfCluster(error)) throw error
@@ -60,10 +65,7 @@ async function replicaLack(
   to: number,
 ): Promise<string | undefined> {
   const { brokers, topics } = await client.send(Metadata, { topics: null }, { to })
-  const absent = nodes.find(({ id, address }) => {
-    const { host } = parseAddress(address)
-    return !brokers.some((broker) => broker.nodeId === id && (broker.host === host || id !== to))
-  })
+  const absent = nodes.find(({ id }) => !brokers.some(({ nodeId }) => nodeId === id))
   if (absent !== undefined) return `node ${absent.id} has not joined the cluster yet.`
   const behind = topics
     .flatMap(({ partitions }) => partitions)
@@ -75,7 +77,11 @@ async function replicaLack(
   return `${nodesNamed(ids)} ${ids.length === 1 ? 'is' : 'are'} not in sync in ${partitions}.`
 }
 
-async function quorumStanding(client: Client, { nodes }: LauncherStatus): Promise<Standing> {
+async function quorumStanding(
+  client: Client,
+  { nodes }: LauncherStatus,
+  newHost: string | undefined,
+): Promise<Standing> {
   const { quorum, listeners } = await quorumOf(client)
   const behind = quorum.currentVoters.find(
     ({ logEndOffset }) => logEndOffset < quorum.highWatermark,
@@ -84,11 +90,17 @@ async function quorumStanding(client: Client, { nodes }: LauncherStatus): Promis
     return { lack: `voter ${behind.replicaId} is behind with the metadata.` }
   // Where the log names the voters, one that has moved tells the leader of its address.
   const unheard = nodes.find(({ id, address }) => {
+    if (newHost === undefined || parseAddress(address).host !== newHost) return false
     const known = listeners.find(({ nodeId }) => nodeId === id)?.listeners ?? []
-    return known.length > 0 && !known.some(({ host }) => host === parseAddress(address).host)
+    return known.length > 0 && !known.some(({ host }) => spelled(host) === spelled(newHost))
   })
   if (unheard === undefined) return { controller: quorum.leaderId }
   return { lack: `the other voters do not know the address of node ${unheard.id} yet.` }
+}
+
+/** The quorum takes these two for one address, and writes no change between them. */
+function spelled(host: string): string {
+  return host === 'localhost' ? '127.0.0.1' : host
 }
 
 async function quorumOf(client: Client) {
