@@ -43,6 +43,20 @@ export async function speedUp() {
   while (!find('[data-act="faster"]')!.disabled) await click('[data-act="faster"]')
 }
 
+export async function setSpeed(speed: string) {
+  const now = () => Number.parseFloat(find('.speed')!.textContent!)
+  const wanted = Number.parseFloat(speed)
+  while (now() !== wanted) await press(now() < wanted ? 'faster' : 'slower')
+}
+
+export const secondsNow = () => Number.parseFloat(find('.now')!.textContent!)
+
+/** Seconds of the cluster. */
+export async function letPass(seconds: number) {
+  const end = secondsNow() + seconds
+  await until('time to pass', () => secondsNow() >= end)
+}
+
 async function write(act: Extract<Act, { readonly do: 'write' }>) {
   await type('key', act.key ?? '')
   if (find('[name="topic"]') !== null) await type('topic', act.topic)

@@ -7,9 +7,10 @@ import { readLibrary } from '../../src/lab/library.ts'
 import type { Order, Report } from '../../src/lab/orders.ts'
 import { Recording } from '../../src/lab/recording.ts'
 import { Book } from '../../src/lab/tables.ts'
-import { click, doAct, find, pause, speedUp, until } from './clicks.ts'
+import { click, doAct, find, letPass, pause, setSpeed, speedUp, until } from './clicks.ts'
 import { digestOf } from './digest.ts'
 import { learn } from './random-learner.ts'
+import { viewNow } from './worker-view.ts'
 
 const asked = new URLSearchParams(location.search)
 const { lessons } = readLibrary(await (await fetch('/lessons.json')).json())
@@ -58,46 +59,31 @@ function isTheSameAgain(events: readonly LabEvent[]) {
   return moments.every((moment, i) => look(moment) === seen[i])
 }
 
-/** What a reader sees: the sign of the controller, the word leader beside a log. */
-function onTheStage(line: string): string | undefined {
-  const wanted = /the controller|the leader of (\S+)/.exec(line)
-  if (wanted === null) return line
-  const query =
-    wanted[1] === undefined ? '.badge.controller' : `[data-log$="/${wanted[1]}"] .leader`
-  const node = find(query)?.closest<HTMLElement>('.node')?.dataset['node']
-  return node && line.replace(wanted[0], `node ${node}`)
-}
-
 async function doStep(step: Step) {
   const lesson = () => find('.lesson')!.dataset
   if (step.checks.length === 0) return
-  if (step.does.length > 0 && lesson()['done'] === 'true') throw new Error('it is done before')
-  const isCatching = step.does.some((line) => line.startsWith('lose'))
-  if (isCatching) for (let i = 0; i < 3; i++) await click('[data-act="slower"]')
+  // A step that waits for time may be over before the test has come to it.
+  const needsHands = step.does.some((line) => !line.startsWith('pause'))
+  if (needsHands && lesson()['done'] === 'true') throw new Error('it is done before')
+  // Hands are slow: as a person would, the test lets time run fast only while it waits.
+  await setSpeed(step.does.some((line) => line.startsWith('lose')) ? '0.1×' : '1×')
   for (const line of step.does) {
-    const shown = await until(line, () => onTheStage(line))
-    const view = { partitions: topicsOnStage(), messages: new Map([[1, ANSWER]]) }
-    await doAct(actOf(shown, view as never)!)
-    if (!isCatching) await pause(400)
+    // The message is caught on the stage, before it is known here.
+    if (line.startsWith('lose')) await doAct({ do: 'lose', message: 0 })
+    else {
+      await doAct(await until(line, () => actOf(line, viewNow())))
+      if (step.does.every((one) => !one.startsWith('lose'))) await letPass(0.4)
+    }
   }
-  if (isCatching) await speedUp()
+  await speedUp()
   await until(step.checks.join(', '), () => lesson()['done'] === 'true')
-}
-
-/** Stands for the one that is caught on the stage. */
-const ANSWER = { id: 1, api: 'Produce', isRequest: false }
-
-/** The first log that is shown names the topic to write to. */
-function topicsOnStage() {
-  const name = find('[data-log]')!.dataset['log']!.split('/')[1]!
-  return new Map([[name, { topic: name.replace(/-\d+$/, '') }]])
+  await setSpeed('0.1×')
 }
 
 async function playLessons() {
   for (const [index, { name, steps }] of lessons.entries()) {
     if (!name.startsWith(asked.get('only') ?? '')) continue
     await choose(index)
-    await speedUp()
     for (const [i, step] of steps.entries()) {
       try {
         await doStep(step)
@@ -115,7 +101,7 @@ async function playLessons() {
 }
 
 async function choose(lesson: number) {
-  const choice = await until('the lessons', () => find('.top select'))
+  const choice = await until('the lessons', () => find('[name="lesson"]'))
   choice.value = String(lesson)
   choice.dispatchEvent(new Event('change', { bubbles: true }))
   await pause(300)

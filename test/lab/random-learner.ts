@@ -1,6 +1,6 @@
 // Runs in the page of the lab: a learner who clicks and types whatever the page offers, and then
 // wants to go on. Each seed is one lesson, which has to come to its end.
-import { click, find, pause, speedUp, until } from './clicks.ts'
+import { click, find, pause, secondsNow, speedUp, until } from './clicks.ts'
 
 /** In one step, and in one lesson: *The whole lesson again* is among them. */
 const MOST_SLIPS = 12
@@ -68,7 +68,6 @@ function chanceOf(seed: number) {
 
 const stepNow = () => Number(find('.lesson')?.dataset['step'])
 const isDone = () => find('.lesson')?.dataset['done'] === 'true'
-const secondsNow = () => Number.parseFloat(find('.now')!.textContent!)
 
 /** What is wrong whatever a learner has done. */
 function look(): true {
@@ -154,8 +153,11 @@ async function finishStep(): Promise<boolean> {
 }
 
 async function leaveDeadEnd(triesAgain: boolean) {
-  if (triesAgain) await startOver('step again')
-  if (triesAgain && (await finishStep())) return
+  if (triesAgain) {
+    await startOver('step again')
+    if (await finishStep()) return
+    throw new Error(`Show me does not end a fresh step: ${find('.checks')?.textContent}`)
+  }
   // The step may come to its end at any moment, and then nothing is left to skip.
   await click('[data-open="start over"]')
   find('.panel [data-act="skip"]')?.click()

@@ -15,6 +15,8 @@ const QUIET_SPEED = 0.7
 /** Virtual time between two acts that are shown one after the other. */
 const SHOWN_EVERY_MS = 400
 const LONGEST_FRAME_MS = 100
+/** Of a frame while *Show me* waits for a message, which is on its way for 40 ms or more. */
+const CATCHING_MS = 20
 /** Each of them has a worker with a cluster. */
 const MOST_RUNS = 6
 
@@ -227,15 +229,14 @@ export class Player {
     const chosen = SPEEDS[this.speed]!
     const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing
-    const wanted = this.time + realMs * (isSkipping ? QUIET_SPEED : chosen)
-    let known = Infinity
-    for (const run of shown) {
-      if (wanted > run.recording.end && !run.isBusy) run.play(wanted)
-      known = Math.min(known, run.recording.end)
-    }
+    const most = this.#shows[0]?.startsWith('lose ') === true ? CATCHING_MS : Infinity
+    const wanted = this.time + Math.min(most, realMs * (isSkipping ? QUIET_SPEED : chosen))
+    const known = Math.min(...shown.map(({ recording }) => recording.end))
     const time = Math.min(wanted, Math.max(this.time, known))
     if (time !== this.time) this.#show(time)
+    // Before the worker plays on, so that an act meets the cluster that is shown.
     this.#demonstrate()
+    for (const run of shown) if (wanted > run.recording.end && !run.isBusy) run.play(wanted)
   }
 
   #demonstrate(): void {
