@@ -67,6 +67,10 @@ export function openBrowser(name: BrowserName, url: string) {
   const [program, ...words] = COMMANDS[name](profile, url)
   // A group of its own: a browser is many processes.
   const child = spawn(program!, words, { stdio: 'ignore', detached: true })
+  if (child.pid === undefined) {
+    rmSync(profile, { recursive: true })
+    throw new Error(`${program} does not start. On Debian: apt install ${program}`)
+  }
   const end = (): void => {
     process.kill(-child.pid!, 'SIGKILL')
   }
