@@ -237,7 +237,8 @@ const STAGES: readonly Stage[] = [
   {
     name: 'lab',
     command: 'npm run build:pages && npx tsx test/lab/main.ts --seed $SEED',
-    covers: 'src/lab in two browsers: every lesson, 200 random runs, ten minutes of a cluster, random learners',
+    covers:
+      'src/lab in two browsers: every lesson, 200 random runs, ten minutes of a cluster, random learners',
     touchedBy: ['src/lab/', 'src/page/'],
   },
   {

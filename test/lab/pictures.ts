@@ -12,6 +12,7 @@ import { readLesson } from '../../src/lab/lesson.ts'
 import { playSteps } from '../../src/lab/script.ts'
 import { startBrowser } from '../browser/visitor.ts'
 import { servePage } from './browsers.ts'
+import { lessonFiles } from './lesson-files.ts'
 
 const PAGE = 'dist/pages/lab'
 const FOLDER = 'logs/lab'
@@ -113,11 +114,18 @@ const MOMENTS: Record<string, Moment> = {
   },
 }
 
+for (const [file, text] of lessonFiles()) {
+  const lesson = file.replace('.md', '')
+  MOMENTS[`end-${file.slice(0, 2)}`] = { lesson, steps: readLesson(text).steps.length }
+}
+
 const LOOKS = [
   { name: 'wide', width: 1400, height: 900, colorScheme: 'light' },
   { name: 'wide-dark', width: 1400, height: 900, colorScheme: 'dark' },
+  { name: 'laptop', width: 1280, height: 600, colorScheme: 'light' },
+  { name: 'laptop-dark-de', width: 910, height: 450, colorScheme: 'dark' },
   { name: 'narrow', width: 390, height: 844, colorScheme: 'light' },
-  { name: 'narrow-dark', width: 390, height: 844, colorScheme: 'dark' },
+  { name: 'narrow-dark-de', width: 390, height: 844, colorScheme: 'dark' },
 ] as const
 
 const wanted = process.argv.slice(2)
@@ -163,7 +171,7 @@ interface Wanted {
 async function take(browser: Browser, { name, moment, place, look }: Wanted): Promise<void> {
   const { width, height, colorScheme } = look
   const page: Page = await browser.newPage({ viewport: { width, height }, colorScheme })
-  await page.goto(`${server.address}#run=${place}`)
+  await page.goto(`${server.address}?lang=${look.name.endsWith('-de') ? 'de' : 'en'}#run=${place}`)
   await page.locator('.node').first().waitFor()
   await page.locator('.caption progress').waitFor({ state: 'detached', timeout: 300_000 })
   await page.waitForTimeout(100)
@@ -172,10 +180,6 @@ async function take(browser: Browser, { name, moment, place, look }: Wanted): Pr
     await page.locator(query).first().dispatchEvent('click')
     await page.waitForTimeout(200)
   }
-  // A phone shows a part at a time; the picture shows all of it.
-  const whole = await page.evaluate<number>('document.documentElement.scrollHeight')
-  await page.setViewportSize({ width, height: Math.max(height, whole) })
-  await page.waitForTimeout(100)
   await page.screenshot({ path: `${FOLDER}/${name}-${look.name}.png` })
   await page.close()
 }

@@ -128,6 +128,8 @@ export class Course {
   }
 
   go(step: number): void {
+    if (this.#named === undefined) return
+    forgetWishes('#')
     if (this.isDone) this.reached = Math.max(this.reached, step)
     this.#enter(step)
     this.#player.endDemonstration()
