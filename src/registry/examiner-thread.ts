@@ -6,8 +6,9 @@ import type { Examiner, Job, Outcome } from './examination.ts'
 import { messageOf, refusal } from './refusals.ts'
 import { Turns } from './turns.ts'
 
-/** The formats bound their own work; this is for a fault in those bounds. */
-const JOB_MS = 10_000
+/** The formats bound their own work; this is for a fault in those bounds. On an overloaded machine
+ * the start of the thread alone has taken ten seconds, and a refusal ends a connector's task. */
+const JOB_MS = 60_000
 const IDLE_MS = 30_000
 const HEAP_MB = 512
 

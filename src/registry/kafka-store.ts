@@ -155,7 +155,9 @@ export class KafkaStore implements Store {
     })
     const { changes, reply } = await decide()
     if (this.#election.term() !== term) return undefined
-    if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, deadline))
+    // A change that is being written is waited for, however long the decision has taken.
+    const readBy = this.#after(PATIENCE_MS)
+    if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, readBy))
     return reply()
   }
 
