@@ -97,11 +97,12 @@ const STAGES: readonly Stage[] = [
   {
     name: 'container',
     command: 'npx tsx test/container/main.ts',
-    covers: 'docker/: the image in place of three others, from two sides (root only)',
+    covers: 'docker/: the image in place of four others, from two sides (root only)',
     touchedBy: [
       'docker/',
       'src/config/environment.ts',
       'src/config/image-security.ts',
+      'src/cli/registry-settings.ts',
       'test/container/',
     ],
   },
@@ -253,6 +254,13 @@ const STAGES: readonly Stage[] = [
     command: 'bash examples/verify.sh',
     covers: 'src/streams and the examples: applications whose results are known beforehand',
     touchedBy: ['src/streams/', 'examples/'],
+  },
+  {
+    name: 'registry',
+    command: 'npx tsx test/registry/main.ts',
+    covers:
+      "src/registry: Confluent's serializers, Debezium, large schemas, figures beside Apicurio",
+    touchedBy: ['src/registry/', 'src/rest/', 'test/registry/'],
   },
   {
     name: 'console',

@@ -63,11 +63,16 @@ function inEnvironment(
 
 /** The interpreter that has the library of this name. */
 export function pythonOf(name: string): string {
-  return path.join(environment(name, `${PROGRAMS}/pins/${name}.txt`), 'bin', 'python')
+  return pythonWith(`matrix-python-${name}`, `${PROGRAMS}/pins/${name}.txt`)
+}
+
+/** An interpreter with the libraries of a file of exact versions. `name` is that in the cache. */
+export function pythonWith(name: string, pins: string): string {
+  return path.join(environment(name, pins), 'bin', 'python')
 }
 
 function environment(name: string, pins: string): string {
-  return fetched(`matrix-python-${name}`, [pins], (fresh) => {
+  return fetched(name, [pins], (fresh) => {
     try {
       runProgram(PYTHON, ['-m', 'venv', fresh])
     } catch (error) {
