@@ -3,12 +3,13 @@
 import { randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
 import kafkajs from 'kafkajs'
-import { checkReview, TOPICS } from './review.js'
+import { checkReview, reviewsOf, TOPICS } from './review.js'
 
 const brokers = [process.env.KAFKA ?? 'localhost:9092']
 const kafka = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING })
 const producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
 await producer.connect()
+const avro = await reviewsOf(TOPICS.reviews)
 
 const server = createServer(async (request, response) => {
   const answer = (status, value) => {
@@ -30,7 +31,7 @@ const server = createServer(async (request, response) => {
     return answer(400, { error: error.message })
   }
   try {
-    const messages = [{ key: review.course, value: JSON.stringify(review) }]
+    const messages = [{ key: review.course, value: avro.serialize(review) }]
     const [{ partition, baseOffset }] = await producer.send({ topic: TOPICS.reviews, messages })
     answer(201, { id: review.id, partition, offset: Number(baseOffset) })
   } catch (error) {

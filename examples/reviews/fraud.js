@@ -2,10 +2,12 @@
 // review's own id, so a record that comes twice after a crash is decided the same way.
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { checkReview, course, review, TOPICS } from './review.js'
+import { checkReview, course, reviewsOf, TOPICS } from './review.js'
 
 const LINK = /https?:\/\/|www\./i
 const flagged = Serdes.json()
+const review = await reviewsOf(TOPICS.reviews)
+const validReview = await reviewsOf(TOPICS.valid)
 
 function topology() {
   const builder = new StreamsBuilder()
@@ -29,7 +31,7 @@ function topology() {
     .branch((_course, { reason }) => reason !== null, 'fraud')
     .defaultBranch('valid')
   fraud.to(TOPICS.fraud)
-  valid.mapValues((value) => checkReview(value), review).to(TOPICS.valid)
+  valid.mapValues((value) => checkReview(value), validReview).to(TOPICS.valid)
   return builder.build()
 }
 

@@ -1,5 +1,6 @@
 // The contract between the services: what a review is, and which topics it passes through.
-import { Serdes } from 'samsa/streams'
+import { readFileSync } from 'node:fs'
+import { schemaSerde, Serdes } from 'samsa/streams'
 
 export const TOPICS = {
   reviews: 'reviews',
@@ -26,4 +27,12 @@ export function checkReview(value) {
 }
 
 export const course = Serdes.string
-export const review = Serdes.json(checkReview)
+
+export const REGISTRY = process.env.SCHEMA_REGISTRY_URL ?? 'http://localhost:8085'
+export const SCHEMA = readFileSync(new URL('review.avsc', import.meta.url), 'utf8')
+
+/** Reviews in Avro. Registers the schema for the topic, and reads records of any version of it. */
+export function reviewsOf(topic) {
+  const check = (value) => checkReview({ ...value, writtenAt: new Date(value.writtenAt).getTime() })
+  return schemaSerde({ url: REGISTRY, subject: `${topic}-value`, schema: SCHEMA, check })
+}

@@ -10,6 +10,8 @@ needs postgresql test -n "$postgres"
 stop_if_missing
 
 KAFKA_PORT=$(port KAFKA_PORT 9092) API_PORT=$(port API_PORT 8081) PAGE_PORT=$(port PAGE_PORT 8080)
+REGISTRY_PORT=$(port REGISTRY_PORT 8085)
+export SCHEMA_REGISTRY_URL=http://localhost:$REGISTRY_PORT
 export API_PORT PAGE_PORT KAFKA=localhost:$KAFKA_PORT API=http://localhost:$API_PORT
 export PGHOST=$work/database PGUSER=demo PGDATABASE=postgres
 
@@ -22,7 +24,7 @@ if [ "$(id -u)" = 0 ]; then
 fi
 (cd "$PGHOST" && "${as[@]}" "$postgres/initdb" -U demo -A trust -E UTF8 --locale=C "$PGHOST/data") >"$work/initdb.log"
 start postgresql "${as[@]}" "$postgres/postgres" -D "$PGHOST/data" -k "$PGHOST" -c listen_addresses= -c fsync=off
-start_broker
+start_broker --schema-registry-port "$REGISTRY_PORT"
 wait_for 'PostgreSQL' 30 "$postgres/pg_isready"
 "$postgres/../bin/psql" -qf "$here/schema.sql"
 
@@ -47,8 +49,8 @@ node "$here/verify.js" exact | tee "$work/exact"
 start crash node "$here/verify.js" crash
 wait_for 'half of the reviews' 60 says crash half
 kill_now statistics broker
-start_broker
+start_broker --schema-registry-port "$REGISTRY_PORT"
 start statistics node "$here/statistics.js"
 wait "${running[crash]}" || true
 grep -v '^half$' "$work/crash.log" | tee "$work/crash"
-total 8 "$work/exact" "$work/crash"
+total 11 "$work/exact" "$work/crash"

@@ -2,7 +2,8 @@
 // comes twice changes nothing.
 import kafkajs from 'kafkajs'
 import { Pool } from 'pg'
-import { TOPICS } from './review.js'
+import { Serdes } from 'samsa/streams'
+import { reviewsOf, TOPICS } from './review.js'
 
 const REVIEW = ['id', 'course', 'account', 'stars', 'body', 'written_at']
 const SUMS = ['course', 'reviews', 'stars']
@@ -10,7 +11,7 @@ const row = ({ id, course, account, stars, text, writtenAt }) =>
   [id, course, account, stars, text, new Date(writtenAt)]
 const sums = ({ reviews, stars }, course) => [course, reviews, stars]
 const TABLES = {
-  [TOPICS.valid]: { table: 'reviews', columns: REVIEW, row },
+  [TOPICS.valid]: { table: 'reviews', columns: REVIEW, row, serde: await reviewsOf(TOPICS.valid) },
   [TOPICS.fraud]: {
     table: 'frauds',
     columns: [...REVIEW, 'reason'],
@@ -29,11 +30,13 @@ await consumer.connect()
 await consumer.subscribe({ topics: Object.keys(TABLES), fromBeginning: true })
 await consumer.run({
   eachBatch: async ({ batch, heartbeat }) => {
-    const { table, columns, row: toRow } = TABLES[batch.topic]
+    const { table, columns, row: toRow, serde = Serdes.json() } = TABLES[batch.topic]
     // One statement cannot change a row twice: the last record of a key counts.
     const rows = new Map()
     for (const { key, value } of batch.messages) {
-      const cells = toRow(JSON.parse(value.toString()), key.toString())
+      // Fetches the record's schema if it is a new one.
+      await serde.prepare?.(value)
+      const cells = toRow(serde.deserialize(value), key.toString())
       rows.set(cells[0], cells)
     }
     const all = [...rows.values()]

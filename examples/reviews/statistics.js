@@ -1,8 +1,9 @@
 // Service 3: how many stars each course got, since ever and in the last 90 days (today and the 89 days before).
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { course, DAY_MS, review, TOPICS } from './review.js'
+import { course, DAY_MS, reviewsOf, TOPICS } from './review.js'
 
+const review = await reviewsOf(TOPICS.valid)
 const sums = Serdes.json()
 const DAYS = 90
 

@@ -4,6 +4,7 @@
 import { Pool } from 'pg'
 import { check, summary } from '../lib/checks.js'
 import { generate, postAll } from './generator.js'
+import { REGISTRY, SCHEMA } from './review.js'
 
 const isCrash = process.argv[2] === 'crash'
 const database = new Pool()
@@ -41,6 +42,25 @@ for (const name of Object.keys(raw)) {
   const what = `statistics of ${name} ${isCrash ? 'miss nothing' : 'equal the raw reviews'}`
   const found = await check(what, () => surplus(name), (all) => all.length === 5 && all.flat().every(isRight))
   if (isCrash) console.log(`doubles in ${name} after the crash: ${found.reduce((sum, [count]) => sum + count, 0)}`)
+}
+
+/** Offers the registry a review with one more field. */
+const register = async (field) => {
+  const schema = JSON.parse(SCHEMA)
+  schema.fields.push(field)
+  const body = JSON.stringify({ schema: JSON.stringify(schema) })
+  const headers = { 'content-type': 'application/json' }
+  const response = await fetch(`${REGISTRY}/subjects/reviews-value/versions`, { method: 'POST', headers, body })
+  return { status: response.status, ...(await response.json()) }
+}
+const language = { name: 'language', type: 'string' }
+if (isCrash) {
+  const versions = async () => (await fetch(`${REGISTRY}/subjects/reviews-value/versions`)).json()
+  await check('the registry has both versions of the schema', versions, [1, 2])
+} else {
+  const isRefused = ({ status, message }) => status === 409 && message.includes('Review.language')
+  await check('a new field without a default gets 409', () => register(language), isRefused)
+  await check('with a default it is accepted', () => register({ ...language, default: 'en' }), ({ status }) => status === 200)
 }
 summary()
 await database.end()
