@@ -28,6 +28,7 @@ export type Job =
       readonly earlier: readonly Earlier[]
       readonly isBackward: boolean
       readonly isForward: boolean
+      readonly isLenient?: boolean
     }
 
 export type Outcome = { readonly texts: readonly string[] } | { readonly invalid: string }
@@ -64,6 +65,7 @@ function spellingOf(source: SchemaSource, form: string): string[] {
 function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
   const next = parseSchema(job.source)
   const own = 'the new schema'
+  const { isLenient = false } = job
   for (const { version, source } of job.earlier) {
     const other = `version ${version}`
     let old: Schema
@@ -74,8 +76,12 @@ function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {
       return [`Version ${version} cannot be parsed, so nothing is compared: ${error.message}`]
     }
     const found = [
-      ...(job.isBackward ? incompatibilities(next, old, { reader: own, writer: other }) : []),
-      ...(job.isForward ? incompatibilities(old, next, { reader: other, writer: own }) : []),
+      ...(job.isBackward
+        ? incompatibilities(next, old, { reader: own, writer: other, isLenient })
+        : []),
+      ...(job.isForward
+        ? incompatibilities(old, next, { reader: other, writer: own, isLenient })
+        : []),
     ]
     const reasons = found.slice(0, MOST_REASONS).map(({ code, message }) => `${code}: ${message}`)
     if (found.length > MOST_REASONS) reasons.push(`And ${found.length - MOST_REASONS} more.`)

@@ -199,11 +199,13 @@ export class Registration {
     content: Content,
     versions: readonly Version[],
   ): Promise<readonly string[]> {
-    const { compatibilityLevel, compatibilityGroup: group } = this.#catalog.config(subject)
+    const config = this.#catalog.config(subject)
+    const { compatibilityLevel: level, compatibilityGroup: group } = config
     const groupOf = ({ metadata }: Content): unknown =>
       group === undefined ? undefined : metadata?.properties?.[group]
     const earlier = versions.filter((one) => groupOf(one) === groupOf(content))
-    return this.#texts.objections(subject, content, earlier, compatibilityLevel)
+    const isLenient = config.compatibilityPolicy?.toUpperCase() === 'LENIENT'
+    return this.#texts.objections(subject, content, earlier, { level, isLenient })
   }
 
   #idFor({ subject, id }: Offer, content: Content, version: number): number {

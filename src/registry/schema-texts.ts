@@ -81,7 +81,7 @@ export class SchemaTexts {
     subject: string,
     content: Content,
     earlier: readonly Version[],
-    level: Level,
+    { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
   ): Promise<readonly string[]> {
     if (level === 'NONE') return []
     const compared = earlier.slice(level.endsWith('TRANSITIVE') ? 0 : -1).reverse()
@@ -96,6 +96,7 @@ export class SchemaTexts {
       source: this.#sourceOf(subject, content, false),
       isBackward: !level.startsWith('FORWARD'),
       isForward: !level.startsWith('BACKWARD'),
+      isLenient,
     } as const
     while (compared.length > 0) {
       const some = compared.splice(0, COMPARED_AT_ONCE).map((one) => {

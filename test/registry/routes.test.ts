@@ -211,6 +211,15 @@ describe('config and mode', () => {
     expect(await ask('DELETE /config/b')).toBe(40401)
   })
 
+  test('a lenient policy lets an open JSON Schema gain an optional property', async () => {
+    const { ask, register } = await inMemory()
+    const open = (properties) => ({ schemaType: 'JSON', schema: JSON.stringify({ properties }) })
+    await register('a', open({}))
+    expect(await register('a', open({ id: { type: 'string' } }))).toBe(40901)
+    await ask('PUT /config/a', { compatibilityPolicy: 'LENIENT' })
+    expect(await register('a', open({ id: { type: 'string' } }))).toBe(2)
+  })
+
   test('an alias stands for its subject', async () => {
     const { ask, register } = await inMemory()
     await ask('PUT /config/short', { alias: 'long' })
