@@ -257,9 +257,10 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'registry',
-    command: 'npx tsx test/registry/main.ts',
+    command:
+      'npx tsx test/registry/main.ts && npx tsx test/registry/verdicts/sizes.ts && npx tsx test/registry/verdicts/main.ts --seed $SEED',
     covers:
-      "src/registry: Confluent's serializers, Debezium, large schemas, figures beside Apicurio",
+      "src/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio",
     touchedBy: ['src/registry/', 'src/rest/', 'test/registry/'],
   },
   {
