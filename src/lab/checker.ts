@@ -9,6 +9,8 @@
 // - the leader of the metadata keeps the snapshot before the newest, and the log behind it, for the
 //   followers that are reading them;
 // - a partition whose log was damaged is not served again by the process that damaged it.
+import { codeOf } from '../../storage/fs/fs-error.ts'
+import { LogFailure } from '../../storage/segment/log-failure.ts'
 import type { BrokerParts } from '../broker/broker.ts'
 import type { PartitionImage } from '../broker/controller/image.ts'
 import type { Partition } from '../broker/partition/partition.ts'
@@ -73,7 +75,12 @@ export class Checker {
       const { quorum, partitions } = node.parts
       this.#lookAtQuorum(id, quorum)
       for (const partition of partitions.opened()) {
-        this.#lookAt(id, partition)
+        try {
+          this.#lookAt(id, partition)
+        } catch (error) {
+          // Its directory fails, and the broker has not met that yet.
+          if (!(error instanceof LogFailure && codeOf(error.cause) === 'EIO')) throw error
+        }
         // Until this process has registered, an ISR may still name the one before it.
         if (node.state === 'running') this.#lookAtMember(id, partition)
       }
