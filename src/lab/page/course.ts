@@ -208,6 +208,7 @@ export class Course {
     const first = this.library.lessons[0]?.name ?? ''
     // A lesson that a teacher has just put in front is the one to see.
     const name = wishes.lesson ?? (Object.hasOwn(steps, first) ? last : first)
+    this.bookmarks.change({ steps: { [first]: 0, ...steps } })
     const found = indexOfLesson(this.library, name)
     const index = found < 0 && name !== NO_LESSON ? 0 : found
     if (wishes.step === undefined) this.choose(index)
