@@ -15,6 +15,8 @@ export interface HttpOptions {
   readonly clock: Clock
   /** A connection stays open between two requests for as long as its client likes. */
   readonly keepsIdle?: boolean
+  /** The body of such a request may pause and last until it is answered. */
+  readonly isStream?: ((request: IncomingMessage) => boolean) | undefined
   /** Default: MOST_HTTP_CONNECTIONS. */
   readonly mostConnections?: number
 }
@@ -68,7 +70,7 @@ class HttpConnections {
     let body: Alarm
     const watch = (bytesBefore: number): void => {
       body = clock.at(clock.monotonic() + PATIENCE_MS, () => {
-        if (request.complete) return
+        if (request.complete || this.#options.isStream?.(request) === true) return
         const isLate = socket.bytesRead === bytesBefore || clock.monotonic() - beganAt >= BODY_MS
         if (isLate) socket.destroy()
         else watch(socket.bytesRead)

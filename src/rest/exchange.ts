@@ -1,7 +1,7 @@
 // Requests, replies and errors of a REST port, as Confluent's servers have them. Knows no routes.
 import type { IncomingHttpHeaders } from 'node:http'
 
-export interface RestRequest {
+export interface RestRequest<User = RestUser> {
   readonly method: string
   /** Path and query as they were sent. */
   readonly target: string
@@ -10,7 +10,11 @@ export interface RestRequest {
   readonly query: URLSearchParams
   readonly headers: IncomingHttpHeaders
   readonly body: Buffer
-  readonly user: RestUser
+  readonly user: User
+  /** The body as it comes, where the port takes it for a stream; `body` is empty then. */
+  readonly chunks?: AsyncIterable<Buffer> | undefined
+  /** Makes a signal that is aborted when the client has gone. */
+  readonly gone?: () => AbortSignal
 }
 
 /** Who has sent a request, by the rights that this user has in Kafka. */
@@ -26,8 +30,16 @@ export interface RestReply {
   readonly type?: string
 }
 
+export interface ServedReply extends RestReply {
+  readonly location?: string
+  /** Follows `body`, and is asked for its next part when the client has taken the one before. */
+  readonly more?: AsyncIterable<string>
+}
+
 /** Throws or rejects with RestError. */
-export type RestHandler = (request: RestRequest) => RestReply | Promise<RestReply>
+export type RestHandler<User = RestUser> = (
+  request: RestRequest<User>,
+) => ServedReply | Promise<ServedReply>
 
 /** Answered as {"error_code": code, "message": message}. */
 export class RestError extends Error {
@@ -69,6 +81,6 @@ export function jsonBodyOf({ body }: RestRequest): JsonObject {
 }
 
 /** `?name=true`, in any case: Python writes True. */
-export function flagOf({ query }: RestRequest, name: string): boolean {
+export function flagOf({ query }: RestRequest<unknown>, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true'
 }

@@ -8,7 +8,7 @@ import { isOfBrowser, strangerIn } from '../net/stranger.ts'
 import type { TlsListening } from '../net/tls-server.ts'
 import { ASKS_FOR_TOKEN } from '../net/token.ts'
 import type { Logger } from '../telemetry/log.ts'
-import { RestError, type RestHandler, type RestReply, type RestUser } from './exchange.ts'
+import { RestError, type RestHandler, type RestUser, type ServedReply } from './exchange.ts'
 import { SocketStream } from './socket-stream.ts'
 
 export interface Caller {
@@ -20,23 +20,25 @@ export interface Caller {
 }
 
 /** Who comes in. */
-export interface RestGuard {
+export interface RestGuard<User = RestUser> {
   readonly tls?: TlsListening | undefined
   /** undefined: the caller is refused. */
-  identify(caller: Caller): RestUser | undefined | Promise<RestUser | undefined>
+  identify(caller: Caller): User | undefined | Promise<User | undefined>
 }
 
-export interface RestPortOptions {
+export interface RestPortOptions<User = RestUser> {
   readonly network: Network
   readonly clock: Clock
   readonly log: Logger
   readonly address: Address
-  /** Without it everybody may do everything. */
-  readonly guard?: RestGuard | undefined
+  /** Without it everybody may do everything. A port with users of its own kind needs one. */
+  readonly guard?: RestGuard<User> | undefined
   /** A name of this machine that browsers may use besides localhost and its addresses. */
   readonly ownName?: string | undefined
   readonly mediaType: string
   readonly mostBodyBytes: number
+  /** Such a request is served while its body comes, for as long as its client likes. */
+  readonly isStream?: (request: IncomingMessage) => boolean
 }
 
 /** Of all bodies that are being received or served. */
@@ -48,36 +50,37 @@ const LOGIN_MS = 5000
 const EVERYBODY: RestUser = { mayWrite: () => true }
 const LOOPBACK = /^(localhost|::1|127\.[\d.]+)$/
 
-interface Login {
+interface Login<User> {
   readonly authorization: string | undefined
   readonly until: number
-  readonly user: Promise<RestUser | undefined>
+  readonly user: Promise<User | undefined>
 }
 
-export class RestPort {
-  readonly #options: RestPortOptions
+export class RestPort<User = RestUser> {
+  readonly #options: RestPortOptions<User>
   readonly #server: Server
   readonly #sockets = new Map<object, Socket>()
-  readonly #logins = new WeakMap<object, Login>()
-  readonly #handler: Promise<RestHandler>
-  #serve!: (handler: RestHandler) => void
+  readonly #logins = new WeakMap<object, Login<User>>()
+  readonly #handler: Promise<RestHandler<User>>
+  #serve!: (handler: RestHandler<User>) => void
   #listening!: Listening
   #heldBytes = 0
   #unanswered = 0
 
-  private constructor(options: RestPortOptions) {
+  private constructor(options: RestPortOptions<User>) {
     this.#options = options
     this.#handler = new Promise((resolve) => {
       this.#serve = resolve
     })
     // Clients send a request on a connection that they have kept, and not all try again.
-    this.#server = httpServer({ clock: options.clock, keepsIdle: true }, (request, response) => {
+    const { clock, isStream } = options
+    this.#server = httpServer({ clock, keepsIdle: true, isStream }, (request, response) => {
       void this.#answer(request, response)
     })
   }
 
   /** Requests wait until `serve`. Rejects with Node's own `code` (EADDRINUSE, ...). */
-  static async open(options: RestPortOptions): Promise<RestPort> {
+  static async open<User = RestUser>(options: RestPortOptions<User>): Promise<RestPort<User>> {
     const port = new RestPort(options)
     const { network, address, guard } = options
     port.#listening = await network.listen(address, (socket) => port.accept(socket), guard?.tls)
@@ -88,7 +91,7 @@ export class RestPort {
     return this.#listening
   }
 
-  serve(handler: RestHandler): void {
+  serve(handler: RestHandler<User>): void {
     this.#serve(handler)
   }
 
@@ -115,13 +118,18 @@ export class RestPort {
       this.#refuseStranger(request)
       const handler = await this.#handler
       const user = await this.#userOf(request)
-      const body = await this.#bodyOf(request, held)
+      const isStream = this.#options.isStream?.(request) === true
+      const body = isStream ? Buffer.alloc(0) : await this.#bodyOf(request, held)
+      const chunks = isStream ? request.iterator({ destroyOnReturn: false }) : undefined
       const { method = 'GET', url: target = '/', headers } = request
-      const reply = await handler({ method, target, ...partsOf(target), headers, body, user })
+      const asked = { method, target, ...partsOf(target), headers, body, user }
+      const reply = await handler({ ...asked, chunks, gone: () => goneSignal(response) })
       this.#send(request, response, reply)
+      if (reply.more !== undefined) await sendParts(response, reply.more)
     } catch (error) {
       if (request.socket.destroyed) return
       const { status, errorCode, message } = this.#asRestError(error)
+      if (response.headersSent) return void response.destroy()
       if (status === 401) response.setHeaders(new Map(Object.entries(ASKS_FOR_TOKEN)))
       this.#send(request, response, {
         status,
@@ -130,6 +138,8 @@ export class RestPort {
     } finally {
       this.#unanswered--
       this.#heldBytes -= held.bytes
+      // The rest of a stream that has been answered.
+      request.resume()
     }
   }
 
@@ -149,9 +159,9 @@ export class RestPort {
     if (why !== undefined) throw new RestError(403, why)
   }
 
-  async #userOf({ socket: stream, headers }: IncomingMessage): Promise<RestUser> {
+  async #userOf({ socket: stream, headers }: IncomingMessage): Promise<User> {
     const { guard, clock } = this.#options
-    if (guard === undefined) return EVERYBODY
+    if (guard === undefined) return EVERYBODY as User
     const { authorization } = headers
     let login = this.#logins.get(stream)
     const now = clock.monotonic()
@@ -197,20 +207,40 @@ export class RestPort {
     return Buffer.concat(chunks)
   }
 
-  #send({ headers }: IncomingMessage, response: ServerResponse, reply: RestReply): void {
+  #send({ headers }: IncomingMessage, response: ServerResponse, reply: ServedReply): void {
     const { mediaType } = this.#options
     const { accept = '' } = headers
     const isPlain = accept.includes('application/json') && !accept.includes(mediaType)
     const { status = 200, body, type = isPlain ? 'application/json' : mediaType } = reply
+    const { location, more } = reply
     response.writeHead(status, {
       'content-type': type,
-      ...(status !== 204 && { 'content-length': Buffer.byteLength(body) }),
+      ...(status !== 204 && more === undefined && { 'content-length': Buffer.byteLength(body) }),
+      ...(location !== undefined && { location }),
       // What users have stored is never taken for a page.
       'x-content-type-options': 'nosniff',
       'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
     })
-    response.end(body)
+    if (more === undefined) response.end(body)
+    else response.write(body)
   }
+}
+
+async function sendParts(response: ServerResponse, parts: AsyncIterable<string>): Promise<void> {
+  let wake = (): void => undefined
+  response.on('drain', () => wake()).once('close', () => wake())
+  for await (const part of parts) {
+    if (response.destroyed) return
+    if (!response.write(part)) await new Promise<void>((resolve) => (wake = resolve))
+  }
+  response.end()
+}
+
+function goneSignal(response: ServerResponse): AbortSignal {
+  const controller = new AbortController()
+  if (response.destroyed) controller.abort()
+  else response.once('close', () => controller.abort())
+  return controller.signal
 }
 
 /** Not by URL, which would take the segments `.` and `..` for steps. Throws RestError. */
