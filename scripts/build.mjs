@@ -65,6 +65,7 @@ const APART = {
   console: 'src/console/index.ts',
   formats: 'src/registry/bundled-formats.ts',
   registry: 'src/registry/index.ts',
+  'rest-proxy': 'src/rest-proxy/index.ts',
 }
 const published = Object.keys({
   ...manifest.dependencies,

@@ -71,6 +71,15 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
   'src/rest': ['base', 'src/net', 'src/telemetry'],
+  'src/rest-proxy': [
+    'base',
+    'protocol',
+    'src/net',
+    'src/client',
+    'src/rest',
+    'src/registry',
+    'src/telemetry',
+  ],
   'src/console': [
     'base',
     'protocol',

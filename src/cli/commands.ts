@@ -79,6 +79,12 @@ const COMMANDS: readonly Command[] = [
     help: async () => helpText((await import('./schema-registry.ts')).schemaRegistryDeclaration),
   },
   {
+    name: 'rest-proxy',
+    summary: 'Runs a REST proxy for any Kafka cluster',
+    run: async (context, words) => (await import('./rest-proxy.ts')).restProxy(context, words),
+    help: async () => helpText((await import('./rest-proxy.ts')).restProxyDeclaration),
+  },
+  {
     name: 'console',
     summary: 'Shows any Kafka cluster in the browser',
     run: async (context, words) => (await import('./console.ts')).runConsole(context, words),

@@ -42,6 +42,7 @@ export async function openControlled(address: Address, token?: string): Promise<
       return broker
     },
     network: instruments.network.inner,
+    accept: (socket, port) => instruments.network.accept(socket, port),
     parts: () => parts,
     serve: async (port, registry) => {
       const kafka = new TestKafka({}, () =>

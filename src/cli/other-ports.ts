@@ -13,10 +13,12 @@ import type { OwnBroker } from './own-broker.ts'
 import type { PortToken } from './port-token.ts'
 import type { MqttDoor } from './start-mqtt.ts'
 import type { RegistryDoor } from './start-registry.ts'
+import type { ProxyDoor } from './start-rest-proxy.ts'
 
 export interface PortOptions extends RouteOptions {
   readonly 'mqtt-port': string | undefined
   readonly 'schema-registry-port'?: string | undefined
+  readonly 'rest-port'?: string | undefined
   readonly 'control-port': string | undefined
 }
 
@@ -32,9 +34,11 @@ export class OtherPorts {
   readonly #mqtt: MqttDoor | undefined
   readonly #control: Controlled | undefined
   readonly #registry: RegistryDoor | undefined
+  readonly #proxy: ProxyDoor | undefined
   readonly #own: OwnBroker | undefined
 
-  private constructor({ mqtt, control, registry, own }: Taken) {
+  private constructor({ mqtt, control, registry, proxy, own }: Taken) {
+    this.#proxy = proxy
     this.#registry = registry
     this.#mqtt = mqtt
     this.#control = control
@@ -45,14 +49,19 @@ export class OtherPorts {
   static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
     const control = await takeControl(around, options['control-port'])
     let registry: RegistryDoor | undefined
+    let proxy: ProxyDoor | undefined
     try {
-      const hasClients = (options['mqtt-port'] ?? options['schema-registry-port']) !== undefined
+      const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
+      const hasClients = ports.some((port) => port !== undefined)
       const own = hasClients
         ? (control ?? (await import('./own-broker.ts')).ownBroker())
         : undefined
       registry = await takeRegistry(around, options['schema-registry-port'], own)
-      return new OtherPorts({ mqtt: await takeMqtt(around, options, own), control, registry, own })
+      proxy = await takeProxy(around, options['rest-port'], own)
+      const mqtt = await takeMqtt(around, options, own)
+      return new OtherPorts({ mqtt, control, registry, proxy, own })
     } catch (error) {
+      await proxy?.stop()
       await registry?.stop()
       await control?.stop()
       throw error
@@ -77,15 +86,22 @@ export class OtherPorts {
     return this.#registry?.url
   }
 
+  /** Its URL. */
+  get proxy(): string | undefined {
+    return this.#proxy?.url
+  }
+
   /** The broker has started, and `listener` is its one for clients. */
   async serve(listener: Address): Promise<void> {
     await this.#mqtt?.serve(listener)
     const registry = this.#registry?.serve(listener)
+    this.#proxy?.serve(listener, registry)
     await this.#control?.serve(listener.port, registry)
   }
 
   async stop(): Promise<void> {
     await this.#mqtt?.stop()
+    await this.#proxy?.stop()
     await this.#registry?.stop()
     await this.#control?.stop()
   }
@@ -95,6 +111,7 @@ interface Taken {
   readonly mqtt: MqttDoor | undefined
   readonly control: Controlled | undefined
   readonly registry: RegistryDoor | undefined
+  readonly proxy: ProxyDoor | undefined
   readonly own: OwnBroker | undefined
 }
 
@@ -106,6 +123,16 @@ async function takeRegistry(
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--schema-registry-port', port)
   return (await import('./start-registry.ts')).takeRegistryPort({ ...around, own }, number)
+}
+
+async function takeProxy(
+  around: PortSurroundings,
+  port: string | undefined,
+  own: OwnBroker | undefined,
+): Promise<ProxyDoor | undefined> {
+  if (port === undefined || own === undefined) return undefined
+  const number = portNumber('--rest-port', port)
+  return (await import('./start-rest-proxy.ts')).takeProxyPort({ ...around, own }, number)
 }
 
 async function takeMqtt(

@@ -5,7 +5,7 @@ import type { BrokerParts } from '../broker/broker.ts'
 import { startBroker } from '../broker/local-broker.ts'
 import { interBrokerListener } from '../config/inter-broker.ts'
 import type { BrokerConfig } from '../config/load.ts'
-import type { Address, Network } from '../net/network.ts'
+import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { InsideNetwork } from '../testing/inside-network.ts'
 import type { StartBroker } from './start.ts'
@@ -14,6 +14,8 @@ export interface OwnBroker {
   readonly startBroker: StartBroker
   /** Connects to the broker. */
   readonly network: Network
+  /** Hands a connection to the broker's listener at that port. */
+  accept(socket: Socket, port: number): SocketEvents | undefined
   /** undefined before the start. */
   parts(): BrokerParts | undefined
 }
@@ -30,6 +32,7 @@ export function ownBroker(): OwnBroker {
         parts = made
       }),
     network: network.inner,
+    accept: (socket, port) => network.accept(socket, port),
     parts: () => parts,
   }
 }
@@ -37,7 +40,8 @@ export function ownBroker(): OwnBroker {
 const WILDCARDS: readonly string[] = ['', '0.0.0.0', '::']
 
 /** How a client in this process reaches every broker of the cluster, beginning `here`. `listener`
- * is the started broker's one for clients. */
+ * is the started broker's one for clients. Others are asked on the listener between brokers, for
+ * which this node has a login. */
 export function toOwnCluster(
   own: OwnBroker,
   config: BrokerConfig,
@@ -48,7 +52,10 @@ export function toOwnCluster(
     here,
     connect: (advertised, events, connected) => {
       const parts = own.parts()!
-      const other = advertised === here ? undefined : otherBroker(parts, config, advertised)
+      const other =
+        advertised === here
+          ? undefined
+          : otherBroker(parts, interBrokerListener(config), advertised)
       // The own broker advertises an address for others, which may lead nowhere from here.
       if (other === undefined) own.network.connect(here, events, connected)
       else parts.toBrokers.connect(other, events, connected)
@@ -56,11 +63,11 @@ export function toOwnCluster(
   }
 }
 
-/** Where this node reaches the broker that advertises an address to clients: on the listener
- * between brokers, for which it has a login. undefined: no other broker advertises it. */
-function otherBroker(
+/** The address on `listener` of the broker that advertises an address to clients. undefined: no
+ * other broker advertises it. */
+export function otherBroker(
   { id, metadata }: BrokerParts,
-  config: BrokerConfig,
+  listener: string,
   { host, port }: Address,
 ): Address | undefined {
   const found = [...metadata.image().brokers].filter(([, { endpoints }]) =>
@@ -69,5 +76,5 @@ function otherBroker(
   if (found.some(([brokerId]) => brokerId === id)) return undefined
   // A broker that has gone stays registered, and another one may have its address by now.
   const [, broker] = found.find(([, { fenced }]) => !fenced) ?? found[0] ?? []
-  return broker && (broker.endpoints.get(interBrokerListener(config)) ?? { host, port })
+  return broker && (broker.endpoints.get(listener) ?? { host, port })
 }

@@ -2,15 +2,13 @@
 // port, and a registry over a Kafka cluster that parses schemas in a thread.
 import path from 'node:path'
 import type { ClientOptions } from '../client/client.ts'
-import { StartFailure } from '../config/start-failure.ts'
-import type { Address } from '../net/network.ts'
 import { ExaminerThread, KafkaStore, openRegistryPort, Registry } from '../registry/index.ts'
 import type { KafkaStoreOptions } from '../registry/kafka-store.ts'
 import type { RestPort } from '../rest/port.ts'
 import { REGISTRY_CLIENT_ID } from '../telemetry/own-clients.ts'
 import { builtFiles } from './built-files.ts'
 import type { CommandContext } from './context.ts'
-import { bracketed } from './hints.ts'
+import { taken } from './rest-ports.ts'
 import { version } from './version.ts'
 
 /** Those of Confluent's registry. */
@@ -24,19 +22,11 @@ export const USUAL = {
 const REQUEST_TIMEOUT_MS = 10_000
 
 /** `option` chooses the port, for the message. Rejects with StartFailure. */
-export async function takePort(
+export function takePort(
   options: Parameters<typeof openRegistryPort>[0],
   option: string,
 ): Promise<RestPort> {
-  try {
-    return await openRegistryPort(options)
-  } catch (error) {
-    const { code } = error as { readonly code?: string }
-    if (code === undefined) throw error
-    const why = code === 'EADDRINUSE' ? 'another program has it' : code
-    const what = `The registry's port ${options.address.port} cannot be used: ${why}`
-    throw new StartFailure(`${what}. Choose another with ${option}.`)
-  }
+  return taken(openRegistryPort(options), `The registry's port ${options.address.port}`, option)
 }
 
 export function startRegistry(
@@ -48,14 +38,4 @@ export function startRegistry(
   const store = new KafkaStore({ ...options, client: { ...toCluster, ...own } })
   const examiner = new ExaminerThread(path.join(builtFiles(), 'formats.cjs'), clock)
   return { registry: new Registry(store, examiner, version()), store }
-}
-
-export function isWildcard(host: string): boolean {
-  return ['', '0.0.0.0', '::'].includes(host)
-}
-
-/** For people on this machine. */
-export function localUrl(scheme: string, { host, port }: Address): string {
-  const isHere = isWildcard(host) || host === '127.0.0.1'
-  return `${scheme}://${isHere ? 'localhost' : bracketed(host)}:${port}`
 }

@@ -12,7 +12,8 @@ import type { StartedRegistry } from '../testing/started.ts'
 import { entrance, guardingListener } from './entrance.ts'
 import type { PortSurroundings } from './other-ports.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
-import { isWildcard, localUrl, startRegistry, takePort, USUAL } from './registry-parts.ts'
+import { startRegistry, takePort, USUAL } from './registry-parts.ts'
+import { isWildcard, localUrl } from './rest-ports.ts'
 import { storedTls } from './stored-tls.ts'
 
 export interface RegistryDoor {

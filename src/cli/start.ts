@@ -71,6 +71,11 @@ export const startDeclaration = {
       value: 'N',
       doc: 'Serves a schema registry at this port; 8081 is the usual one.',
     },
+    'rest-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Serves a REST proxy at this port; 8082 is the usual one.',
+    },
     'control-port': {
       type: 'string',
       value: 'N',
@@ -141,8 +146,7 @@ export async function start(
     await broker.stop()
     throw error
   }
-  const { mqtt, control, registry } = ports
-  announce(context, config, broker, { log, mqtt, control, registry, console: console?.port, token })
+  announce(context, config, broker, { log, others: ports, console: console?.port, token })
   secure?.announce(broker.listeners, log)
   context.ready?.((question) => reportOf(broker, question))
   const signal = await Promise.race([stopSignal, failure])
@@ -233,10 +237,7 @@ function configurationOf(
 
 interface Announced {
   readonly log: Logger
-  readonly mqtt: Address | undefined
-  readonly control: Address | undefined
-  /** Its URL. */
-  readonly registry: string | undefined
+  readonly others: OtherPorts
   /** Its port. */
   readonly console: number | undefined
   readonly token: PortToken | undefined
@@ -246,8 +247,9 @@ function announce(
   context: CommandContext,
   config: BrokerConfig,
   broker: RunningBroker,
-  { log, mqtt, control, registry, console, token }: Announced,
+  { log, others, console, token }: Announced,
 ): void {
+  const { mqtt, control, registry, proxy } = others
   const hasPages = control !== undefined || console !== undefined
   const password = token?.isNew === true && hasPages ? token.text : undefined
   const { nodeId, clusterId, dataDirectory } = broker
@@ -269,6 +271,7 @@ function announce(
       listeners,
       ...ports,
       schemaRegistryUrl: registry,
+      restProxyUrl: proxy,
       token: password,
       nodeId,
       clusterId,
@@ -283,6 +286,7 @@ function announce(
       `  listening  ${addresses.join(', ')}\n` +
       (mqtt === undefined ? '' : `  MQTT       ${shown(mqtt.host)}:${mqtt.port}\n`) +
       (registry === undefined ? '' : `  schemas    ${registry}\n`) +
+      (proxy === undefined ? '' : `  REST       ${proxy}\n`) +
       (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
       (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
       (password === undefined ? '' : `  password   ${password} (SAMSA_TOKEN sets another)\n`) +

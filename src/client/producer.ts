@@ -15,7 +15,7 @@ import type { TopicPartition } from './topic-partition.ts'
 
 /** Told once for each record: null when Kafka has it, or why it never will. The offset is -1
  * where Kafka has not said it. */
-export type Delivered = (error: Error | null, offset?: number) => void
+export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
 
 export interface ProducerRecord extends NewRecord {
   /** Default: by the key, or in turn without one. */
@@ -378,7 +378,9 @@ export class Producer {
     lane.batch = null
     if (lane.queue.length > 0) this.#wake(lane)
     let offset = baseOffset
-    for (const { delivered } of records) delivered(error, baseOffset < 0 ? -1 : offset++)
+    for (const { delivered } of records) {
+      delivered(error, baseOffset < 0 ? -1 : offset++, lane.partition)
+    }
   }
 
   /** Sends the same batch again after a while, to whoever leads the partition then. */

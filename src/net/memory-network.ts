@@ -22,11 +22,13 @@ export interface MemoryNetworkOptions {
   readonly chunkBytes?: number
   /** Who connects here; without it listeners ask as they do elsewhere. */
   readonly principal?: Principal
+  /** What listeners see of those who connect, where they do so for somebody else. */
+  readonly peer?: { readonly host: string; readonly peerCertificate: Uint8Array | undefined }
   /** Addresses by lower-case name, besides localhost. Looked at for each question. */
   readonly names?: ReadonlyMap<string, readonly string[]> | undefined
 }
 
-type Flow = Required<Omit<MemoryNetworkOptions, 'principal' | 'names'>>
+type Flow = Required<Omit<MemoryNetworkOptions, 'principal' | 'peer' | 'names'>>
 
 export function memoryNetwork(clock: Clock, options: MemoryNetworkOptions = {}): Network {
   return new MemoryNetwork(clock, options)
@@ -36,6 +38,7 @@ class MemoryNetwork implements Network {
   readonly #clock: Clock
   readonly #options: Flow
   readonly #principal: Principal | undefined
+  readonly #peer: MemoryNetworkOptions['peer']
   readonly #names: MemoryNetworkOptions['names']
   readonly #listeners = new Map<number, { readonly address: Address; readonly accept: Accept }>()
   #nextPort = 20_000
@@ -44,6 +47,7 @@ class MemoryNetwork implements Network {
   constructor(clock: Clock, options: MemoryNetworkOptions) {
     this.#clock = clock
     this.#principal = options.principal
+    this.#peer = options.peer
     this.#names = options.names
     this.#options = {
       windowBytes: options.windowBytes ?? 1024 * 1024,
@@ -78,11 +82,13 @@ class MemoryNetwork implements Network {
         connected(networkError('ECONNREFUSED', `nobody listens on port ${address.port}`))
         return
       }
-      const near = { host: '127.0.0.1', port: this.#nextPort++ }
+      const { host = '127.0.0.1', peerCertificate } = this.#peer ?? {}
+      const near = { host, port: this.#nextPort++ }
       const far = { host: '127.0.0.1', port: address.port }
       const client = new MemorySocket(this.#nextId++, { local: near, remote: far }, this.#clock)
       const server = new MemorySocket(this.#nextId++, { local: far, remote: near }, this.#clock)
       if (this.#principal !== undefined) server.principal = this.#principal
+      if (peerCertificate !== undefined) server.peerCertificate = peerCertificate
       client.join(server, this.#options)
       server.join(client, this.#options)
       const receiver = listener.accept(server)
@@ -107,6 +113,7 @@ class MemorySocket implements Socket {
   readonly local: Address
   readonly remote: Address
   principal?: Principal
+  peerCertificate?: Uint8Array
   unsent = 0
   readonly #clock: Clock
   #options: Flow | null = null

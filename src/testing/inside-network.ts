@@ -56,9 +56,8 @@ export class InsideNetwork {
   }
 
   /** Takes a connection that came to a port of somebody else. */
-  accept(socket: Socket): SocketEvents | undefined {
-    const port = this.#outsidePort()
-    return port === undefined ? undefined : this.#listeners.get(port)!(socket)
+  accept(socket: Socket, port = this.#outsidePort()): SocketEvents | undefined {
+    return port === undefined ? undefined : this.#listeners.get(port)?.(socket)
   }
 
   #outsidePort(): number | undefined {

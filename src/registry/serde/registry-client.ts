@@ -148,6 +148,12 @@ export class RegistryClient {
     return (await this.#list(`${pathOf(subject)}/versions`)).map(Number)
   }
 
+  /** The version that a schema has in a subject; undefined where it is not in it. */
+  async versionIn(subject: string, id: number): Promise<number | undefined> {
+    const places = (await this.#list(`/schemas/ids/${id}/versions`)) as (SchemaReference | null)[]
+    return places.findLast((place) => place?.subject === subject)?.version
+  }
+
   /** A known schema keeps its id. With `isLookUp` an unknown one is not registered: status 404. */
   async register(
     subject: string,

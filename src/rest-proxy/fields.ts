@@ -1,0 +1,134 @@
+// An object in the body of a request, read field by field. Numbers keep their digits, and a refusal
+// names the field. As in Confluent's proxy, 1 and "1" are the same, and null is as good as nothing.
+import { describeJson, type Json, JsonNumber, type JsonObject } from '../registry/formats/json.ts'
+import { parseJson } from '../registry/formats/json.ts'
+import { refuse } from './call.ts'
+
+const MOST_INT32 = 2 ** 31 - 1
+/** Kafka's older requests give a text two bytes for its length. */
+const MOST_NAME_BYTES = 32_767
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+/** All methods throw RestError: 400 for a wrong value, 422 for a missing one. */
+export class Fields {
+  readonly #members: JsonObject
+  /** Before the names of the fields, in messages. */
+  readonly #path: string
+
+  private constructor(json: Json | undefined, path: string) {
+    const what = path === '' ? 'The body' : path
+    this.#members =
+      json instanceof Map ? json : refuse(400, `${what} is ${describeJson(json)}, not an object.`)
+    this.#path = path === '' ? '' : `${path}.`
+  }
+
+  static of(body: Uint8Array): Fields {
+    return Fields.ofAny(body) ?? refuse(422, 'The request needs a JSON object as its body.')
+  }
+
+  /** undefined for an empty body. */
+  static ofAny(body: Uint8Array): Fields | undefined {
+    let json: Json
+    try {
+      json = body.length === 0 ? null : parseJson(UTF8.decode(body))
+    } catch (error) {
+      refuse(400, `The body is no JSON: ${(error as Error).message}.`)
+    }
+    return json === null ? undefined : new Fields(json, '')
+  }
+
+  names(): string[] {
+    return [...this.#members.keys()]
+  }
+
+  /** Refuses other fields: a record with a misspelt one would be written without it. */
+  only(...known: string[]): this {
+    const other = this.names().find((name) => !known.includes(name))
+    if (other === undefined) return this
+    return refuse(400, `There is no field ${this.pathOf(other)}: known are ${known.join(', ')}.`)
+  }
+
+  pathOf(name: string): string {
+    return this.#path + name.slice(0, 100)
+  }
+
+  json(name: string): Json {
+    return this.#members.get(name) ?? null
+  }
+
+  has(name: string): boolean {
+    return this.json(name) !== null
+  }
+
+  missing(name: string): never {
+    return refuse(422, `The request needs ${this.pathOf(name)}.`)
+  }
+
+  wrong(name: string, expected: string): never {
+    return refuse(400, `${this.pathOf(name)} is ${describeJson(this.json(name))}: ${expected}.`)
+  }
+
+  longText(name: string): string | undefined {
+    const value = this.json(name)
+    if (value instanceof JsonNumber) return value.text
+    if (value === null) return undefined
+    return typeof value === 'object' ? this.wrong(name, 'expected is text') : String(value)
+  }
+
+  /** Short enough for any request to Kafka. */
+  text(name: string): string | undefined {
+    const text = this.longText(name)
+    if (text === undefined || Buffer.byteLength(text) <= MOST_NAME_BYTES) return text
+    return this.wrong(name, `allowed are ${MOST_NAME_BYTES} bytes`)
+  }
+
+  needText(name: string): string {
+    return this.text(name) ?? this.missing(name)
+  }
+
+  /** In any case. */
+  word<Word extends string>(name: string, words: readonly Word[]): Word | undefined {
+    const text = this.text(name)?.toLowerCase()
+    if (text === undefined) return undefined
+    const found = words.find((word) => word.toLowerCase() === text)
+    return found ?? this.wrong(name, `allowed are ${words.join(', ')}`)
+  }
+
+  flag(name: string): boolean | undefined {
+    const word = this.word(name, ['true', 'false'])
+    return word && word === 'true'
+  }
+
+  integer(name: string, least = 0, most = MOST_INT32): number | undefined {
+    const text = this.longText(name)
+    if (text === undefined) return undefined
+    const value = /^-?\d+$/.test(text) ? Number(text) : NaN
+    if (value >= least && value <= most) return value
+    return this.wrong(name, `allowed is a whole number from ${least} to ${most}`)
+  }
+
+  needInteger(name: string, least?: number, most?: number): number {
+    return this.integer(name, least, most) ?? this.missing(name)
+  }
+
+  object(name: string): Fields | undefined {
+    return this.has(name) ? new Fields(this.json(name), this.pathOf(name)) : undefined
+  }
+
+  /** `read` is given the items as fields whose names are their indexes. */
+  list<Item>(name: string, read: (items: Fields, index: string) => Item): Item[] | undefined {
+    const value = this.json(name)
+    if (value === null) return undefined
+    if (!Array.isArray(value)) return this.wrong(name, 'expected is an array')
+    const items = new Fields(new Map(value.map((item, i) => [`${i}`, item])), this.pathOf(name))
+    return value.map((_, i) => read(items, `${i}`))
+  }
+
+  objects(name: string): Fields[] | undefined {
+    return this.list(name, (items, i) => items.object(i) ?? items.missing(i))
+  }
+
+  needObjects(name: string): Fields[] {
+    return this.objects(name) ?? this.missing(name)
+  }
+}

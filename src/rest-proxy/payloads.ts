@@ -1,0 +1,49 @@
+// Keys and values between the JSON of a request and the bytes of a record, where no schema is
+// needed.
+import { parseInstant } from '../registry/formats/calendar.ts'
+import { jsonText, parseJson } from '../registry/formats/json.ts'
+import type { Fields } from './fields.ts'
+
+export const SCHEMA_FORMATS = ['AVRO', 'JSONSCHEMA', 'PROTOBUF'] as const
+export const FORMATS = ['BINARY', 'JSON', 'STRING', ...SCHEMA_FORMATS] as const
+
+export type Format = (typeof FORMATS)[number]
+export type SchemaFormat = (typeof SCHEMA_FORMATS)[number]
+export type PlainFormat = Exclude<Format, SchemaFormat>
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+export function hasSchema(format: Format): format is SchemaFormat {
+  return (SCHEMA_FORMATS as readonly Format[]).includes(format)
+}
+
+/** Throws RestError. */
+export function plainBytes(format: PlainFormat, fields: Fields, name: string): Buffer | null {
+  const json = fields.json(name)
+  if (json === null) return null
+  if (format === 'JSON') return Buffer.from(jsonText(json))
+  if (format === 'STRING') {
+    return typeof json === 'string' ? Buffer.from(json) : fields.wrong(name, 'expected is text')
+  }
+  // Node skips what is not of the alphabet.
+  const isBase64 =
+    typeof json === 'string' &&
+    /^[A-Za-z\d+/]*={0,2}$/.test(json) &&
+    (json.endsWith('=') ? json.length % 4 === 0 : json.length % 4 !== 1)
+  return isBase64 ? Buffer.from(json, 'base64') : fields.wrong(name, 'expected is base64')
+}
+
+/** JSON text. Throws with a part of a sentence for bytes that are no JSON. */
+export function plainJson(format: 'BINARY' | 'JSON', bytes: Uint8Array): string {
+  if (format === 'JSON') return jsonText(parseJson(UTF8.decode(bytes)))
+  return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}"`
+}
+
+/** Milliseconds of a time such as 2030-01-31T12:00:00Z. Throws RestError. */
+export function timeIn(fields: Fields, name: string): number | undefined {
+  const text = fields.text(name)
+  if (text === undefined) return undefined
+  const nanoseconds = parseInstant(text, 9)
+  if (nanoseconds !== undefined && nanoseconds >= 0n) return Number(nanoseconds / 1_000_000n)
+  return fields.wrong(name, 'expected is a time since 1970, such as 2030-01-31T12:00:00Z')
+}

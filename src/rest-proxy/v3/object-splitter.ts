@@ -1,0 +1,50 @@
+// Cuts a stream of JSON objects, one behind the other, into the bytes of each. It counts brackets
+// and does not parse.
+
+const [QUOTE, BACKSLASH, OPEN, CLOSE] = Buffer.from('"\\{}')
+const SPACES = Buffer.from(' \t\r\n')
+
+export class ObjectSplitter {
+  /** Of the object that has begun. */
+  #parts: Buffer[] = []
+  #heldBytes = 0
+  #depth = 0
+  #place: 'structure' | 'text' | 'escape' | 'lost' = 'structure'
+
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
+  /** Something else than an object has begun: nothing more is found. */
+  get isLost(): boolean {
+    return this.#place === 'lost'
+  }
+
+  /** The objects that end in this chunk. */
+  take(chunk: Buffer): Buffer[] {
+    const objects: Buffer[] = []
+    let from = 0
+    for (let at = 0; at < chunk.length && this.#place !== 'lost'; at++) {
+      const byte = chunk[at]!
+      if (this.#place === 'escape') this.#place = 'text'
+      else if (this.#place === 'text') {
+        if (byte === BACKSLASH) this.#place = 'escape'
+        else if (byte === QUOTE) this.#place = 'structure'
+      } else if (byte === OPEN) {
+        if (this.#depth++ === 0) from = at
+      } else if (this.#depth === 0) {
+        if (!SPACES.includes(byte)) this.#place = 'lost'
+      } else if (byte === QUOTE) this.#place = 'text'
+      else if (byte === CLOSE && --this.#depth === 0) {
+        objects.push(Buffer.concat([...this.#parts, chunk.subarray(from, at + 1)]))
+        this.#parts = []
+        this.#heldBytes = 0
+      }
+    }
+    if (this.#depth > 0) {
+      this.#parts.push(chunk.subarray(from))
+      this.#heldBytes += chunk.length - from
+    }
+    return objects
+  }
+}
