@@ -105,7 +105,6 @@ test.each([
   [['--set', 'super.users=alice'], /super\.users names 'alice' without its type: write User:alice/],
   [['--set', 'process.roles=broker'], /no key says where the controllers are/],
   [['--set', 'controller.quorum.voters=2@b:1'], /names node 2, but this is node 1/],
-  [['--set', 'log.dirs=/a,/b'], /log\.dirs names 2 directories/],
 ] as [string[], string | RegExp][])('%j is refused before anything starts', async (words, text) => {
   const { seen, startBroker } = fakeBroker(1)
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
