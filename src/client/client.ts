@@ -8,7 +8,7 @@ import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import { BufferPool } from '../net/buffer-pool.ts'
 import type { Address, Network } from '../net/network.ts'
-import { LoginRefused } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
 import { ClientError, KafkaError } from './errors.ts'
 import { Link } from './link.ts'
@@ -109,6 +109,7 @@ export class Client {
     if (this.#isClosed) throw new ClientError('CLOSED', 'the client is closed')
     const failures: string[] = []
     let turnedAway: unknown
+    let refusal: ClientError | undefined
     for (const address of this.#addresses()) {
       try {
         const link = await this.#link(address)
@@ -118,12 +119,14 @@ export class Client {
         if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
           const what = `${textOf(address)} and this client did not come to terms: ${error.cause.message}`
-          throw new ClientError('LOGIN_REFUSED', what, error)
+          refusal = new ClientError('LOGIN_REFUSED', what, error)
+          if (!(error.cause instanceof LoginUnanswered)) break
         }
         if (isTurnedAway(error)) turnedAway ??= error
         failures.push(error instanceof Error ? error.message : String(error))
       }
     }
+    if (refusal !== undefined) throw refusal
     throw new ClientError('NO_BROKER', `no broker answers (${failures.join('; ')})`, turnedAway)
   }
 

@@ -2,7 +2,7 @@
 // code, or no broker that can be asked.
 import { errorFacts, errorName } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
-import { LoginRefused } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 
 /** A broker answered with an error code. */
 export class KafkaError extends Error {
@@ -51,8 +51,12 @@ export class NoOffset extends Error {
 /** Whether trying again may help: the cluster can get over it by itself. */
 export function isPassing(error: unknown): error is KafkaError | ClientError | PeerError {
   if (error instanceof KafkaError) return error.isRetriable
-  if (error instanceof ClientError) return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
-  if (!(error instanceof PeerError) || error.cause instanceof LoginRefused) return false
+  if (error instanceof ClientError) {
+    if (error.code === 'LOGIN_REFUSED') return isPassing(error.cause)
+    return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
+  }
+  if (!(error instanceof PeerError)) return false
+  if (error.cause instanceof LoginRefused) return error.cause instanceof LoginUnanswered
   // CLOSED too: the connection may have ended in this turn. A closed client throws ClientError.
   return error.code !== 'MALFORMED_REPLY'
 }

@@ -19,6 +19,9 @@ export class LoginRefused extends Error {
   override readonly name = 'LoginRefused'
 }
 
+/** The broker gave no verdict: it may be restarting, or speak another protocol. */
+export class LoginUnanswered extends LoginRefused {}
+
 /** What the client is told after one of its tokens. */
 export type LoginOutcome =
   | { readonly kind: 'token'; readonly token: Uint8Array; readonly sessionLifetimeMs: number }

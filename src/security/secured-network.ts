@@ -2,7 +2,7 @@
 // followers and the controller's links need not know of SASL.
 import type { Alarm } from '../../base/clock.ts'
 import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
-import { LoginRefused } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 import type { ClientLogin, ClientSecurity } from './client-security.ts'
 import {
   LoginExchange,
@@ -40,9 +40,14 @@ export function securedNetwork(
 /** A certificate that is not accepted is no missing broker. */
 function asRefusal(result: Socket | Error): Socket | Error {
   if (!(result instanceof Error) || result instanceof LoginRefused) return result
-  const code = (result as { readonly code?: string }).code ?? ''
-  const isCertificate = OF_TLS.test(code)
-  return isCertificate ? new LoginRefused(`${result.message} (${code})`, { cause: result }) : result
+  const code = tlsCodeOf(result)
+  if (code === undefined) return result
+  return new LoginRefused(`${result.message} (${code})`, { cause: result })
+}
+
+function tlsCodeOf(error: Error): string | undefined {
+  const code = (error as { readonly code?: string }).code ?? ''
+  return OF_TLS.test(code) ? code : undefined
 }
 
 type Connected = (result: Socket | Error) => void
@@ -81,7 +86,7 @@ class Login implements SocketEvents {
     this.#socket = result
     const { clock } = this.#around
     this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => {
-      this.#fail('the broker did not answer its login in time')
+      this.#fail('the broker did not answer its login in time', LoginUnanswered)
     })
     result.send(this.#exchange.begin())
   }
@@ -117,8 +122,11 @@ class Login implements SocketEvents {
   }
 
   closed(error: Error | null): void {
-    if (this.#state === 'open') this.#events.closed(error)
-    else this.#fail(error?.message ?? 'the broker closed the connection during its login')
+    if (this.#state === 'open') return this.#events.closed(error)
+    // In TLS 1.3 the broker refuses a client's certificate after the handshake.
+    if (error !== null && tlsCodeOf(error) !== undefined) return this.#fail(error.message)
+    const why = error?.message ?? 'the broker closed the connection during its login'
+    this.#fail(why, LoginUnanswered)
   }
 
   #open(lifetimeMs: number): void {
@@ -135,11 +143,11 @@ class Login implements SocketEvents {
     if (this.#received.length > 0) this.#events.bytes(this.#received)
   }
 
-  #fail(why: string): void {
+  #fail(why: string, Failure = LoginRefused): void {
     if (this.#state !== 'logging in') return
     this.#state = 'failed'
     this.#patience?.cancel()
     this.#socket?.destroy()
-    this.#connected(new LoginRefused(why))
+    this.#connected(new Failure(why))
   }
 }

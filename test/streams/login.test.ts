@@ -1,11 +1,16 @@
 // An application on a cluster that wants a login over TLS.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { CreateDelegationToken } from '../../protocol/api/38-create-delegation-token.ts'
+import { connectClient } from '../../src/client/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
+import { wayTo } from '../../src/streams/runtime/login.ts'
 import { startKafka } from '../../src/testing/index.ts'
 
 const text = { key: Serdes.string, value: Serdes.string }
 
-function application(security) {
+function application(security, options = {}) {
   const builder = new StreamsBuilder()
   const words = builder.stream('lines', text)
   words
@@ -18,6 +23,7 @@ function application(security) {
     applicationId: 'counts',
     bootstrapServers,
     security: rest,
+    ...options,
   })
 }
 
@@ -37,4 +43,51 @@ test('it takes the properties of a Java client', async () => {
     'security: security.protocol is TLS: allowed are PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.',
   )
   await kafka.stop()
+})
+
+async function withUser(config = {}) {
+  const topics = { lines: 1, counted: 1 }
+  const kafka = await startKafka({ users: { ann: 'secret' }, topics, config })
+  onTestFinished(() => kafka.stop())
+  const counted = () => kafka.waitFor('counted', ({ key }) => key === 'a', { timeoutMs: 300_000 })
+  return { kafka, counted, java: kafka.clientSettings({ mechanism: 'SCRAM-SHA-256' }).java }
+}
+
+test('it logs in with a delegation token', async () => {
+  const { kafka, java, counted } = await withUser({ 'delegation.token.secret.key': 'a secret' })
+  const [host, port] = java['bootstrap.servers'].split(':')
+  const clock = systemClock()
+  const network = await wayTo(tcpNetwork(), java, clock)
+  const client = await connectClient({ network, clock, bootstrap: [{ host, port: Number(port) }] })
+  const { tokenId, hmac } = await client.send(CreateDelegationToken, {
+    ownerPrincipalType: null,
+    ownerPrincipalName: null,
+    renewers: [],
+    maxLifetimeMs: -1,
+  })
+  await client.close()
+  const module = 'org.apache.kafka.common.security.scram.ScramLoginModule'
+  const login = `username="${tokenId}" password="${Buffer.from(hmac).toString('base64')}"`
+  const jaas = `${module} required ${login} tokenauth="true";`
+  const streams = application({ ...java, 'sasl.jaas.config': jaas })
+  onTestFinished(() => streams.close())
+  await streams.start()
+  await kafka.produce('lines', { key: 'a', value: 'x' })
+  expect(await counted()).toMatchObject({ key: 'a' })
+})
+
+test('a broker that goes away in the middle of a login does not stop it', async () => {
+  const { kafka, java, counted } = await withUser()
+  const cut = () => kafka.faults.add({ api: 'SaslHandshake', times: 1, then: 'disconnect' })
+  let failed
+  const stopped = new Promise((resolve) => (failed = resolve))
+  const streams = application(java, { failed })
+  onTestFinished(() => streams.close())
+  const atStart = cut()
+  await streams.start()
+  // Its producer connects for the first result.
+  const later = cut()
+  await kafka.produce('lines', { key: 'a', value: 'x' })
+  expect(await Promise.race([counted(), stopped])).toMatchObject({ key: 'a' })
+  expect([atStart.fired, later.fired]).toEqual([1, 1])
 })
