@@ -119,8 +119,11 @@ export class Coordinator {
     const takesMany = (link.version(FindCoordinator) ?? 0) >= MANY_KEYS
     const draft = takesMany ? { keyType, coordinatorKeys: [key] } : { keyType, key }
     const reply = await link.call({ api: FindCoordinator, draft })
-    const { errorCode, nodeId } = reply.coordinators[0] ?? reply
-    if (errorCode === errors.NONE) return nodeId
+    const { errorCode, nodeId, host, port } = reply.coordinators[0] ?? reply
+    if (errorCode === errors.NONE) {
+      this.#client.relocate(nodeId, { host, port })
+      return nodeId
+    }
     const what =
       this.#kind === 'group' ? `coordinator of group ${key}` : `the coordinator of ${key}`
     throw new KafkaError(errorCode, what)

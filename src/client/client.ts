@@ -189,6 +189,12 @@ export class Client {
     }
   }
 
+  /** Notes where a broker is now. One that leads no partition of this client may move without any
+   * metadata being asked for. */
+  relocate(nodeId: number, address: Address): void {
+    if (this.#known.brokers.has(nodeId)) this.#known.brokers.set(nodeId, address)
+  }
+
   /** The bootstrap address is that of a controller, which serves no Metadata (KIP-919). */
   async isAtControllers(): Promise<boolean> {
     return (await this.bootstrap()).range(Metadata) === undefined

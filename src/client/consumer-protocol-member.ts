@@ -101,14 +101,16 @@ export class ConsumerProtocolMember {
   /** False when the member is to read something else: join again. Rejects with KafkaError. */
   async heartbeat(): Promise<boolean> {
     await this.#beat()
-    return this.#epoch !== JOINING && this.#wanted === undefined
+    if (this.#epoch === JOINING || this.#wanted !== undefined) return false
+    return !(await this.#learnNames())
   }
 
   /** After a heartbeat that said false: what the member may go on reading while it joins again. */
   kept(): Assignment {
     const kept: Assignment = new Map()
-    for (const { topicId, partitions } of this.#wanted === undefined ? [] : this.#owned) {
-      const wanted = this.#wanted?.find((one) => one.topicId === topicId)?.partitions ?? []
+    const next = this.#wanted ?? this.#owned
+    for (const { topicId, partitions } of this.#owned) {
+      const wanted = next.find((one) => one.topicId === topicId)?.partitions ?? []
       const both = partitions.filter((partition) => wanted.includes(partition))
       const name = this.#topicNames.get(topicId)
       if (name !== undefined && both.length > 0) kept.set(name, both)
@@ -195,22 +197,26 @@ export class ConsumerProtocolMember {
   }
 
   async #named(): Promise<Assignment> {
-    if (this.#owned.some(({ topicId }) => !this.#topicNames.has(topicId))) await this.#learnNames()
+    await this.#learnNames()
     const named: Assignment = new Map()
     for (const { topicId, partitions } of this.#owned) {
       const name = this.#topicNames.get(topicId)
-      // One that was deleted since.
+      // One that was deleted since, or is too new for the broker that was asked.
       if (name !== undefined) named.set(name, partitions)
     }
     return named
   }
 
-  async #learnNames(): Promise<void> {
+  /** True when a topic that the member owns has got its name. */
+  async #learnNames(): Promise<boolean> {
+    const unnamed = this.#owned.filter(({ topicId }) => !this.#topicNames.has(topicId))
+    if (unnamed.length === 0) return false
     const { topics } = this.#options
     const found = await this.#client.metadata('pattern' in topics ? null : topics)
     for (const { topicId, name } of found.topics) {
       if (name !== null) this.#topicNames.set(topicId, name)
     }
+    return unnamed.some(({ topicId }) => this.#topicNames.has(topicId))
   }
 }
 

@@ -11,7 +11,6 @@ import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import { Fetcher, type FetcherOptions, type Polled } from './fetcher.ts'
 import {
   commitPlaces,
-  type CommittedPlace,
   type Committer,
   type KnownGroup,
   NO_EPOCH,
@@ -73,7 +72,7 @@ export class Consumer {
   #membership: Membership | undefined
   #listener: RebalanceListener = {}
   /** By name: the positions in the partitions that were given up for the join under way. */
-  #earlier = new Map<string, CommittedPlace | undefined>()
+  #earlier = new Map<string, number | undefined>()
   #state: 'idle' | 'polling' | 'closed' = 'idle'
   /** Commits follow each other, so that a repeated one never overwrites a later one. */
   #commits: Promise<unknown> = Promise.resolve()
@@ -211,7 +210,7 @@ export class Consumer {
       await this.#listener.revoked?.(revoked)
     } finally {
       for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        this.#earlier.set(nameOf(one), this.#fetcher.place(one))
+        this.#earlier.set(nameOf(one), this.#fetcher.place(one)?.offset)
         this.#fetcher.remove(one)
       }
       membership.join(numbersByTopic(this.assignment()))

@@ -67,13 +67,14 @@ interface Reading extends TopicPartition {
   place: CommittedPlace | undefined
   /** Where to look for the place while there is none. */
   start: StartingPoint | 'committed'
-  /** Of an earlier assignment: it counts where it is ahead of the committed offset. */
-  readonly earlier: CommittedPlace | undefined
+  /** The position of an earlier assignment: it counts where it is ahead of the committed offset.
+   * It has no epoch, for the topic may have been made anew since. */
+  readonly earlier: number | undefined
   leader: Leader | undefined
   /** False while the leader has to be asked for. */
   isLed: boolean
   isPaused: boolean
-  /** The position was reset, and no poll has told so. */
+  /** The position was reset or moved back, and no poll has told so. */
   hasJumped: boolean
   fetched: Fetched | undefined
 }
@@ -83,6 +84,8 @@ type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number
 const FETCH_WAIT_MS = 500
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
+/** Of Fetch, since Apache Kafka 2.7. */
+const LAST_FETCHED_EPOCH_VERSION = 12
 
 export class Fetcher {
   readonly #client: Client
@@ -114,7 +117,7 @@ export class Fetcher {
   }
 
   /** Begins at the group's offset, or at `earlier` if that is ahead of it. */
-  add({ topic, partition }: TopicPartition, earlier?: CommittedPlace): void {
+  add({ topic, partition }: TopicPartition, earlier?: number): void {
     const flags = { isLed: false, isPaused: false, hasJumped: false }
     const unknown = { place: undefined, leader: undefined, fetched: undefined }
     const reading = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
@@ -274,7 +277,7 @@ export class Fetcher {
     for (const reading of readings) {
       const leader = leaderOf(reading, byName.get(reading.topic))
       reading.isLed = typeof leader !== 'number'
-      if (typeof leader !== 'number') reading.leader = leader
+      if (typeof leader !== 'number') follow(reading, leader)
       else problems.add(leader, `leader of ${nameOf(reading)}`)
     }
     problems.check()
@@ -284,10 +287,10 @@ export class Fetcher {
     const committed = await this.#owner.committed(readings)
     const undefinedOnes: string[] = []
     for (const reading of readings.filter((one) => this.#isCurrent(one))) {
-      const [furthest] = [committed.get(reading.topic)?.get(reading.partition), reading.earlier]
-        .filter((place) => place !== undefined)
-        .sort((one, other) => other.offset - one.offset)
-      if (furthest !== undefined) reading.place = furthest
+      const { earlier: offset = -1 } = reading
+      const place = committed.get(reading.topic)?.get(reading.partition)
+      if (offset > (place?.offset ?? -1)) reading.place = { offset, leaderEpoch: NO_EPOCH }
+      else if (place !== undefined) reading.place = place
       else if (!this.#reset(reading)) undefinedOnes.push(nameOf(reading))
     }
     if (undefinedOnes.length > 0) throw new NoOffset(undefinedOnes)
@@ -295,12 +298,16 @@ export class Fetcher {
 
   /** False where auto.offset.reset is `none`. */
   #reset(reading: Reading): boolean {
-    const { reset = () => 'latest' } = this.#options
-    const start = reset({ topic: reading.topic, partition: reading.partition })
+    const start = this.#resetOf(reading)
     if (start === undefined) return false
     reading.start = start
     reading.place = undefined
     return true
+  }
+
+  #resetOf({ topic, partition }: TopicPartition): StartingPoint | undefined {
+    const { reset = () => 'latest' } = this.#options
+    return reset({ topic, partition })
   }
 
   /** Of those readings that have the same starting point as the first. */
@@ -348,13 +355,24 @@ export class Fetcher {
         // A former leader must not say that the offset is out of range.
         currentLeaderEpoch: leader!.epoch,
         fetchOffset: place!.offset,
+        // The leader says whether its log has what was read before (KIP-320). It would call a
+        // position with an epoch beyond its own out of range.
+        lastFetchedEpoch: place!.leaderEpoch <= leader!.epoch ? place!.leaderEpoch : NO_EPOCH,
         partitionMaxBytes: PARTITION_BYTES,
       })),
     }))
     const limits = { maxWaitMs, minBytes, maxBytes, isolationLevel: onlyCommitted ? 1 : 0 }
     const timeoutMs = this.#client.requestTimeoutMs + maxWaitMs
     const reply = await this.#own
-      .send(Fetch, { ...limits, topics, forgottenTopicsData: [] }, { to, timeoutMs })
+      .link(to)
+      .then((link) => {
+        if ((link.version(Fetch) ?? 0) < LAST_FETCHED_EPOCH_VERSION) {
+          for (const one of topics.flatMap((each) => each.partitions))
+            one.lastFetchedEpoch = NO_EPOCH
+        }
+        const draft = { ...limits, topics, forgottenTopicsData: [] }
+        return link.call({ api: Fetch, draft, timeoutMs })
+      })
       .catch((error: unknown) => {
         for (const reading of readings) reading.isLed = false
         throw error
@@ -376,8 +394,10 @@ export class Fetcher {
   }
 
   #answered(reading: Reading, answer: Answer, problems: Problems): void {
-    const { errorCode, records, highWatermark } = answer
-    if (errorCode === errors.NONE) {
+    const { errorCode, records, highWatermark, divergingEpoch } = answer
+    if (errorCode === errors.NONE && divergingEpoch.endOffset >= 0) {
+      this.#diverged(reading, divergingEpoch, problems)
+    } else if (errorCode === errors.NONE) {
       const bytes = records ?? new Uint8Array(0)
       if (bytes.length === 0 && !reading.hasJumped) return
       const aborted = answer.abortedTransactions ?? []
@@ -392,6 +412,19 @@ export class Fetcher {
       if (errorCode !== errors.UNKNOWN_SERVER_ERROR) problems.add(errorCode, what)
       else problems.add(errors.LEADER_NOT_AVAILABLE, `${what} (UNKNOWN_SERVER_ERROR)`)
     }
+  }
+
+  /** The leader has lost records that were read, and may have others at their offsets. */
+  #diverged(reading: Reading, end: Answer['divergingEpoch'], problems: Problems): void {
+    const offset = Math.min(end.endOffset, reading.place!.offset)
+    if (offset < reading.place!.offset) {
+      if (this.#resetOf(reading) === undefined) {
+        const what = `fetch ${nameOf(reading)}, which was truncated to offset ${offset}`
+        return problems.add(errors.OFFSET_OUT_OF_RANGE, what)
+      }
+      reading.hasJumped = true
+    }
+    reading.place = { offset, leaderEpoch: end.epoch }
   }
 }
 
@@ -419,6 +452,15 @@ function leaderOf(reading: Reading, topic: TopicMetadata | undefined): Leader | 
   const isStale = known?.topicId === topic.topicId && epoch < known.epoch
   if (nodeId < 0 || isStale) return errors.LEADER_NOT_AVAILABLE
   return { nodeId, epoch, topicId: topic.topicId }
+}
+
+function follow(reading: Reading, leader: Leader): void {
+  const { place, leader: known = leader } = reading
+  reading.leader = leader
+  if (known.topicId === leader.topicId || place === undefined) return
+  // The topic was made anew: the epochs of the old one say nothing about its log.
+  reading.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
+  reading.fetched = undefined
 }
 
 function timeOf(start: Reading['start']): string | number {
