@@ -266,7 +266,8 @@ export class KafkaStreams {
       maxPollIntervalMs: Infinity,
       metadataMaxAgeMs,
       onlyCommitted: true,
-      reset: (partition) => worker.resetOf(partition),
+      // `reset` of a source is for a new application: later it would skip records that are there.
+      reset: () => 'earliest',
       trouble: (error) => this.#warn('reading is tried again', error),
     })
     const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
@@ -319,7 +320,7 @@ export class KafkaStreams {
       this.#state = 'RUNNING'
       this.#started?.()
     }
-    const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextPunctuation() - this.#clock.now()))
+    const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
     const polled = await consumer.poll({ timeoutMs, maxBytes: POLL_BYTES, signal })
     if (!this.#stopped.signal.aborted) await worker.work(polled)
   }

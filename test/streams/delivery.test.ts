@@ -227,3 +227,19 @@ test('a task is opened anew while the node that led its changelog stays away', a
   expect(await valuesOf(kafka, 'out', 1)).toEqual(['1'])
   expect(fault.fired).toBe(1)
 })
+
+test('a commit that failed is repeated without waiting for the next record', async () => {
+  const kafka = await cluster({ topics: { in: 1, out: 1 } })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  // No alarm rings that is more than five seconds away.
+  const real = systemClock()
+  const at = (deadline, ring) =>
+    real.at(deadline, deadline > real.monotonic() + 5000 ? () => undefined : ring)
+  await run(kafka, builder, { clock: { ...real, at } })
+  const then = { error: 'REQUEST_TIMED_OUT' } as const
+  const fault = kafka.faults.add({ api: 'OffsetCommit', times: 1, then })
+  await kafka.produce('in', 'once')
+  await kafka.waitForNoLag('app', PATIENT)
+  expect([fault.fired, await valuesOf(kafka, 'out', 1)]).toEqual([1, ['once']])
+})

@@ -113,10 +113,6 @@ export class ActiveTask {
     return new Map(found.map(({ topic, offset }) => [topic, offset]))
   }
 
-  resetOf(topic: string): 'earliest' | 'latest' {
-    return this.task.queues.get(this.places.get(topic)!.name)!.source.reset
-  }
-
   /** Notes how far this instance wrote a changelog. */
   wrote(topic: string, end: number): void {
     if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)

@@ -49,7 +49,8 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
   const positions = new Map<number, number>()
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
-    const options = { codecs: to.codecs, signal, follow, from, committed: true }
+    const reset = () => 'earliest' as const
+    const options = { codecs: to.codecs, signal, follow, from, reset, committed: true }
     for await (const records of consume(client, topic, options)) {
       await to.prepare(records)
       for (const { key, value, timestamp, partition, offset } of records) {

@@ -8,7 +8,6 @@ import {
   type Consumer,
   isPassing,
   type Polled,
-  type StartingPoint,
   type TopicPartition,
 } from '../../client/index.ts'
 import type { StateStore } from '../state/state-store.ts'
@@ -48,6 +47,8 @@ interface Running {
   readonly outlet: Outlet
   /** False after a rebalance: the task has to show that nobody else had it meanwhile. */
   isProven: boolean
+  /** True after a failed commit: offsets, and maybe records in the queues, are left to do. */
+  isBehind: boolean
 }
 
 /** After so many bytes a task's output is flushed, also in the middle of a batch. */
@@ -125,11 +126,6 @@ export class Worker {
     return assigned
   }
 
-  /** auto.offset.reset of a partition, as its source says. */
-  resetOf({ topic, partition }: TopicPartition): StartingPoint {
-    return this.#taskOf({ topic, partition })?.active.resetOf(topic) ?? 'earliest'
-  }
-
   #taskOf({ topic, partition }: TopicPartition): Running | undefined {
     for (const task of this.#tasks.values()) {
       if (task.active.partition === partition && task.active.places.has(topic)) return task
@@ -171,8 +167,9 @@ export class Worker {
   }
 
   /** The wall time at which `work` has something to do without records. */
-  nextPunctuation(): number {
+  nextWork(): number {
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
+    if (proven.some(({ isBehind }) => isBehind)) return 0
     return Math.min(...proven.map(({ active }) => active.task.nextPunctuation()))
   }
 
@@ -195,6 +192,7 @@ export class Worker {
       while (outbox.bytes < FLUSH_BYTES && (isMore = active.process()));
       await this.#flush(task)
     }
+    task.isBehind = false
     this.#throttle(active)
   }
 
@@ -207,7 +205,8 @@ export class Worker {
     }
   }
 
-  async #flush({ active, outbox, outlet }: Running): Promise<void> {
+  async #flush(task: Running): Promise<void> {
+    const { active, outbox, outlet } = task
     const { partition } = active
     const records = outbox.take()
     const offsets = Array.from(active.progress(), ([topic, offset]) => ({
@@ -227,6 +226,7 @@ export class Worker {
     } catch (error) {
       // The next flush of this task would commit offsets behind results that are missing.
       if (!isWritten) await this.#drop(active.id)
+      task.isBehind = true
       this.#targets.clear()
       throw error
     }
@@ -270,7 +270,7 @@ export class Worker {
       await outlet.close()
       throw error
     }
-    const running = { active, outbox, outlet, isProven: false }
+    const running = { active, outbox, outlet, isProven: false, isBehind: false }
     this.#tasks.set(planned.id, running)
     return running
   }
