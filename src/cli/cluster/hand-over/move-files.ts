@@ -33,8 +33,6 @@ export interface Move {
   readonly steps: readonly ReassignmentStep[]
   /** The metadata log names the voters already. */
   readonly hasNamedVoters: boolean
-  /** Its level lets brokers refuse new partitions. */
-  readonly canCordon: boolean
   /** How the tools log in, as an absolute path. */
   readonly clientFile: string | undefined
   /** A shell command for the very end. */
@@ -252,13 +250,7 @@ echo Node ${id} votes.
   return script(about, '$OLD', controller === undefined ? start : start + vote)
 }
 
-function partitionsScript({ oldNodes, steps, canCordon }: Move): string {
-  const cordon = `# New partitions go to the new nodes from now on.
-for id in ${idsOf(oldNodes).join(' ')}; do
-  tool configs --alter --entity-type brokers --entity-name "$id" --add-config 'cordoned.log.dirs=*'
-done
-
-`
+function partitionsScript({ steps }: Move): string {
   const moves = steps.map(({ partitions, bytes }, i) => {
     const what = `Step ${i + 1} of ${steps.length}: ${counted(partitions.length, 'partition')}, ${size(bytes)}`
     return `echo '${what}'\nmove ${stepFile(i)}\n`
@@ -285,7 +277,7 @@ done
 ${moves.join('')}echo 'All partitions have moved.'
 `
   const about = 'Moves the partitions to the new nodes, step by step.'
-  return script(about, '$OLD,$NEW', (canCordon ? cordon : '') + body)
+  return script(about, '$OLD,$NEW', body)
 }
 
 function retireScript({ oldNodes, newNodes, end }: Move): string {
