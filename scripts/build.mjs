@@ -60,7 +60,8 @@ const entryPoints = {
   'testing-remote': 'src/testing/remote.ts',
   'testing-vitest': 'src/testing/vitest.ts',
 }
-/** Files of their own, so that a start does not read them. What they need from npm is in them. */
+/** Files of their own, so that a start does not read them. What the console needs from npm is in its
+ * file; the other two need nothing. */
 const APART = {
   console: 'src/console/index.ts',
   formats: 'src/registry/bundled-formats.ts',
@@ -72,7 +73,7 @@ const published = Object.keys({
   ...manifest.optionalDependencies,
   ...manifest.peerDependencies,
 })
-/** Imports of those files load them from `folder`. Fails for a package that users would lack. */
+/** Imports of those files load them from `folder`. Fails for a package of the tests. */
 const apart = (folder) => ({
   name: 'apart',
   setup(build) {
@@ -82,9 +83,8 @@ const apart = (folder) => ({
       const name = Object.keys(APART).find((each) => path.resolve(APART[each]) === file)
       return name === undefined ? undefined : { path: `${folder}/${name}.cjs`, external: true }
     })
-    if (build.initialOptions.packages === 'bundle') return
     build.onResolve({ filter: /^(avsc|ajv|protobufjs)(\/|$)/ }, ({ path: name }) => {
-      return { errors: [{ text: `${name} is not installed with Samsa: import ${APART.formats}` }] }
+      return { errors: [{ text: `${name} is only for tests: docs/decisions/0013` }] }
     })
   },
 })
