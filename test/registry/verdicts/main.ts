@@ -1,7 +1,7 @@
 // `tsx test/registry/verdicts/main.ts [--seed N] [--pairs N]`: random pairs of schemas in each
 // format, and whether one reads the other. For Avro the verdict and the stored text must be those
 // of Apache Avro. Where Apicurio's registry says otherwise, differences.ts must say why.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -11,9 +11,9 @@ import {
   parseSchema,
   SCHEMA_TYPES,
 } from '../../../src/registry/formats/format.ts'
-import { stablePort } from '../../apache/port.ts'
-import { runProgram, startProgram } from '../../apache/program.ts'
+import { runProgram } from '../../apache/program.ts'
 import { mavenLibs } from '../../interop/maven.ts'
+import { apicurio } from '../apicurio.ts'
 import { DIFFERENCES } from './differences.ts'
 import { type Pair, randomPair } from './pairs.ts'
 
@@ -59,36 +59,12 @@ function besideApacheAvro(): void {
 }
 
 async function besideApicurio(): Promise<void> {
-  const libs = mavenLibs('apicurio', here('pom-apicurio.xml'))
   const dir = mkdtempSync(path.join(tmpdir(), 'samsa-apicurio-'))
-  runProgram('tar', [
-    'xzf',
-    path.join(
-      libs,
-      readdirSync(libs).find((name) => name.endsWith('.gz'))!,
-    ),
-    '-C',
-    dir,
-  ])
-  const port = await stablePort()
-  const jar = path.join(
-    dir,
-    readdirSync(dir).find((name) => name.endsWith('runner.jar'))!,
-  )
-  const options = [
-    '-Xmx512m',
-    '-XX:TieredStopAtLevel=1',
-    '-Dquarkus.http.host=127.0.0.1',
-    `-Dquarkus.http.port=${port}`,
-  ]
-  const program = startProgram('java', [...options, '-jar', jar], {
-    logFile: path.join(dir, 'log'),
-    cwd: dir,
-  })
+  const { url, start } = await apicurio(dir)
+  const program = start(['-Xmx512m', '-XX:TieredStopAtLevel=1'])
   const call = async (method: string, target: string, body: object) => {
     const headers = { 'content-type': 'application/vnd.schemaregistry.v1+json' }
-    const url = `http://127.0.0.1:${port}/apis/ccompat/v6${target}`
-    const response = await fetch(url, { method, headers, body: JSON.stringify(body) })
+    const response = await fetch(url + target, { method, headers, body: JSON.stringify(body) })
     const text = await response.text()
     if (!response.ok && response.status !== 409)
       throw new Error(`${target}: ${response.status} ${text}`)
