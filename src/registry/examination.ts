@@ -52,14 +52,16 @@ export function examine(job: Job): Outcome {
 }
 
 function spellingOf(source: SchemaSource, form: string): string[] {
-  const spelled = (schema: Schema): string =>
-    form === 'normalized' ? schema.normalized() : schema.formatted(form)
+  const notAsNew: string[] = []
+  let schema: Schema
   try {
-    return [spelled(parseSchema(source, { isNew: true }))]
+    schema = parseSchema(source, { isNew: true })
   } catch (error) {
     if (!(error instanceof InvalidSchema)) throw error
-    return [spelled(parseSchema(source)), error.message]
+    schema = parseSchema(source)
+    notAsNew.push(error.message)
   }
+  return [form === 'normalized' ? schema.normalized() : schema.formatted(form), ...notAsNew]
 }
 
 function reasonsOf(job: Extract<Job, { kind: 'compare' }>): string[] {

@@ -117,6 +117,10 @@ export class ByteWriter {
   /** A negative number takes ten bytes. */
   varint(value: bigint | number): void {
     this.#reserve(10)
+    if (value >= 0 && value < 0x80) {
+      this.#bytes[this.#length++] = Number(value)
+      return
+    }
     let rest = BigInt.asUintN(64, BigInt(value))
     for (; rest > 0x7fn; rest >>= 7n) this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80
     this.#bytes[this.#length++] = Number(rest)

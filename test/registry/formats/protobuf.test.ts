@@ -26,6 +26,12 @@ describe('the text of a Protobuf schema', () => {
     expect(proto3(text).name).toBe('p.M')
   })
 
+  test('has no descriptor if its parts are too many', () => {
+    const numbers = Array.from({ length: 60_000 }, (_, i) => i + 2).join(',')
+    const schema = proto3(`enum E { A = 0; reserved ${numbers}; }`)
+    expect(() => schema.formatted('serialized')).toThrow('more than 60000 parts')
+  })
+
   test('is normalized with full names, in the order of the numbers', () => {
     expect(proto3(text).normalized()).toContain('  map<string, .p.E> a = 1;\n  .p.M.In b = 2 [')
     expect(proto3(text).normalized()).toContain('A = 0;\n  B = 1;')

@@ -78,6 +78,21 @@ const CASES: [SchemaType, string, string, { name: string; text: string }[]?][] =
     `message M {${many(35_000, (i) => `optional T f${i} = ${number(i)};`, '\n')}}`,
   ],
   ['PROTOBUF', 'maps', `message M {${many(35_000, (i) => `map<T,M> f${i}=${number(i)};`, '\n')}}`],
+  [
+    'PROTOBUF',
+    'as many maps as a descriptor takes',
+    `message M {${many(11_900, (i) => `map<T,M> f${i}=${number(i)};`, '\n')}}`,
+  ],
+  ['PROTOBUF', 'symbols', `enum E {${many(75_000, (i) => `V${i}=${i};`, '')}}`],
+  ['PROTOBUF', 'reserved numbers', `message M {reserved ${many(140_000, (i) => `${2 * i + 1}`)};}`],
+  [
+    'PROTOBUF',
+    'a large option on each field',
+    `import "google/protobuf/descriptor.proto";
+    message O {${many(18_000, (i) => `optional T o${i}=${number(i)};`, '')}}
+    extend google.protobuf.FieldOptions { optional O o = 5000; }
+    message M {${many(14_000, (i) => `optional T f${i}=${number(i)}[(o)={}];`, '')}}`,
+  ],
   ['PROTOBUF', 'messages', many(28_000, (i) => `message M${i}{optional T f=1;}`, '\n')],
   [
     'PROTOBUF',

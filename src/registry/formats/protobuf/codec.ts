@@ -34,8 +34,13 @@ export function decodeLiterally(
 }
 
 /** Throws InvalidRecord. */
-export function encodeProtobuf(schema: Surroundings, type: MessageType, json: Json): Buffer {
-  return new Encoder(schema, new Walk(type.declaration.name)).message(type, json)
+export function encodeProtobuf(
+  schema: Surroundings,
+  type: MessageType,
+  json: Json,
+  walk = new Walk(type.declaration.name),
+): Buffer {
+  return new Encoder(schema, walk).message(type, json)
 }
 
 const [VARINT, FIXED64, LENGTH, GROUP, GROUP_END, FIXED32] = [0, 1, 2, 3, 4, 5]

@@ -1,6 +1,6 @@
 // A .proto file to and from its FileDescriptorProto: the form in which Python's, Go's and
 // JavaScript's serializers send and ask for a schema, and in which protoc writes descriptor files.
-import { floatOf, integerJson, InvalidRecord } from '../bytes.ts'
+import { floatOf, integerJson, InvalidRecord, Walk } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { decodeLiterally, encodeProtobuf, type Surroundings } from './codec.ts'
@@ -61,16 +61,15 @@ function decode(around: Surroundings, name: string, bytes: Uint8Array): JsonObje
   }
 }
 
-function object(members: Readonly<Record<string, Json | number | undefined>>): JsonObject {
-  const json: JsonObject = new Map()
-  for (const [key, value] of Object.entries(members)) {
-    if (value !== undefined) json.set(key, typeof value === 'number' ? integerJson(value) : value)
-  }
-  return json
-}
+/** Messages, fields, symbols, ranges, options and the like; a map is five. Writing a descriptor of
+ * that size takes about half a second. */
+const MOST_PARTS = 60_000
 
 class Writer {
   readonly #schema: ProtoSchema
+  /** One for all options, so that their work is bounded together. */
+  readonly #walk = new Walk('options')
+  #parts = 0
 
   constructor(schema: ProtoSchema) {
     this.#schema = schema
@@ -80,7 +79,7 @@ class Writer {
     const { file } = this.#schema
     const edition = `EDITION_${file.edition}`
     const isKnown = /^EDITION_202[34]$/.test(edition)
-    return object({
+    return this.#part({
       // Confluent's name for it. Clients replace it.
       name: 'default',
       package: file.package === '' ? undefined : file.package,
@@ -113,7 +112,7 @@ class Writer {
       return json
     })
     const maps = message.fields.filter(({ mapKey }) => mapKey !== undefined)
-    return object({
+    return this.#part({
       name: message.name,
       field: fields,
       nested_type: [
@@ -124,14 +123,14 @@ class Writer {
       ],
       enum_type: message.enums.map((type) => this.#enum(type, scope)),
       extension_range: message.extensions.flatMap(({ ranges }) =>
-        ranges.map((range) => rangeOf(range, 1)),
+        ranges.map((range) => this.#range(range, 1)),
       ),
       extension: this.#extensions(message),
       options: this.#options('Message', message.options, scope),
       oneof_decl: oneofs.map(({ name, options }) =>
-        object({ name, options: this.#options('Oneof', options, scope) }),
+        this.#part({ name, options: this.#options('Oneof', options, scope) }),
       ),
-      ...reservedOf(message.reserved, 1),
+      ...this.#reserved(message.reserved, 1),
     })
   }
 
@@ -140,7 +139,7 @@ class Writer {
     const kind = typeof type === 'string' ? type : field.group === undefined ? type.kind : 'group'
     const given = optionText(field.options, 'default')
     const isInteger = given !== undefined && /(32|64)$/.test(kind)
-    return object({
+    return this.#part({
       name: field.name,
       number: field.number,
       label: `LABEL_${(isRepeated ? 'repeated' : (field.label ?? 'optional')).toUpperCase()}`,
@@ -164,20 +163,20 @@ class Writer {
   }
 
   #enum(type: Enum, scope: Container): JsonObject {
-    return object({
+    return this.#part({
       name: type.name,
       value: type.values.map(({ name, number, options }) => {
-        return object({ name, number, options: this.#options('EnumValue', options, scope) })
+        return this.#part({ name, number, options: this.#options('EnumValue', options, scope) })
       }),
       options: this.#options('Enum', type.options, scope),
-      ...reservedOf(type.reserved, 0),
+      ...this.#reserved(type.reserved, 0),
     })
   }
 
   #service({ name, rpcs, options }: RpcGroup): JsonObject {
     const { file } = this.#schema
     const method = rpcs.map((rpc) =>
-      object({
+      this.#part({
         name: rpc.name,
         input_type: `.${this.#schema.resolve(rpc.request.type, file).fullName}`,
         output_type: `.${this.#schema.resolve(rpc.response.type, file).fullName}`,
@@ -186,11 +185,12 @@ class Writer {
         server_streaming: rpc.response.isStream || undefined,
       }),
     )
-    return object({ name, method, options: this.#options('Service', options, file) })
+    return this.#part({ name, method, options: this.#options('Service', options, file) })
   }
 
   #options(kind: string, options: readonly Option[], scope: Container): JsonObject | undefined {
     if (options.length === 0) return undefined
+    this.#count(options.length)
     const type = descriptorType(`${kind}Options`)
     const fieldOf = ({ name: [first = ''] }: Option) =>
       first.startsWith('(')
@@ -200,13 +200,10 @@ class Writer {
     for (const [field, same] of grouped(options, fieldOf)) {
       if (field === undefined) continue
       const value = this.#value(merged(same.map(nestedValue), field), field)
-      try {
-        encodeProtobuf(this.#schema, type, new Map([[field.name, value]]))
-        json.set(field.name, value)
-      } catch (error) {
-        // A value that does not fit its option is left out like an unknown option.
-        if (!(error instanceof InvalidRecord)) throw error
-      }
+      const alone = new Map([[field.name, value]])
+      // A value that does not fit its option is left out like an unknown option.
+      const misfit = this.#walk.attempt(() => encodeProtobuf(this.#schema, type, alone, this.#walk))
+      if (misfit === undefined) json.set(field.name, value)
     }
     return json.size === 0 ? undefined : json
   }
@@ -229,19 +226,35 @@ class Writer {
       integerOf(text) ?? floatOf(text.replace(/inf$/, 'Infinity').replace(/^nan$/, 'NaN'), 8)
     return number === undefined ? text : new JsonNumber(String(number))
   }
-}
 
-/** `beyond` is 1 where the end of a range is the first number behind it. */
-function rangeOf([start, to]: Range, beyond: number): JsonObject {
-  return object({ start, end: Math.min(to + beyond, 2 ** 31 - 1) })
-}
+  /** `beyond` is 1 where the end of a range is the first number behind it. */
+  #range([start, to]: Range, beyond: number): JsonObject {
+    return this.#part({ start, end: Math.min(to + beyond, 2 ** 31 - 1) })
+  }
 
-function reservedOf(reserved: readonly Reserved[], beyond: number): Record<string, Json> {
-  const items = reserved.flat()
-  return {
-    reserved_range: items.flatMap((item) =>
-      typeof item === 'string' ? [] : rangeOf(item, beyond),
-    ),
-    reserved_name: items.filter((item) => typeof item === 'string'),
+  #reserved(reserved: readonly Reserved[], beyond: number): Record<string, Json> {
+    const items = reserved.flat()
+    return {
+      reserved_range: items.flatMap((item) =>
+        typeof item === 'string' ? [] : this.#range(item, beyond),
+      ),
+      reserved_name: items.filter((item) => typeof item === 'string'),
+    }
+  }
+
+  #part(members: Readonly<Record<string, Json | number | undefined>>): JsonObject {
+    this.#count(1)
+    const json: JsonObject = new Map()
+    for (const [key, value] of Object.entries(members)) {
+      const isAbsent = value === undefined || (Array.isArray(value) && value.length === 0)
+      if (!isAbsent) json.set(key, typeof value === 'number' ? integerJson(value) : value)
+    }
+    return json
+  }
+
+  #count(parts: number): void {
+    this.#parts += parts
+    if (this.#parts <= MOST_PARTS) return
+    throw new InvalidSchema(`The schema has no descriptor: it has more than ${MOST_PARTS} parts.`)
   }
 }
