@@ -43,8 +43,10 @@ export interface RestPortOptions<User = RestUser> {
 
 /** Of all bodies that are being received or served. */
 const MOST_HELD_BYTES = 64 * 1024 * 1024
-/** A connection may send requests without waiting for their answers. */
+/** Also those whose connection has closed since. */
 const MOST_UNANSWERED = 4096
+/** Requests that were sent without waiting for the answers before them. */
+const MOST_QUEUED = 4096
 /** A connection keeps its login for so long: checking a password of SCRAM takes milliseconds. */
 const LOGIN_MS = 5000
 const EVERYBODY: RestUser = { mayWrite: () => true }
@@ -66,6 +68,7 @@ export class RestPort<User = RestUser> {
   #listening!: Listening
   #heldBytes = 0
   #unanswered = 0
+  #queued = 0
 
   private constructor(options: RestPortOptions<User>) {
     this.#options = options
@@ -111,6 +114,8 @@ export class RestPort<User = RestUser> {
 
   /** Never rejects. */
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // Answers wait in memory for those before them, so none is made before its turn.
+    if (response.socket === null && !(await this.#hasTurn(request, response))) return
     if (this.#unanswered >= MOST_UNANSWERED) return void request.socket.destroy()
     this.#unanswered++
     const held = { bytes: 0 }
@@ -141,6 +146,19 @@ export class RestPort<User = RestUser> {
       // The rest of a stream that has been answered.
       request.resume()
     }
+  }
+
+  /** Resolves when the earlier answers of the connection are sent. False: it has closed. */
+  async #hasTurn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+    if (this.#queued >= MOST_QUEUED) request.socket.destroy()
+    if (request.socket.destroyed) return false
+    this.#queued++
+    await new Promise((resolve) => {
+      response.once('socket', resolve)
+      request.once('close', resolve)
+    })
+    this.#queued--
+    return !request.socket.destroyed
   }
 
   #asRestError(error: unknown): RestError {

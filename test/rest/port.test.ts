@@ -1,16 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
+import type { Socket } from '../../src/net/network.ts'
 import { callRest } from '../../src/rest/call.ts'
 import { json, jsonBodyOf, RestError } from '../../src/rest/exchange.ts'
 import { RestPort } from '../../src/rest/port.ts'
 import { router } from '../../src/rest/routes.ts'
 import { silentLogger } from '../../src/telemetry/log.ts'
-import { played } from './played.ts'
+import { passed, played } from './played.ts'
 
 const route = router({
   'GET /things/{name}': (_, values) => json(values[0]),
   'PUT /things/{name}': (request) => json(jsonBodyOf(request)),
+  'GET /large': () => json('x'.repeat(20_000)),
   'GET /refused': () => {
     throw new RestError(40403, 'no')
   },
@@ -33,7 +35,9 @@ async function opened(options = {}) {
     mostBodyBytes: 200_000,
     ...options,
   })
+  const served = []
   port.serve((request) => {
+    served.push(request.target)
     const { target, values } = route(request)
     return target(request, values)
   })
@@ -43,7 +47,7 @@ async function opened(options = {}) {
     const reply = await played(clock, callRest({ network, clock }, asked))
     return { ...reply, body: JSON.parse(reply.body) }
   }
-  return { call, errors, port }
+  return { call, errors, port, served, network, clock, to }
 }
 
 describe('a REST port', () => {
@@ -52,6 +56,33 @@ describe('a REST port', () => {
     expect((await call('GET', '/things/a%2Fb%20%C3%A4/')).body).toBe('a/b ä')
     expect((await call('GET', '//things/..')).body).toBe('..')
     expect((await call('GET', '/things/%ff')).status).toBe(400)
+  })
+
+  test('makes no answers ahead for a client that sends requests and does not read', async () => {
+    const { call, served, network, clock, to } = await opened()
+    const flood = async (count: number, bytes = (_chunk: Buffer) => undefined) => {
+      const events = { bytes, drained: () => undefined, closed: () => undefined }
+      const connected = new Promise<Socket | Error>((done) => network.connect(to, events, done))
+      const socket = (await played(clock, connected)) as Socket
+      socket.pause()
+      socket.send([Buffer.from('GET /large HTTP/1.1\r\nhost: localhost\r\n\r\n'.repeat(count))])
+      await passed(clock, 100)
+      return socket
+    }
+    let text = ''
+    const slow = await flood(20, (chunk) => void (text += chunk.toString()))
+    expect(served).toHaveLength(1)
+    slow.resume()
+    await passed(clock, 100)
+    expect(text.match(/200 OK/g)).toHaveLength(20)
+    // They fill the queue, which holds up nobody else, and is free again when they have gone.
+    const full = await flood(4097)
+    expect((await call('GET', '/things/a')).status).toBe(200)
+    full.destroy()
+    await passed(clock, 100)
+    ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
+    await passed(clock, 100)
+    expect(text.match(/200 OK/g)).toHaveLength(25)
   })
 
   test('answers in its media type, unless only JSON is accepted', async () => {
