@@ -25,6 +25,19 @@ const RECORD_MODES = ['WRITE', 'READ', 'WRITEREAD'] as const
 const RULE_LISTS = ['migrationRules', 'domainRules', 'encodingRules'] as const
 /** The property in which a schema that was registered with a version number has it. */
 const VERSION_PROPERTY = 'confluent:version'
+/** Characters of JSON. They are sorted and compared on the event loop, which a broker may share. */
+const MOST_CONTRACT_LENGTH = 128 * 1024
+
+/** Of the metadata and rules of a request, before they are read. Throws RestError. */
+export function checkContractSize(...parts: unknown[]): void {
+  try {
+    if (JSON.stringify(parts).length <= MOST_CONTRACT_LENGTH) return
+  } catch {
+    // They are nested more deeply than the stack allows.
+  }
+  const limit = `${MOST_CONTRACT_LENGTH} characters of JSON`
+  throw refusal('schemaTooLarge', `Metadata and rules are over ${limit}.`)
+}
 
 function textSet(value: unknown, name: string): string[] {
   return [...new Set(listOf(text)(value, name))].sort()

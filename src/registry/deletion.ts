@@ -55,7 +55,9 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
   refuseReferred(catalog, all, isPermanent)
   const versions = all.map(({ version }) => version)
   if (!isPermanent) {
-    return { versions, changes: [{ kind: 'DELETE_SUBJECT', subject, version: versions.at(-1)! }] }
+    // Compaction keeps only the last of these records, so it has to cover the earlier ones.
+    const { version } = catalog.version(subject, LATEST, true)!
+    return { versions, changes: [{ kind: 'DELETE_SUBJECT', subject, version }] }
   }
   if (all.some(({ deleted }) => !deleted)) {
     throw refusal('subjectNotSoftDeleted', `The subject '${subject}' ${FIRST}.`)

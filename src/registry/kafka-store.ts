@@ -8,9 +8,11 @@ import type { ClientTls } from '../net/tls-network.ts'
 import { callRest } from '../rest/call.ts'
 import { RestError, type RestReply, type RestRequest } from '../rest/exchange.ts'
 import { Catalog } from './catalog.ts'
+import type { Change } from './changes.ts'
 import { Conditions } from './conditions.ts'
 import type { Level } from './config.ts'
 import { Election, type ElectionOptions, type Term, urlOf } from './election.ts'
+import { LateWrites } from './late-writes.ts'
 import { messageOf, refusal } from './refusals.ts'
 import { MEDIA_TYPE, type Store } from './registry.ts'
 import type { Decision } from './routes.ts'
@@ -43,6 +45,7 @@ export class KafkaStore implements Store {
   readonly #options: KafkaStoreOptions
   readonly #topic: SchemasTopic
   readonly #election: Election
+  readonly #lateWrites: LateWrites
   readonly #turns = new Turns('changes wait')
   readonly #conditions: Conditions
   #state: 'loading' | 'serving' | 'closed' = 'loading'
@@ -51,13 +54,16 @@ export class KafkaStore implements Store {
   #clusterId = ''
   /** In this term the catalog has every record that may ever be committed before the next write. */
   #certainIn: Term | undefined
+  #isCorrectionDue = false
 
   constructor(options: KafkaStoreOptions) {
     this.#options = options
     this.topic = options.topic
     this.catalog = new Catalog(options.level)
     this.#conditions = new Conditions(options.client.clock)
-    this.#topic = new SchemasTopic(this.catalog, options.client, options)
+    this.#lateWrites = new LateWrites(this.catalog)
+    const target = { apply: this.#apply.bind(this), forget: () => this.#forget() }
+    this.#topic = new SchemasTopic(target, options.client, options)
     this.#election = new Election(options.client, options)
     // Ends when it has loaded or is closed, and never rejects.
     void this.#load()
@@ -78,9 +84,7 @@ export class KafkaStore implements Store {
   }
 
   async caughtUp(): Promise<boolean> {
-    const term = this.#election.term()
-    if (term !== undefined && term === this.#certainIn) return false
-    return this.#catchUpBriefly()
+    return !this.#isWriter() && this.#catchUpBriefly()
   }
 
   async change(
@@ -99,7 +103,6 @@ export class KafkaStore implements Store {
   }
 
   reset(): void {
-    this.#certainIn = undefined
     this.#topic.rewind()
   }
 
@@ -108,6 +111,41 @@ export class KafkaStore implements Store {
     this.#conditions.changed()
     await this.#topic.close()
     await this.#election.close()
+  }
+
+  #isWriter(): boolean {
+    return this.#certainIn !== undefined && this.#certainIn === this.#election.term()
+  }
+
+  #forget(): void {
+    this.#certainIn = undefined
+    this.catalog.forget()
+  }
+
+  #apply(change: Change, ts: number): boolean {
+    if (this.#lateWrites.apply(change, ts, this.#isWriter())) return true
+    const term = this.#election.term()
+    if (term?.isOwn === true && !this.#lateWrites.isEmpty && !this.#isCorrectionDue) {
+      this.#isCorrectionDue = true
+      // Never rejects.
+      void this.#correct(term)
+    }
+    return false
+  }
+
+  /** Each write begins with the corrections, so the next one makes up for a failure here. */
+  async #correct(term: Term): Promise<void> {
+    const nothing = (): Decision => ({ changes: [], reply: () => ({ body: '' }) })
+    try {
+      await this.#turns.take(() => {
+        this.#isCorrectionDue = false
+        return this.#write(term, nothing, this.#after(PATIENCE_MS))
+      })
+    } catch (error) {
+      this.#isCorrectionDue = false
+      if (this.#state === 'closed') return
+      this.#options.log.warn('A skipped record is not undone yet', { why: messageOf(error) })
+    }
   }
 
   async #load(): Promise<void> {
@@ -152,6 +190,8 @@ export class KafkaStore implements Store {
       if (!isNew && this.#certainIn !== term)
         await this.#topic.append([this.catalog.noop()], deadline)
       this.#certainIn = term
+      if (!this.#lateWrites.isEmpty && this.#isWriter())
+        await this.#topic.append(this.#lateWrites.corrections(), deadline)
     })
     const { changes, reply } = await decide()
     if (this.#election.term() !== term) return undefined
@@ -176,8 +216,13 @@ export class KafkaStore implements Store {
     { method, target, headers, body }: RestRequest,
     deadline: number,
   ): Promise<RestReply | undefined> {
-    const { network, client, tls } = this.#options
+    const { network, client, tls, identity } = this.#options
     const { authorization } = headers
+    // Whoever may join the group can name itself the leader. Only a certificate proves more.
+    if (authorization !== undefined && identity.scheme === 'https' && leader.scheme !== 'https') {
+      const why = 'a login is not passed on without TLS'
+      throw refusal('forwardingFailed', `The registry at ${urlOf(leader)} writes, and ${why}.`)
+    }
     try {
       const { status, body: text } = await callRest(
         { network, clock: client.clock },

@@ -5,6 +5,7 @@ import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
 import { besidesText, type Content, isSameContent, readContent } from './content.ts'
 import {
+  checkContractSize,
   checkRuleSet,
   mergedMetadata,
   mergedRuleSets,
@@ -30,16 +31,19 @@ export interface Offer {
 export interface Registered {
   readonly version: number
   readonly id: number
+  readonly content: Content
   /** Empty where the version is there already. */
   readonly changes: readonly Change[]
 }
 
 /** Kafka's default limit of a batch is a little more. */
 const MOST_SCHEMA_BYTES = 1024 * 1024
-const MOST_ID = 2 ** 31 - 1
+/** Of ids and of versions. */
+const MOST_NUMBER = 2 ** 31 - 1
 
 /** Throws RestError. */
 export function readOffer(subject: string, body: JsonObject, normalize: boolean): Offer {
+  checkContractSize(body['metadata'], body['ruleSet'])
   const content = readContent(body)
   checkRuleSet(content.ruleSet)
   if (Buffer.byteLength(content.schema) > MOST_SCHEMA_BYTES) {
@@ -94,10 +98,13 @@ export class Registration {
   async register(offer: Offer): Promise<Registered> {
     const { subject } = offer
     const known = await this.existing(offer)
-    if (known !== undefined) return { version: known.version, id: known.id, changes: [] }
+    if (known !== undefined) return unchanged(known)
     const isImport = this.#checkMode(offer)
     const next = (this.#catalog.version(subject, LATEST, true)?.version ?? 0) + 1
     const version = offer.version > 0 ? offer.version : next
+    if (version > MOST_NUMBER) {
+      throw refusal('notPermitted', `The subject '${subject}' has the highest version.`)
+    }
     if (!isImport && version !== next) {
       throw refusal('invalidSchema', `The next version of '${subject}' is ${next}, not ${version}.`)
     }
@@ -105,7 +112,7 @@ export class Registration {
     if (!isImport) {
       const versions = this.#catalog.versions(subject)
       const same = offer.version === 0 ? await this.#among(versions, content) : undefined
-      if (same !== undefined) return { version: same.version, id: same.id, changes: [] }
+      if (same !== undefined) return unchanged(same)
       const reasons = await this.#objections(subject, content, versions)
       if (reasons.length > 0) {
         const { compatibilityLevel: level } = this.#catalog.config(subject)
@@ -114,7 +121,7 @@ export class Registration {
       }
     }
     const id = this.#idFor(offer, content, version)
-    return { version, id, changes: this.#changes({ subject, version, id }, content) }
+    return { version, id, content, changes: this.#changes({ subject, version, id }, content) }
   }
 
   /** Why the schema could not follow these versions. Rejects with RestError. */
@@ -187,9 +194,12 @@ export class Registration {
       const isInlined =
         one.schemaType === 'AVRO' && one.references.length > 0 && content.references.length === 0
       const references = isInlined ? [] : one.references
-      if (besidesText(unnumbered({ ...one, references })) !== wanted) continue
+      if (one.schemaType !== content.schemaType || references.length !== content.references.length)
+        continue
+      // The text first: its spelling is remembered, and large metadata takes long to compare.
       const text = await this.#texts.spelledVersion(one, isInlined ? 'resolved' : 'canonical')
-      if (text === content.schema) return one
+      if (text !== content.schema) continue
+      if (besidesText(unnumbered({ ...one, references })) === wanted) return one
     }
     return undefined
   }
@@ -212,15 +222,17 @@ export class Registration {
     const context = contextOf(subject)
     if (id === undefined) {
       const found = this.#catalog.idOf(context, content) ?? this.#catalog.maxId(context) + 1
-      if (found <= MOST_ID) return found
+      if (found <= MOST_NUMBER) return found
       throw refusal('notPermitted', `The context ${context} has given out the highest id.`)
     }
     if (this.#catalog.withId(context, id).some((one) => !isSameContent(one, content))) {
       throw refusal('notPermitted', `The id ${id} is that of another schema.`)
     }
-    const taken = this.#catalog.version(subject, version)
+    // Records may still name the id of a soft-deleted version.
+    const taken = this.#catalog.version(subject, version, true)
     if (taken === undefined || taken.id === id) return id
-    throw refusal('notPermitted', `Version ${version} of '${subject}' has the id ${taken.id}.`)
+    const what = `Version ${version} of '${subject}' has the id ${taken.id}`
+    throw refusal('notPermitted', `${what}${taken.deleted ? ', and is only soft-deleted' : ''}.`)
   }
 
   #changes(place: Pick<Version, 'subject' | 'version' | 'id'>, content: Content): Change[] {
@@ -240,6 +252,10 @@ export class Registration {
       }),
     ]
   }
+}
+
+function unchanged(one: Version): Registered {
+  return { version: one.version, id: one.id, content: one, changes: [] }
 }
 
 /** Missing metadata and empty metadata are the same after this. */

@@ -12,7 +12,7 @@ import { router } from '../rest/routes.ts'
 import { type Catalog, idKey, LATEST, targetOf, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
 import { readMode } from './config.ts'
-import { asUuid } from './content.ts'
+import { asUuid, isSameContent } from './content.ts'
 import { rulesOf } from './contracts.ts'
 import { clearForImport, deleteContext, deleteSubject, deleteVersion } from './deletion.ts'
 import { unlessEmpty } from './fields.ts'
@@ -254,10 +254,10 @@ async function register(call: Call): Promise<RestReply> {
   })
   if (known !== undefined) return reply(known)
   const decide = async (): Promise<Decision> => {
-    const { version, id, changes } = await registration.register(offer)
+    const { version, id, content, changes } = await registration.register(offer)
     const stored = (): Version => {
       const one = catalog.version(subject, version)
-      if (one?.id === id) return one
+      if (one?.id === id && isSameContent(one, content)) return one
       throw refusal('storeFailed', 'Another registry has written at the same time: try again.')
     }
     return { changes, reply: () => reply(stored()) }

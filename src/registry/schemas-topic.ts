@@ -23,6 +23,9 @@ export interface TopicOptions {
   readonly log: Logger
 }
 
+/** What the records are read into. */
+type Target = Pick<Catalog, 'apply' | 'forget'>
+
 const RETRY_MS = 100
 /** While the topic is missing or the cluster is away. A request ends the wait. */
 const LONGEST_RETRY_MS = 2000
@@ -34,7 +37,7 @@ const TOPIC_RESOURCE = 2
 
 export class SchemasTopic {
   readonly #options: TopicOptions
-  readonly #catalog: Catalog
+  readonly #catalog: Target
   /** A Fetch that waits holds up what is behind it, so it has a connection of its own. */
   readonly #reader: Client
   readonly #client: Client
@@ -50,7 +53,7 @@ export class SchemasTopic {
   #problem = 'the topic is still being read'
   #isClosed = false
 
-  constructor(catalog: Catalog, client: ClientOptions, options: TopicOptions) {
+  constructor(catalog: Target, client: ClientOptions, options: TopicOptions) {
     this.#options = options
     this.#catalog = catalog
     this.#reader = new Client(client)
@@ -225,7 +228,7 @@ export class SchemasTopic {
     try {
       const change = changeOf(key, value)
       if (change === undefined || this.#catalog.apply(change, timestamp)) return
-      why = 'its id is that of another schema'
+      why = 'its id or its version is that of another schema'
     } catch (error) {
       why = messageOf(error)
     }

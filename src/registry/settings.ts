@@ -2,7 +2,7 @@
 import type { JsonObject } from '../rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
 import { type Config, readConfig } from './config.ts'
-import { checkRuleSet } from './contracts.ts'
+import { checkContractSize, checkRuleSet } from './contracts.ts'
 import { refusal } from './refusals.ts'
 
 /** Throws RestError. */
@@ -16,6 +16,8 @@ export function refuseReadOnly(catalog: Catalog, scope: string): void {
 /** Fields that the request lacks stay; null removes one. Throws RestError. */
 export function changedConfig(catalog: Catalog, scope: string, body: JsonObject): Config {
   const { compatibility, ...others } = body
+  checkContractSize(body['defaultMetadata'], body['defaultRuleSet'])
+  checkContractSize(body['overrideMetadata'], body['overrideRuleSet'])
   const level = compatibility === undefined ? {} : { compatibilityLevel: compatibility }
   const config = readConfig({ ...catalog.ownConfig(scope), ...others, ...level })
   checkRuleSet(config.defaultRuleSet)

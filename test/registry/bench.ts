@@ -4,7 +4,7 @@ import { Codecs } from '../../protocol/records/index.ts'
 import { createTopics } from '../../src/client/admin.ts'
 import { Client, consume, produce } from '../../src/client/index.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
-import type { Network } from '../../src/net/network.ts'
+import type { Network, Socket } from '../../src/net/network.ts'
 import { examine } from '../../src/registry/bundled-formats.ts'
 import { KafkaStore, memoryStore, openRegistryPort, Registry } from '../../src/registry/index.ts'
 import { callRest } from '../../src/rest/call.ts'
@@ -86,15 +86,33 @@ export async function onKafka(set: string[] = []) {
     clock,
     client,
     lines,
-    /** `cut()` ends its connections to the broker for good, as a killed process does. */
+    /** `cut()` ends its connections to the broker for good, as a killed process does. `hold(text)`
+     * keeps back the next request with that text, and returns what sends it. */
     async start(port = 8081, more = {}, identity = {}) {
       const sockets = new Set<{ destroy(): void }>()
       let isCut = false
+      let held: { text: string; send?: () => void } | undefined
+      const hold = (text: string) => {
+        const one: typeof held = { text }
+        held = one
+        return () => one.send()
+      }
+      const watch = (socket: Socket) => {
+        const send = socket.send.bind(socket)
+        sockets.add(socket)
+        socket.send = (parts, sent) => {
+          if (held === undefined || !Buffer.concat(parts as Buffer[]).includes(held.text)) {
+            return send(parts, sent)
+          }
+          held.send = () => send(parts, sent)
+          held = undefined
+        }
+      }
       const own: Network = {
         listen: network.listen.bind(network),
         connect: (address, events, connected) => {
           network.connect(isCut ? { host: 'localhost', port: 1 } : address, events, (result) => {
-            if (!(result instanceof Error)) sockets.add(result)
+            if (!(result instanceof Error)) watch(result)
             connected(result)
           })
         },
@@ -115,7 +133,7 @@ export async function onKafka(set: string[] = []) {
         isCut = true
         for (const socket of sockets) socket.destroy()
       }
-      return { ...(await served({ clock, network }, store, port)), cut }
+      return { ...(await served({ clock, network }, store, port)), cut, hold }
     },
     async create(topic = {}) {
       const configs = [{ name: 'cleanup.policy', value: 'compact' }]

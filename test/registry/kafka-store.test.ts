@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { deleteTopics } from '../../src/client/admin.ts'
 import { passed, played } from '../rest/played.ts'
-import { avro, onKafka, withDefault } from './bench.ts'
+import { askerOf, avro, onKafka, withDefault } from './bench.ts'
 
 const ONE = avro('id')
 const TWO = avro('id', withDefault('note'))
@@ -40,6 +40,26 @@ test('answers as Karapace was recorded to, but for the spelling of schemas and t
     })
   }
 })
+
+/** A registry that starts on what compaction leaves of the topic. */
+async function afterCompaction(before) {
+  const last = new Map<string, string | null>()
+  for (const [key, value] of await before.records()) {
+    last.delete(key)
+    last.set(key, value)
+  }
+  const after = await onKafka()
+  await after.create()
+  await after.write([...last].filter(([, value]) => value !== null))
+  return after.start()
+}
+
+function schemaRecord(subject: string, id: number, content: object) {
+  return [
+    JSON.stringify({ keytype: 'SCHEMA', subject, version: 1, magic: 1 }),
+    JSON.stringify({ subject, version: 1, id, ...content }),
+  ]
+}
 
 describe('the topic', () => {
   test("has the records of Confluent's registry, and a new registry reads them", async () => {
@@ -85,11 +105,36 @@ describe('the topic', () => {
     const { ask, register } = await before.start()
     await register('a', ONE)
     for (const query of ['', '?permanent=true']) await ask(`DELETE /subjects/a${query}`)
-    const last = new Map((await before.records()).map(([key, value]) => [key, value]))
-    const after = await onKafka()
-    await after.create()
-    await after.write([...last].filter(([, value]) => value !== null))
-    expect(await (await after.start()).register('b', TWO)).toBe(2)
+    expect(await (await afterCompaction(before)).register('b', TWO)).toBe(2)
+  })
+
+  test('keeps versions deleted when an older one was imported and deleted after them', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    await ask('PUT /mode', { mode: 'IMPORT' })
+    await register('a', { ...TWO, id: 2, version: 2 })
+    await ask('DELETE /subjects/a')
+    await register('a', { ...ONE, id: 1, version: 1 })
+    expect(await ask('DELETE /subjects/a')).toEqual([1])
+    expect(await (await afterCompaction(kafka)).ask('GET /subjects')).toEqual([])
+  })
+
+  test('loses no id to an import in the place of a soft-deleted version', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    await ask('PUT /mode', { mode: 'IMPORT' })
+    await register('a', { ...TWO, id: 2, version: 1 })
+    await ask('DELETE /subjects/a')
+    expect(await register('a', { ...ONE, id: 1, version: 1 })).toBe(42205)
+    expect(await ask('GET /schemas/ids/2')).toMatchObject(TWO)
+    expect(await register('a', { ...TWO, id: 2, version: 1 })).toBe(2)
+  })
+
+  test('gets no version that it could not read back', async () => {
+    const { ask, register } = await (await onKafka()).start()
+    await ask('PUT /mode', { mode: 'IMPORT' })
+    await register('a', { ...ONE, id: 1, version: 2 ** 31 - 1 })
+    expect(await register('a', { ...TWO, id: 2 })).toBe(42205)
   })
 
   test('of Karapace is continued, whatever its spelling of schemas', async () => {
@@ -111,10 +156,7 @@ describe('the topic', () => {
   test('may have records that are damaged, unknown, or claim the id of another schema', async () => {
     const kafka = await onKafka()
     await kafka.create()
-    const schema = (subject, text) => [
-      JSON.stringify({ keytype: 'SCHEMA', subject, version: 1, magic: 1 }),
-      JSON.stringify({ subject, version: 1, id: 1, schema: text }),
-    ]
+    const schema = (subject, text) => schemaRecord(subject, 1, { schema: text })
     const unknown = ['{"keytype":"ASSOC","magic":0}', '{}']
     await kafka.write([['{', 'x'], unknown, schema('a', '"int"'), schema('b', '"long"')])
     expect(await (await kafka.start()).ask('GET /subjects')).toEqual(['a'])
@@ -162,7 +204,74 @@ describe('the topic', () => {
   })
 })
 
+describe('a write that arrives late, from a former leader or after its timeout,', () => {
+  test.each([
+    ['another schema', schemaRecord('a', 1, TWO)],
+    ['other metadata', schemaRecord('b', 1, { ...ONE, metadata: { properties: { k: 'v' } } })],
+  ])('and gives the id that is being chosen to %s, makes the request fail', async (_, late) => {
+    const kafka = await onKafka()
+    const { ask, send, hold } = await kafka.start()
+    await ask('PUT /config', {})
+    const release = hold('"SCHEMA"')
+    const reply = send('POST /subjects/a/versions', ONE)
+    await passed(kafka.clock, 500)
+    await kafka.write([late])
+    release()
+    expect((await played(kafka.clock, reply)).body).toMatchObject({ error_code: 50001 })
+  })
+
+  test('does not get the id by compaction, when its own request has timed out', async () => {
+    const kafka = await onKafka()
+    const { ask, register, hold } = await kafka.start()
+    await ask('PUT /config', {})
+    hold('"SCHEMA"')
+    expect(await register('a', TWO)).toBe(50001)
+    expect(await register('a', ONE)).toBe(1)
+    await kafka.write([schemaRecord('a', 1, TWO)])
+    await passed(kafka.clock, 500)
+    expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/1')).toMatchObject(ONE)
+  })
+
+  test('under another subject does not get the id by a soft delete and compaction', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    await register('a', ONE)
+    await kafka.write([schemaRecord('b', 1, TWO)])
+    await ask('DELETE /subjects/a/versions/1')
+    expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/1')).toMatchObject(ONE)
+  })
+
+  test('does not take the place of a version with another id', async () => {
+    const kafka = await onKafka()
+    const { ask, register } = await kafka.start()
+    expect([await register('a', ONE), await register('b', TWO)]).toEqual([1, 2])
+    await kafka.write([schemaRecord('b', 1, ONE)])
+    await passed(kafka.clock, 500)
+    expect(await ask('GET /schemas/ids/2')).toMatchObject(TWO)
+    expect(await (await afterCompaction(kafka)).ask('GET /schemas/ids/2')).toMatchObject(TWO)
+  })
+
+  test('while no registry ran is undone by the next change, where it hides a version', async () => {
+    const kafka = await onKafka()
+    await kafka.create()
+    const old = [schemaRecord('a', 1, ONE), schemaRecord('a', 1, TWO), schemaRecord('b', 1, TWO)]
+    await kafka.write(old)
+    await (await kafka.start()).ask('PUT /config', {})
+    const last = new Map((await kafka.records()).map(([key, value]) => [key, JSON.parse(value)]))
+    expect([last.get(old[0][0]), last.get(old[2][0])]).toMatchObject([ONE, TWO])
+  })
+})
+
 describe('several registries', () => {
+  test('one that speaks HTTPS sends no password to a leader that does not', async () => {
+    const kafka = await onKafka()
+    await kafka.start(8081)
+    const follower = await kafka.start(8082, {}, { scheme: 'https' })
+    const { whole } = askerOf(kafka.broker, 8082, { authorization: 'Basic YTpi' })
+    expect((await whole('PUT /config', {})).body).toMatchObject({ error_code: 50003 })
+    expect(await follower.register('a', ONE)).toBe(1)
+  })
+
   test('give each schema its own id, and each reads what any has answered', async () => {
     const kafka = await onKafka()
     const all = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]

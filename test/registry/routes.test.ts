@@ -38,6 +38,15 @@ describe('registering', () => {
     expect(jobs.length).toBe(before)
   })
 
+  test('metadata and rules have a limit, in a schema and in a config', async () => {
+    const { ask, register } = await inMemory()
+    const [large, larger] = [130_000, 132_000].map((n) => ({ properties: { k: 'v'.repeat(n) } }))
+    expect(await register('a', { ...ONE, metadata: larger })).toBe(42209)
+    expect(await ask('PUT /config', { defaultMetadata: larger })).toBe(42209)
+    expect(await ask('PUT /config', { overrideMetadata: larger })).toBe(42209)
+    expect(await register('a', { ...ONE, metadata: large })).toBe(1)
+  })
+
   test('a wrong default is refused in a new schema, unless the config forgives it', async () => {
     const { ask, register } = await inMemory()
     const wrong = avro({ name: 'id', type: 'int', default: 'none' })
