@@ -44,6 +44,8 @@ const common = {
 const commonJs = {
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
+  // import() becomes require(): it fails in Jest, and in code that V8 takes back from its cache.
+  supported: { 'dynamic-import': false },
   // Under CommonJS import.meta.url is undefined; createRequire needs a real file URL.
   define: { 'import.meta.url': '__samsaFileUrl' },
   banner: { js: 'const __samsaFileUrl = require("node:url").pathToFileURL(__filename).href;' },

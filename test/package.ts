@@ -38,6 +38,7 @@ await install()
 await loadEntries()
 await checkModule()
 await produceAndRestart('with-module')
+await loadFormats()
 removeModule()
 await produceAndRestart('without-module')
 await withoutDist()
@@ -105,6 +106,29 @@ async function checkModule(): Promise<void> {
   const line = settings.trimEnd().split('\n').at(-1)!
   assert.equal(line, `# The native module is ${canBuild ? '' : 'not '}in use.`)
   step(line.slice(2))
+}
+
+/** With the compiled code that the brokers before have kept, as a user's second command has. */
+async function loadFormats(): Promise<void> {
+  const cache = path.join(scratch, 'cache')
+  assert.notDeepEqual(readdirSync(path.join(cache, 'samsa', 'code')), [])
+  writeFileSync(path.join(scratch, 'id.avsc'), '"long"')
+  const place = 'ids -b $KAFKA_BROKERS --schema-registry $SCHEMA_REGISTRY_URL'
+  const script = `echo 9007199254740993 | "$0" "$1" produce ${place} --value-schema id.avsc &&
+    "$0" "$1" consume ${place} --from-beginning`
+  const shell = ['sh', '-c', script, process.execPath, command]
+  const read = await programOutput(
+    process.execPath,
+    [command, 'run', '--schema-registry', '--', ...shell],
+    { cwd: scratch, env: { ...process.env, XDG_CACHE_HOME: cache } },
+  )
+  assert.equal(read, '9007199254740993\n')
+  const dist = path.join(home, 'node_modules', 'samsa', 'dist')
+  const importing = readdirSync(dist, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.cjs'))
+    .filter((name) => /\bimport\("/.test(readFileSync(path.join(dist, name), 'utf8')))
+  assert.deepEqual(importing, [], 'import() fails in Jest and in code that was kept')
+  step('samsa produce and consume write and read Avro')
 }
 
 function removeModule(): void {
