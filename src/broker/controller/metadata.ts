@@ -242,6 +242,7 @@ export class Metadata {
       image: () => this.image(),
       decided: () => this.#host.state().brokers.get(nodeId),
       submit: (kind, request, answer) => this.controller.submit(kind, request, ALL_RIGHTS, answer),
+      heartbeat: (request, answer) => this.controller.heartbeat(request, answer),
       flushNow: () => this.#flushNow(),
     })
     this.#reserve = new Reserve(fs, join(options.directory, RESERVE_FILE), RESERVE_BYTES)

@@ -34,6 +34,9 @@ export interface OwnRegistrationsOptions {
     request: RequestTo<Kind>,
     answer: Answer<ReplyTo<Kind>>,
   ): void
+  /** Over the connection for heartbeats: a controller that has heard one over a newer connection
+   * refuses those of the older. */
+  heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>): void
   /** Syncs what was decided. */
   flushNow(): void
 }
@@ -195,7 +198,7 @@ export class OwnRegistrations {
       wantShutDown,
       ...this.directories(),
     }
-    options.submit('brokerHeartbeat', request, answer)
+    options.heartbeat(request, answer)
   }
 }
 
