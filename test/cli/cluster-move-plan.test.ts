@@ -113,6 +113,12 @@ test('a node stops before it loses its vote, unless the majority needs it', () =
   expect(order({ voters: 1, machines: 'a' })).toEqual(['take_vote 1', 'cluster stop 1'])
 })
 
+test('old nodes are cordoned only at a level that has it', () => {
+  const cordons = (level) =>
+    moveFiles(scene({ level }).move()).get('3-partitions.sh')!.includes('cordoned.log.dirs')
+  expect([cordons(30), cordons(29)]).toEqual([true, false])
+})
+
 test.each([
   [{ host: 'localhost' }, 'hand-over --host NAME'],
   [{ machines: 'a,b' }, 'Partitions have 3 replicas, and --plan names 2'],

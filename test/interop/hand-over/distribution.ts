@@ -16,6 +16,7 @@ export const SMALL_JVM = {
 
 const TOOLS = {
   cluster: 'org.apache.kafka.tools.ClusterTool',
+  configs: 'kafka.admin.ConfigCommand',
   features: 'org.apache.kafka.tools.FeatureCommand',
   'metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
   'reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',

@@ -137,6 +137,7 @@ async function writeWayBack(scene: Scene, from: Side, to: Side): Promise<void> {
       to.nodes.map(({ id }) => id),
     ),
     hasNamedVoters: true,
+    canCordon: scene.release !== '4.0.1',
     clientFile: scene.adminFile,
     end: '',
   })

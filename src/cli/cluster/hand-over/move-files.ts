@@ -33,6 +33,8 @@ export interface Move {
   readonly steps: readonly ReassignmentStep[]
   /** The metadata log names the voters already. */
   readonly hasNamedVoters: boolean
+  /** Its level lets brokers refuse new partitions. */
+  readonly canCordon: boolean
   /** How the tools log in, as an absolute path. */
   readonly clientFile: string | undefined
   /** A shell command for the very end. */
@@ -250,7 +252,13 @@ echo Node ${id} votes.
   return script(about, '$OLD', controller === undefined ? start : start + vote)
 }
 
-function partitionsScript({ steps }: Move): string {
+function partitionsScript({ oldNodes, steps, canCordon }: Move): string {
+  const cordon = `# New partitions go to the new nodes from now on.
+for id in ${idsOf(oldNodes).join(' ')}; do
+  tool configs --alter --entity-type brokers --entity-name "$id" --add-config 'cordoned.log.dirs=*'
+done
+
+`
   const moves = steps.map(({ partitions, bytes }, i) => {
     const what = `Step ${i + 1} of ${steps.length}: ${counted(partitions.length, 'partition')}, ${size(bytes)}`
     return `echo '${what}'\nmove ${stepFile(i)}\n`
@@ -277,7 +285,7 @@ function partitionsScript({ steps }: Move): string {
 ${moves.join('')}echo 'All partitions have moved.'
 `
   const about = 'Moves the partitions to the new nodes, step by step.'
-  return script(about, '$OLD,$NEW', body)
+  return script(about, '$OLD,$NEW', (canCordon ? cordon : '') + body)
 }
 
 function retireScript({ oldNodes, newNodes, end }: Move): string {

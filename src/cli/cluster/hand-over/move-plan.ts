@@ -5,7 +5,11 @@ import { readMetaProperties } from '../../../../storage/directory/identity.ts'
 import { makeDirectory } from '../../../../storage/fs/durable-directory.ts'
 import { join } from '../../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../../storage/fs/whole-file.ts'
-import { KRAFT_VERSION, METADATA_VERSION } from '../../../broker/controller/features.ts'
+import {
+  cordonsDirectories,
+  KRAFT_VERSION,
+  METADATA_VERSION,
+} from '../../../broker/controller/features.ts'
 import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
 import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
@@ -146,6 +150,7 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
       newNodes.map(({ id }) => id),
     ),
     hasNamedVoters: (survey.levels.get(KRAFT_VERSION) ?? 0) > 0,
+    canCordon: cordonsDirectories(level),
     clientFile: clientFile === undefined ? undefined : path.resolve(clientFile),
     end: stop('stop'),
   }
