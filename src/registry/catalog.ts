@@ -22,6 +22,8 @@ export interface Version extends StoredSchema {
 
 /** In place of a version number. */
 export const LATEST = -1
+/** Each leader begins with this record, so it has to fit into Kafka's default limit of a batch. */
+const MOST_NOOP_BYTES = 512 * 1024
 
 export class Catalog {
   readonly #defaultLevel: Level
@@ -147,9 +149,16 @@ export class Catalog {
     return this.#maxIds.get(context) ?? 0
   }
 
-  /** The record that keeps the highest ids. */
-  noop(): Change {
-    return { kind: 'NOOP', maxIds: Object.fromEntries(this.#maxIds) }
+  /** The record that keeps the highest ids. Where they do not all fit, it has those that the topic
+   * would lose: of the contexts of `going`, then of the newest whose highest id has no schema. */
+  noop(going: readonly Version[] = []): Change {
+    const all = [...this.#maxIds.keys()].reverse()
+    const bare = all.filter((each) => !this.#byId.first(idKey(each, this.maxId(each))))
+    let bytes = 0
+    const kept = [...new Set([...going.map(({ subject }) => contextOf(subject)), ...bare, ...all])]
+      .map((context) => [context, this.maxId(context)] as const)
+      .filter((entry) => (bytes += Buffer.byteLength(JSON.stringify(entry))) <= MOST_NOOP_BYTES)
+    return { kind: 'NOOP', maxIds: Object.fromEntries(kept) }
   }
 
   /** The versions that refer to this one; soft-deleted ones too. */

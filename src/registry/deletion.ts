@@ -87,7 +87,7 @@ function removalOf(catalog: Catalog, versions: readonly Version[]): Change[] {
   const tombstones = versions.toReversed().map(({ subject, version }) => {
     return { kind: 'SCHEMA', subject, version, stored: undefined } as const
   })
-  return [catalog.noop(), ...tombstones]
+  return [catalog.noop(versions), ...tombstones]
 }
 
 function withoutSettings(catalog: Catalog, scope: string): Change[] {

@@ -63,6 +63,9 @@ interface Call extends Served {
 
 type Route = (call: Call) => RestReply | Promise<RestReply>
 
+/** Characters of the schemas in one answer, which is made in one piece. */
+const MOST_LISTED_LENGTH = 64 * 1024 * 1024
+
 const find = router<Route>({
   'GET /': () => json({}),
   'POST /': () => json({}),
@@ -130,7 +133,11 @@ function listSchemas(call: Call): RestReply {
     .map((subject) => catalog.versions(subject, flagOf(request, 'deleted')))
     .flatMap((versions) => (flagOf(request, 'latestOnly') ? versions.slice(-1) : versions))
     .filter(({ ruleSet }) => ruleType === '' || rulesOf(ruleSet).some((r) => r.type === ruleType))
-  return page(call, found.map(fieldsOf))
+  const listed = pageOf(call, found)
+  if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MOST_LISTED_LENGTH) {
+    throw new RestError(422, 'These schemas are over 64 MB: ask for fewer, with offset and limit.')
+  }
+  return json(listed.map(fieldsOf))
 }
 
 async function schemaOfId(call: Call): Promise<RestReply> {
@@ -483,11 +490,15 @@ function textOf({ texts, request }: Call, one: Version): string | Promise<string
   return format === '' ? one.schema : texts.spelled(one.subject, one, format)
 }
 
-function page({ request }: Call, all: readonly unknown[]): RestReply {
+function page(call: Call, all: readonly unknown[]): RestReply {
+  return json(pageOf(call, all))
+}
+
+function pageOf<Item>({ request }: Call, all: readonly Item[]): Item[] {
   const [offset = 0, limit = 0] = ['offset', 'limit'].map((name) => {
     const text = request.query.get(name) ?? '0'
     if (/^-?\d{1,10}$/.test(text)) return Math.max(Number(text), 0)
     throw new RestError(400, `${name} has to be a whole number.`)
   })
-  return json(all.slice(offset, limit === 0 ? undefined : offset + limit))
+  return all.slice(offset, limit === 0 ? undefined : offset + limit)
 }

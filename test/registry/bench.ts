@@ -67,7 +67,7 @@ async function served(seams, store, number: number) {
     await port.close()
     await played(seams.clock, registry.close())
   }
-  return { ...askerOf(seams, number), registry, port, jobs, stop }
+  return { ...askerOf(seams, number), registry, store, port, jobs, stop }
 }
 
 export function inMemory() {

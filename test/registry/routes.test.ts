@@ -47,6 +47,17 @@ describe('registering', () => {
     expect(await register('a', { ...ONE, metadata: large })).toBe(1)
   })
 
+  test('a list of schemas that is too large is refused, and served in pages', async () => {
+    const { ask, store } = await inMemory()
+    const schema = ' '.repeat(1024 * 1024)
+    const stored = { schema, schemaType: 'AVRO', references: [], id: 1, md5: '0', deleted: false }
+    for (let version = 1; version <= 65; version++) {
+      store.catalog.apply({ kind: 'SCHEMA', subject: 'a', version, stored }, 0)
+    }
+    expect(await ask('GET /schemas')).toBe(422)
+    expect(await ask('GET /schemas?offset=64')).toMatchObject([{ version: 65 }])
+  })
+
   test('a wrong default is refused in a new schema, unless the config forgives it', async () => {
     const { ask, register } = await inMemory()
     const wrong = avro({ name: 'id', type: 'int', default: 'none' })
