@@ -110,14 +110,14 @@ class Sender {
   }
 
   /** Settles when each record has arrived or is refused; rejects when no more can be sent. */
-  async send(records: readonly (ProducerRecord | Error)[]): Promise<void> {
+  async send(records: readonly (ProducerRecord | Error | undefined)[]): Promise<void> {
     if (records.length === 0) return
     await new Promise<void>((resolve) => {
       let left = records.length
       for (const record of records) {
         const line = ++this.#line
-        if (record instanceof Error) {
-          this.#refuse(line, record)
+        if (record === undefined || record instanceof Error) {
+          if (record !== undefined) this.#refuse(line, record)
           if (--left === 0) resolve()
           continue
         }

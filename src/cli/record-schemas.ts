@@ -3,9 +3,10 @@
 import { readFile } from '../../storage/fs/whole-file.ts'
 import type { ConsumedRecord, ProducerRecord } from '../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
-import type { RecordCodec, RegistryClient, SchemaType } from '../registry/serde/index.ts'
+import type { RecordCodec, RegistryClient } from '../registry/serde/index.ts'
 import { schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
-import { type CommandContext, readText } from './context.ts'
+import type { CommandContext } from './context.ts'
+import { isSchemaText, missingImport, schemaOfFile } from './schema-files.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
@@ -65,6 +66,7 @@ export interface RecordReader {
 }
 
 const MOST_NAMED_RECORDS = 10
+const ID = /^\d{1,9}$/
 
 /** A key or value that cannot be decoded is named and shown as it is. */
 export async function recordReader(
@@ -89,11 +91,15 @@ export async function recordReader(
     const bytes = record[part]
     if (bytes === null) return undefined
     try {
-      if (file !== undefined) return { json: file.decode(bytes) }
-      const found = await records?.decode(bytes, schemaHeader(record.headers, part))
-      return (
-        found && { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
-      )
+      const found = await records
+        ?.decode(bytes, schemaHeader(record.headers, part))
+        .catch((error) => {
+          // Data without a prefix may begin like one.
+          const isUnknown = isRefusal(error) && (error.status ?? 404) === 404
+          if (file === undefined || !isUnknown) throw error
+        })
+      if (found === undefined) return file && { json: file.decode(bytes) }
+      return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
     } catch (error) {
       if (!isRefusal(error) || (error.status ?? 404) !== 404) throw asFailure(error)
       // A key of eight bytes is often a number that only looks like the id of a schema.
@@ -101,7 +107,7 @@ export async function recordReader(
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
       const hint =
-        file !== undefined && schemaKeyOf(bytes) !== undefined
+        records === undefined && schemaKeyOf(bytes) !== undefined
           ? ' It may need --schema-registry.'
           : ''
       if (++failures <= MOST_NAMED_RECORDS)
@@ -149,12 +155,12 @@ function plainReader(context: CommandContext): RecordReader {
   }
 }
 
-/** The function gives an error for a line that does not fit. The JSON `null` is no value. */
+/** The function gives an error for a line that does not fit, and undefined for an empty one. */
 export async function recordWriter(
   context: CommandContext,
-  options: Options,
+  options: Options & { readonly 'key-separator'?: string | undefined },
   topic: string,
-): Promise<(line: ProducerRecord) => ProducerRecord | Error> {
+): Promise<(line: ProducerRecord) => ProducerRecord | Error | undefined> {
   const opened = await open(context, options)
   if (opened === undefined) return (line) => line
   const { formats, registry } = opened
@@ -167,28 +173,58 @@ export async function recordWriter(
       const found = await registered(context, registry, subject, given ?? 'latest')
       return new formats.SchemaRecords(registry).writer(found, options[`${part}-message`])
     } catch (error) {
-      const isUnknown = isRefusal(error) && error.code === 40_401
-      throw isUnknown
-        ? new StartFailure(
-            `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
-          )
-        : asFailure(error)
+      if (!isRefusal(error)) throw error
+      if (error.code === 40_401) {
+        throw new StartFailure(
+          `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
+        )
+      }
+      const missing = missingImport(error)
+      if (missing === undefined) throw asFailure(error)
+      throw new StartFailure(
+        `${error.message} Register it first, without lines: --value-schema ${missing} --value-subject ${missing}.`,
+      )
     }
   }
-  const [key, value] = [await writerOf('key'), await writerOf('value')]
-  const encode = (writer: typeof key, bytes: Uint8Array | null) => {
-    if (writer === undefined || bytes === null) return bytes
+  const writers = { key: await writerOf('key'), value: await writerOf('value') }
+  return (line) => encodedLine(line, writers, options['key-separator'])
+}
+
+/** The JSON `null` is no value. */
+function encodedLine(
+  line: ProducerRecord,
+  writers: Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>,
+  separator: string | undefined,
+): ProducerRecord | Error | undefined {
+  const encoded = { key: line.key, value: line.value }
+  for (const part of ['key', 'value'] as const) {
+    const [writer, bytes] = [writers[part], line[part]]
+    if (writer === undefined || bytes === null) continue
     const json = Buffer.from(bytes).toString()
-    return json.trim() === 'null' ? null : writer.encode(json)
-  }
-  return (line) => {
+    if (part === 'value' && json.trim() === '') {
+      if (line.key === null) return undefined
+      return new Error('Its value is empty: a tombstone is written as null.')
+    }
     try {
-      return { ...line, key: encode(key, line.key), value: encode(value, line.value) }
+      encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
     } catch (error) {
       if (!isRefusal(error)) throw error
-      return error
+      // The number of the line is said before this.
+      const why = error.message.replace(' at line 1, column ', ' at column ')
+      if (line.key === null) return new Error(why)
+      const advice = isCutJson(Buffer.from(line.key).toString())
+        ? ` The key ends at the first ${JSON.stringify(separator)}: choose a separator that it does not have.`
+        : ''
+      return new Error(`Its ${part} does not fit. ${why}${advice}`)
     }
   }
+  return { ...line, ...encoded }
+}
+
+function isCutJson(key: string): boolean {
+  const text = key.trim()
+  const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
+  return end !== undefined && !text.endsWith(end)
 }
 
 function registered(
@@ -198,14 +234,13 @@ function registered(
   given: string,
 ) {
   if (given === 'latest') return registry.version(subject)
-  if (/^\d{1,9}$/.test(given)) return registry.schema(Number(given))
-  const schema = readText(context, given)
-  if (typeOf(given, schema) === 'PROTOBUF' && !given.endsWith('.proto')) {
+  if (ID.test(given)) return registry.schema(Number(given))
+  if (!isSchemaText(given)) {
     throw usageFailure(
       `${given} cannot be registered: give a file that ends in .avsc, .proto or .json.`,
     )
   }
-  return registry.register(subject, { type: typeOf(given, schema), text: schema })
+  return registry.register(subject, schemaOfFile(context, given))
 }
 
 async function open(
@@ -246,28 +281,22 @@ function fileCodec(
 ): RecordCodec | undefined {
   const path = options[`${part}-schema`]
   if (path === undefined) return undefined
+  const isFile = context.fs.stat(path)?.kind === 'file'
+  if (!isFile && (path === 'latest' || ID.test(path)) && options['schema-registry'] === undefined)
+    throw usageFailure(`--${part}-schema ${path} needs --schema-registry.`)
   // For a file that cannot be read, this has the sentence.
-  const schema =
-    /\.(avsc|json|proto)$/.test(path) || context.fs.stat(path)?.kind !== 'file'
-      ? readText(context, path)
-      : undefined
-  const bytes = schema === undefined ? readFile(context.fs, path)! : Buffer.from(schema)
+  const schema = isSchemaText(path) || !isFile ? schemaOfFile(context, path) : undefined
   try {
     return formats.codecOfFile({
-      type: typeOf(path, schema ?? ''),
-      bytes,
+      type: schema?.type ?? 'PROTOBUF',
+      bytes: schema === undefined ? readFile(context.fs, path)! : Buffer.from(schema.text),
       message: options[`${part}-message`],
     })
   } catch (error) {
-    throw isRefusal(error) ? usageFailure(`${path}: ${error.message}`) : error
+    if (!isRefusal(error)) throw error
+    const advice = missingImport(error) && ' Give the file of protoc --include_imports -o FILE.'
+    throw usageFailure(`${path}: ${error.message}${advice ?? ''}`)
   }
-}
-
-/** Avro's schemas are kept in .json files too. */
-function typeOf(path: string, schema: string): SchemaType {
-  if (path.endsWith('.avsc')) return 'AVRO'
-  if (!path.endsWith('.json')) return 'PROTOBUF'
-  return /"type"\s*:\s*"record"/.test(schema) ? 'AVRO' : 'JSON'
 }
 
 function isRefusal(error: unknown): error is Error & { status?: number; code?: number } {

@@ -13,6 +13,13 @@ const order = (...more) =>
 const FILES = {
   '/order.avsc': order(),
   '/wrong.json': order({ name: 'note', type: 'string' }),
+  '/saved.json': JSON.stringify({ subject: 'other', version: 1, id: 1, schema: order() }),
+  '/request.json': JSON.stringify({
+    schemaType: 'PROTOBUF',
+    schema: 'message A { optional int32 a = 1; }',
+  }),
+  '/lonely.proto': 'syntax = "proto3"; import "far.proto"; message A { Far far = 1; }',
+  '/shop.desc': '\n\x03\0\x01\x02',
   '/key.json': '{"type":"integer"}',
   '/money.proto': 'syntax = "proto3"; message Money { int64 cents = 1; }',
   '/pay.proto':
@@ -108,4 +115,54 @@ test('text stays text, an unknown id is named, and a registry that is away ends 
   const url = away.schemaRegistryUrl
   await away.stop()
   expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('does not answer')
+})
+
+test('empty lines are no records, and the other lines keep their numbers', async () => {
+  expect(await run('produce gaps @ --value-schema /order.avsc', '{"id":1}\n\n \n')).toMatchObject({
+    code: 0,
+    error: '1 record sent to gaps\n',
+  })
+  expect((await run('produce gaps @', '\n{}\n')).error).toContain('line 2 was not sent')
+})
+
+test.each([
+  ['a:{"id":1}', 'Its key does not fit. The text is not JSON: expected a value at column 1.'],
+  ['{"a":1}:{"id":1}', 'The key ends at the first ":": choose a separator that it does not have.'],
+  ['1:', 'Its value is empty: a tombstone is written as null.'],
+])('the refusal of %s tells key from value', async (line, sentence) => {
+  const options = '-k : --key-schema /key.json --value-schema /order.avsc'
+  expect((await run(`produce keyed @ ${options}`, line)).error).toContain(sentence)
+})
+
+test("a registry's answer or request in a file stands for the schema in it", async () => {
+  const saved = await run('produce saved @ --value-schema /saved.json', '{"id":1}\n{"ib":1}')
+  expect(saved.error).toContain('Order has no field "ib"')
+  await run('produce request --value-schema /request.json', '{"a":65}')
+  expect((await run('consume request')).out).toBe('\bA\n')
+})
+
+test('with a registry and a file, the file reads the records that name no schema', async () => {
+  await run('produce both @ --value-schema /order.avsc', '{"id":1}')
+  await run('produce both --value-schema /order.avsc', '{"id":2}')
+  expect(await run('consume both @ --value-schema /order.avsc')).toEqual({
+    code: 0,
+    error: '',
+    out: '{"id":1}\n{"id":2}\n',
+  })
+})
+
+test.each([
+  ['@ --value-schema /lonely.proto', '--value-schema far.proto --value-subject far.proto'],
+  ['--value-schema /lonely.proto', 'protoc --include_imports'],
+  ['@ --value-schema /shop.desc', '/shop.desc cannot be registered'],
+  ['--value-schema 7', '--value-schema 7 needs --schema-registry'],
+])('a schema that cannot be used comes with advice: %s', async (options, advice) => {
+  expect((await run(`produce advised ${options}`)).error).toContain(advice)
+})
+
+test('https to a registry without TLS is called that', async () => {
+  const url = kafka.schemaRegistryUrl.replace('http:', 'https:')
+  expect((await run(`produce advised --schema-registry ${url}`)).error).toMatch(
+    /does not answer: it does not speak TLS, so its URL may begin with http:\/\/\.$/,
+  )
 })

@@ -295,10 +295,10 @@ export class RegistryClient {
       body: body && JSON.stringify(body),
       timeoutMs,
     }).catch((error: Error) => {
-      throw new RegistryError(
-        `The schema registry at ${url.origin} does not answer: ${error.message}`,
-        0,
-      )
+      const why = error.message.includes('wrong version number')
+        ? 'it does not speak TLS, so its URL may begin with http://.'
+        : error.message
+      throw new RegistryError(`The schema registry at ${url.origin} does not answer: ${why}`, 0)
     })
     const json = parsedOrNull(reply.body) as { message?: unknown; error_code?: unknown } | null
     if (reply.status >= 200 && reply.status < 300) return json

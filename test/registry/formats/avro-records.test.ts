@@ -81,6 +81,10 @@ test.each([
 test.each([
   [['null', 'long'], '"9007199254740993"', '9007199254740993'],
   [['null', 'string'], '{"string":"a"}', '"a"'],
+  [['double', 'long'], '9007199254740993', '{"long":9007199254740993}'],
+  [['float', 'double'], '0.123456789012', '{"double":0.123456789012}'],
+  [['long', 'double'], '5.0', '{"double":5}'],
+  [record('R', { a: ['double', 'long'] }, { a: { default: 1 } }), '{}', '{"a":{"double":1}}'],
   [['null', logical('long', 'timestamp-millis')], '1000', '"1970-01-01T00:00:01.000Z"'],
   [logical('long', 'timestamp-millis'), '"1970-01-01 02:00+02:00"', '"1970-01-01T00:00:00.000Z"'],
   [[record('A', { a: 'int' }), record('B', { b: 'int' })], '{"b":1}', '{"B":{"b":1}}'],
@@ -101,6 +105,13 @@ test.each([
   ['{"id":1,"lines":true}', 'Order.lines must be null or array and is true.'],
 ])('a value that does not fit is refused: %s', (json, sentence) => {
   const schema = record('Order', { id: 'int', lines: ['null', { type: 'array', items: money }] })
+  expect(() => encode(schema, json)).toThrow(sentence)
+})
+
+test.each([
+  [logical('string', 'uuid'), '"4711"', 'must be a UUID and is "4711"'],
+  [logical('long', 'timestamp-millis'), '"2030-01-31T12:00:00.123456Z"', 'at most 3 digits'],
+])('a value that its logical type cannot hold is refused (%#)', (schema, json, sentence) => {
   expect(() => encode(schema, json)).toThrow(sentence)
 })
 

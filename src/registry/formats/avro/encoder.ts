@@ -2,9 +2,9 @@
 import { ByteWriter, floatOf, fromBase64, scaledInteger, Walk } from '../bytes.ts'
 import type { Json } from '../json.ts'
 import { quoted, shortened } from '../refusal.ts'
-import { decimalBytes, decimalOf, isFixedUuid, timeFormOf, uuidBytes } from './logical.ts'
+import { decimalBytes, decimalOf, isFixedUuid, isUuid, timeFormOf, uuidBytes } from './logical.ts'
 import { type AvroRecord, type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
-import { readings } from './unions.ts'
+import { exactFirst, readings } from './unions.ts'
 
 export interface AvroSpelling {
   /**
@@ -59,6 +59,8 @@ class Encoder {
         return writer.float(floatOf(json, size) ?? walk.expected(`a ${type.kind}`, json), size)
       }
       case 'string':
+        if (!this.#isStandard && isUuid(type) && uuidBytes(json) === undefined)
+          walk.expected('a UUID', json)
         return this.#sized(
           Buffer.from(typeof json === 'string' ? json : walk.expected('a string', json)),
         )
@@ -150,7 +152,9 @@ class Encoder {
 
   #union(type: AvroUnion, json: Json): void {
     const start = this.#writer.length
-    const candidates = readings(type, json)
+    const all = readings(type, json)
+    // A default belongs to the first branch that fits.
+    const candidates = this.#isStandard ? all : exactFirst(type, json, all)
     let first: Error | undefined
     for (const [index, value] of candidates) {
       const error = this.#walk.attempt(() => {

@@ -12,7 +12,7 @@ export interface TimeForm {
 }
 
 const instant = (digits: number, zone: string): TimeForm => ({
-  looks: `a time such as "2030-01-31T12:00:00${zone}"`,
+  looks: `a time such as "2030-01-31T12:00:00${zone}", with at most ${digits} digits behind the second,`,
   text: (count) => instantText(count, digits)?.concat(zone),
   parse: (text) => parseInstant(text, digits),
 })
@@ -101,8 +101,12 @@ export function decimalBytes(
   )
 }
 
+export function isUuid(type: AvroType): boolean {
+  return type.properties.get('logicalType') === 'uuid'
+}
+
 export function isFixedUuid(type: AvroType): boolean {
-  return type.kind === 'fixed' && type.size === 16 && type.properties.get('logicalType') === 'uuid'
+  return type.kind === 'fixed' && type.size === 16 && isUuid(type)
 }
 
 export function uuidText(bytes: Buffer): string {
@@ -110,6 +114,6 @@ export function uuidText(bytes: Buffer): string {
 }
 
 export function uuidBytes(json: Json): Buffer | undefined {
-  const isUuid = typeof json === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(json)
-  return isUuid ? Buffer.from(json.replaceAll('-', ''), 'hex') : undefined
+  const fits = typeof json === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(json)
+  return fits ? Buffer.from(json.replaceAll('-', ''), 'hex') : undefined
 }

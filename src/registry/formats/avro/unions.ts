@@ -37,6 +37,21 @@ export function readings(union: AvroUnion, value: Json): (readonly [number, Json
   ]
 }
 
+/** Puts the branches that would round a number, or make 5.0 a whole one, behind the others. */
+export function exactFirst(
+  union: AvroUnion,
+  value: Json,
+  all: (readonly [number, Json])[],
+): (readonly [number, Json])[] {
+  if (!(value instanceof JsonNumber) || all.length < 2) return all
+  const later = value.isWrittenAsInteger ? ['double', 'float'] : ['float', 'int', 'long']
+  const rank = (index: number) => {
+    const branch = union.branches[index]!
+    return lookOfType(branch) === 'number' ? later.indexOf(branch.kind) : later.length
+  }
+  return all.toSorted(([left], [right]) => rank(left) - rank(right))
+}
+
 function namedBranch(union: AvroUnion, value: Json): readonly [number, Json] | undefined {
   if (!(value instanceof Map) || value.size !== 1) return undefined
   const [name, inner] = [...value][0]!
