@@ -118,9 +118,17 @@ async function loadFormats(): Promise<void> {
     "$0" "$1" consume ${place} --from-beginning`
   const shell = ['sh', '-c', script, process.execPath, command]
   const read = await programOutput(
-    process.execPath,
-    [command, 'run', '--schema-registry', '--', ...shell],
-    { cwd: scratch, env: { ...process.env, XDG_CACHE_HOME: cache } },
+    'env',
+    [
+      `XDG_CACHE_HOME=${cache}`,
+      process.execPath,
+      command,
+      'run',
+      '--schema-registry',
+      '--',
+      ...shell,
+    ],
+    { cwd: scratch },
   )
   assert.equal(read, '9007199254740993\n')
   const dist = path.join(home, 'node_modules', 'samsa', 'dist')

@@ -116,8 +116,8 @@ class Sender {
       let left = records.length
       for (const record of records) {
         const line = ++this.#line
+        if (record instanceof Error) this.#refuse(line, record)
         if (record === undefined || record instanceof Error) {
-          if (record !== undefined) this.#refuse(line, record)
           if (--left === 0) resolve()
           continue
         }

@@ -97,6 +97,7 @@ export async function recordReader(
           // Data without a prefix may begin like one.
           const isUnknown = isRefusal(error) && (error.status ?? 404) === 404
           if (file === undefined || !isUnknown) throw error
+          return undefined
         })
       if (found === undefined) return file && { json: file.decode(bytes) }
       return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }

@@ -111,7 +111,7 @@ export class SchemaTexts {
   async #examined(job: Job): Promise<readonly string[]> {
     const outcome = await this.#examiner.examine(job)
     if ('texts' in outcome) return outcome.texts
-    throw unparsed(job.source.type, outcome.invalid)
+    throw unparsed(job.source.type, outcome.invalid + typeAdvice(job.source))
   }
 
   /** A new schema may not refer to a soft-deleted version. */
@@ -171,6 +171,15 @@ function keyOf({ type, text, references = [] }: SchemaSource, form: string): str
   const parts = [type, form, text, ...references.flatMap((one) => [one.name, one.text])]
   for (const part of parts) hash.update(`${part.length} `).update(part)
   return hash.digest('base64')
+}
+
+/** A request without schemaType means Avro. */
+function typeAdvice({ type, text }: SchemaSource): string {
+  if (type !== 'AVRO') return ''
+  if (/\bsyntax ?= ?["']proto|\bmessage \w{1,200} ?\{/.test(text))
+    return ' It may need "schemaType": "PROTOBUF".'
+  const isJsonSchema = !text.includes('"record"') && /"(\$schema|properties|object)"/.test(text)
+  return isJsonSchema ? ' It may need "schemaType": "JSON".' : ''
 }
 
 function unparsed(type: SchemaType, why: string): RestError {

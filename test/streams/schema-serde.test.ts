@@ -104,3 +104,11 @@ test('a serde that cannot prepare is asked again, for both values of a change', 
   ])
   expect([asked, waits.length]).toEqual([[7, 8, 7, 8], 1])
 })
+
+test.each([
+  ['syntax = "proto3"; message A {}', 'PROTOBUF'],
+  ['{"type": "object"}', 'JSON'],
+])('a schema without its schemaType is told of it: %s', async (schema, type) => {
+  const { serde } = await started()
+  await expect(serde(schema)).rejects.toThrow(`It may need "schemaType": "${type}".`)
+})
