@@ -291,7 +291,7 @@ function announce(
       (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
       (password === undefined ? '' : `  password   ${password} (SAMSA_TOKEN sets another)\n`) +
       `  node       ${nodeId} of cluster ${clusterId}\n` +
-      `  data       ${dataDirectory ?? 'in memory, gone when the broker stops'}\n` +
+      `  data       ${dataOf(config, dataDirectory)}\n` +
       `${levelLine(config, broker)}\n` +
       (config.get('process.roles')?.includes('broker') === false
         ? 'This node is a controller only: clients connect to the brokers.\n'
@@ -299,6 +299,15 @@ function announce(
           `  echo hello | ${context.program} produce greetings${at}\n` +
           `  ${context.program} consume greetings --from-beginning${at}\n`),
   )
+}
+
+/** A line for each directory. */
+function dataOf({ logDirectories }: BrokerConfig, ofMetadata: string | null): string {
+  if (ofMetadata === null) return 'in memory, gone when the broker stops'
+  const others = logDirectories.filter((path) => path !== ofMetadata)
+  if (others.length === 0) return ofMetadata
+  const what = logDirectories.includes(ofMetadata) ? 'with the metadata' : 'only the metadata'
+  return [`${ofMetadata} (${what})`, ...others].join('\n             ')
 }
 
 function levelLine(config: BrokerConfig, { dataDirectory, firstLevel }: RunningBroker): string {

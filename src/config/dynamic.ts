@@ -3,8 +3,10 @@ import { addressFault, mayAlterAddress } from './altered-address.ts'
 import { type BrokerKeyName, brokerKey, withoutListenerPrefix } from './keys/index.ts'
 import type { Key } from './keys/key.ts'
 import { type ConfigLayers, effectiveText, effectiveValue, type Overrides } from './layers.ts'
-import { brokerConfigFault } from './rules.ts'
+import { brokerConfigFault, type Settings } from './rules.ts'
 import { validateValue } from './topic.ts'
+
+const CORDONED = 'cordoned.log.dirs'
 
 /** Cluster-wide keys that stay so behind a listener prefix. */
 const CLUSTER_WIDE_WITH_PREFIX = new Set([
@@ -55,10 +57,12 @@ export function validateBrokerConfigs(
   const after = isPerBroker
     ? { ...layers, brokerOverrides: overrides }
     : { ...layers, clusterOverrides: overrides }
-  return (
-    stepFault(layers, after, overrides) ??
-    brokerConfigFault(layers.broker, (name) => effectiveValue(after, name))
-  )
+  // A directory that was cordoned and then retired is in the way of no other change.
+  const isCordonKept =
+    effectiveValue(layers, CORDONED).join() === effectiveValue(after, CORDONED).join()
+  const get: Settings = (name) =>
+    name === CORDONED && isCordonKept ? layers.broker.get(name) : effectiveValue(after, name)
+  return stepFault(layers, after, overrides) ?? brokerConfigFault(layers.broker, get)
 }
 
 /** As validateBrokerConfigs, for the values of another node. Rules that depend on its settings,

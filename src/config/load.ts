@@ -1,6 +1,7 @@
 // From all sources to one BrokerConfig: defaults, profile, server.properties, environment, command
 // line, each over the one before. Owns the rules for values that are wrong, unknown or outdated.
 // Reads no file and no process: the texts are passed in.
+import { isSamePath } from '../../storage/fs/path.ts'
 import { assert } from '../../base/assert.ts'
 import { environmentEntries, type Environment, isForJava, variableOf } from './environment.ts'
 import {
@@ -378,7 +379,6 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
 
 function directoriesOf(logDirectories: readonly string[], ofMetadata: string | null) {
   const wanted = ofMetadata || logDirectories[0]!
-  const bare = (path: string): string => path.replace(/(?<=.)\/+$/, '')
-  const metadataDirectory = logDirectories.find((path) => bare(path) === bare(wanted)) ?? wanted
+  const metadataDirectory = logDirectories.find((path) => isSamePath(path, wanted)) ?? wanted
   return { logDirectories, metadataDirectory }
 }

@@ -1,6 +1,7 @@
 // What holds between several broker keys, as Apache Kafka's KafkaConfig and GroupCoordinatorConfig
 // have it. Asked of a whole configuration: at the start, and of what a dynamic change would make of
 // it. Bounds of one key stand with the key.
+import { isInside, isSamePath } from '../../storage/fs/path.ts'
 import { exceptionsPerHost } from './connections.ts'
 import { type BrokerKeyName, type BrokerValue, brokerKey, brokerKeyNames } from './keys/index.ts'
 import type { ConfigValue } from './keys/key.ts'
@@ -102,9 +103,16 @@ function socketFault(get: Settings): string | undefined {
 
 function nameFault(get: Settings): string | undefined {
   const directories = get('log.dirs') ?? get('log.dir')
+  for (const [at, path] of directories.entries()) {
+    const twin = directories.slice(0, at).find((each) => each !== path && isSamePath(each, path))
+    if (twin !== undefined) return `log.dirs names one directory twice, as ${twin} and ${path}.`
+    const outer = directories.find((each) => isInside(path, each))
+    if (outer !== undefined) return `log.dirs names ${outer} and ${path}, which lies inside it.`
+  }
   const cordoned = get('cordoned.log.dirs')
+  const isKnown = (name: string): boolean => directories.some((path) => isSamePath(path, name))
   const isAll = cordoned.length === 1 && cordoned[0] === '*'
-  const strange = isAll ? undefined : cordoned.find((name) => !directories.includes(name))
+  const strange = isAll ? undefined : cordoned.find((name) => !isKnown(name))
   if (strange !== undefined) return `cordoned.log.dirs names ${strange}, which log.dirs does not.`
   const listeners = get('listeners').map((listener) => listener.split(':')[0]!.toUpperCase())
   const early = get('early.start.listeners')

@@ -11,6 +11,22 @@ export function parentOf(path: string): string {
   return cut === 0 ? '/' : path.slice(0, cut)
 }
 
+/** Without the '/' and '.' that say nothing. Links and '..' are not followed. */
+export function plainPath(path: string): string {
+  const names = path.split('/').filter((name) => name !== '' && name !== '.')
+  return path.startsWith('/') ? `/${names.join('/')}` : names.join('/') || '.'
+}
+
+/** As far as their spelling tells. */
+export function isSamePath(one: string, other: string): boolean {
+  return plainPath(one) === plainPath(other)
+}
+
+/** As far as their spelling tells. */
+export function isInside(path: string, directory: string): boolean {
+  return !isSamePath(path, directory) && plainPath(path).startsWith(join(plainPath(directory), ''))
+}
+
 export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }

@@ -5,7 +5,8 @@ import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { ALL_RIGHTS } from '../controller/active-controller.ts'
 import { assignsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { Metadata } from '../controller/metadata.ts'
-import { directoryIn } from '../controller/replica-directories.ts'
+import { RECOVERING } from '../controller/partition-change.ts'
+import { directoryIn, LOST } from '../controller/replica-directories.ts'
 import type { MoveRules } from '../partition/directory-moves.ts'
 import { DirectoryReports } from '../partition/directory-reports.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
@@ -69,12 +70,19 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
       reports.check(partition)
       if (isRunning) reports.send()
     },
-    failed({ id, path }) {
+    failed(directory) {
+      const { id, path } = directory
+      // The controller would take replicas that were on their way there for lost with it.
+      const staying = partitions.assignedAhead(directory)
+      directory.isFailureHeldBack = staying.length > 0
       // Not in the middle of the operation that has failed.
-      clock.endOfTurn(() => {
-        metadata.self.directoriesMayHaveChanged()
-        parts.beatNow()
-      })
+      clock.endOfTurn(() =>
+        reports.insist(staying, () => {
+          directory.isFailureHeldBack = false
+          metadata.self.directoriesMayHaveChanged()
+          parts.beatNow()
+        }),
+      )
       // Until the controller knows, it leaves partitions with a leader that cannot serve them.
       deadlines.set(clock.monotonic() + config.get('log.dir.failure.timeout.ms'), () => {
         if (isKnown() && !isRegistered(id)) return
@@ -90,7 +98,12 @@ function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
     nodeId,
     image: () => metadata.image(),
     brokerEpoch: () => metadata.brokerEpoch(),
-    directoryOf: (topic, { topicId, index }) => partitions.toAssign(topic, index, topicId),
+    directoryOf(topic, { topicId, index, leader, leaderRecoveryState }) {
+      // An unclean election takes a broker without a replica at last, and it would lead for good.
+      const isElected = leader === nodeId && leaderRecoveryState === RECOVERING
+      if (isElected && partitions.directories.isLost({ topic, index })) return LOST
+      return partitions.toAssign(topic, index, topicId)
+    },
     assignReplicas(request, answer) {
       metadata.controller.submit('assignReplicasToDirs', request, ALL_RIGHTS, answer)
       turn.schedule()

@@ -54,9 +54,9 @@ export function openMetadata(
       note: (line) => on.notices.once(line),
     }),
     logDirectories: () =>
-      partitions.directories.all.map(({ id, path, isOnline }) => ({
+      partitions.directories.all.map(({ id, path, isOnline, isFailureHeldBack }) => ({
         id,
-        isOnline,
+        isOnline: isOnline || isFailureHeldBack,
         isCordoned: partitions.directories.isCordoned(path),
       })),
     mayForget: () => !isBroker(config) || partitions.mayForgetDeleted(),

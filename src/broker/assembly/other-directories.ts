@@ -10,7 +10,7 @@ import {
 } from '../../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { join } from '../../../storage/fs/path.ts'
+import { isInside, join } from '../../../storage/fs/path.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { StartFailure } from '../../config/start-failure.ts'
@@ -26,7 +26,8 @@ import type { Parts } from './parts.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Where the configuration wants the metadata log, unless one of log.dirs has it already: their
- * order may have changed, or metadata.log.dir was set later. */
+ * order may have changed, or metadata.log.dir was set later. Of two new directories of which one
+ * lies inside the other, the log directory gets it: each would take the other for foreign files. */
 export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): string {
   const { metadataDirectory: wanted, logDirectories } = config
   if (logDirectories.every((path) => path === wanted)) return wanted
@@ -40,7 +41,26 @@ export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): strin
         return false
       }
     })
-  return holding(METADATA_DIRECTORY) ?? holding(BOOTSTRAP_CHECKPOINT) ?? wanted
+  const found = holding(METADATA_DIRECTORY) ?? holding(BOOTSTRAP_CHECKPOINT)
+  if (found === undefined) {
+    if (logDirectories.includes(wanted)) return wanted
+    return logDirectories.find((path) => isInside(path, wanted) || isInside(wanted, path)) ?? wanted
+  }
+  if (logDirectories.includes(found)) return found
+  // metadata.log.dir may be one of log.dirs by another path.
+  const id = directoryIdOf(fs, found)
+  const isFound = (path: string): boolean =>
+    directoryIdOf(fs, path) === id && fs.stat(join(path, METADATA_DIRECTORY)) !== undefined
+  return (id === undefined ? undefined : logDirectories.find(isFound)) ?? found
+}
+
+function directoryIdOf(fs: FileSystem, path: string): Uuid | undefined {
+  try {
+    return identityOf(fs, path, undefined)?.directoryId
+  } catch {
+    // What is wrong with it is said when it is claimed.
+    return undefined
+  }
 }
 
 /** The name of any partition that lies there. */

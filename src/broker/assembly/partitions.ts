@@ -1,4 +1,5 @@
 // The partitions of a broker, with the keys that they obey.
+import { isSamePath } from '../../../storage/fs/path.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
@@ -38,7 +39,7 @@ export function partitionsOf(
     producerIdExpirationMs: () => effectiveValue(around.layers(), 'producer.id.expiration.ms'),
     isCordoned: (path) =>
       effectiveValue(around.layers(), 'cordoned.log.dirs').some(
-        (each) => each === '*' || each === path,
+        (each) => each === '*' || isSamePath(each, path),
       ),
     repair: config.get('samsa.log.repair'),
     settingsOf: (image, topic) =>

@@ -74,9 +74,10 @@ function assigned(
   })
 }
 
-/** Nobody else could lead cleanly. */
+/** Nobody else could lead cleanly, or it led last: then it is elected as soon as the eligible ones
+ * have all come back from a crash. */
 function isLastHope(partition: PartitionImage, id: number): boolean {
   const { isr, eligibleLeaderReplicas: eligible, lastKnownElr } = partition
-  const candidates = [isr, eligible, lastKnownElr].find((ids) => ids.length > 0) ?? []
-  return candidates.length === 1 && candidates[0] === id
+  const isOnly = (ids: readonly number[]): boolean => ids.length === 1 && ids[0] === id
+  return isr.length > 0 ? isOnly(isr) : isOnly(eligible) || isOnly(lastKnownElr)
 }

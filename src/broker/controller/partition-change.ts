@@ -23,7 +23,7 @@ import { LEADER_UNCHANGED, RECOVERY_STATE_UNCHANGED } from './topics.ts'
 import type { ConfigValidators } from './validators.ts'
 
 export const NO_LEADER = -1
-const RECOVERING = 1
+export const RECOVERING = 1
 
 export type Election = 'preferred' | 'online' | 'unclean'
 

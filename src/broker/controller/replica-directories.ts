@@ -8,7 +8,7 @@ interface Brokers {
 }
 
 /** Directory id LOST: somewhere in a directory that failed. */
-const LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
+export const LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
 
 /** A broker with one directory is told it; with several it chooses itself: UNASSIGNED. */
 export function directoryOf({ brokers }: Brokers, id: number): Uuid {

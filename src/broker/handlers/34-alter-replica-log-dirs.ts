@@ -5,6 +5,7 @@ import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { hasFutureName } from '../../../storage/directory/removal.ts'
+import { isSamePath } from '../../../storage/fs/path.ts'
 import { handle, type RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { mayOnCluster } from './rights.ts'
@@ -47,11 +48,12 @@ export const alterReplicaLogDirs = handle(
 )
 
 /** Checks in Apache Kafka's order. */
-function move(node: Node, path: string, topic: string, index: number): number {
+function move(node: Node, asked: string, topic: string, index: number): number {
   const { partitions } = node
   const { directories } = partitions
   if (!hasFutureName(topic, index)) return errors.INVALID_TOPIC_EXCEPTION
-  if (!directories.paths.includes(path)) return errors.LOG_DIR_NOT_FOUND
+  const path = directories.paths.find((each) => isSamePath(each, asked))
+  if (path === undefined) return errors.LOG_DIR_NOT_FOUND
   const target = directories.online().find((each) => each.path === path)
   if (target === undefined) return errors.KAFKA_STORAGE_ERROR
   if (directories.isCordoned(path)) return errors.INVALID_REPLICA_ASSIGNMENT

@@ -7,6 +7,7 @@ import { writer } from '../../../protocol/schema/codec.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { EncodedItems } from '../../../protocol/wire/part.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
+import { plainPath } from '../../../storage/fs/path.ts'
 import { cordonsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
@@ -42,12 +43,14 @@ export const describeLogDirs = handle(
 function* describe(context: Context, request: Request, results: Result[]): Generator<void, void> {
   const { node } = context
   const { directories } = node.partitions
-  for (const logDir of directories.paths) {
-    const directory = directories.online().find(({ path }) => path === logDir)
+  for (const path of directories.paths) {
+    // Tools compare it with what their user wrote, who knows Apache Kafka's spelling.
+    const logDir = path.startsWith('/') ? plainPath(path) : path
+    const directory = directories.online().find((each) => each.path === path)
     const topics = directory === undefined ? [] : yield* sizes(context, request, directory)
     const space = directory && node.partitions.spaceOf(directory)
     const isCordoned =
-      cordonsDirectories(metadataVersionOf(node.metadata.image())) && directories.isCordoned(logDir)
+      cordonsDirectories(metadataVersionOf(node.metadata.image())) && directories.isCordoned(path)
     results.push(
       space === undefined
         ? { errorCode: errors.KAFKA_STORAGE_ERROR, logDir, topics: [] }

@@ -7,6 +7,7 @@ import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import type { Log } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import type { Fencing } from './fencing.ts'
 import { FutureReplica } from './future-replica.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
@@ -31,6 +32,7 @@ export interface DirectoryMovesOptions {
   /** The log of the partition in the directory where it is placed. Throws LogFailure. */
   open(partition: Partition): Log
   openFuture(partition: Partition, path: string): Log
+  readonly fencing: Pick<Fencing, 'isStarved' | 'moved'>
   settleSoon(partition: Partition): void
   readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
 }
@@ -41,6 +43,10 @@ interface Move {
   readonly future: FutureReplica
   /** It is synced before each later step, so that little is left for the last one. */
   step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
+}
+
+function isTold({ step }: Move): boolean {
+  return step !== 'copying' && step !== 'syncing'
 }
 
 const STEP_BYTES = 256 * 1024
@@ -100,8 +106,15 @@ export class DirectoryMoves {
   /** The directory that the metadata is to name for a partition that moves. */
   toAssign(partition: Partition): LogDirectory | undefined {
     const move = this.#moves.get(partition)
-    const isTold = move !== undefined && move.step !== 'copying' && move.step !== 'syncing'
-    return isTold ? move.target : undefined
+    return move !== undefined && isTold(move) && move.target.isOnline ? move.target : undefined
+  }
+
+  /** Partitions for which the metadata may name this directory, although they are not there yet. */
+  assignedAhead(directory: LogDirectory): Partition[] {
+    const moves = [...this.#moves.values()]
+    return moves.flatMap((move) =>
+      move.target === directory && isTold(move) ? move.partition : [],
+    )
   }
 
   futureOf(partition: Partition): { directory: LogDirectory; log: Log } | undefined {
@@ -164,7 +177,9 @@ export class DirectoryMoves {
     if (partition.state === 'deleted' || isLost) return this.#giveUp(move)
     const source = partition.log
     const isServed = partition.state === 'leader' || partition.state === 'follower'
-    if (!isServed || source.state !== 'open' || source.gapFrom < Infinity) return false
+    // A full disk is a reason to move, and its logs can be read.
+    const isWhole = isServed || this.#options.fencing.isStarved(partition)
+    if (!isWhole || source.state !== 'open' || source.gapFrom < Infinity) return false
     if (this.#pauseMs() > 0) return true
     try {
       if (source.flushWrites() !== undefined) return false
@@ -223,6 +238,7 @@ export class DirectoryMoves {
       directories.set(partition, target)
       target.names.promote(future.log.directory, topic, index)
       partition.moved(this.#options.open(partition))
+      this.#options.fencing.moved(partition)
       note('info', `${partition.name} was moved from ${from.path} to ${target.path}`)
     } catch (error) {
       note('error', `${partition.name} was not opened in ${target.path}: ${String(error)}`)

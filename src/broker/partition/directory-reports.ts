@@ -14,7 +14,7 @@ type Place = Pick<PartitionImage, 'topicId' | 'index'>
 export interface DirectoryReportsOptions {
   readonly nodeId: number
   /** Where this broker's replica is; undefined where that is not known. */
-  directoryOf(topic: string, partition: Place): Uuid | undefined
+  directoryOf(topic: string, partition: PartitionImage): Uuid | undefined
   brokerEpoch(): number
   readonly image: () => MetadataImage
   assignReplicas(request: RequestTo<'assignReplicasToDirs'>, answer: (reply: Answer) => void): void
@@ -29,6 +29,9 @@ export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
   /** By topic id and index. */
   readonly #due = new Map<string, Place>()
+  /** Keys that are sent whatever the metadata says, and who waits until none is left. */
+  readonly #insisted = new Set<string>()
+  readonly #waiting: (() => void)[] = []
   #isAsking = false
 
   constructor(options: DirectoryReportsOptions) {
@@ -38,12 +41,27 @@ export class DirectoryReports {
   /** The metadata has changed the partition, or it is in another directory than before. */
   check({ topicId, index }: Place): void {
     const place = { topicId, index }
-    if (this.#misplacedIn(place) !== undefined) this.#due.set(`${topicId} ${index}`, place)
+    if (this.#misplacedIn(place) !== undefined) this.#due.set(keyOf(place), place)
+  }
+
+  /** Says where these are, also if the metadata does: an earlier report may be on its way. Calls
+   * `done` when the controller has taken it. */
+  insist(places: readonly Place[], done: () => void): void {
+    if (places.length === 0) return done()
+    this.#waiting.push(done)
+    for (const { topicId, index } of places) {
+      const place = { topicId, index }
+      this.#insisted.add(keyOf(place))
+      this.#due.set(keyOf(place), place)
+    }
+    this.send()
   }
 
   /** Sends what `check` has found. */
   send(): void {
-    if (this.#isAsking || this.#due.size === 0) return
+    if (this.#isAsking) return
+    this.#tellWaiting()
+    if (this.#due.size === 0) return
     const named = new Map<Uuid, Map<Uuid, { readonly partitionIndex: number }[]>>()
     const asked: Place[] = []
     for (const [key, place] of this.#due) {
@@ -57,7 +75,7 @@ export class DirectoryReports {
       named.set(id, topics.set(place.topicId, ofTopic))
       asked.push(place)
     }
-    if (asked.length === 0) return
+    if (asked.length === 0) return this.#tellWaiting()
     const directories = Array.from(named, ([id, topics]) => ({
       id,
       topics: Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions })),
@@ -76,6 +94,13 @@ export class DirectoryReports {
     })
   }
 
+  /** While no request is on its way: what is not due has arrived. */
+  #tellWaiting(): void {
+    for (const key of this.#insisted) if (!this.#due.has(key)) this.#insisted.delete(key)
+    if (this.#insisted.size > 0) return
+    for (const done of this.#waiting.splice(0)) done()
+  }
+
   /** The directory of the replica, if the metadata names another. */
   #misplacedIn(place: Place): Uuid | undefined {
     const { nodeId } = this.#options
@@ -84,7 +109,12 @@ export class DirectoryReports {
     const partition = topic?.partitions[place.index]
     if (topic === undefined || partition?.replicas.includes(nodeId) !== true) return undefined
     if (!assignsDirectories(metadataVersionOf(image))) return undefined
-    const id = this.#options.directoryOf(topic.name, place)
-    return id === directoryIn(partition, nodeId) ? undefined : id
+    const id = this.#options.directoryOf(topic.name, partition)
+    const isKnown = id === directoryIn(partition, nodeId) && !this.#insisted.has(keyOf(place))
+    return isKnown ? undefined : id
   }
+}
+
+function keyOf({ topicId, index }: Place): string {
+  return `${topicId} ${index}`
 }

@@ -25,6 +25,8 @@ export class Fencing {
   readonly #openAgain: (partition: Partition) => void
   /** Fenced partitions of which other brokers have replicas. */
   readonly #replicated = new Set<Partition>()
+  /** Those that were last fenced for want of room. */
+  readonly #starved = new WeakSet<Partition>()
 
   constructor(
     options: FencingOptions,
@@ -41,6 +43,7 @@ export class Fencing {
   /** For want of room it waits; what failed otherwise is not to be believed before it was read. */
   fenced(partition: Partition): void {
     const { failure } = partition.log
+    this.#starved.delete(partition)
     const directory = this.#directories.of(partition)
     // The controller hears of the directory, and one line has said it for all of its partitions.
     if (this.#directories.failed(directory, failure)) return this.#options.fenced(partition)
@@ -53,6 +56,7 @@ export class Fencing {
     this.#options.note('error', `${what}${whatToDo(failure, this.#options.fs)}`)
     this.#options.fenced(partition)
     if (!isStarved) return
+    this.#starved.add(partition)
     // Its log goes on at once, if it can: what is below its start can go, which makes room.
     partition.log.resume()
     const isWaiting = (): boolean => this.#isFenced(partition)
@@ -82,6 +86,15 @@ export class Fencing {
     const { recoveryPoint, logStartOffset } = log
     this.#reopened(partition, open({ cleanShutdown: false, recoveryPoint, logStartOffset }))
     this.#options.note('info', `${partition.name} was reopened`)
+  }
+
+  isStarved(partition: Partition): boolean {
+    return this.#starved.has(partition) && this.#isFenced(partition)
+  }
+
+  /** Its log is in another directory now: it waits no more for room in the former one. */
+  moved(partition: Partition): void {
+    if (this.isStarved(partition)) this.#reopened(partition, partition.log)
   }
 
   #resume(partition: Partition): unknown {

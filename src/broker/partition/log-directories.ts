@@ -42,6 +42,8 @@ export class LogDirectories {
   readonly #places = new Map<string, LogDirectory>()
   /** Partitions whose records may be where they cannot be read. They stay offline. */
   readonly #lost = new Set<string>()
+  /** Ids of directories that the metadata names and log.dirs does not, each told of once. */
+  readonly #missed = new Set<Uuid>()
   readonly #wishes = new Map<string, LogDirectory>()
 
   constructor(options: LogDirectoriesOptions) {
@@ -79,6 +81,11 @@ export class LogDirectories {
   /** Of a partition that was placed. */
   of({ topic, index }: Place): LogDirectory | undefined {
     return this.#only ?? this.#places.get(`${topic}-${index}`)
+  }
+
+  /** Its records may be where they cannot be read, and it has no place. */
+  isLost({ topic, index }: Place): boolean {
+    return this.#lost.has(`${topic}-${index}`)
   }
 
   /** Those whose logs are open; may be gone through over several turns. */
@@ -197,13 +204,26 @@ export class LogDirectories {
     }
     if (holders.length > 0) return holders[0]
     const [arriving] = this.#having('future', topic, partition.index)
+    const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
     if (this.hasOffline()) {
-      const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
       // A new replica would be empty, and could lead in place of the one that has the records.
       const mayBeThere = isUnknown ? isStarting && mayLead : assigned === undefined
       if (mayBeThere || arriving !== undefined) return undefined
     }
+    if (!isUnknown && assigned === undefined) this.#tellMissed(assignedId, name)
     return arriving ?? assigned ?? this.#emptiest(name)
+  }
+
+  /** A disk that is not mounted looks like a new one. */
+  #tellMissed(id: Uuid, example: string): void {
+    if (this.#missed.has(id)) return
+    this.#missed.add(id)
+    this.#options.note(
+      'warn',
+      `the log directory with the id ${id}, which had ${example}, is not among log.dirs: its ` +
+        'partitions are fetched again, and those that no other broker has in sync have no leader ' +
+        'until it is back or an unclean election gives their records up',
+    )
   }
 
   #having(state: 'live' | 'future', topic: TopicImage, index: number): LogDirectory[] {

@@ -31,6 +31,8 @@ export class LogDirectory implements UsableDirectory {
   count = 0
   /** False once it has failed: nothing is read or written there until the next start. */
   isOnline = true
+  /** The controller is not to hear yet that it has failed. */
+  isFailureHeldBack = false
 
   constructor({ path, id, cleanShutdown }: UsableDirectory, options: LogDirectoryOptions) {
     this.path = path

@@ -149,6 +149,7 @@ export class Partitions {
     return new DirectoryMoves({
       ...options,
       rules: moves,
+      fencing: this.#fencing,
       directories: this.directories,
       open: (partition) => this.#openLog(partition, partition.log.limits, { cleanShutdown: true }),
       openFuture: ({ topicId, log: { limits } }, directory) =>
@@ -294,6 +295,10 @@ export class Partitions {
 
   futureOf(partition: Partition): ReturnType<DirectoryMoves['futureOf']> {
     return this.#moves?.futureOf(partition)
+  }
+
+  assignedAhead(directory: LogDirectory): Partition[] {
+    return this.#moves?.assignedAhead(directory) ?? []
   }
 
   /** The id of the directory that the metadata is to name for this broker's replica. */

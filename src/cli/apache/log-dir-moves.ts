@@ -3,6 +3,7 @@
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { isSamePath } from '../../../storage/fs/path.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
@@ -112,11 +113,12 @@ function lineOf(move: DirectoryMove, current?: string, future?: string): string 
     const guess = 'There is likely an offline log directory on the broker.'
     return `${which} is not found in any live log dir on broker ${broker}. ${guess}`
   }
-  if (future === path) return `Reassignment of replica ${nameOf(move)} is still in progress.`
   if (future !== undefined) {
+    if (isSamePath(future, path))
+      return `Reassignment of replica ${nameOf(move)} is still in progress.`
     return `${which} on broker ${broker} is being moved to log dir ${future} instead of ${path}.`
   }
-  return current === path
+  return isSamePath(current, path)
     ? `Reassignment of replica ${nameOf(move)} completed successfully.`
     : `${which} on broker ${broker} is not being moved from log dir ${current} to ${path}.`
 }

@@ -1,7 +1,79 @@
-// What a broker tells a controller on another node about its log directories.
+// Brokers of a cluster with two log directories each: who leads when one of them fails.
 import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { batchOf } from '../../support/batches.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
+import { produced, produceDraft } from '../../support/requests.ts'
+
+/** Node 1 is the controller. t-0 is in /b of nodes 2 and 3, and has the record a. */
+async function filled(name: string, value: string) {
+  const second = new Map<number, string>()
+  const setOf = (id: number) => [`log.dirs=/data,${second.get(id) ?? '/b'}`]
+  const bench = await ClusterBench.start({ nodes: 3, voters: 1, setOf })
+  await bench.createTopic('first', [2, 3])
+  await bench.createTopic('t', [2, 3])
+  const configs = [{ name, value, configOperation: 0 }]
+  const resources = [{ resourceType: 2, resourceName: 't', configs }]
+  const altered = bench.link(1).send(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+  await bench.until(() => altered.reply !== undefined)
+  await bench.pass(1000)
+  const write = async (to: number, record: string) => {
+    const draft = produceDraft('t', batchOf([record]), { acks: -1, timeoutMs: 20_000 })
+    const sent = bench.link(to).send(Produce, 9, draft)
+    await bench.until(() => sent.reply !== undefined)
+    return produced(sent.reply).errorCode
+  }
+  expect(await write(2, 'a')).toBe(0)
+  const image = () => bench.node(1)!.parts!.metadata.image()
+  const partition = () => image().topicsByName.get('t')!.partitions[0]!
+  const killBoth = async () => {
+    await bench.kill(3)
+    await bench.until(() => partition().isr.length === 1)
+    await bench.kill(2)
+    await bench.until(() => partition().leader === -1)
+  }
+  return { bench, second, partition, write, killBoth }
+}
+
+test('the last leader does not lead with an empty disk when no eligible one is left', async () => {
+  const { bench, second, partition, killBoth } = await filled('min.insync.replicas', '2')
+  await killBoth()
+  second.set(2, '/new')
+  for (const id of [2, 3]) {
+    bench.boot(id)
+    await bench.running(id)
+    await bench.pass(3000)
+  }
+  expect(partition().leader).toBe(-1)
+  expect(bench.disk(3)!.stat('/b/t-0/00000000000000000000.log')!.size).toBeGreaterThan(0)
+  await bench.stop(2)
+  second.delete(2)
+  bench.boot(2)
+  await bench.until(() => partition().isr.length === 2)
+  expect(bench.disk(3)!.stat('/b/t-0/00000000000000000000.log')!.size).toBeGreaterThan(0)
+})
+
+test('an unclean election leaves no partition to a leader whose disk is offline', async () => {
+  const { bench, partition, write, killBoth } = await filled(
+    'unclean.leader.election.enable',
+    'true',
+  )
+  await killBoth()
+  bench.boot(2)
+  bench
+    .node(2)!
+    .files.decide(({ path }) =>
+      `${path}/`.startsWith('/b/') ? { kind: 'fail', code: 'EIO' } : undefined,
+    )
+  await bench.running(2)
+  await bench.pass(3000)
+  expect(bench.lines.join()).toContain('/b is offline')
+  bench.boot(3)
+  await bench.until(() => partition().leader === 3)
+  await bench.pass(1000)
+  expect(await write(3, 'b')).toBe(0)
+})
 
 test('a broker that tells of a cordon is heard afterwards too', async () => {
   const bench = await ClusterBench.start()

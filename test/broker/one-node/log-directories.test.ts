@@ -129,7 +129,28 @@ describe('placing', () => {
     await bench.stop()
     await bench.start(['log.dirs=/data,/c'])
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+    configure(bench, THROTTLE, '100000')
   })
+
+  test('a directory is known by any spelling of its path', async () => {
+    const bench = await start(['log.dirs=/data/,/b//,/c', 'cordoned.log.dirs=/c/'])
+    createTopic(bench.link(), 't')
+    expect([move(bench, '/c'), move(bench, '/b')]).toEqual(['INVALID_REPLICA_ASSIGNMENT', 'NONE'])
+    bench.advance(1000)
+    expect(layout(bench)).toEqual({ '/data': [], '/b': ['t-0'], '/c': [] })
+  })
+
+  test.each(['/x/./data', '/x', '/x/data/meta-1'])(
+    'a node with one directory starts with metadata.log.dir=%s',
+    async (path) => {
+      const bench = await start(['log.dirs=/x/data', `metadata.log.dir=${path}`])
+      createTopic(bench.link(), 't')
+      append(bench.link(), 't', ['a'])
+      await bench.stop()
+      await bench.start()
+      expect(readAll(bench.link(), 't')).toEqual(['a'])
+    },
+  )
 
   test('metadata.log.dir has the metadata log and no partition', async () => {
     const bench = await start(['metadata.log.dir=/meta'])
@@ -167,6 +188,11 @@ describe('a start is refused', () => {
     await expect(bench.start()).rejects.toThrow('The log directory /c belongs to node 2')
     changed(bench, '/c', () => readFile(bench.memory, '/b/meta.properties')!.toString())
     await expect(bench.start()).rejects.toThrow('/b and /c have the same directory id')
+  })
+
+  test('for a directory inside another, and for one that is named twice', async () => {
+    await expect(start(['log.dirs=/b/disk-2,/b'])).rejects.toThrow('which lies inside it')
+    await expect(start(['log.dirs=/b,/b/'])).rejects.toThrow('one directory twice')
   })
 
   test('without the directory of the metadata log, and with that one alone', async () => {
@@ -308,6 +334,30 @@ describe('a move', () => {
     expect(layout(bench)).toEqual({ '/data': ['t-0'], '/b': [], '/c': 'KAFKA_STORAGE_ERROR' })
     expect([isWhole(bench), assigned(bench)]).toEqual([true, '/data'])
   })
+
+  test('whose target fails when the metadata names it already leaves a leader', async () => {
+    const bench = await filled()
+    move(bench, '/b')
+    while (assigned(bench) !== '/b') bench.advance(1)
+    breakDisk(bench, '/b')
+    expect(write(bench, 1)).toBe('KAFKA_STORAGE_ERROR')
+    bench.advance(60_000)
+    expect([leaders(bench), assigned(bench), write(bench, 0)]).toEqual([
+      [1, -1, 1],
+      '/data',
+      'NONE',
+    ])
+    expect(bench.failures).toEqual([])
+  })
+
+  test('takes a partition from a full disk, and it serves again', async () => {
+    const bench = await filled()
+    breakDisk(bench, '/b', 'ENOSPC')
+    expect([write(bench, 1), move(bench, '/c', 't', 1)]).toEqual(['KAFKA_STORAGE_ERROR', 'NONE'])
+    bench.advance(5000)
+    expect([layout(bench)['/c'], write(bench, 1, 'y')]).toEqual([['t-1', 't-2'], 'NONE'])
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1', 'y'])
+  })
 })
 
 describe('a directory that fails', () => {
@@ -371,6 +421,7 @@ describe('a directory that fails', () => {
     await bench.stop()
     await bench.start(['log.dirs=/data,/new,/c'])
     expect(leaders(bench)).toEqual([1, -1, 1])
+    expect(bench.lines.join()).toContain('which had t-1, is not among log.dirs')
     await bench.stop()
     await bench.start(['log.dirs=/data,/new,/b,/c'])
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
