@@ -277,10 +277,20 @@ export class Fetcher {
     for (const reading of readings) {
       const leader = leaderOf(reading, byName.get(reading.topic))
       reading.isLed = typeof leader !== 'number'
-      if (typeof leader !== 'number') follow(reading, leader)
+      if (typeof leader !== 'number') this.#follow(reading, leader)
       else problems.add(leader, `leader of ${nameOf(reading)}`)
     }
     problems.check()
+  }
+
+  #follow(reading: Reading, leader: Leader): void {
+    const { place, leader: known = leader } = reading
+    reading.leader = leader
+    if (known.topicId === leader.topicId || place === undefined) return
+    // The topic was made anew: offsets and epochs of the old one say nothing about its log.
+    reading.fetched = undefined
+    if (this.#reset(reading)) reading.hasJumped = true
+    else reading.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
   }
 
   async #findCommitted(readings: readonly Reading[]): Promise<void> {
@@ -452,15 +462,6 @@ function leaderOf(reading: Reading, topic: TopicMetadata | undefined): Leader | 
   const isStale = known?.topicId === topic.topicId && epoch < known.epoch
   if (nodeId < 0 || isStale) return errors.LEADER_NOT_AVAILABLE
   return { nodeId, epoch, topicId: topic.topicId }
-}
-
-function follow(reading: Reading, leader: Leader): void {
-  const { place, leader: known = leader } = reading
-  reading.leader = leader
-  if (known.topicId === leader.topicId || place === undefined) return
-  // The topic was made anew: the epochs of the old one say nothing about its log.
-  reading.place = { offset: place.offset, leaderEpoch: NO_EPOCH }
-  reading.fetched = undefined
 }
 
 function timeOf(start: Reading['start']): string | number {

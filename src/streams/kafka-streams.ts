@@ -18,7 +18,7 @@ import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
 import { taskAssignor } from './runtime/assignor.ts'
 import { needsAssignment, persist } from './runtime/failures.ts'
-import { wayTo } from './runtime/login.ts'
+import { adviseLogin, wayTo } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
 import { Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
@@ -230,7 +230,8 @@ export class KafkaStreams {
     })
     this.#client = client
     const names = new Names(topology, applicationId)
-    const planner = await this.#soon(() => Planner.open({ client, topology, names }))
+    const planning = () => Planner.open({ client, topology, names }).catch(adviseLogin)
+    const planner = await this.#soon(planning)
     // A connection answers in order: fetches that wait for records would hold up the rest.
     await this.#followGlobalTables(client.fork())
     this.#stopped.signal.throwIfAborted()

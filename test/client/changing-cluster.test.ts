@@ -77,18 +77,21 @@ test('after an unclean election a consumer goes back to where the logs part', as
   expect(await pass(strict.position(T0))).toBe(4)
 })
 
-test('a topic that was made anew is not taken for a truncated one', async () => {
-  const { cluster, clientOf, consumer, send, poll, pass } = await start({ nodes: 1 })
-  await cluster.createTopic('t', [1])
-  await send('abc')
-  const reader = consumer()
-  reader.assign([T0])
-  expect(await poll(reader)).toBe('abc')
-  await pass(deleteTopics(clientOf(), ['t']))
-  await cluster.createTopic('t', [1])
-  await send('xy')
-  expect(await poll(reader)).toBe('xy')
-})
+test.each(['xy', 'wxyz'])(
+  'a topic that was made anew is read from its start: %s',
+  async (values) => {
+    const { cluster, clientOf, consumer, send, poll, pass } = await start({ nodes: 1 })
+    await cluster.createTopic('t', [1])
+    await send('abc')
+    const reader = consumer()
+    reader.assign([T0])
+    expect(await poll(reader)).toBe('abc')
+    await pass(deleteTopics(clientOf(), ['t']))
+    await cluster.createTopic('t', [1])
+    await send(values)
+    expect(await poll(reader)).toBe(values)
+  },
+)
 
 test('a coordinator that comes back at another address is found there', async () => {
   let port = clientPort(2)

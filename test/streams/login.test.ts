@@ -91,3 +91,14 @@ test('a broker that goes away in the middle of a login does not stop it', async 
   expect(await Promise.race([counted(), stopped])).toMatchObject({ key: 'a' })
   expect([atStart.fired, later.fired]).toEqual([1, 1])
 })
+
+test('one without a login is told what may be missing', async () => {
+  const { kafka } = await withUser()
+  const real = systemClock()
+  let skipped = 0
+  const monotonic = () => real.monotonic() + skipped
+  const clock = { ...real, monotonic, at: (deadline, run) => real.at(deadline - skipped, run) }
+  const options = { clock, warn: () => (skipped = 30_001) }
+  const streams = application({ 'bootstrap.servers': kafka.bootstrapServers }, options)
+  await expect(streams.start()).rejects.toThrow('asks for a login')
+})

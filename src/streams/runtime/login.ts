@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts'
 import { systemRandom } from '../../../base/random.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import type { Network } from '../../net/network.ts'
+import { PeerError } from '../../net/peer.ts'
 import { invalid } from '../arguments.ts'
 
 /** The network with TLS and login as `properties` say. Rejects with StreamsError. */
@@ -25,4 +26,11 @@ export async function wayTo(
     },
   )
   return securedNetwork(network, security, { clock, random: systemRandom() })
+}
+
+/** A broker ends the connection of a client that has not logged in, and says no word. Throws. */
+export function adviseLogin(error: unknown): never {
+  if (!(error instanceof PeerError) || error.code !== 'CONNECTION_LOST') throw error
+  const advice = 'so does a broker that asks for a login, which the option security gives'
+  throw new PeerError(error.code, `${error.message}; ${advice}`, error)
 }
