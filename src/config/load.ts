@@ -1,8 +1,8 @@
 // From all sources to one BrokerConfig: defaults, profile, server.properties, environment, command
 // line, each over the one before. Owns the rules for values that are wrong, unknown or outdated.
 // Reads no file and no process: the texts are passed in.
-import { isSamePath } from '../../storage/fs/path.ts'
 import { assert } from '../../base/assert.ts'
+import { isSamePath } from '../../storage/fs/path.ts'
 import { environmentEntries, type Environment, isForJava, variableOf } from './environment.ts'
 import {
   type BrokerKeyName,

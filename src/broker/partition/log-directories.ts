@@ -2,7 +2,9 @@
 // is or will be, and which have failed. With one directory nothing is looked up or remembered.
 // Opens no log.
 import type { Uuid } from '../../../base/uuid.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { join } from '../../../storage/fs/path.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { isReservedDirectory } from '../controller/brokers.ts'
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
@@ -185,7 +187,18 @@ export class LogDirectories {
   }
 
   writeIfMoved(): void {
+    if (this.areSeveral) for (const directory of this.online()) this.#lookAt(directory)
     for (const { checkpoints } of this.online()) checkpoints.writeIfMoved()
+  }
+
+  /** Open files take records after their directory was removed, and a new partition makes it
+   * again: no write would tell. */
+  #lookAt(directory: LogDirectory): void {
+    try {
+      this.#options.fs.open(join(directory.path, META_PROPERTIES), 'read').close()
+    } catch (error) {
+      this.failed(directory, error)
+    }
   }
 
   #find(topic: TopicImage, partition: PartitionImage, isStarting: boolean) {

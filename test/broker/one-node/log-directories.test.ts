@@ -405,6 +405,16 @@ describe('a directory that fails', () => {
     expect(leaders(bench)).toEqual([1, 1, -1])
   })
 
+  test('one that was removed is offline, although a new partition has made it again', async () => {
+    const bench = await start()
+    createTopic(bench.link(), 't', { partitions: 3 })
+    for (const name of bench.memory.readdir('/b')) bench.memory.unlink(`/b/${name}`)
+    bench.memory.rmdir('/b')
+    write(bench, 1)
+    bench.advance(6000)
+    expect(leaders(bench)).toEqual([1, -1, 1])
+  })
+
   test('a full one is not offline, and goes on when there is room', async () => {
     const bench = await filled()
     breakDisk(bench, '/b', 'ENOSPC')
