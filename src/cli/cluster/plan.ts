@@ -12,6 +12,7 @@ import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { isWildcard } from '../../config/listeners.ts'
+import { effectiveValue, staticLayers } from '../../config/layers.ts'
 import { loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { refuseUnsupported } from '../../config/supported.ts'
@@ -279,7 +280,8 @@ export function openWarning(
   const text = settingsOf(plan, directory, plan.first)
   const config = loadConfig({ file: { name: settingsFile(directory, plan.first), text } })
   const asksAll = config.listeners.every(({ protocol }) => {
-    if (protocol === 'SSL') return config.get('ssl.client.auth') === 'required'
+    if (protocol === 'SSL')
+      return effectiveValue(staticLayers(config), 'ssl.client.auth') === 'required'
     return protocol !== 'PLAINTEXT'
   })
   if (asksAll) return undefined
