@@ -58,7 +58,10 @@ export function proxySettings(
 }
 
 function checkedUrl(url: string | undefined): string | undefined {
-  const isUrl = (one: string): boolean => /^https?:\/\//i.test(one) && URL.canParse(one)
+  const isUrl = (one: string): boolean =>
+    one.includes('://')
+      ? /^https?:\/\//i.test(one) && URL.canParse(one)
+      : URL.canParse(`http://${one}`)
   if (url === undefined || url.split(/,\s*(?=https?:)/).every(isUrl)) return url
   // The text is not shown: it may hold a password.
   throw usageFailure('The address of a schema registry is a URL such as http://localhost:8081.')

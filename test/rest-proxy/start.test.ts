@@ -132,3 +132,16 @@ test("samsa rest-proxy takes the variables of Confluent's image", () => {
     idle: ['consumer.threads'],
   })
 })
+
+test('a registry may be named without http://, as for the other commands', () => {
+  const urlOf = (registry: string) =>
+    proxySettings(fakeContext(), {
+      file: undefined,
+      servers: undefined,
+      port: undefined,
+      set: [],
+      registry,
+    }).registryUrl
+  expect(urlOf('localhost:8081')).toBe('localhost:8081')
+  expect(() => urlOf('ftp://localhost:8081')).toThrow('is a URL such as')
+})
