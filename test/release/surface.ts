@@ -101,7 +101,9 @@ async function commands(): Promise<Record<string, string[]>> {
   for (const [, name] of names) {
     const help = await printed([name!, '--help'])
     // A long one has its explanation in the next line.
-    const flags = /^ {2}((?:-\w, )?--[a-z-]+(?: \S+)?|[a-z-]+(?: [A-Z]+)?)(?: {2,}|$)/gm
+    // An operand that may be left out takes nothing from those who leave it out.
+    const flags =
+      /^ {2}((?:-\w, )?--[a-z-]+(?: \S+)?|[a-z-]+(?: [A-Z]+)?)(?: \[[A-Z.]+\])?(?: {2,}|$)/gm
     found[name!] = [...help.matchAll(flags)].map(([, flag]) => flag!)
   }
   return found
