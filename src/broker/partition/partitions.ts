@@ -2,29 +2,22 @@
 // new epochs and settings, ends and removes them. What a topic of thousands brings is done in
 // slices: its logs are opened in the background, or by whoever asks for one before. Owns which are
 // open. Knows no request.
-import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { inSlices, SliceQueue } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
-import { FileRemovals } from '../../../storage/segment/file-removals.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import type { Random } from '../../../base/random.ts'
-import type { LogReport } from '../../../storage/segment/log-failure.ts'
-import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
-import { Log, type LogOptions } from '../../../storage/log/log.ts'
-import { SyncSlots } from '../../../storage/log/background-sync.ts'
-import type { TailCache } from '../../../storage/segment/tail-cache.ts'
+import type { LogOptions } from '../../../storage/log/log.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
-import type { CheckpointedEnds } from './checkpoints.ts'
-import { reportLine, whatToDo } from './damage.ts'
+import { whatToDo } from './damage.ts'
 import type { AssignedPlace } from './directories.ts'
 import { DirectoryMoves, type MoveRules } from './directory-moves.ts'
 import { Fencing } from './fencing.ts'
 import { Leaving } from './leaving.ts'
 import { type ConfiguredDirectory, LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
+import { LogOpener, type LogOpenerOptions } from './log-opener.ts'
 import { Partition, type PartitionSurroundings, type ReplicaRole } from './partition.ts'
 import { Reopening } from './reopening.ts'
 import type { PartitionSettings } from './settings.ts'
@@ -32,16 +25,9 @@ import { closed, syncTogether } from './stop-syncs.ts'
 import { Truncations } from './truncations.ts'
 import { Unopened, type UnopenedPartition } from './unopened.ts'
 
-export interface PartitionsOptions {
-  readonly fs: FileSystem
-  readonly clock: Clock
+export interface PartitionsOptions extends LogOpenerOptions {
   readonly deadlines: Deadlines
-  readonly random: Random
   readonly codecs: Codecs
-  readonly tail: TailCache
-  /** What logs share; each has its own without it. */
-  readonly shared?: LogShared
-  readonly producerIdExpirationMs: () => number
   /** That of the metadata log. */
   readonly directory: string
   readonly logDirectories: readonly ConfiguredDirectory[]
@@ -52,8 +38,6 @@ export interface PartitionsOptions {
   /** It has gone offline, and its partitions are fenced. */
   directoryFailed?(directory: LogDirectory): void
   readonly nodeId: number
-  /** Logs that are damaged are cut, as far as it takes. */
-  readonly repair?: boolean
   /** While this is true, logs are opened in later turns: there may be many files to read. */
   isStarting?(): boolean
   settingsOf(image: MetadataImage, topic: string): TopicLimits
@@ -66,8 +50,6 @@ export interface PartitionsOptions {
   reopened(partition: Partition): void
   /** A sync came to its end: what waits for it is to be told in this turn. */
   settleSoon(partition: Partition): void
-  /** One line for the log. */
-  note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
 /** What a topic's configuration means to its partitions and to their logs. */
@@ -84,25 +66,19 @@ export interface TopicsChange {
   readonly configured: ReadonlySet<string>
 }
 
-/** Of the four threads of the pool two are left to those who read from the disk. */
-const MOST_SYNCS = 2
-
 export class Partitions {
   /** What failed for want of room beside the metadata log, and goes on when there is some. */
   readonly reopening: Reopening
   readonly directories: LogDirectories
   readonly truncations: Truncations
   readonly #options: PartitionsOptions
-  readonly #syncSlots = new SyncSlots(MOST_SYNCS)
+  readonly #logs: LogOpener
   readonly #byTopic = new Map<string, (Partition | undefined)[]>()
   readonly #fencing: Fencing
   readonly #moves: DirectoryMoves | undefined
   readonly #leaving: Leaving
-  readonly #removals: FileRemovals
-  readonly #shared: LogShared
   /** The same for all of them, and made once. */
   readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
-  readonly #reported = (report: LogReport): void => this.#report(report)
   /** Could not be opened, by name: their topics. */
   readonly #offline = new Map<string, string>()
   readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
@@ -118,7 +94,6 @@ export class Partitions {
     this.#options = options
     this.#slices = new SliceQueue(options.clock, options.unexpected)
     this.examinations = new SliceQueue(options.clock, options.unexpected)
-    this.#shared = options.shared ?? logShared(options.fs)
     const { clock, codecs, unexpected } = options
     const fenced = (partition: Partition): void => this.#fencing.fenced(partition)
     const { isrLimits } = options
@@ -138,7 +113,13 @@ export class Partitions {
     this.reopening = ofMetadata?.reopening ?? new Reopening(options)
     this.#fencing = new Fencing(options, directories, isOurs, openAgain)
     this.#leaving = new Leaving(options, directories)
-    this.#removals = new FileRemovals(options.clock)
+    this.#logs = new LogOpener(options, directories, {
+      synced: (topic, index) => {
+        const partition = this.held(topic, index)
+        if (partition !== undefined) options.settleSoon(partition)
+      },
+      hasStaleRows: (directory) => this.#dropStaleRows(directory),
+    })
     this.#moves = directories.areSeveral ? this.#movesOf(options) : undefined
     const reopened = (partition: Partition): void => options.reopened(partition)
     this.truncations = new Truncations({ clock, directories, unexpected, reopened })
@@ -151,16 +132,9 @@ export class Partitions {
       rules: moves,
       fencing: this.#fencing,
       directories: this.directories,
-      open: (partition) => this.#openLog(partition, partition.log.limits, { cleanShutdown: true }),
-      openFuture: ({ topicId, log: { limits } }, directory) =>
-        Log.open({
-          ...this.#logOptions(),
-          ...NEW_LOG,
-          directory,
-          topicId,
-          limits,
-          cleanShutdown: true,
-        }),
+      open: (partition) =>
+        this.#logs.open(partition, partition.log.limits, { cleanShutdown: true }),
+      openFuture: (partition, path) => this.#logs.openFuture(partition, path),
     })
   }
 
@@ -503,7 +477,7 @@ export class Partitions {
     const highWatermark = role === undefined ? 0 : directory.checkpoints.of(name).highWatermark
     const around = { ...this.#around, leaderEpoch, role, highWatermark, settings }
     try {
-      const partition = new Partition(waiting, this.#openLog(waiting, limits.log), around)
+      const partition = new Partition(waiting, this.#logs.open(waiting, limits.log), around)
       partitions[index] = partition
       this.#forgetOffline(name)
       if (role !== undefined) this.#options.settleSoon(partition)
@@ -532,58 +506,7 @@ export class Partitions {
   /** Opens the log of a fenced partition anew. Throws LogFailure when that fails. */
   reopen(partition: Partition): void {
     const { limits } = partition.log
-    this.#fencing.reopen(partition, (stop) => this.#openLog(partition, limits, stop))
-  }
-
-  #openLog(
-    { topic, topicId, index }: { topic: string; topicId: Uuid; index: number },
-    limits: LogOptions['limits'],
-    stop?: Partial<Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>>,
-  ): Log {
-    const directory = this.directories.of({ topic, index })!
-    const { names, checkpoints } = directory
-    let isFound = names.claim(topic, index, topicId) === 'found'
-    // A move had removed the former directory, and its process ended before the last step.
-    const future = isFound || !this.#moves ? undefined : names.futureOf(topic, index, topicId)
-    if (future !== undefined) names.promote(future, topic, index)
-    isFound ||= future !== undefined
-    // Checkpoints are by name: without its directory the partition is new, and they are of another.
-    if (!isFound && checkpoints.disown(topic, index)) this.#dropStaleRows(directory)
-    const ends = isFound ? checkpoints.of(`${topic}-${index}`) : NEW_LOG
-    return Log.open({
-      ...this.#logOptions(),
-      onSynced: () => {
-        const partition = this.held(topic, index)
-        if (partition !== undefined) this.#options.settleSoon(partition)
-      },
-      directory: names.pathOf(topic, index),
-      topicId,
-      limits,
-      // The mark of a clean stop does not speak for copies.
-      cleanShutdown: directory.cleanShutdown && future === undefined,
-      isNew: !isFound,
-      recoveryPoint: ends.recoveryPoint,
-      logStartOffset: ends.logStartOffset,
-      cleanedOffset: ends.cleanedOffset,
-      ...stop,
-    })
-  }
-
-  /** What is the same for all logs. */
-  #logOptions() {
-    const { fs, clock, random, tail, repair = false } = this.#options
-    return {
-      syncSlots: this.#syncSlots,
-      removals: this.#removals,
-      fs,
-      clock,
-      random,
-      tail,
-      shared: this.#shared,
-      producerIdExpirationMs: this.#options.producerIdExpirationMs(),
-      report: this.#reported,
-      repair,
-    }
+    this.#fencing.reopen(partition, (stop) => this.#logs.open(partition, limits, stop))
   }
 
   /** Otherwise a partition would begin, after a crash, where the one did that had its name before.
@@ -591,10 +514,6 @@ export class Partitions {
   #dropStaleRows(directory: LogDirectory): void {
     if (this.#slices.isIdle) directory.checkpoints.write()
     else this.#withStaleRows.add(directory)
-  }
-
-  #report(report: LogReport): void {
-    this.#options.note('warn', reportLine(report))
   }
 
   #configure(image: MetadataImage, name: string): void {
@@ -629,11 +548,4 @@ export class Partitions {
   #isOurs(partition: Partition): boolean {
     return this.#state === 'open' && this.held(partition.topic, partition.index) === partition
   }
-}
-
-const NEW_LOG: CheckpointedEnds = {
-  recoveryPoint: 0,
-  logStartOffset: 0,
-  cleanedOffset: 0,
-  highWatermark: 0,
 }
