@@ -26,7 +26,7 @@ function fakeBroker(port: number, dataDirectory: string | null = '/data', firstL
 test('the start message says where, who, what, how long, and ends with two commands', async () => {
   const context = fakeContext()
   const { seen, startBroker } = fakeBroker(9092)
-  const running = start(context, ['--set', 'node.id=3'], startBroker)
+  const running = start(context, ['--set', 'node.id=3', '--data-dir', '/data'], startBroker)
   context.signal('SIGTERM')
   expect(await running).toBe(0)
   expect(seen.stopped).toBe(true)
