@@ -102,11 +102,11 @@ export class ShareLeader {
 
   acquire(request: Omit<AcquisitionRequest, 'lockedUntil'>): AcquiredRecords[] {
     if (this.#records === undefined || this.#isStopped) return []
-    const { startOffset } = this.#records
+    const { doneCount } = this.#records
     const acquired = this.#records.acquire({ ...request, now: this.#now() })
     // Aborted records were passed over. No acknowledgement follows to take them from the lag.
-    const hasMoved = this.#records.startOffset > startOffset
-    if (hasMoved && acquired.length === 0) this.#write(this.#records.restate())
+    const hasPassed = this.#records.doneCount > doneCount
+    if (hasPassed && acquired.length === 0) this.#write(this.#records.restate())
     this.#armLock()
     return acquired
   }

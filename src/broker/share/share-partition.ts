@@ -90,6 +90,11 @@ export class SharePartition {
     return this.#records.endOffset
   }
 
+  /** Offsets that the group's lag does not count: below the start, and settled behind it. */
+  get doneCount(): number {
+    return this.#records.startOffset + this.#records.deliveryCompleteCount
+  }
+
   /** Where the next records for members are: given back by somebody, or new. */
   nextFetchOffset(): number {
     return this.#records.runs().find(isFree)?.firstOffset ?? this.#records.endOffset

@@ -170,3 +170,19 @@ test('a start that moves past aborted records is written, though nobody acknowle
   expect(elect().acquire({ ...wish, fetchOffset: 0, batches })).toEqual([])
   expect(elect().records?.startOffset).toBe(10)
 })
+
+test('aborted records leave the lag while an acknowledgement before them is being written', () => {
+  const { elect, persister } = setUp()
+  const leader = elect()
+  const wish = { memberId: 'a', mode: 'record_limit', batchSize: 100, maxRecords: 100 } as const
+  const committed = { baseOffset: 0, lastOffset: 4, isAborted: false }
+  leader.acquire({ ...wish, fetchOffset: 0, batches: [committed] })
+  persister.isLate = true
+  const accepted = { firstOffset: 0, lastOffset: 4, acknowledgeTypes: [ACKNOWLEDGE.accept] }
+  leader.acknowledge('a', [accepted], () => undefined)
+  const aborted = { baseOffset: 5, lastOffset: 9, isAborted: true }
+  expect(leader.acquire({ ...wish, fetchOffset: 5, batches: [aborted] })).toEqual([])
+  persister.answerAll()
+  const { startOffset, deliveryCompleteCount } = persister.stateOf(KEY)!
+  expect(startOffset + deliveryCompleteCount).toBe(10)
+})
