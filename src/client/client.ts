@@ -251,14 +251,23 @@ export class Client {
 
   /** A topic whose partitions all have a leader; asks again until the request timeout. Rejects with
    * KafkaError. */
-  async topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
+  topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
+    return this.#topic(name, allowAutoTopicCreation, 'every')
+  }
+
+  /** The same with one leader at least, for those who go on with the partitions that have one. */
+  topicInService(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
+    return this.#topic(name, allowAutoTopicCreation, 'some')
+  }
+
+  async #topic(name: string, allowAutoTopicCreation: boolean, led: Led): Promise<TopicMetadata> {
     const known = this.#known.topics.get(name)
     if (known !== undefined) return known
     const deadline = this.clock.monotonic() + this.requestTimeoutMs
     for (;;) {
       const reply = await this.metadata([name], allowAutoTopicCreation)
       const found = reply.topics.find((topic) => topic.name === name)
-      const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : problemOf(found)
+      const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : problemOf(found, led)
       if (found !== undefined && code === errors.NONE) return found
       this.forget(name)
       const error = new KafkaError(code, `topic ${name}`)
@@ -344,9 +353,12 @@ function isTurnedAway(error: unknown): boolean {
   return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
 }
 
-function problemOf(topic: TopicMetadata): number {
+/** Which partitions of a topic need a leader. */
+type Led = 'every' | 'some'
+
+function problemOf(topic: TopicMetadata, led: Led): number {
   if (topic.errorCode !== errors.NONE) return topic.errorCode
-  const isLed = topic.partitions.every(({ leaderId }) => leaderId >= 0)
+  const isLed = topic.partitions[led](({ leaderId }) => leaderId >= 0)
   return isLed && topic.partitions.length > 0 ? errors.NONE : errors.LEADER_NOT_AVAILABLE
 }
 

@@ -81,7 +81,7 @@ export class Follower {
     const { client } = this.#options
     for (const name of this.#topics.keys()) {
       try {
-        const { partitions } = await client.topic(name)
+        const { partitions } = await client.topicInService(name)
         for (const { leaderId } of partitions) {
           if (this.#reading.has(leaderId) || this.#isClosed) continue
           this.#reading.add(leaderId)
@@ -121,7 +121,7 @@ export class Follower {
   async #wanted(leader: number): Promise<Wanted[]> {
     const wanted: Wanted[] = []
     for (const [name, positions] of this.#topics) {
-      const { topicId, partitions } = await this.#options.client.topic(name)
+      const { topicId, partitions } = await this.#options.client.topicInService(name)
       const led = partitions
         .filter(({ leaderId }) => leaderId === leader)
         .map(({ partitionIndex }) => ({

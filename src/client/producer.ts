@@ -144,6 +144,8 @@ export class Producer {
   readonly #topics = new Map<string, Topic>()
   /** Lanes that have something to send and nothing on its way. */
   readonly #ready = new Set<Lane>()
+  /** Lanes whose records Kafka did not take at the last attempt. */
+  readonly #failing = new Set<Lane>()
   #identity: Identity | null
   #isIdentityAsked = false
   #isScheduled = false
@@ -209,7 +211,7 @@ export class Producer {
       queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
       return
     }
-    const partition = wanted ?? (key === null ? topic.turn++ % count : partitionOfKey(key, count))
+    const partition = wanted ?? (key === null ? inTurn(topic) : partitionOfKey(key, count))
     let lane = topic.lanes.get(partition)
     if (lane === undefined) {
       const start = { queue: [], batch: null, isSent: false, identity: null }
@@ -342,7 +344,8 @@ export class Producer {
       lane.sequence = addSequence(lane.sequence, records.length)
       lane.failures = 0
       lane.most = Infinity
-      this.#recovered()
+      this.#failing.delete(lane)
+      if (this.#failing.size === 0) this.#recovered()
       this.#finish(lane, null, baseOffset)
       return
     }
@@ -376,6 +379,7 @@ export class Producer {
   #finish(lane: Lane, error: Error | null, baseOffset = -1): void {
     const { records } = lane.batch!
     lane.batch = null
+    this.#failing.delete(lane)
     if (lane.queue.length > 0) this.#wake(lane)
     let offset = baseOffset
     for (const { delivered } of records) {
@@ -386,6 +390,7 @@ export class Producer {
   /** Sends the same batch again after a while, to whoever leads the partition then. */
   #again(lane: Lane, error: Error): void {
     if (this.#isClosed || (lane.batch === null && lane.queue.length === 0)) return
+    this.#failing.add(lane)
     this.#troubled(error)
     this.#forget(lane.topic)
     const delay = Math.min(FIRST_RETRY_MS * 2 ** lane.failures++, LAST_RETRY_MS)
@@ -402,7 +407,7 @@ export class Producer {
     while (topic.found === null && !this.#isClosed) {
       try {
         topic.found = await (creatorsOf(topic).has(undefined)
-          ? this.#client.topic(topic.name, true)
+          ? this.#client.topicInService(topic.name, true)
           : this.#findOrCreate(topic))
       } catch (error) {
         if (isFinal(error)) {
@@ -425,11 +430,11 @@ export class Producer {
   async #findOrCreate(topic: Topic): Promise<TopicMetadata> {
     const { name } = topic
     try {
-      return await this.#client.topic(name)
+      return await this.#client.topicInService(name)
     } catch (error) {
       if (!isMissing(error)) throw error
     }
-    if (await mayBeCreated(topic)) return this.#client.topic(name, true)
+    if (await mayBeCreated(topic)) return this.#client.topicInService(name, true)
     throw new KafkaError(errors.TOPIC_AUTHORIZATION_FAILED, `create ${name}`)
   }
 
@@ -466,6 +471,7 @@ export class Producer {
       lane.batch = null
       lane.queue = []
       this.#ready.delete(lane)
+      this.#failing.delete(lane)
     }
     for (const { delivered } of lost) delivered(error)
   }
@@ -480,6 +486,15 @@ export class Producer {
     if (!this.#isTroubled) return
     this.#isTroubled = false
     this.#options.trouble?.(null)
+  }
+}
+
+/** For a record without a key: the next partition that has a leader, where any has. */
+function inTurn(topic: Topic): number {
+  const { partitions } = topic.found!
+  for (let left = partitions.length; ; left--) {
+    const { partitionIndex, leaderId } = partitions[topic.turn++ % partitions.length]!
+    if (leaderId >= 0 || left === 1) return partitionIndex
   }
 }
 

@@ -62,7 +62,7 @@ export class Sender {
   async prepare(topic: string, code: number): Promise<void> {
     if (!isTopicName(topic)) refuse(code, `No topic can have the name ${topic}.`)
     try {
-      await this.#client.topic(topic, true)
+      await this.#client.topicInService(topic, true)
     } catch (error) {
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) {
         refuse(code, `There is no topic ${topic}.`)

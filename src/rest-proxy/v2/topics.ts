@@ -66,7 +66,10 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
   if (given.length > MOST_RECORDS) refuse(413, `A request has at most ${MOST_RECORDS} records.`)
   await session.sender.prepare(topic, NO_TOPIC)
   if (id !== undefined && !/^\d{1,9}$/.test(id)) refuse(NO_PARTITION, `${id} is no partition.`)
-  if (id !== undefined && Number(id) >= (await client.topic(topic, true)).partitions.length) {
+  if (
+    id !== undefined &&
+    Number(id) >= (await client.topicInService(topic, true)).partitions.length
+  ) {
     needPartition(await needTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
   }
   const keys = await encoderOf(call, body, { topic, format, of: 'key' })
