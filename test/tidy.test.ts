@@ -92,7 +92,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
   ],
   'src/page': [],
-  'src/console/page': ['src/page', 'src/console'],
+  'src/console/page': ['protocol/acls.ts', 'src/page', 'src/console'],
   'src/lab': [
     'LOW',
     'src/broker/broker.ts',

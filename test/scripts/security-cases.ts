@@ -38,6 +38,7 @@ export const SECURITY_CASES: readonly Case[] = [
   acls('--add --consumer --topic pay --group g --allow-principal User:cat'),
   acls('--add --producer --consumer --topic both --group g --allow-principal User:dan'),
   acls('--add --user-principal User:ann --allow-principal User:bob --operation CreateTokens'),
+  acls('--add --transactional-id t --allow-principal User:bob --operation TwoPhaseCommit'),
   acls('--add --delegation-token * --allow-principal User:bob --operation Describe'),
   acls('--list'),
   acls('--list --topic pay'),

@@ -9,6 +9,7 @@
 //
 // Handlers do not come here: they ask `src/broker/handlers/rights.ts`, which costs nothing where no
 // authorizer is configured.
+import * as words from '../../../protocol/acls.ts'
 import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'
 import type { Connection } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
@@ -17,33 +18,15 @@ import type { MetadataImage } from './image.ts'
 import type { ValueOf } from './records.ts'
 import type { RefusedRight } from './refusal-log.ts'
 
-/** AclOperation's codes; bit n of a set of operations is the one with code n (KIP-430). */
-export const OPERATIONS = {
-  READ: 3,
-  WRITE: 4,
-  CREATE: 5,
-  DELETE: 6,
-  ALTER: 7,
-  DESCRIBE: 8,
-  CLUSTER_ACTION: 9,
-  DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11,
-  IDEMPOTENT_WRITE: 12,
-  CREATE_TOKENS: 13,
-  DESCRIBE_TOKENS: 14,
-  TWO_PHASE_COMMIT: 15,
-} as const
-export type Operation = keyof typeof OPERATIONS
+export type Operation = words.Operation
+export type ResourceType = words.ResourceType
 
-export const RESOURCE_TYPES = {
-  TOPIC: 2,
-  GROUP: 3,
-  CLUSTER: 4,
-  TRANSACTIONAL_ID: 5,
-  DELEGATION_TOKEN: 6,
-  USER: 7,
-} as const
-export type ResourceType = keyof typeof RESOURCE_TYPES
+/** AclOperation's codes; bit n of a set of operations is the one with code n (KIP-430). */
+export const OPERATIONS = codesOf(Object.values(words.OPERATIONS_ON).flat(), words.OPERATIONS)
+export const RESOURCE_TYPES = codesOf(
+  Object.keys(words.OPERATIONS_ON) as ResourceType[],
+  words.RESOURCE_TYPES,
+)
 
 /** As Apache Kafka's log calls them. */
 const IN_LOG: { readonly [Type in ResourceType]: string } = {
@@ -58,9 +41,9 @@ const IN_LOG: { readonly [Type in ResourceType]: string } = {
 /** The one resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster'
 
-const OPERATION_ALL = 2
-const LITERAL = 3
-const ALLOW = 3
+const OPERATION_ALL = words.OPERATIONS.indexOf('ALL')
+const LITERAL = words.PATTERN_TYPES.indexOf('LITERAL')
+const ALLOW = words.PERMISSIONS.indexOf('ALLOW')
 const WILDCARD = '*'
 const EVERYONE = 'User:*'
 const EVERYTHING = setOf(Object.keys(OPERATIONS) as Operation[])
@@ -340,4 +323,12 @@ function entry<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const made = make()
   map.set(key, made)
   return made
+}
+
+function codesOf<Word extends string>(
+  wanted: readonly Word[],
+  byCode: readonly string[],
+): Readonly<Record<Word, number>> {
+  const pairs = wanted.map((word) => [word, byCode.indexOf(word)])
+  return Object.fromEntries(pairs) as Record<Word, number>
 }

@@ -11,6 +11,7 @@
 //
 // What a refusal looks like on the wire is the handler's own knowledge: TOPIC_AUTHORIZATION_FAILED,
 // GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, or a topic that is not mentioned.
+import { OPERATIONS_ON } from '../../../protocol/acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
   CLUSTER_NAME,
@@ -98,28 +99,6 @@ export function operationsOn({ rights }: Asker, type: ResourceType, name: string
   return rights === null ? known : rights.operationsOn(type, name) & known
 }
 
-const KNOWN: { readonly [Type in ResourceType]: number } = {
-  TOPIC: setOf([
-    'READ',
-    'WRITE',
-    'CREATE',
-    'DELETE',
-    'ALTER',
-    'DESCRIBE',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-  ]),
-  GROUP: setOf(['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS']),
-  CLUSTER: setOf([
-    'CREATE',
-    'ALTER',
-    'DESCRIBE',
-    'CLUSTER_ACTION',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-    'IDEMPOTENT_WRITE',
-  ]),
-  TRANSACTIONAL_ID: setOf(['DESCRIBE', 'WRITE', 'TWO_PHASE_COMMIT']),
-  DELEGATION_TOKEN: setOf(['DESCRIBE']),
-  USER: setOf(['CREATE_TOKENS', 'DESCRIBE_TOKENS']),
-}
+const KNOWN = Object.fromEntries(
+  Object.entries(OPERATIONS_ON).map(([type, operations]) => [type, setOf(operations)]),
+) as { readonly [Type in ResourceType]: number }

@@ -1,5 +1,10 @@
 // What the options of kafka-acls mean: resources, and who may do what with them.
-import { OPERATIONS, PATTERN_TYPES, type RESOURCE_TYPES } from '../../client/acl-codes.ts'
+import {
+  OPERATIONS,
+  OPERATIONS_ON,
+  PATTERN_TYPES,
+  type RESOURCE_TYPES,
+} from '../../../protocol/acls.ts'
 import { type ToolOptions, ToolFailure } from './options.ts'
 import { principalsOf, principalText } from './principals.ts'
 
@@ -24,33 +29,6 @@ export interface AclsOf {
   readonly resource: Resource
   /** None where only resources were named. */
   readonly entries: readonly Entry[]
-}
-
-/** What can be done with each kind of resource, besides ALL. */
-const SUPPORTED: Readonly<Partial<Record<ResourceType, readonly Operation[]>>> = {
-  TOPIC: [
-    'READ',
-    'WRITE',
-    'CREATE',
-    'DESCRIBE',
-    'DELETE',
-    'ALTER',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-  ],
-  GROUP: ['READ', 'DESCRIBE', 'DELETE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
-  CLUSTER: [
-    'CREATE',
-    'CLUSTER_ACTION',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-    'IDEMPOTENT_WRITE',
-    'ALTER',
-    'DESCRIBE',
-  ],
-  TRANSACTIONAL_ID: ['DESCRIBE', 'WRITE'],
-  DELEGATION_TOKEN: ['DESCRIBE'],
-  USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS'],
 }
 
 const CLUSTER: Resource = { type: 'CLUSTER', name: 'kafka-cluster', pattern: 'LITERAL' }
@@ -142,7 +120,8 @@ function entriesOf(options: ToolOptions, operations: readonly Operation[]): Entr
 }
 
 function refuseUnsupported({ type }: Resource, entries: readonly Entry[]): void {
-  const supported: readonly Operation[] = [...(SUPPORTED[type] ?? []), 'ALL']
+  const known: Partial<Record<ResourceType, readonly Operation[]>> = OPERATIONS_ON
+  const supported: readonly Operation[] = [...(known[type] ?? []), 'ALL']
   if (entries.every(({ operation }) => supported.includes(operation))) return
   throw new ToolFailure(`ResourceType ${type} only supports operations [${supported.join(', ')}]`)
 }

@@ -1,14 +1,7 @@
 // Adds ACLs: those of a producer or a consumer together, or any single one. It lists them first.
 import { useState } from 'preact/hooks'
-import {
-  type AclForm,
-  aclsOf,
-  NEW_ACL,
-  RESOURCES,
-  resourceText,
-  type ResourceType,
-  wordOf,
-} from './acl-form.ts'
+import { type AclForm, aclsOf, NEW_ACL, resourceText, wordOf } from './acl-form.ts'
+import { OPERATIONS_ON, type ResourceType } from '../../../protocol/acls.ts'
 import { ask } from './ask.ts'
 import { Dialog, Form, useAction } from './dialog.tsx'
 import { Choice, TextField } from './fields.tsx'
@@ -96,7 +89,7 @@ interface SingleProps {
 }
 
 function SingleAcl({ form, set }: SingleProps) {
-  const types = Object.keys(RESOURCES) as ResourceType[]
+  const types = Object.keys(OPERATIONS_ON) as ResourceType[]
   return (
     <>
       <div class="beside">
@@ -125,7 +118,7 @@ function SingleAcl({ form, set }: SingleProps) {
         <Choice
           label="Operation"
           value={form.operation}
-          choices={['ALL', ...RESOURCES[form.resourceType]].map((each) => [each, wordOf(each)])}
+          choices={['ALL', ...OPERATIONS_ON[form.resourceType]].map((each) => [each, wordOf(each)])}
           set={(operation) => set({ operation })}
         />
       </div>

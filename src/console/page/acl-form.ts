@@ -1,33 +1,6 @@
 // The form for new ACLs, the ACLs that it stands for, and ACLs in words.
+import type { ResourceType } from '../../../protocol/acls.ts'
 import type { Acl } from '../contract.ts'
-
-export const RESOURCES = {
-  TOPIC: [
-    'READ',
-    'WRITE',
-    'CREATE',
-    'DELETE',
-    'ALTER',
-    'DESCRIBE',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-  ],
-  GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
-  TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'],
-  CLUSTER: [
-    'CREATE',
-    'ALTER',
-    'DESCRIBE',
-    'CLUSTER_ACTION',
-    'DESCRIBE_CONFIGS',
-    'ALTER_CONFIGS',
-    'IDEMPOTENT_WRITE',
-  ],
-  DELEGATION_TOKEN: ['DESCRIBE'],
-  USER: ['CREATE_TOKENS', 'DESCRIBE_TOKENS'],
-} as const
-
-export type ResourceType = keyof typeof RESOURCES
 
 export interface AclForm {
   readonly principal: string

@@ -2,7 +2,7 @@
 import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
-import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../client/acl-codes.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
 import { json } from '../../rest/exchange.ts'
 import { byText, NO_CONTENT, refuse } from '../call.ts'
 import { Fields } from '../fields.ts'

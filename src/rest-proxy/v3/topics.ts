@@ -2,7 +2,7 @@
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
-import { OPERATIONS } from '../../client/acl-codes.ts'
+import { OPERATIONS } from '../../../protocol/acls.ts'
 import { deleteTopics, growTopics } from '../../client/admin.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { flagOf, json, type ServedReply } from '../../rest/exchange.ts'

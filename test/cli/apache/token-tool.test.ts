@@ -67,6 +67,10 @@ test.each([
 
 test.each([
   ['--list', /SecurityDisabledException: No authorizer is configured/i],
+  [
+    '--add --transactional-id t --allow-principal User:a --operation TwoPhaseCommit',
+    /No authorizer/i,
+  ],
   ['--add --topic x', /You must specify one of: --allow-principal, --deny-principal/],
   ['--add --allow-principal User:a', /You must provide at least one resource/],
   ['--add --topic x --resource-pattern-type odd', /allowed are any, match, literal and prefixed/],
