@@ -5,6 +5,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import path from 'node:path'
+import { writeCommonJs } from './common-js.mjs'
 import { finishDeclarations } from './declarations.mjs'
 import { buildNative } from './native.mjs'
 import { buildPages } from './pages.mjs'
@@ -37,19 +38,22 @@ const common = {
   platform: 'node',
   target: 'node20.19',
   packages: 'external',
-  sourcemap: true,
-  sourcesContent: false,
   logLevel: 'warning',
 }
-const commonJs = {
+// Strict as the source is: esbuild's own directive would stand behind the banner, and not count.
+const BANNER =
+  '"use strict"; const __samsaFileUrl = require("node:url").pathToFileURL(__filename).href;'
+const asCommonJs = {
   format: 'cjs',
-  outExtension: { '.js': '.cjs' },
+  // A third smaller. Names stay, for stack traces; the ES modules are the copy to read.
+  minifyWhitespace: true,
+  lineLimit: 200,
   // import() becomes require(): it fails in Jest, and in code that V8 takes back from its cache.
   supported: { 'dynamic-import': false },
   // Under CommonJS import.meta.url is undefined; createRequire needs a real file URL.
   define: { 'import.meta.url': '__samsaFileUrl' },
-  banner: { js: 'const __samsaFileUrl = require("node:url").pathToFileURL(__filename).href;' },
 }
+const commonJs = { ...asCommonJs, outExtension: { '.js': '.cjs' }, banner: { js: BANNER } }
 /** Those of `exports` in package.json. */
 const entryPoints = {
   index: 'src/index.ts',
@@ -75,24 +79,25 @@ const published = Object.keys({
   ...manifest.optionalDependencies,
   ...manifest.peerDependencies,
 })
-/** Imports of those files load them from `folder`. Fails for a package of the tests. */
-const apart = (folder) => ({
+/** Imports of those files load them. Fails for a package of the tests. */
+const apart = {
   name: 'apart',
   setup(build) {
     build.onResolve({ filter: /^\..*\/(index|bundled-formats)\.ts$/ }, (asked) => {
       if (asked.kind === 'entry-point') return undefined
       const file = path.resolve(asked.resolveDir, asked.path)
       const name = Object.keys(APART).find((each) => path.resolve(APART[each]) === file)
-      return name === undefined ? undefined : { path: `${folder}/${name}.cjs`, external: true }
+      return name === undefined ? undefined : { path: `./${name}.cjs`, external: true }
     })
     build.onResolve({ filter: /^(avsc|ajv|protobufjs)(\/|$)/ }, ({ path: name }) => {
       return { errors: [{ text: `${name} is only for tests: docs/decisions/0013` }] }
     })
   },
-})
-await esbuild.build({
+}
+const { metafile } = await esbuild.build({
   ...common,
-  plugins: [apart('.')],
+  plugins: [apart],
+  metafile: true,
   entryPoints,
   format: 'esm',
   splitting: true,
@@ -103,7 +108,7 @@ await esbuild.build({
 await esbuild.build({
   ...common,
   ...commonJs,
-  plugins: [apart('.')],
+  plugins: [apart],
   entryPoints: { cli: 'src/cli/main.ts' },
   outdir: 'dist',
 })
@@ -116,27 +121,16 @@ await esbuild.build({
   ...commonJs,
   packages: 'bundle',
   external: published,
-  plugins: [apart('.')],
+  plugins: [apart],
   entryPoints: APART,
   outdir: 'dist',
 })
-/** What the helpers of test runners are made of is in testing.cjs, once. */
-const fromTesting = {
-  name: 'from-testing',
-  setup(build) {
-    build.onResolve({ filter: /^\.\/index\.ts$/ }, ({ importer }) =>
-      /testing.(jest|node|vitest)\.ts$/.test(importer)
-        ? { path: './testing.cjs', external: true }
-        : undefined,
-    )
-  },
-}
-await esbuild.build({
-  ...common,
-  ...commonJs,
-  plugins: [fromTesting, apart('..')],
-  entryPoints,
-  outdir: 'dist/cjs',
+const { platform, target } = common
+await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
+  ...asCommonJs,
+  platform,
+  target,
+  banner: BANNER,
 })
 
 await buildPages(esbuild)
