@@ -13,6 +13,7 @@ import { HEADING, tableLines } from './report/table.ts'
 import { readResults, resultsPath, withLater, writeResults, type Results } from './results.ts'
 import { APACHE_VERSION } from './servers/apache.ts'
 import { Session } from './session.ts'
+import { compareWork } from './work/main.ts'
 import type { Workload } from './workload.ts'
 import { WORKLOADS } from './workloads/index.ts'
 
@@ -41,7 +42,14 @@ async function main(args: readonly string[]): Promise<number> {
   }
   if (options.mode === 'prepare') return prepare()
   if (!existsSync('dist/cli.cjs')) throw new Error('dist/ is missing: run `npm run build` first')
-  return run(options)
+  if (options.mode === 'run') return run(options)
+  const counts = await compareWork(printer(options), options.mode === 'keep-work')
+  if (options.isJson) process.stdout.write(`${JSON.stringify(counts, null, 2)}\n`)
+  return 0
+}
+
+function printer({ isJson }: Options): (line: string) => void {
+  return (line) => void (isJson ? process.stderr : process.stdout).write(`${line}\n`)
 }
 
 function list(): number {
@@ -70,9 +78,7 @@ function report(file: string): number {
 }
 
 async function run(options: Options): Promise<number> {
-  const print = (line: string) => {
-    ;(options.isJson ? process.stderr : process.stdout).write(`${line}\n`)
-  }
+  const print = printer(options)
   const results = begin(options)
   const file = resultsPath(results)
   const isFull = results.form === 'full'
@@ -95,6 +101,7 @@ async function run(options: Options): Promise<number> {
   } finally {
     await session.end()
   }
+  if (!isFull && !results.isPart) await compareWork(print)
   if (options.isJson) process.stdout.write(`${JSON.stringify(results, null, 2)}\n`)
   print(`\n${((performance.now() - from) / 1000).toFixed(0)} s; results in ${file}`)
   for (const { workload, why } of results.failures) print(`FAILED ${workload}: ${why}`)

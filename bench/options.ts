@@ -4,7 +4,7 @@ import { PEERS, type PeerName, type Workload } from './workload.ts'
 export interface Options {
   readonly isQuick: boolean
   readonly isJson: boolean
-  readonly mode: 'run' | 'list' | 'prepare' | 'report'
+  readonly mode: 'run' | 'list' | 'prepare' | 'report' | 'work' | 'keep-work'
   readonly names: readonly string[]
   readonly peers: readonly PeerName[]
   /** A results file to report. */
@@ -23,6 +23,8 @@ export const USAGE = `npm run bench -- [options]
                      samsa-before is the built checkout that BENCH_BEFORE names
   --rounds N         instead of what the form says
   --json             prints the results instead of tables; progress goes to stderr
+  --work             only counts system calls and allocations, beside those of the last release
+  --keep-work        the same, and this checkout becomes that release
   --list             the workloads, what each answers and how long it takes
   --prepare          compiles and fetches what a run needs, and measures nothing
   --report FILE      writes docs/performance.md and its pictures from a results file
@@ -43,7 +45,7 @@ export function parseOptions(args: readonly string[], workloads: readonly Worklo
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
     const name = args[i]!
-    if (['--quick', '--json', '--list', '--prepare'].includes(name)) {
+    if (['--quick', '--json', '--list', '--prepare', '--work', '--keep-work'].includes(name)) {
       flags.add(name)
       continue
     }
@@ -75,7 +77,7 @@ export function parseOptions(args: readonly string[], workloads: readonly Worklo
 
 function modeOf(flags: ReadonlySet<string>, isReport: boolean): Options['mode'] {
   if (isReport) return 'report'
-  for (const mode of ['list', 'prepare'] as const) {
+  for (const mode of ['list', 'prepare', 'keep-work', 'work'] as const) {
     if (flags.has(`--${mode}`)) return mode
   }
   return 'run'

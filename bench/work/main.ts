@@ -1,0 +1,64 @@
+// `npm run bench -- --work`: what the broker does for fixed inputs, beside what the last release did.
+// Counts need no quiet machine.
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { systemClock } from '../../base/clock.ts'
+import { createTopics } from '../../src/client/admin.ts'
+import { connectClient } from '../../src/client/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { runProgram } from '../../test/apache/program.ts'
+import { allCalls, type Counts, dearer, perStep, type Work } from './counts.ts'
+import { INPUTS } from './inputs.ts'
+import { startTraced } from './traced.ts'
+
+const RELEASED = path.join(import.meta.dirname, 'released.json')
+
+/** With `isKept` the counts of this checkout become those of the release. */
+export async function compareWork(print: (line: string) => void, isKept = false): Promise<Counts> {
+  const other = process.env['BENCH_BEFORE']
+  const before =
+    other === undefined
+      ? (JSON.parse(readFileSync(RELEASED, 'utf8')) as Counts)
+      : await countWork(other, () => undefined)
+  print(`\nwork of one step; in brackets ${before.commit} on ${before.node}`)
+  print(`${'input'.padEnd(14)}${'system calls'.padStart(20)}${'bytes allocated'.padStart(28)}`)
+  const now = await countWork('.', (name, work) => {
+    const was = before.work[name]
+    const calls = `${allCalls(work)} (${was === undefined ? '-' : allCalls(was)})`
+    const bytes = `${work.bytes} (${was?.bytes ?? '-'})`
+    print(`${name.padEnd(14)}${calls.padStart(20)}${bytes.padStart(28)}`)
+  })
+  if (now.node === before.node) for (const line of dearer(before, now)) print(`slow   ${line}`)
+  else print(`Not judged: this is ${now.node}. BENCH_BEFORE=CHECKOUT counts a release anew.`)
+  if (isKept) writeFileSync(RELEASED, `${JSON.stringify(now, null, 2)}\n`)
+  return now
+}
+
+async function countWork(
+  checkout: string,
+  counted: (name: string, work: Work) => void,
+): Promise<Counts> {
+  const work: Record<string, Work> = {}
+  const broker = await startTraced(checkout)
+  try {
+    counted('start', (work['start'] = perStep(await broker.done(), 1)))
+    const bootstrap = [{ host: '127.0.0.1', port: broker.port }]
+    const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+    for (const input of INPUTS) {
+      const { name, times } = input
+      await createTopics(client, [{ name, numPartitions: 1 }])
+      const step = await input.prepare(client, name)
+      const round = async (): Promise<Work> => {
+        for (let i = 0; i < times; i++) await step()
+        return broker.done()
+      }
+      await round()
+      counted(name, (work[name] = perStep(await round(), times)))
+    }
+    await client.close()
+  } finally {
+    await broker.end()
+  }
+  const commit = runProgram('git', ['-C', checkout, 'rev-parse', '--short', 'HEAD']).trim()
+  return { commit, node: `Node ${process.versions.node.split('.')[0]} ${process.arch}`, work }
+}

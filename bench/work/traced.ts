@@ -1,0 +1,72 @@
+// A broker whose work is counted, not timed: its system calls by strace, its allocations by V8.
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { stablePort } from '../../test/apache/port.ts'
+import { startProgram } from '../../test/apache/program.ts'
+import { SETTINGS, START_MS } from '../servers/settings.ts'
+import type { Work } from './counts.ts'
+
+export interface Traced {
+  readonly port: number
+  /** Since the start, or since it was last asked. */
+  done(): Promise<Work>
+  end(): Promise<void>
+}
+
+/** Those of files and sockets. Waiting and mapping depend on the moment, not on the input. */
+const TRACED = 'trace=%file,%desc,%network'
+const NOT_COUNTED = /^(epoll_p?wait|mmap)/
+
+export async function startTraced(checkout: string): Promise<Traced> {
+  const home = mkdtempSync(path.join(tmpdir(), 'samsa-work-'))
+  const [trace, address] = [path.join(home, 'trace'), path.join(home, 'probe')]
+  const server = createServer().listen(address).unref()
+  const connected = once(server, 'connection') as Promise<[Socket]>
+  const port = await stablePort()
+  const settings = Object.entries({ 'samsa.profile': 'kafka', ...SETTINGS })
+  const args = [
+    // -D: the broker is our child, and strace ends with it.
+    ['-D', '-f', '--seccomp-bpf', '-qq', '-s0', '-e', TRACED, '-e', 'signal=none', '-o', trace],
+    // Without other threads V8 optimizes at the same point each time, and so allocates the same.
+    [process.execPath, '--single-threaded', '--require', `${import.meta.dirname}/probe.cjs`],
+    [path.join(checkout, 'bin/samsa'), 'start', '--port', String(port)],
+    ['--data-dir', path.join(home, 'logs')],
+    settings.flatMap(([key, value]) => ['--set', `${key}=${value}`]),
+  ].flat()
+  const program = startProgram('strace', args, {
+    logFile: path.join(home, 'server.log'),
+    env: { ...process.env, BENCH_PROBE: address, NODE_DISABLE_COMPILE_CACHE: '1' },
+  })
+  await program.line(/\[KafkaServer id=\d+\] started/, START_MS)
+  const [probe] = await connected
+  let read = 0
+  return {
+    port,
+    async done() {
+      probe.write('?')
+      const [allocated] = (await once(probe, 'data')) as [Buffer]
+      const text = readFileSync(trace, 'latin1')
+      const calls = callsIn(text.slice(read))
+      read = text.lastIndexOf('\n') + 1
+      return { bytes: Number(String(allocated)), calls }
+    },
+    async end() {
+      probe.destroy()
+      server.close()
+      await program.kill()
+      rmSync(home, { recursive: true, force: true })
+    },
+  }
+}
+
+/** A line is "PID NAME(...". A call that another thread interrupts ends in a line without a name. */
+function callsIn(trace: string): Record<string, number> {
+  const calls: Record<string, number> = {}
+  for (const [, name] of trace.matchAll(/^\d+ +(\w+)\(.*\n/gm)) {
+    if (!NOT_COUNTED.test(name!)) calls[name!] = (calls[name!] ?? 0) + 1
+  }
+  return calls
+}

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import { dearer, perStep } from '../../bench/work/counts.ts'
+
+const counts = (work) => ({ commit: 'abc', node: 'Node 20 x64', work })
+const before = counts({ produce: { bytes: 1000, calls: { read: 1, write: 2 } } })
+
+test('calls that timers add now and then are no part of a step', () => {
+  const calls = { write: 2003, read: 1001, fsync: 4 }
+  expect(perStep({ bytes: 7_100_400, calls }, 1000)).toEqual({
+    bytes: 7100,
+    calls: { read: 1, write: 2 },
+  })
+})
+
+test('a count that has grown is named, with the calls that did it', () => {
+  const now = counts({ produce: { bytes: 1200, calls: { fsync: 1, read: 1, write: 2 } } })
+  expect(dearer(before, now)).toEqual([
+    'produce: 4 system calls, abc made 3 (fsync 0 to 1)',
+    'produce: 1200 bytes allocated, abc took 1000',
+  ])
+})
+
+test('a little more, one call in place of another, and a new input are not dearer', () => {
+  const produce = { bytes: 1100, calls: { read: 1, writev: 2.2 } }
+  expect(dearer(before, counts({ produce, fetch: produce }))).toEqual([])
+})
