@@ -73,10 +73,16 @@ export function readLibrary({ files, languages: books = [], ...rest }: LibraryFi
   return { ...rest, lessons, languages, problems }
 }
 
-/** By its name, or by the beginning of it: `08` is `08-acks`. -1: there is none. */
+/** By its name, or by the beginning of it: `08` and `8` are `08-acks`. -1: there is none. */
 export function indexOfLesson({ lessons }: Library, name: string): number {
   const exact = lessons.findIndex((lesson) => lesson.name === name)
-  return exact >= 0 ? exact : lessons.findIndex((lesson) => lesson.name.startsWith(`${name}-`))
+  if (exact >= 0) return exact
+  const beginning = `${withoutZeros(name)}-`
+  return lessons.findIndex((lesson) => withoutZeros(lesson.name).startsWith(beginning))
+}
+
+function withoutZeros(name: string): string {
+  return name.replace(/^0+(?=\d)/, '')
 }
 
 /** `intro.de` with `do:` or `check:` lines, or without an `intro`, is a lesson by itself. */

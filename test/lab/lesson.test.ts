@@ -6,6 +6,7 @@ import { readPlace, writePlace } from '../../src/lab/address.ts'
 import { holds } from '../../src/lab/conditions.ts'
 import { actOf } from '../../src/lab/instructions.ts'
 import { readLesson, whereShown } from '../../src/lab/lesson.ts'
+import { indexOfLesson, readLibrary } from '../../src/lab/library.ts'
 import { emptyView } from '../../src/lab/tables.ts'
 import { HEADINGS, TERMS } from '../../src/page/terms.ts'
 import { lessonFiles } from './lesson-files.ts'
@@ -24,6 +25,13 @@ describe('a lesson', () => {
     const said = text.replaceAll(/^ {4}.*$/gm, '')
     const marked = [...said.matchAll(/\[([^\]]+)\]/g)].map((match) => match[1])
     for (const word of marked) expect(TERMS).toHaveProperty([word])
+  })
+
+  test('is found by its name, or by its number as the list of lessons writes it', () => {
+    const files = OWN.map(([file, text]) => ({ name: file.replace('.md', ''), text }))
+    const library = readLibrary({ version: '1', files })
+    const wanted = ['08-acks', '08', '8', '1', '10', '0', '99', '']
+    expect(wanted.map((name) => indexOfLesson(library, name))).toEqual([7, 7, 7, 0, 9, -1, -1, -1])
   })
 
   test('shows each word of the glossary at some moment', () => {

@@ -49,6 +49,23 @@ const CHECKS: Record<string, Check> = {
     assert.equal(await page.inputValue('[name="acks"]'), 'all')
     assert.equal(await page.locator('.side').count(), 0)
   },
+  async 'after a slip the page says what is missing, also behind a question; a space is no slip'(
+    page,
+    visit,
+  ) {
+    await visit('lesson=2&step=2')
+    assert.equal(await page.locator('.checks li').count(), 0)
+    assert.equal(await page.getAttribute('[name="key"]', 'autocapitalize'), 'off')
+    await page.fill('[name="value"]', 'cake')
+    await page.keyboard.press('Enter')
+    await says(page, /“cake” has the key anna/)
+    for (let i = 0; i < 3; i++) await page.click('[data-act="faster"]')
+    await page.locator('.slipped').waitFor()
+    await page.fill('[name="key"]', 'anna ')
+    await page.fill('[name="value"]', 'cake ')
+    await page.keyboard.press('Enter')
+    await atStep(page, 1, true)
+  },
   async 'N leads through a lesson in full screen, and a reload finds the step'(page, visit) {
     await visit('lesson=07')
     await page.keyboard.press('f')

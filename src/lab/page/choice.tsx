@@ -29,6 +29,9 @@ export function Choice({ label, name, value, choose, children }: ChoiceProps) {
   )
 }
 
+/** For text fields: a phone's keyboard would turn `coffee` into `Coffee`, which no check accepts. */
+export const AS_TYPED = { autocapitalize: 'off', autocorrect: 'off', spellcheck: false } as const
+
 interface CountProps {
   readonly label: string
   readonly name: string

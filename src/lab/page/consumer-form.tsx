@@ -4,7 +4,7 @@ import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
 import { nextName } from '../instructions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
-import { Choice, Count } from './choice.tsx'
+import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { topicsOf } from './topics.ts'
 
 type Draft = Required<Omit<Extract<Act, { readonly do: 'consume' }>, 'do' | 'name'>>
@@ -43,11 +43,12 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
         <input
           class="field"
           name="group"
+          {...AS_TYPED}
           value={draft.group}
           pattern="[\w.\-]+"
           maxLength={100}
           required
-          onInput={({ currentTarget }) => change({ group: currentTarget.value })}
+          onInput={({ currentTarget }) => change({ group: currentTarget.value.trim() })}
         />
       </label>
       {topics.length > 1 && (

@@ -20,7 +20,7 @@ import { inLanguage, speakOnPage } from './speech.ts'
 
 const FREE: Setup = { seed: 1, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
-/** Virtual time after *Show me*; then the page offers other ways on. */
+/** Virtual time after *Show me* or after the last act; then the page offers other ways on. */
 const PATIENCE_MS = 20_000
 
 export class Course {
@@ -41,6 +41,7 @@ export class Course {
   /** undefined: the answer is open as soon as the step is done. */
   #showsAnswer: boolean | undefined
   #shownAt = Infinity
+  #actsBeforeStep = 0
   /** The run that is on its way to a step. */
   #jumping: Run | undefined
   #checked: readonly unknown[] = []
@@ -88,8 +89,20 @@ export class Course {
     return !this.isDone && this.#player.time > this.#shownAt + PATIENCE_MS
   }
 
+  /** The learner's own acts have not brought the step to its end. */
+  get mayHaveSlipped(): boolean {
+    const { time, lastActAt } = this.#player
+    return !this.isDone && this.#hasActed && time > lastActAt + PATIENCE_MS
+  }
+
   get showsAnswer(): boolean {
     return this.#showsAnswer ?? (this.isDone && this.truths.length > 0)
+  }
+
+  /** Open checks would give the answer to a question away. After the first act of the step they
+   * are needed: only they tell a learner who has slipped what is missing. */
+  get showsOpenChecks(): boolean {
+    return this.#current?.answer === '' || this.showsAnswer || this.#hasActed
   }
 
   get address(): string {
@@ -175,6 +188,10 @@ export class Course {
     this.startAt(0, 0)
   }
 
+  get #hasActed(): boolean {
+    return this.#player.actCount > this.#actsBeforeStep
+  }
+
   get #named(): NamedLesson | undefined {
     return this.library.lessons[this.index]
   }
@@ -253,6 +270,7 @@ export class Course {
     this.step = step
     this.#showsAnswer = undefined
     this.#shownAt = Infinity
+    this.#actsBeforeStep = this.#player.actCount
   }
 
   /** A finished lesson begins at its first step the next time. */

@@ -12,7 +12,13 @@ export interface Sheet {
   readonly lesson: Lesson
 }
 
-export function Handout({ sheets }: { readonly sheets: readonly Sheet[] }) {
+interface HandoutProps {
+  readonly sheets: readonly Sheet[]
+  /** The address names this lesson, and there is none of that name. */
+  readonly lacked: string | undefined
+}
+
+export function Handout({ sheets, lacked }: HandoutProps) {
   const answers = sheets.flatMap(({ number, lesson }) =>
     lesson.steps.flatMap((step, i) =>
       step.answer === '' ? [] : [{ step, at: `${number}.${i + 1}` }],
@@ -23,6 +29,7 @@ export function Handout({ sheets }: { readonly sheets: readonly Sheet[] }) {
       <button type="button" class="button main print" onClick={() => print()}>
         {t`Print`}
       </button>
+      {lacked !== undefined && <p class="notice warn">{t`There is no lesson “${lacked}” here.`}</p>}
       {sheets.map((sheet) => (
         <LessonSheet key={sheet.number} {...sheet} />
       ))}

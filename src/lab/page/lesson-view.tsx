@@ -14,7 +14,7 @@ interface LessonProps {
 }
 
 export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
-  const { step, isDone, seemsStuck, showsAnswer } = course
+  const { step, isDone, showsAnswer } = course
   const shown = lesson.steps[step]!
   const [isFolded, setIsFolded] = useState(false)
   const text = useRef<HTMLDivElement>(null)
@@ -43,14 +43,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
         {shown.question !== '' && <Question course={course} step={shown} />}
         {shown.checks.length > 0 && <Checks course={course} step={shown} />}
       </div>
-      {seemsStuck && (
-        <p class="notice warn stuck" role="status">
-          {t`Does it not come to an end? After what has happened, it may never.`}{' '}
-          <button type="button" class="link" data-act="skip" onClick={() => course.skip()}>
-            {t`Skip this step`}
-          </button>
-        </p>
-      )}
+      <WayOn course={course} />
       <div class="lesson-acts">
         <Acts {...{ course, isDemonstrating }} step={shown} />
         <StartOver course={course} />
@@ -65,6 +58,28 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
         </button>
       </div>
     </section>
+  )
+}
+
+function WayOn({ course }: Pick<LessonProps, 'course'>) {
+  if (course.seemsStuck) {
+    return (
+      <p class="notice warn stuck" role="status">
+        {t`Does it not come to an end? After what has happened, it may never.`}{' '}
+        <button type="button" class="link" data-act="skip" onClick={() => course.skip()}>
+          {t`Skip this step`}
+        </button>
+      </p>
+    )
+  }
+  if (!course.mayHaveSlipped) return null
+  return (
+    <p class="notice slipped" role="status">
+      {t`Not getting further? After a slip, a fresh cluster helps.`}{' '}
+      <button type="button" class="link" onClick={() => course.startAt(course.step)}>
+        {t`This step again`}
+      </button>
+    </p>
   )
 }
 
@@ -157,14 +172,12 @@ function Question({ course, step }: StepProps) {
   )
 }
 
-/** Behind a question a check would give the answer away, so it appears when it is true. */
 function Checks({ course, step }: StepProps) {
-  const isSecret = step.answer !== '' && !course.showsAnswer
   return (
     <ul class="checks">
       {step.checks.map((check, i) => {
         const isTrue = course.isDone || course.truths[i] === true
-        if (isSecret && !isTrue) return null
+        if (!isTrue && !course.showsOpenChecks) return null
         return (
           <li key={i} class={isTrue ? 'true' : ''}>
             <span aria-label={isTrue ? t`done` : t`not yet`}>{isTrue ? '✓' : '○'}</span>{' '}

@@ -9,7 +9,7 @@ import { Course } from './course.ts'
 import { followScreenSize } from './full-screen.ts'
 import { Handout } from './handout.tsx'
 import { listenToKeys } from './keys.ts'
-import { wishesInAddress } from './page-address.ts'
+import { NO_LESSON, wishesInAddress } from './page-address.ts'
 import { Page } from './page.tsx'
 import { Player } from './player.ts'
 import { bestLanguage, inLanguage, speakOnPage } from './speech.ts'
@@ -27,7 +27,8 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
     const wanted = all[indexOfLesson(library, wishes.lesson ?? '')]
     document.documentElement.dataset['theme'] = 'light'
     document.title = wanted?.lesson.title ?? t`Samsa lab`
-    return render(<Handout sheets={wanted === undefined ? all : [wanted]} />, root)
+    const lacked = wanted === undefined && wishes.lesson !== NO_LESSON ? wishes.lesson : undefined
+    return render(<Handout sheets={wanted === undefined ? all : [wanted]} lacked={lacked} />, root)
   }
   const player = new Player()
   const course = new Course(player, library, bookmarks, { ...wishes, language })

@@ -43,11 +43,19 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
     () => showsGlossary && <Glossary course={course} close={() => setShowsGlossary(false)} />,
     [showsGlossary, language],
   )
-  const { step, reached, truths, seemsStuck, showsAnswer } = course
+  const { step, reached, truths, seemsStuck, mayHaveSlipped, showsAnswer, showsOpenChecks } = course
   const { isDemonstrating } = player
+  const flags = [
+    ...truths,
+    seemsStuck,
+    mayHaveSlipped,
+    showsAnswer,
+    showsOpenChecks,
+    isDemonstrating,
+  ].join()
   const steps = useMemo(
     () => lesson && <LessonView {...{ course, lesson, isDemonstrating }} />,
-    [lesson, language, step, reached, truths.join(), seemsStuck, showsAnswer, isDemonstrating],
+    [lesson, language, step, reached, flags],
   )
   const layout = [
     'lab',

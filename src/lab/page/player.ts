@@ -42,6 +42,9 @@ export class Player {
   showsAll = false
   showsQuorum = false
   selected: { readonly run: Run; readonly message: Message } | undefined
+  /** Counts the acts of the learner and of *Show me*, in all runs. */
+  actCount = 0
+  lastActAt = 0
   readonly #listeners = new Set<() => void>()
   #spare: Worker | undefined
   #lastFrame = 0
@@ -151,6 +154,8 @@ export class Player {
 
   /** Does it now. In the past of a run this begins another one. */
   act(act: Act, run = this.run): void {
+    this.actCount++
+    this.lastActAt = this.time
     if (run !== this.run) this.choose(run)
     if (this.isAtEnd(run)) {
       this.#follows = true

@@ -4,7 +4,7 @@ import { type Act, MOST_PARTITIONS } from '../acts.ts'
 import { partitionsOf } from '../conditions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
-import { Choice, Count } from './choice.tsx'
+import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { Popover } from './popover.tsx'
 import { topicsOf } from './topics.ts'
 
@@ -115,6 +115,7 @@ function Settings({ owner, view, act, close }: SettingsProps) {
           <input
             class="field mono"
             name="setting-name"
+            {...AS_TYPED}
             pattern="[\w.\-]+"
             maxLength={100}
             required
@@ -128,6 +129,7 @@ function Settings({ owner, view, act, close }: SettingsProps) {
         <input
           class="field mono"
           name="setting-value"
+          {...AS_TYPED}
           required
           value={value}
           onInput={({ currentTarget }) => setValue(currentTarget.value)}
@@ -188,6 +190,7 @@ function NewTopic({ act, close }: NewTopicProps) {
         <input
           class="field"
           name="topic-name"
+          {...AS_TYPED}
           pattern="[\w.\-]+"
           maxLength={100}
           required

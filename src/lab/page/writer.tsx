@@ -4,7 +4,7 @@ import type { Act } from '../acts.ts'
 import { fateOf } from '../comparison.ts'
 import { t, translated } from '../language.ts'
 import type { View, WriteRow } from '../tables.ts'
-import { Choice } from './choice.tsx'
+import { AS_TYPED, Choice } from './choice.tsx'
 import { colourOf } from './colours.ts'
 import { topicsOf } from './topics.ts'
 
@@ -29,7 +29,9 @@ export function Writer({ view, act }: WriterProps) {
   const [topics, transactions] = [topicsOf(view), openTransactions(view)]
   const write = (event: Event): void => {
     event.preventDefault()
-    act(writeOf({ ...draft, value: draft.value || example }, topics, transactions))
+    // A space at the end cannot be seen, and would make it another key or value than a lesson's.
+    const [key, value] = [draft.key.trim(), draft.value.trim() || example]
+    act(writeOf({ ...draft, key, value }, topics, transactions))
     change({ value: '', deletes: false })
   }
   return (
@@ -41,11 +43,12 @@ export function Writer({ view, act }: WriterProps) {
         <input
           class="field"
           name="value"
+          {...AS_TYPED}
           maxLength={1000}
           aria-label={t`Value of the record`}
           placeholder={example}
           value={draft.value}
-          disabled={draft.deletes}
+          disabled={draft.deletes && draft.key.trim() !== ''}
           onInput={({ currentTarget }) => change({ value: currentTarget.value })}
         />
         <button type="submit" class="button main" data-act="write" disabled={topics.length === 0}>
@@ -53,7 +56,7 @@ export function Writer({ view, act }: WriterProps) {
         </button>
       </div>
       <Options {...{ draft, change, topics, transactions }} />
-      {draft.key !== '' && (
+      {draft.key.trim() !== '' && (
         <label class="box">
           <input
             type="checkbox"
@@ -85,6 +88,7 @@ function Options({ draft, change, topics, transactions }: OptionsProps) {
         <input
           class="field"
           name="key"
+          {...AS_TYPED}
           maxLength={1000}
           placeholder={t`none`}
           value={draft.key}
