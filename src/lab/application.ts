@@ -14,7 +14,7 @@ import type { WorkTally } from './work-tally.ts'
 const COMMIT_INTERVAL_MS = 5000
 export const SESSION_TIMEOUT_MS = 3000
 const MOST_SEEN = 50
-/** Records that wait for the other thread; above it the poll loop waits too. */
+/** Records that wait for the other thread; above it the poll loop waits for one of them. */
 const MOST_ASIDE = 100
 
 type Consume = Extract<Act, { readonly do: 'consume' }>
@@ -42,8 +42,8 @@ export class Application {
   /** By partition: the offset behind the last poll that is over, until it is committed by time. */
   readonly #uncommitted = new Map<number, number>()
   #isCommitDue = false
-  #aside: Promise<void> = Promise.resolve()
-  #waiting = 0
+  /** The work on each record that the other thread has not finished, oldest first. */
+  readonly #aside: Promise<void>[] = []
   #overruns = 0
   #refusedCommits = 0
 
@@ -145,14 +145,16 @@ export class Application {
   }
 
   async #putAside(records: readonly ConsumedRecord[]): Promise<void> {
-    if (this.#waiting >= MOST_ASIDE) await this.#aside
+    if (this.#aside.length >= MOST_ASIDE) await this.#aside.at(-MOST_ASIDE)
     for (const record of records) {
-      this.#waiting++
-      this.#aside = this.#aside.then(async () => {
-        await this.#work(record)
-        this.#waiting--
-        this.#tell()
-      })
+      const before = this.#aside.at(-1) ?? Promise.resolve()
+      this.#aside.push(
+        before.then(async () => {
+          await this.#work(record)
+          void this.#aside.shift()
+          this.#tell()
+        }),
+      )
     }
   }
 

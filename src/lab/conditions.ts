@@ -52,6 +52,9 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
       return record.isTransactional && offset >= (leadersLog(view, name)?.lastStable ?? Infinity)
     }),
   ),
+  form('"(.+)" is in no transaction', (view, value) =>
+    copiesOf(view, value).some(({ record }) => !record.isTransactional),
+  ),
   form('"(.+)" is aborted', (view, value) =>
     copiesOf(view, value).some(({ node, name, offset }) => {
       return isAborted(view, `${node}/${name}`, offset)
@@ -270,6 +273,11 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
     )
   const living = (text: string, test: ConsumerTest) =>
     any(text, (consumer, ...rest) => isAlive(consumer) && test(consumer, ...rest))
+  const every = (text: string, test: ConsumerTest) =>
+    form(`every consumer of ${NAME} ${text}`, (view, group, ...parts) => {
+      const all = consumersOf(view, group).filter(isAlive)
+      return all.length > 0 && all.every((consumer) => test(consumer, view, ...parts))
+    })
   return [
     any('has (crashed|left)', ({ state }, _view, how) => state === (how === 'left' ? how : 'dead')),
     any('is (reading|working)', ({ state }, _view, wanted) => state === wanted),
@@ -280,15 +288,11 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
       return settings?.commits === how
     }),
     living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
-    form(`every consumer of ${NAME} needs (\\d+) ms`, (view, group, ms) => {
-      const all = consumersOf(view, group).filter(isAlive)
-      return all.length > 0 && all.every(({ settings }) => settings?.workMs === Number(ms))
-    }),
+    every('needs (\\d+) ms', needs),
+    every('has ([a-z.]+)=(\\S+)', hasSetting),
     living('works in the background', ({ settings }) => settings?.worksAside === true),
-    living('needs (\\d+) ms', ({ settings }, _view, ms) => settings?.workMs === Number(ms)),
-    living('has ([a-z.]+)=(\\S+)', (consumer, _view, name, value) => {
-      return settingsOf(consumer)[name] === value
-    }),
+    living('needs (\\d+) ms', needs),
+    living('has ([a-z.]+)=(\\S+)', hasSetting),
     living('stands at the end', ({ reads }, view) => {
       const places = Object.entries(reads)
       const isAtEnd = ([name, next]: [string, number]): boolean => {
@@ -305,6 +309,14 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
       return waits && state === 'reading' && settings?.onlyCommitted === true
     }),
   ]
+}
+
+function needs({ settings }: ClientRow, _view: View, ms: string): boolean {
+  return settings?.workMs === Number(ms)
+}
+
+function hasSetting(consumer: ClientRow, _view: View, name: string, value: string): boolean {
+  return settingsOf(consumer)[name] === value
 }
 
 /** A running stream application has, for each key, the sum of the numbers in the topic. */

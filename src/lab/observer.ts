@@ -83,8 +83,10 @@ export class Observer {
     this.#image = image
     const gone = new Set(this.#book.view.partitions.keys())
     for (const { name: topic, partitions } of image.topicsByName.values()) {
-      for (const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } of partitions) {
-        const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync }
+      for (const partition of partitions) {
+        const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
+        const how = partition.leaderRecoveryState !== 0 && { isUnclean: true as const }
+        const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
         this.#book.set('partitions', `${topic}-${index}`, row)
         gone.delete(`${topic}-${index}`)
       }

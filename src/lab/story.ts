@@ -3,7 +3,7 @@
 import { wordsOf } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
-import { fateOfWork, groupsIn, homeOf, isAlive } from './group-facts.ts'
+import { fateOfWork, groupsIn, homeOf, isAlive, leadersLog } from './group-facts.ts'
 import { t, translated } from './language.ts'
 import { isLost, isOf, lostFrom } from './loss.ts'
 import {
@@ -156,7 +156,10 @@ function tellOfClient(
   }
   for (const [partition, next] of Object.entries(after.reads)) {
     if (partition in before.reads) continue
-    if (view.offsets.has(`${settings.group}/${partition}`)) {
+    const committed = view.offsets.get(`${settings.group}/${partition}`)
+    if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
+      say(t`${name} begins ${partition} anew: the log no longer has the committed offset`, 'bad')
+    } else if (committed !== undefined) {
       say(t`${name} begins ${partition} at offset ${next}: its group has committed that`)
     } else if (settings.startsAt === 'latest') {
       say(t`${name} begins ${partition} at the end, offset ${next}: nothing is committed`)
@@ -196,11 +199,14 @@ function tellOfNode(
   const { failedVotes = 0, votes } = after
   if (failedVotes > (before.failedVotes ?? 0)) {
     const [got, all] = [before.votes?.granted.length ?? 1, view.nodes.size]
-    const text =
-      controllerOf(view) === undefined
-        ? t`Node ${id} gets ${got} of ${all} votes: no majority, so nothing can be committed`
-        : t`Node ${id} gets ${got} of ${all} votes: the others have a controller`
-    say(text, 'bad', failedVotes === 1)
+    const isFirst = failedVotes === 1
+    if (controllerOf(view) === undefined) {
+      const text = t`Node ${id} gets ${got} of ${all} votes: no majority, so nothing can be committed`
+      say(text, 'bad', isFirst)
+    } else if (isFirst) {
+      // The cluster goes on meanwhile, and the ballot of the node counts the repetitions.
+      say(t`Node ${id} gets ${got} of ${all} votes: the others have a controller`, 'bad', true)
+    }
   }
   // A node that starts asks too, and is told who the controller is.
   const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
@@ -243,10 +249,13 @@ function tellOfPartition(
 
 /** Why `leader` does not lead any more. */
 function reasonOf(leader: number, after: PartitionRow, view: View): string {
+  if (after.isUnclean === true) {
+    return t`No replica in sync is running, and unclean.leader.election.enable is set`
+  }
   const state = view.nodes.get(String(leader))?.state
   if (state === undefined) return t`A replica that was in sync is back`
   if (state === 'stopping') return t`Node ${leader} is stopping`
-  const isCut = [...view.cuts.keys()].some((link) => link.startsWith(`${leader}>`))
+  const isCut = [...view.cuts.keys()].some((link) => link.split('>').includes(String(leader)))
   if (state === 'running' && !isCut) {
     const isPreferred = after.leader === after.replicas[0]
     const back = t`Node ${after.leader} is first among the replicas, and it is in sync again`

@@ -28,6 +28,8 @@ export interface PartitionRow {
   readonly epoch: number
   readonly replicas: readonly number[]
   readonly inSync: readonly number[]
+  /** The leader was not in sync when it was chosen; set until it reports that it has recovered. */
+  readonly isUnclean?: true
 }
 
 /** One replica of a partition on one node. */

@@ -9,9 +9,11 @@ export const TERMS = {
   message: 'Another word for record. On the wire also a request, or its answer.',
   timestamp: 'When a record was made, in milliseconds. Its producer says so, or the broker.',
   batch: 'Records that travel and lie on disk together, because one by one is slow.',
-  offset: 'The number of a record in its partition. Numbers are never used twice.',
+  offset:
+    'The number of a record in its partition. Once the record is replicated, its number is never used again.',
   segment: 'One file of a log. Retention deletes whole segments, the oldest first.',
-  'active segment': 'The segment that new records go to. It is neither deleted nor compacted.',
+  'active segment':
+    'The segment that new records go to. It is never compacted. Retention can delete it too, and begins a new one.',
   'log start': 'The oldest offset that can still be read. Retention and DeleteRecords move it.',
   'last stable offset':
     'Readers of committed records stop here: the first transaction that is still open begins at it.',
@@ -21,7 +23,7 @@ export const TERMS = {
   leader: 'The broker that takes the writes of a partition. The others copy from it.',
   replica: 'A copy of a partition on one broker.',
   'in sync':
-    'Replicas that have all that the leader has. One of them can take over without a loss.',
+    'Replicas that keep up with the leader. Each has all replicated records, so it can take over.',
   ISR: 'The in-sync replicas of a partition: the leader, and the followers that keep up with it.',
   'leader epoch': 'Counts the leaders of a partition. A higher one makes earlier leaders void.',
   'consumer group':
@@ -37,7 +39,7 @@ export const TERMS = {
   tombstone: 'A record without a value. Compaction deletes the key, and later the tombstone too.',
   'cleanup policy':
     'delete: old segments go after a time or above a size. compact: the newest record of each key stays.',
-  transaction: 'Records that become visible to readers of committed records together, or never.',
+  transaction: 'Records of which readers of committed records get all, or none.',
   broker: 'A server that keeps logs and answers clients. Several of them make a cluster.',
   cluster: 'Brokers that share topics. Clients need the address of one of them to find all.',
   event: 'Something that happened, written down as a record.',
@@ -57,12 +59,12 @@ export const TERMS = {
   controller:
     'The node that decides who leads which partition, and writes it into the metadata log.',
   quorum: 'The nodes that elect the controller. A majority of them must agree to anything.',
-  term: 'Counts the elections of controllers. A node gives one vote in each.',
+  term: 'Counts the elections of controllers. A node gives one vote in each. Kafka also calls it an epoch.',
   KRaft: 'How Kafka keeps its own metadata: a log, replicated by the rules of Raft.',
   ZooKeeper: 'Kept the metadata of Kafka before version 4. Nothing needs it any more.',
   'consumer protocol':
     'The coordinator of a group shares the partitions out, and members read on what they keep. In the ' +
-    'classic protocol a member does it, and all of them stop for it.',
+    'classic protocol a member does it, and by default all of them stop for it.',
   rebalance: 'A consumer group shares its partitions out anew, because a member came or went.',
   heartbeat: 'What a member of a group, or a broker, sends to say that it is alive.',
   'session timeout': 'After so long without a heartbeat a member, or a broker, counts as dead.',

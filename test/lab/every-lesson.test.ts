@@ -73,12 +73,23 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
     'The cleaner comes': (view) => {
       expect(logOf(view, 'prices-0')).toEqual({ 1: '3 euros', 2: '1 euro' })
     },
+    'What a reader gets': (view) => {
+      expect(seenBy(view, 'shops')).toEqual([['1 euro', 'a deletion', '4 euros']])
+    },
   },
   '07-replicas.md': {
-    'Stop a follower': (view) => expect(view.logs.get('1/orders-0')!.highWatermark).toBe(1),
+    'Stop a follower': (view) => {
+      expect(view.logs.get('1/orders-0')!.highWatermark).toBe(1)
+      expect(view.partitions.get('orders-0')!.inSync).toContain(3)
+      expect(holds('"tea" is on node 3', view)).toBe(false)
+    },
+    'The leader stops waiting': (view) => expect(holds('"tea" is on 2 nodes', view)).toBe(true),
   },
   '08-acks.md': {
     'It comes back': (view) => expect(logOf(view, 'orders-0')).toEqual({}),
+    // The offset of the lost record is used again.
+    'Kill the leader again': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'tea' }),
+    'Ask for enough copies': (view) => expect(holds('"cake" is on 0 nodes', view)).toBe(true),
   },
   '09-epochs.md': {
     'The old leader returns': (view) => expect(view.partitions.get('orders-0')!.leader).toBe(2),
@@ -154,18 +165,81 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
   },
 }
 
+const writes = (...values: string[]) => values.map((value) => `write "${value}"`)
+
+/** By lesson: what its text says would happen next, played on behind its last step. */
+const SEQUELS: Record<
+  string,
+  { title: string; does: string[]; checks: string[]; claim?: Claim }[]
+> = {
+  '04-offsets.md': [
+    {
+      title: 'The next consumer begins behind the missed record',
+      does: ['add a consumer to hasty'],
+      checks: ['group hasty has read "cake"', 'group hasty has not read "coffee"'],
+    },
+  ],
+  '05-retention.md': [
+    {
+      title: 'Everything stays now',
+      does: ['leave all of latecomers', ...writes('a', 'b', 'c', 'd'), 'clean', ...writes('e')],
+      checks: ['"e" is replicated', '"bread" is on 3 nodes'],
+    },
+    {
+      title: 'Retention deletes the active segment too',
+      does: ['set retention.ms=1 of orders', 'clean when retention.ms of orders is 1', 'clean'],
+      checks: ['orders-0 has 0 records'],
+    },
+    {
+      title: 'auto.offset.reset counts when the log no longer has the committed offset',
+      does: ['write "late"', 'add a consumer to latecomers'],
+      checks: ['group latecomers has read "late"', 'group latecomers has not read "a"'],
+      claim: (_view, story) => {
+        expect(story).toContain(
+          'consumer-2 begins orders-0 anew: the log no longer has the committed offset',
+        )
+        expect(story.join()).not.toContain('its group has committed that')
+      },
+    },
+  ],
+  '06-compaction.md': [
+    {
+      title: 'The tombstone goes at a later cleaning',
+      does: [
+        'write "5 euros" with key cake',
+        'write "6 euros" with key cake',
+        'write "7 euros" with key soup',
+      ],
+      checks: ['"7 euros" is replicated', '"4 euros" is on 0 nodes'],
+      claim: (view) => expect(valuesOf(view, 'prices-0')).not.toContain(null),
+    },
+  ],
+  '15-too-slow.md': [
+    {
+      title: 'A longer max.poll.interval.ms helps too',
+      does: [
+        'change slow, max.poll.records=5, max.poll.interval.ms=60000',
+        'write "a", "b", "c", "d", "e" at once',
+      ],
+      checks: ['group slow has committed 11 or more of orders-0'],
+      claim: (_view, story) => expect(story.join()).not.toContain('out of its group'),
+    },
+  ],
+}
+
 test.each(lessonFiles())('%s is played to its end, and is right', async (name, text) => {
   const { setup, steps } = readLesson(text)
   const claims = CLAIMS[name]!
   expect(steps.map(({ title }) => title)).toEqual(expect.arrayContaining(Object.keys(claims)))
   const lab = await Lab.start(setup)
-  for (const step of steps) {
+  const own = steps.map((step) => ({ ...step, claim: claims[step.title] }))
+  for (const step of [...own, ...(SEQUELS[name] ?? [])]) {
     const isDone = step.checks.every((check) => holds(check, lab.view) === true)
     expect(isDone && step.checks.length > 0, `${step.title} before it begins`).toBe(false)
     const story: string[] = []
     await playSteps(lab, [step], (event) => {
       story.push(...momentsOf(event, lab.view).map((moment) => moment.text))
     })
-    claims[step.title]?.(lab.view, story)
+    step.claim?.(lab.view, story)
   }
 })

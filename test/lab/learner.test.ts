@@ -1,6 +1,7 @@
 // Learners slip and play around. `SEEDS=200 npx vitest run test/lab/learner.test.ts` plays fresh ones.
 import { describe, expect, test } from 'vitest'
 import { fateOf } from '../../src/lab/comparison.ts'
+import { holds } from '../../src/lab/conditions.ts'
 import { actOf } from '../../src/lab/instructions.ts'
 import { Lab } from '../../src/lab/lab.ts'
 import { readLesson } from '../../src/lab/lesson.ts'
@@ -30,6 +31,12 @@ describe('after an ordinary slip', () => {
       lesson: 11,
       step: 2,
       does: ['begin payment', 'write "debit"', 'write "credit"'],
+      isDone: false,
+    },
+    {
+      lesson: 13,
+      step: 7,
+      does: ['begin payment', 'write "debit" in payment', 'write "juice" in payment'],
       isDone: false,
     },
     { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
@@ -89,6 +96,50 @@ describe('in free play', () => {
       'power node 3',
     ])
     expect(view.records.get('3/orders-0/0')).toMatchObject({ value: 'tea' })
+  })
+
+  test('a consumer that works in the background polls on behind a long backlog', async () => {
+    const backlog = Array.from({ length: 110 }, (_, i) => `"${i}"`).join(', ')
+    const add =
+      'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
+    const { view, story } = await play([`write ${backlog} at once`, add, 'clean', 'clean'], 4000)
+    expect(story.join()).not.toContain('out of its group')
+    expect(holds('group pool has committed 2 records too early', view)).toBe(true)
+  })
+
+  test('a leader that is cut off takes a record, cannot replicate it, and does not fill the story', async () => {
+    const cut = ['cut 1 to 2', 'cut 1 to 3', 'clean', 'clean', 'write "tea" with acks=1']
+    const { view, story, fates } = await play(cut, 3000)
+    expect(holds('"tea" is on node 1', view)).toBe(true)
+    expect(holds('"tea" is replicated', view)).toBe(false)
+    expect(fates).toEqual(['acknowledged, and lost'])
+    expect(view.nodes.get('1')!.failedVotes).toBeGreaterThan(1)
+    expect(story.filter((text) => text.includes('the others have a controller'))).toHaveLength(1)
+  })
+
+  test('a leader that was not in sync is not said to have been', async () => {
+    const { story } = await play(
+      [
+        'create topic teas with 1 partition and 2 replicas',
+        'set unclean.leader.election.enable=true of teas',
+        'kill node 2',
+        'write "tea" to teas',
+        'clean',
+        'kill node 1',
+        'start node 2',
+        'clean',
+        'clean',
+      ],
+      3000,
+    )
+    expect(story.findLast((text) => text.includes('the leader of teas-0'))).toMatch(
+      /^No replica in sync is running, and unclean/,
+    )
+  })
+
+  test('a leader that the controller cannot reach does not give up its place by itself', async () => {
+    const { story } = await play(['cut 2 to 1', 'clean'], 4000)
+    expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 was silent/)
   })
 
   test('nobody acknowledges a write with acks=0', async () => {
