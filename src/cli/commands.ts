@@ -98,7 +98,7 @@ const COMMANDS: readonly Command[] = [
   },
   {
     name: 'mqtt',
-    summary: 'Carries the messages of an MQTT broker into Kafka',
+    summary: 'Carries messages between an MQTT broker and Kafka',
     run: async (context, words) => (await import('./mqtt.ts')).mqtt(context, words),
     help: async () => helpText((await import('./mqtt.ts')).mqttDeclaration),
   },

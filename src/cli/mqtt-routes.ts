@@ -1,12 +1,13 @@
 // The options that say which MQTT messages become which records, for `samsa mqtt` and `samsa
 // start`.
 import {
+  type AnyRoute,
   BadRoute,
   DEFAULT_ROUTE,
+  parseAnyRoute,
   parseRoute,
   parseRouteFile,
   refusesMessages,
-  type Route,
 } from '../mqtt/routes.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
@@ -19,9 +20,9 @@ export interface RouteOptions {
 }
 
 /** The routes of the command line, then those of the file. Throws StartFailure. */
-export function routesOf(context: CommandContext, options: RouteOptions): Route[] {
+export function routesOf(context: CommandContext, options: RouteOptions): AnyRoute[] {
   try {
-    const routes = options.route.map((text) => parseRoute(text, '--route'))
+    const routes = options.route.map((text) => parseAnyRoute(text, '--route'))
     if (options.routes !== undefined) {
       routes.push(...parseRouteFile(readText(context, options.routes), options.routes))
       if (routes.length === 0) throw usageFailure(`There is no route in ${options.routes}.`)

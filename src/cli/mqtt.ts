@@ -1,4 +1,4 @@
-// `samsa mqtt`: carries the messages of an MQTT broker into Kafka until it is stopped.
+// `samsa mqtt`: carries messages between an MQTT broker and Kafka until it is stopped.
 import { type BridgeOptions, type RunningBridge, startBridge } from '../mqtt/bridge.ts'
 import { MissingPackage } from '../mqtt/packets.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
@@ -14,7 +14,7 @@ import { deadLetterTopicOf, routesOf } from './mqtt-routes.ts'
 
 export const mqttDeclaration = {
   name: 'mqtt',
-  summary: 'Carries the messages of an MQTT broker into Kafka.',
+  summary: 'Carries messages between an MQTT broker and Kafka.',
   operands: [],
   options: {
     connect: {
@@ -33,12 +33,13 @@ export const mqttDeclaration = {
     'client-id': {
       type: 'string',
       value: 'ID',
-      doc: 'Names the session that the MQTT broker keeps; samsa-mqtt without it.',
+      doc: 'Names the session at the MQTT broker and the group in Kafka; samsa-mqtt without it.',
     },
     json: { type: 'boolean', doc: 'Prints the log as JSON lines.' },
   },
   examples: [
     "samsa mqtt --connect mqtt://localhost --route 'vehicles/+/obd => obd key={1}'",
+    "samsa mqtt --route 'devices/{key}/cmd <= commands'",
     'MQTT_PASSWORD=secret samsa mqtt -c mqtt://ann@broker:1883 --routes routes.txt',
   ],
 } as const satisfies CommandDeclaration

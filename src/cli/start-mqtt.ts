@@ -78,6 +78,7 @@ export async function takeMqttPort(
         clock: context.clock,
         random: context.random,
         address,
+        nodeId: own.parts()!.id,
         guard,
         bootstrap: [here],
         prefersBootstrap: true,

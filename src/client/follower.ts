@@ -1,12 +1,14 @@
-// Reads many topics at once, from their end or their beginning on and for as long as it takes: one
-// request at a time for each leader, whatever the number of topics. Knows neither groups nor
-// commits; whoever takes the records may hold the reading up.
+// Reads the committed records of many topics at once, for as long as it takes: one request at a
+// time for each leader, whatever the number of topics. Knows neither groups nor commits; whoever
+// takes the records may hold the reading up.
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
+import { abortedAmong } from './aborted.ts'
 import type { Client } from './client.ts'
-import { decodedParts, EARLIEST, LATEST, listOffsets } from './consume.ts'
+import { decodedParts, EARLIEST, listOffsets } from './consume.ts'
 import { KafkaError } from './errors.ts'
+import type { TopicPartition } from './topic-partition.ts'
 
 export interface FollowerOptions {
   /** For the reading alone: a request that waits for records holds up those behind it. */
@@ -15,7 +17,7 @@ export interface FollowerOptions {
   readonly asking: Client
   readonly codecs: Codecs
   /** Takes the records of a partition; the next ones are read when it settles. */
-  readonly take: (topic: string, records: readonly DecodedRecord[]) => Promise<void> | void
+  readonly take: (from: TopicPartition, records: readonly DecodedRecord[]) => Promise<void> | void
   /** A topic is not there any more. */
   readonly gone: (topic: string) => void
 }
@@ -53,17 +55,10 @@ export class Follower {
     this.#options = options
   }
 
-  /** Settles when the place is known from which on nothing is missed. Rejects with KafkaError,
-   * PeerError, ClientError. */
-  async add(topic: string, from: 'latest' | 'earliest'): Promise<void> {
-    if (this.#topics.has(topic)) return
-    const { asking } = this.#options
-    const { partitions } = await asking.topic(topic)
-    const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
-    const at = from === 'latest' ? LATEST : EARLIEST
-    const positions = await listOffsets(asking, topic, numbers, at)
+  /** `from`: the next offset of each partition; others are read from their beginning. */
+  add(topic: string, from: ReadonlyMap<number, number>): void {
     if (this.#isClosed || this.#topics.has(topic)) return
-    this.#topics.set(topic, positions)
+    this.#topics.set(topic, new Map(from))
     void this.#spread()
   }
 
@@ -137,7 +132,7 @@ export class Follower {
 
   async #read(leader: number, topics: readonly Wanted[]): Promise<void> {
     const { client, codecs, take } = this.#options
-    const limits = { maxWaitMs: MAX_WAIT_MS, minBytes: 1, maxBytes: MAX_BYTES }
+    const limits = { maxWaitMs: MAX_WAIT_MS, minBytes: 1, maxBytes: MAX_BYTES, isolationLevel: 1 }
     const reply = await client.send(
       Fetch,
       { ...limits, topics, forgottenTopicsData: [] },
@@ -148,20 +143,23 @@ export class Follower {
       const name = topic === '' ? topics.find((each) => each.topicId === topicId)?.topic : topic
       const positions = name === undefined ? undefined : this.#topics.get(name)
       if (name === undefined || positions === undefined) continue
-      for (const { partitionIndex, errorCode, records } of partitions) {
+      for (const { partitionIndex, errorCode, records, abortedTransactions } of partitions) {
         if (errorCode !== errors.NONE) await this.#recover(name, partitionIndex, errorCode)
         if (errorCode !== errors.NONE || records === null) continue
         let found: DecodedRecord[] = []
         const from = positions.get(partitionIndex) ?? 0
+        const source = { topic: name, partition: partitionIndex }
+        const isAborted = abortedAmong(records, abortedTransactions ?? [])
         for (const part of decodedParts(records, codecs)) {
-          for (const record of part.records) if (record.offset >= from) found.push(record)
+          const committed = isAborted(part.batch.baseOffset) ? [] : part.records
+          for (const record of committed) if (record.offset >= from) found.push(record)
           if (part.goesOn) {
-            if (found.length > 0) await take(name, found)
+            if (found.length > 0) await take(source, found)
             found = []
             await client.pause()
           } else positions.set(partitionIndex, part.batch.nextOffset)
         }
-        if (found.length > 0) await take(name, found)
+        if (found.length > 0) await take(source, found)
       }
     }
   }

@@ -1,11 +1,12 @@
-// From an MQTT broker that is there already into any Kafka: joins the two sides and stops them in
+// Between an MQTT broker that is there already and any Kafka: joins the two sides and stops them in
 // order.
 import type { Address, Network } from '../net/network.ts'
 import type { Traffic } from './forwarder.ts'
 import { KafkaSide, type KafkaSideOptions, type Say } from './kafka-side.ts'
+import { Outflow } from './outflow.ts'
 import { loadPacketFormat } from './packets.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
-import type { Route } from './routes.ts'
+import { inward, outward, type Route } from './routes.ts'
 import { covers, overlap } from './topic-filter.ts'
 
 export interface BridgeOptions extends KafkaSideOptions {
@@ -36,14 +37,23 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   let said: string | null = null
   let isStopped = false
   let remote: RemoteBroker | undefined
+  let outflow: Outflow | undefined
   const unrouted = (topic: string): void => remote?.unrouted(topic)
-  const kafka = new KafkaSide({ ...options, unrouted })
+  const kafka = new KafkaSide({
+    ...options,
+    unrouted,
+    facts: () => (outflow === undefined ? {} : { sent: outflow.sentCount }),
+  })
+  const { client, forwarder } = kafka
+  const routesOut = outward(routes)
   const remoteOptions: RemoteBrokerOptions = {
     ...mqtt,
     clock,
     format,
-    filters: filtersOf(routes, say),
-    forwarder: kafka.forwarder,
+    filters: filtersOf(inward(routes), say),
+    echoes: routesOut.map(({ filter }) => filter),
+    forwarder,
+    say,
     failed,
     changed: (reason) => {
       if (reason === null) say('info', `Connected to the MQTT broker at ${host}:${port}`)
@@ -53,12 +63,17 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     },
   }
   void kafka.reachable().then((isReached) => {
-    if (isReached && !isStopped) remote = new RemoteBroker(remoteOptions)
+    if (!isReached || isStopped) return
+    if (routesOut.length > 0) {
+      outflow = new Outflow({ client, groupId: mqtt.clientId, routes: routesOut, forwarder, say })
+    }
+    remote = new RemoteBroker({ ...remoteOptions, outflow })
   })
   return {
     traffic: () => kafka.forwarder.traffic(),
     async stop() {
       isStopped = true
+      await outflow?.stop(STOP_PATIENCE_MS)
       await remote?.close(STOP_PATIENCE_MS)
       await kafka.close()
     },

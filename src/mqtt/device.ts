@@ -5,6 +5,7 @@ import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { Occupant } from '../net/connection-count.ts'
 import type { Socket } from '../net/network.ts'
 import { ANONYMOUS, type Principal } from '../net/session.ts'
+import type { Appearances } from './appearances.ts'
 import type { Forwarder } from './forwarder.ts'
 import { ALL_RIGHTS, type Guard, type Meter, type TopicRights } from './guard.ts'
 import { Intake } from './intake.ts'
@@ -24,6 +25,7 @@ import type {
   PacketFormat,
 } from './packets.ts'
 import type { Session } from './session.ts'
+import type { Opened, Sessions } from './sessions.ts'
 import { invalidFilter } from './topic-filter.ts'
 import { violationOf } from './violations.ts'
 
@@ -33,25 +35,16 @@ export interface Surroundings {
   readonly deadlines: Deadlines
   readonly format: PacketFormat
   readonly forwarder: Forwarder
+  readonly sessions: Sessions
+  readonly appearances: Appearances
   /** undefined: everybody may connect. */
   readonly guard: Guard | undefined
   /** The session of a client, which any other connection with its id loses. undefined: the id
    * belongs to another user. */
   readonly open: (device: Device, clientId: string, isClean: boolean) => Opened | undefined
   readonly closed: (device: Device) => void
-  /** Settles when nothing more is missed of what the filters match. */
-  readonly subscribe: (session: Session, filters: ReadonlyMap<string, 0 | 1>) => Promise<void>
-  /** The Kafka topic with the records that a subscriber sees under an MQTT topic. */
-  readonly topicBehind: (topic: string) => string
-  readonly unsubscribe: (session: Session, filters: readonly string[]) => void
   /** Something about a client that its owner should know. */
   readonly note: (device: Device, line: string) => void
-}
-
-export interface Opened {
-  readonly session: Session
-  /** It is older than the connection. */
-  readonly isPresent: boolean
 }
 
 const CONNECT_TIMEOUT_MS = 10_000
@@ -214,8 +207,9 @@ export class Device implements Occupant {
         void this.#subscribe(packet, session)
         break
       case 'unsubscribe':
-        this.#around.unsubscribe(session, packet.unsubscriptions)
-        this.link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
+        void this.#around.sessions.unsubscribe(session, packet.unsubscriptions).then(() => {
+          this.link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
+        })
         break
       case 'pingreq':
         this.link.send({ cmd: 'pingresp' })
@@ -385,7 +379,8 @@ export class Device implements Occupant {
       }
       // With a wildcard each record is looked at when it comes.
       const isWide = /[+#]/.test(topic)
-      if (!isWide && !this.rights.mayRead(this.#around.topicBehind(topic))) {
+      const behind = isWide ? [] : this.#around.appearances.topicsBehind(topic)
+      if (!isWide && !behind.some((kafkaTopic) => this.rights.mayRead(kafkaTopic))) {
         this.#around.note(this, `was refused the subscription to ${topic}: it may not read it`)
         return SUBSCRIPTION_REFUSED
       }
@@ -393,7 +388,7 @@ export class Device implements Occupant {
       filters.set(topic, own)
       return own
     })
-    await this.#around.subscribe(session, filters)
+    await this.#around.sessions.subscribe(session, filters)
     this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted })
     session.progress()
   }

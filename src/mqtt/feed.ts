@@ -1,70 +1,108 @@
-// From Kafka to MQTT subscribers: reads the topics that somebody has subscribed to and gives each
-// record to those it is for, under the MQTT topic of its header, or under kafka/TOPIC where it has
-// none.
+// From Kafka to the subscribers of our own port: reads the committed records of the topics that
+// somebody has subscribed to, and offers each of them once. Owns how far each partition is read.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../protocol/records/index.ts'
-import { type Client, Follower } from '../client/index.ts'
-import { qosOf, TOPIC_HEADER } from './destinations.ts'
-import { ALL_RIGHTS } from './guard.ts'
-import type { Route } from './routes.ts'
-import type { Session } from './session.ts'
-import type { SubscriptionTree } from './subscription-tree.ts'
-import { matchTopic, overlap } from './topic-filter.ts'
+import { type Client, Follower, LAST_STABLE, listOffsets } from '../client/index.ts'
+import type { TopicMetadata, TopicPartition } from '../client/index.ts'
+import type { Source, Subscriber } from './inbox.ts'
+import { type Audience, offering } from './offers.ts'
+import type { RetainedMessages } from './retained.ts'
 
-export interface FeedOptions {
+export interface FeedOptions extends Audience {
   readonly clock: Clock
   readonly reading: Client
   readonly asking: Client
-  readonly routes: readonly Route[]
-  /** Its records appear under kafka/TOPIC, whatever their header says. */
-  readonly deadLetterTopic: string
-  /** No subscriber gets its records. */
-  readonly hiddenTopic: string
-  readonly subscriptions: SubscriptionTree<Session>
-  /** The Kafka topic whose ACLs count for an MQTT topic. */
-  readonly topicBehind: (topic: string) => string
+  readonly retained: RetainedMessages
 }
 
-/** A route, as far as reading needs it. */
-interface Writer {
-  readonly filter: string
-  readonly topic: RegExp
+/** How far a topic has been offered: the next offset of each partition. */
+export interface Progress {
+  readonly topicId: string
+  readonly offsets: Readonly<Record<number, number>>
 }
 
-/** Where records appear that did not come by MQTT. */
-export const KAFKA_PREFIX = 'kafka/'
+/** A topic that is read, or is going to be. */
+interface Reading {
+  readonly topicId: string
+  readonly sources: Map<number, Source>
+  /** 'restored': it was read in an earlier run, and its end of today is not known yet. */
+  state: 'restored' | 'waiting' | 'followed'
+}
+
 const LOOK_AGAIN_MS = 1000
-const EMPTY = Buffer.alloc(0)
 
 export class Feed {
   readonly #options: FeedOptions
   readonly #follower: Follower
-  readonly #writers: readonly Writer[]
-  /** Topics that are read. They are until nobody subscribes to anything. */
-  readonly #followed = new Set<string>()
+  /** Read whether somebody subscribes or not. */
+  readonly #retainedTopics: ReadonlySet<string>
+  /** Topics are read until nobody subscribes to anything. */
+  readonly #readings = new Map<string, Reading>()
   /** Topics that were there at the last look: others are new, and read from their beginning. */
   #known: ReadonlySet<string> | null = null
   /** Filters that the known topics have not been compared with. */
   #newFilters: string[] = []
+  /** Of an earlier run, until the first look. */
+  #restoredFilters: readonly string[] = []
   /** The look at the topics that is under way; false when Kafka did not answer. */
   #looking: Promise<boolean> | null = null
   #alarm: Alarm | null = null
-  readonly #full = new Set<Session>()
+  readonly #full = new Set<Subscriber>()
   #whenFree: (() => void)[] = []
   #isClosed = false
 
   constructor(options: FeedOptions) {
     this.#options = options
-    const { reading, asking, routes } = options
+    this.#retainedTopics = options.appearances.retainedTopics()
     this.#follower = new Follower({
-      client: reading,
-      asking,
+      client: options.reading,
+      asking: options.asking,
       codecs: new Codecs(),
-      take: (topic, records) => this.#take(topic, records),
-      gone: (topic) => this.#gone(topic),
+      take: (partition, records) => this.#take(partition, records),
+      gone: (topic) => {
+        // The next look finds out whether it was deleted.
+        const reading = this.#readings.get(topic)
+        if (reading !== undefined) reading.state = 'waiting'
+      },
     })
-    this.#writers = routes.map(({ filter, topic }) => ({ filter, topic: patternOf(topic) }))
+  }
+
+  /** Takes over how far an earlier run has read a topic. Before `start`. */
+  restore(topic: string, { topicId, offsets }: Progress): void {
+    this.#readings.set(topic, { topicId, sources: new Map(), state: 'restored' })
+    for (const [partition, next] of Object.entries(offsets)) {
+      this.source({ topic, partition: Number(partition) })!.next = next
+    }
+  }
+
+  /** Goes on reading for the subscriptions that are there by now, and for retained messages. */
+  start(): void {
+    this.#restoredFilters = [...this.#options.subscriptions.filters()]
+    void this.#look()
+  }
+
+  /** undefined: its topic is not read. */
+  source({ topic, partition }: TopicPartition): Source | undefined {
+    const reading = this.#readings.get(topic)
+    if (reading === undefined) return undefined
+    let source = reading.sources.get(partition)
+    if (source === undefined) {
+      const liveFrom = reading.state === 'restored' ? Infinity : 0
+      source = { topic, partition, next: 0, liveFrom, isGone: false }
+      reading.sources.set(partition, source)
+    }
+    return source
+  }
+
+  /** By topic. `isForSessions`: of all that are read, not only of those that are retained. */
+  progress(isForSessions: boolean): [string, Progress][] {
+    return [...this.#readings]
+      .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
+      .map(([topic, { topicId, sources }]) => {
+        const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
+        return [topic, { topicId, offsets }]
+      })
   }
 
   /** Settles when nothing more is missed of what these filters match. */
@@ -83,10 +121,10 @@ export class Feed {
     void this.#look()
   }
 
-  /** A session cannot take more for now, or can again. */
-  fullness(session: Session, isFull: boolean): void {
-    if (isFull) this.#full.add(session)
-    else this.#full.delete(session)
+  /** A subscriber cannot take more for now, or can again. */
+  fullness(subscriber: Subscriber, isFull: boolean): void {
+    if (isFull) this.#full.add(subscriber)
+    else this.#full.delete(subscriber)
     if (this.#full.size === 0) for (const run of this.#whenFree.splice(0)) run()
   }
 
@@ -95,6 +133,10 @@ export class Feed {
     this.#alarm?.cancel()
     this.#follower.close()
     for (const run of this.#whenFree.splice(0)) run()
+  }
+
+  #isIdle(): boolean {
+    return this.#options.subscriptions.isEmpty() && this.#retainedTopics.size === 0
   }
 
   /** Compares topics and subscriptions; callers during one look share it. Never rejects. */
@@ -106,109 +148,123 @@ export class Feed {
 
   async #lookOnce(): Promise<boolean> {
     this.#alarm?.cancel()
-    const { asking, clock, subscriptions } = this.#options
-    let hasAnswered = true
-    if (subscriptions.isEmpty()) this.#forget()
-    else {
-      const reply = await asking.metadata(null).catch(() => null)
-      if (reply !== null) await this.#followWanted(reply.topics)
-      hasAnswered = reply !== null
+    const { asking, clock } = this.#options
+    if (this.#isClosed) return true
+    if (this.#isIdle()) {
+      for (const topic of this.#readings.keys()) this.#drop(topic)
+      this.#known = null
+      this.#restoredFilters = []
+      return true
     }
-    if (!subscriptions.isEmpty() && !this.#isClosed) {
-      this.#alarm = clock.at(clock.monotonic() + LOOK_AGAIN_MS, () => void this.#look())
-    }
-    return hasAnswered
+    const reply = await asking.metadata(null).catch(() => null)
+    if (reply !== null) await this.#followWanted(reply.topics)
+    this.#lookLater(clock)
+    return reply !== null
   }
 
-  async #followWanted(
-    topics: readonly { name: string | null; errorCode: number; isInternal: boolean }[],
-  ): Promise<void> {
-    const names = topics
-      .filter(({ errorCode, isInternal }) => errorCode === errors.NONE && !isInternal)
-      .map(({ name }) => name!)
-    const before = this.#known
-    const known = new Set(names)
+  #lookLater(clock: Clock): void {
+    if (this.#isClosed) return
+    this.#alarm = clock.at(clock.monotonic() + LOOK_AGAIN_MS, () => void this.#look())
+  }
+
+  async #followWanted(all: readonly TopicMetadata[]): Promise<void> {
+    const { appearances, subscriptions } = this.#options
+    const listed = new Set(all.map(({ name }) => name))
+    for (const topic of this.#readings.keys()) if (!listed.has(topic)) this.#drop(topic)
+    const topics = all.filter((one) => one.errorCode === errors.NONE && !one.isInternal)
     const newFilters = this.#newFilters.splice(0)
-    const wanted = names.filter((name) => {
-      if (this.#followed.has(name)) return false
-      const isKnown = before?.has(name) === true
-      return this.#isWanted(name, isKnown ? newFilters : this.#options.subscriptions.filters())
+    const wanted = topics.filter((topic) => {
+      const name = topic.name!
+      const reading = this.#compare(topic)
+      if (reading !== undefined) return reading.state !== 'followed'
+      return appearances.isWanted(name, this.#known === null ? subscriptions.filters() : newFilters)
     })
-    const isNew = (name: string): boolean => before !== null && !before.has(name)
-    const results = await Promise.allSettled(
-      wanted.map(async (name) => {
-        await this.#follower.add(name, isNew(name) ? 'earliest' : 'latest')
-        this.#followed.add(name)
-      }),
-    )
-    const failed = wanted.filter((_, index) => results[index]!.status === 'rejected')
-    // The next look tries them again, and still reads a new one from its beginning.
-    if (failed.length > 0) this.#newFilters.unshift(...newFilters)
-    for (const name of failed) if (isNew(name)) known.delete(name)
-    this.#known = known
-  }
-
-  #isWanted(topic: string, filters: Iterable<string>): boolean {
-    if (topic === this.#options.hiddenTopic) return false
-    const writers = this.#writersOf(topic)
-    const own = `${KAFKA_PREFIX}${topic}`.split('/')
-    for (const filter of filters) {
-      if (matchTopic(filter.split('/'), own) !== undefined) return true
-      if (writers.some((writer) => overlap(writer.filter, filter))) return true
+    this.#known = new Set(topics.map(({ name }) => name!))
+    this.#restoredFilters = []
+    const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
+    // The next look tries them again.
+    if (results.some(({ status }) => status === 'rejected')) {
+      this.#newFilters.unshift(...newFilters)
     }
-    return false
   }
 
-  /** The routes that can write to a topic. */
-  #writersOf(topic: string): Writer[] {
-    if (topic === this.#options.deadLetterTopic) return []
-    return this.#writers.filter((writer) => writer.topic.test(topic))
+  /** The reading of a topic as the cluster has it now. A new one begins at its first record. */
+  #compare({ name, topicId, partitions }: TopicMetadata): Reading | undefined {
+    const { appearances, subscriptions } = this.#options
+    const topic = name!
+    const isFirstLook = this.#known === null
+    const isWanted = (): boolean =>
+      this.#retainedTopics.has(topic) ||
+      appearances.isWanted(topic, isFirstLook ? this.#restoredFilters : subscriptions.filters())
+    const old = this.#readings.get(topic)
+    if (old?.topicId === topicId && (!isFirstLook || isWanted())) {
+      if (partitions.length > old.sources.size) this.#options.reading.forget(topic)
+      for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
+      return old
+    }
+    if (old !== undefined) this.#drop(topic)
+    else if (this.#known?.has(topic) === true) return undefined
+    if (!isWanted()) return undefined
+    const state = isFirstLook ? 'restored' : 'waiting'
+    this.#readings.set(topic, { topicId, sources: new Map(), state })
+    return this.#readings.get(topic)
   }
 
-  #forget(): void {
-    for (const topic of this.#followed) this.#follower.remove(topic)
-    this.#followed.clear()
-    this.#known = null
+  /** Rejects with KafkaError, PeerError, ClientError. */
+  async #follow({ name, topicId, partitions }: TopicMetadata): Promise<void> {
+    const topic = name!
+    const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
+    const ends = await listOffsets(this.#options.asking, topic, numbers, LAST_STABLE)
+    const known = this.#readings.get(topic)
+    const reading = known ?? { topicId, sources: new Map(), state: 'waiting' }
+    this.#readings.set(topic, reading)
+    const positions = new Map<number, number>()
+    for (const [partition, end] of ends) {
+      const source = this.source({ topic, partition })!
+      // A log may have lost its end, and new records have those offsets then.
+      source.next = known === undefined ? end : Math.min(source.next, end)
+      source.liveFrom = Math.min(source.liveFrom, end)
+      positions.set(partition, source.next)
+    }
+    reading.state = 'followed'
+    this.#follower.add(topic, positions)
   }
 
-  #gone(topic: string): void {
-    this.#followed.delete(topic)
-    this.#known = new Set([...(this.#known ?? [])].filter((name) => name !== topic))
+  #drop(topic: string): void {
+    for (const source of this.#readings.get(topic)!.sources.values()) source.isGone = true
+    this.#readings.delete(topic)
+    this.#follower.remove(topic)
+    this.#options.reading.forget(topic)
   }
 
-  async #take(kafkaTopic: string, records: readonly DecodedRecord[]): Promise<void> {
-    const isRouted = this.#writersOf(kafkaTopic).length > 0
-    for (const { headers, value } of records) {
-      if (this.#full.size > 0) await this.#free()
-      if (this.#isClosed) return
-      const named = isRouted ? headers.find(({ key }) => key === TOPIC_HEADER)?.value : undefined
-      const topic =
-        named === undefined || named === null
-          ? `${KAFKA_PREFIX}${kafkaTopic}`
-          : Buffer.from(named.buffer, named.byteOffset, named.length).toString('utf8')
-      const found = this.#options.subscriptions.match(topic)
-      if (found.size === 0) continue
-      // Copied: it may wait for a subscriber, and would hold the whole answer in memory.
-      const payload = Buffer.from(value ?? EMPTY)
-      const message = { topic, payload, qos: qosOf(headers), retain: false }
-      for (const [session, qos] of found) {
-        const { rights } = session
-        // Else the right to one Kafka topic would be enough to publish under any MQTT topic.
-        if (rights !== ALL_RIGHTS && this.#options.topicBehind(topic) !== kafkaTopic) continue
-        if (rights.mayRead(kafkaTopic)) session.deliver(message, qos)
+  async #take(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
+    const source = this.source(partition)
+    if (source === undefined) return
+    // First, because a restart goes on behind the records that were offered.
+    if (this.#retainedTopics.has(source.topic)) await this.#retain(source.topic, records)
+    const offer = offering(this.#options, source)
+    for (const record of records) {
+      if (this.#full.size > 0) await new Promise<void>((resolve) => this.#whenFree.push(resolve))
+      if (this.#isClosed || source.isGone) return
+      offer(record)
+      source.next = record.offset + 1
+    }
+  }
+
+  /** Keeps the last record of each MQTT topic of the routes that ask for it. */
+  async #retain(kafkaTopic: string, records: readonly DecodedRecord[]): Promise<void> {
+    const { appearances, retained } = this.#options
+    const appearancesOf = appearances.of(kafkaTopic)
+    const last = new Map<string, DecodedRecord>()
+    for (const record of records) {
+      for (const { topic, route } of appearancesOf(record)) {
+        if (route?.retain === true) last.set(topic, record)
       }
     }
+    const kept = Array.from(last, ([topic, { value }]) => {
+      const message = { topic, payload: Buffer.from(value ?? []), qos: 1, kafkaTopic } as const
+      return new Promise<void>((resolve) => retained.keep(message, resolve))
+    })
+    await Promise.all(kept)
   }
-
-  #free(): Promise<void> {
-    return new Promise((resolve) => this.#whenFree.push(resolve))
-  }
-}
-
-/** The Kafka topics that a route can write to. */
-function patternOf(template: Route['topic']): RegExp {
-  const pieces = template.map((piece) =>
-    typeof piece === 'string' ? piece.replaceAll('.', '\\.') : '.*',
-  )
-  return new RegExp(`^${pieces.join('')}$`)
 }

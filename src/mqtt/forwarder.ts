@@ -2,9 +2,9 @@
 // has the record. A message that cannot become one goes to the dead-letter topic with the reason.
 // Counts what came, went and was refused, and how much is on its way.
 import type { Clock } from '../../base/clock.ts'
-import type { RecordHeader } from '../../protocol/records/index.ts'
+import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
-import { Destinations, NO_ROUTE, QOS_0, readPayload } from './destinations.ts'
+import { Destinations, NO_ROUTE, QOS_0, readPayload, TOPIC_HEADER } from './destinations.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
 
@@ -47,6 +47,14 @@ export interface Traffic {
   readonly refused: number
   /** Received, and neither in Kafka nor given up. */
   readonly waiting: number
+}
+
+interface DeadLetter {
+  /** For the log, and the key where there is no other. */
+  readonly topic: string
+  readonly key?: Uint8Array | null
+  readonly payload: Buffer
+  readonly headers: readonly RecordHeader[]
 }
 
 const RETAINED = { key: RETAIN_HEADER, value: Buffer.from('1') }
@@ -133,25 +141,37 @@ export class Forwarder {
     })
   }
 
+  /** A record that cannot be published becomes a dead letter; `done` is called when it is one. */
+  buryRecord(
+    { kafkaTopic, place, record }: { kafkaTopic: string; place: string; record: DecodedRecord },
+    reason: string,
+    done: () => void,
+  ): void {
+    // It is one already, and would come back for ever.
+    if (this.isOfDeadLetters(kafkaTopic)) return done()
+    this.#received++
+    const { key, value, headers } = record
+    const letter = { topic: place, key, payload: Buffer.from(value ?? []), headers }
+    this.#bury(letter, `${reason} (${place})`, done)
+  }
+
   /** The dead-letter topic takes everything: a message is acknowledged only when it is
    * somewhere. */
-  #bury(
-    from: { topic: string; payload: Buffer; headers: readonly RecordHeader[] },
-    reason: string,
-    finish: () => void,
-  ): void {
+  #bury(from: DeadLetter, reason: string, finish: () => void): void {
     const { producer, deadLetterTopic, refused, clock } = this.#options
-    const { topic, payload, headers } = from
+    const { topic, payload, key = Buffer.from(topic) } = from
+    let { headers } = from
     refused(topic, reason)
-    const key = Buffer.from(topic)
     const send = (value: Buffer, why: string): void => {
       const error = { key: ERROR_HEADER, value: Buffer.from(why) }
-      const record = { timestamp: clock.now(), key, value, headers: [...headers, error] }
+      const keptKey = value === payload ? key : (key?.subarray(0, KEPT_OF_LARGE_BYTES) ?? null)
+      const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
       producer.send(deadLetterTopic, record, (error) => {
         if (error === null) {
           this.#refused++
           finish()
-        } else if (isTooLarge(error) && value.length > KEPT_OF_LARGE_BYTES) {
+        } else if (isTooLarge(error) && value === payload) {
+          headers = headers.filter((header) => header.key === TOPIC_HEADER)
           // It could be sent again for ever: its beginning and its length are worth more.
           const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
           send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)

@@ -66,6 +66,13 @@ export class Intake {
     if (!mayRead) this.#pause()
   }
 
+  /** Acknowledges a message in its turn, and makes no record of it. */
+  pass({ messageId = 0, qos }: IPublishPacket): void {
+    this.#waiting.push({ messageId, qos, acknowledging: undefined, isDone: true })
+    this.#settle()
+    if (this.#count() >= MAX_WAITING_MESSAGES) this.#pause()
+  }
+
   /** Calls `run` when everything is acknowledged; nothing more is read. */
   drain(run: () => void): void {
     this.#pause()

@@ -5,7 +5,7 @@ import { Client, Producer } from '../client/index.ts'
 import type { Address, Network } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
 import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
-import type { Route } from './routes.ts'
+import { type AnyRoute, inward } from './routes.ts'
 
 type Level = 'info' | 'warn' | 'error'
 /** Takes a line of the log and its details. */
@@ -20,10 +20,10 @@ export interface KafkaSideOptions {
   readonly clock: Clock
   readonly bootstrap: readonly Address[]
   readonly prefersBootstrap?: boolean
-  readonly routes: readonly Route[]
+  readonly routes: readonly AnyRoute[]
   readonly deadLetterTopic: string
   readonly say: Say
-  /** More numbers for the line about the traffic. */
+  /** More numbers for the line about the traffic. A change of `sent` is a reason for one. */
   readonly facts?: () => Readonly<Record<string, number>>
   readonly unrouted?: ForwarderOptions['unrouted']
   readonly retain?: ForwarderOptions['retain']
@@ -39,6 +39,7 @@ export class KafkaSide {
   readonly #options: KafkaSideOptions
   readonly producer: Producer
   #reported: Traffic = { received: 0, delivered: 0, refused: 0, waiting: 0 }
+  #reportedSent = 0
   #alarm: Alarm | null = null
   #isTroubled = false
   #isClosed = false
@@ -58,7 +59,7 @@ export class KafkaSide {
     this.forwarder = new Forwarder({
       clock,
       producer: this.producer,
-      routes,
+      routes: inward(routes),
       deadLetterTopic,
       ...(unrouted === undefined ? {} : { unrouted }),
       ...(retain === undefined ? {} : { retain }),
@@ -113,7 +114,11 @@ export class KafkaSide {
   #report(): void {
     const now = this.forwarder.traffic()
     const last = this.#reported
-    if (now.received === last.received && now.waiting === last.waiting) return
+    const facts = this.#options.facts?.()
+    const sent = facts?.['sent'] ?? 0
+    const isSame = now.received === last.received && now.waiting === last.waiting
+    if (isSame && sent === this.#reportedSent) return
+    this.#reportedSent = sent
     this.#reported = now
     const perSecond = Math.round(((now.received - last.received) * 1000) / REPORT_MS)
     this.#options.say('info', 'MQTT messages', {
@@ -122,7 +127,7 @@ export class KafkaSide {
       deadLetters: now.refused,
       waiting: now.waiting,
       perSecond,
-      ...this.#options.facts?.(),
+      ...facts,
     })
   }
 }

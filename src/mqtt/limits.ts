@@ -16,8 +16,10 @@ export const MAX_KEPT_SESSIONS = 10_000
 export const MAX_SUBSCRIPTIONS = 1000
 /** Messages on their way to a subscriber without its acknowledgement. */
 export const MAX_UNACKNOWLEDGED = 100
-/** Messages that wait for a subscriber. */
+/** Messages that wait in memory for a subscriber, or for the MQTT broker of the bridge. */
 export const MAX_QUEUED_MESSAGES = 1000
+/** Values of the records that wait in memory for the MQTT broker of the bridge. */
+export const MAX_OUTFLOW_BYTES = 8 * 1024 * 1024
 /** Bytes that a subscriber has not taken from its socket. */
 export const MAX_UNSENT_BYTES = 1024 * 1024
 /** Retained messages, and their topics and payloads together. Past it no new topic is retained. */

@@ -79,6 +79,16 @@ function refuseLevel(bytes: Buffer): void {
   throw new MalformedPacket(`protocol level ${level} is not served`, UNKNOWN_LEVEL)
 }
 
+const MAX_MESSAGE_ID = 65_535
+
+/** The next packet identifier behind `last` that is not in use. */
+export function unusedId(last: number, used: ReadonlyMap<number, unknown>): number {
+  let id = last
+  do id = (id % MAX_MESSAGE_ID) + 1
+  while (used.has(id))
+  return id
+}
+
 /** Cuts a stream of bytes into packets. */
 export class PacketCutter {
   readonly #maxBytes: number

@@ -1,27 +1,31 @@
 // Samsa's own MQTT port: devices connect to it as to any MQTT broker, and Kafka is what stands
-// behind it. Owns the sessions and who holds which client id; joins connections, forwarder and
-// feed.
+// behind it. Owns who holds which client id; joins connections, sessions, forwarder and feed.
 import { Deadlines } from '../../base/deadlines.ts'
 import type { Random } from '../../base/random.ts'
 import { Client } from '../client/index.ts'
 import { Gate, type Serve } from '../net/gate.ts'
 import type { Address, Listening } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
-import { Device, type Opened, type Surroundings } from './device.ts'
-import { Feed, KAFKA_PREFIX } from './feed.ts'
+import { Appearances, KAFKA_PREFIX } from './appearances.ts'
+import { CatchUp } from './catch-up.ts'
+import { Device, type Surroundings } from './device.ts'
+import { Feed } from './feed.ts'
 import type { Traffic } from './forwarder.ts'
-import { ALL_RIGHTS, type Guard } from './guard.ts'
+import type { Guard } from './guard.ts'
+import type { Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
-import { MAX_CONNECTIONS, MAX_KEPT_SESSIONS } from './limits.ts'
+import { MAX_CONNECTIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
-import { type Replay, RetainedMessages } from './retained.ts'
-import { RETAINED_TOPIC } from './routes.ts'
-import { Session } from './session.ts'
+import { RetainedMessages } from './retained.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
+import { type Opened, Sessions } from './sessions.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
 
 export interface MqttPortOptions extends KafkaSideOptions {
   readonly random: Random
   readonly address: Address
+  /** Of the broker whose port it is: each node has sessions of its own. Default 1. */
+  readonly nodeId?: number
   /** Who may connect; without it everybody may. */
   readonly guard?: Guard | undefined
 }
@@ -57,11 +61,10 @@ class MqttPort implements RunningMqttPort {
   readonly #retained: RetainedMessages
   readonly #feed: Feed
   readonly #around: Surroundings
-  readonly #subscriptions = new SubscriptionTree<Session>()
+  readonly #catchUp: CatchUp
+  readonly #sessions: Sessions
   readonly #devices = new Set<Device>()
   readonly #byClientId = new Map<string, Device>()
-  /** Sessions that outlast their connections, the one that was used last at the end. */
-  readonly #kept = new Map<string, Session>()
   #listening: Listening | null = null
   #gate: Gate | undefined
   #droppedCount = 0
@@ -70,7 +73,7 @@ class MqttPort implements RunningMqttPort {
     const format = loadPacketFormat()
     this.#options = options
     this.address = options.address
-    const { clock, network, bootstrap, routes, deadLetterTopic, say } = options
+    const { clock, network, bootstrap, prefersBootstrap, say } = options
     const peers = (this.#peers = new PeerLog(clock, (level, line) =>
       say(level === 'debug' ? 'info' : level, line),
     ))
@@ -81,40 +84,44 @@ class MqttPort implements RunningMqttPort {
       written: (topic) => this.#feed.written(topic),
     })
     const { client, producer, forwarder } = this.#kafka
-    this.#retained = new RetainedMessages({
+    const clientId = 'samsa-mqtt-subscribers'
+    const reading = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    this.#reading = reading
+    const appearances = this.#appearances()
+    const audience = { appearances, subscriptions: new SubscriptionTree<Subscription>() }
+    const retained = (this.#retained = this.#retainedMessages(appearances))
+    const feed = (this.#feed = new Feed({ ...audience, clock, reading, asking: client, retained }))
+    this.#catchUp = new CatchUp({
+      ...audience,
+      client: reading.fork(),
+      missed: ({ topic, partition }, from, to) => {
+        const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
+        peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
+      },
+    })
+    this.#sessions = new Sessions({
+      ...audience,
       clock,
       client,
       producer,
-      warn: (line) => peers.line('warn', RETAINED_TOPIC, line),
-    })
-    this.#reading = new Client({
-      network,
-      clock,
-      bootstrap,
-      prefersBootstrap: options.prefersBootstrap,
-      clientId: 'samsa-mqtt-subscribers',
-    })
-    this.#feed = new Feed({
-      clock,
-      reading: this.#reading,
-      asking: client,
-      routes,
-      deadLetterTopic,
-      hiddenTopic: RETAINED_TOPIC,
-      subscriptions: this.#subscriptions,
-      topicBehind: (topic) => this.#topicBehind(topic),
+      feed,
+      retained,
+      nodeId: options.nodeId ?? 1,
+      hasRetainingRoutes: appearances.retainedTopics().size > 0,
+      hungry: (subscriber) => this.#catchUp.feed(subscriber),
+      dropped: () => this.#droppedCount++,
+      warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
     })
     this.#around = {
       clock,
       deadlines: new Deadlines(clock),
       format,
       forwarder,
+      appearances,
+      sessions: this.#sessions,
       guard: options.guard,
       open: (device, clientId, isClean) => this.#open(device, clientId, isClean),
       closed: (device) => this.#closed(device),
-      topicBehind: (topic) => this.#topicBehind(topic),
-      subscribe: (session, filters) => this.#subscribe(session, filters),
-      unsubscribe: (session, filters) => this.#unsubscribe(session, filters),
       note: ({ clientId, remote }, line) =>
         peers.line(
           'info',
@@ -124,10 +131,38 @@ class MqttPort implements RunningMqttPort {
     }
   }
 
+  #appearances(): Appearances {
+    const { routes, deadLetterTopic } = this.#options
+    return new Appearances({
+      routes,
+      deadLetterTopic,
+      topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
+      unplaced: ({ text }, reason) =>
+        this.#peers.line('warn', text, `The route ${text} passes over a record: ${reason}`),
+    })
+  }
+
+  #retainedMessages(appearances: Appearances): RetainedMessages {
+    const { client, producer } = this.#kafka
+    return new RetainedMessages({
+      clock: this.#options.clock,
+      client,
+      producer,
+      warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
+      originOf: (topic) => ({
+        kafkaTopic: appearances.topicBehind(topic),
+        // Its publisher had the right to the topic of a route, not to the one that this name
+        // claims.
+        isForged: topic.startsWith(KAFKA_PREFIX),
+      }),
+    })
+  }
+
   async open(): Promise<void> {
     const { network, address, guard } = this.#options
     await this.#kafka.reachable()
     await this.#retained.load()
+    await this.#sessions.load()
     const serve: Serve = (socket, left) => {
       const device = new Device(socket, this.#around, left)
       this.#devices.add(device)
@@ -168,93 +203,33 @@ class MqttPort implements RunningMqttPort {
     await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
     for (const { link } of this.#devices) link.destroy(null)
     this.#feed.close()
+    this.#catchUp.close()
+    await this.#sessions.close(STOP_PATIENCE_MS)
     await this.#kafka.close()
     await this.#reading.close()
   }
 
   #open(device: Device, wanted: string, isClean: boolean): Opened | undefined {
-    const { random, clock } = this.#options
+    const { random } = this.#options
     const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
     const user = device.principal.name
     const other = this.#byClientId.get(clientId)
-    const old = this.#kept.get(clientId)
     // Neither the connection nor the messages that wait are this one's.
-    const owner = other?.principal.name ?? old?.user
+    const owner = other?.principal.name ?? this.#sessions.userOf(clientId)
     if (owner !== undefined && owner !== user) return undefined
     device.clientId = clientId
     other?.replace()
     this.#byClientId.set(clientId, device)
-    this.#kept.delete(clientId)
-    if (old !== undefined && !isClean) {
-      this.#kept.set(clientId, old)
-      return { session: old, isPresent: true }
-    }
-    if (old !== undefined) this.#end(old)
-    const session = new Session({
-      clock,
-      clientId,
-      user,
-      fullness: (session, isFull) => this.#feed.fullness(session, isFull),
-      topicBehind: (topic) => this.#topicBehind(topic),
-      dropped: () => this.#droppedCount++,
-    })
-    if (!isClean) this.#keep(session)
-    return { session, isPresent: false }
-  }
-
-  #keep(session: Session): void {
-    this.#kept.set(session.clientId, session)
-    if (this.#kept.size <= MAX_KEPT_SESSIONS) return
-    for (const [clientId, other] of this.#kept) {
-      if (other.isConnected() || other === session) continue
-      this.#kept.delete(clientId)
-      this.#end(other)
-      return
-    }
+    return this.#sessions.open(clientId, user, isClean)
   }
 
   #closed(device: Device): void {
     this.#devices.delete(device)
     const { clientId, session } = device
     if (clientId === null || session === null) return
-    const isCurrent = this.#byClientId.get(clientId) === device
-    if (isCurrent) this.#byClientId.delete(clientId)
-    if (this.#kept.get(clientId) !== session) this.#end(session)
-    else if (isCurrent) session.disconnect()
-  }
-
-  #end(session: Session): void {
-    session.disconnect()
-    this.#unsubscribe(session, [...session.subscriptions.keys()])
-  }
-
-  async #subscribe(session: Session, filters: ReadonlyMap<string, 0 | 1>): Promise<void> {
-    for (const [filter, qos] of filters) {
-      session.subscribe(filter, qos, this.#replay(filter, session))
-      this.#subscriptions.add(filter, session, qos)
-    }
-    await this.#feed.subscribed([...filters.keys()])
-  }
-
-  #replay(filter: string, session: Session): Replay {
-    return this.#retained.replay(filter, (topic) => {
-      // Its publisher had the right to the topic of a route, not to the one that this name claims.
-      const isForged = session.rights !== ALL_RIGHTS && topic.startsWith(KAFKA_PREFIX)
-      return !isForged && session.mayGet(topic)
-    })
-  }
-
-  #topicBehind(topic: string): string {
-    const { forwarder } = this.#kafka
-    return topic.startsWith(KAFKA_PREFIX)
-      ? topic.slice(KAFKA_PREFIX.length)
-      : forwarder.topicOf(topic)
-  }
-
-  #unsubscribe(session: Session, filters: readonly string[]): void {
-    for (const filter of filters) {
-      session.unsubscribe(filter)
-      this.#subscriptions.remove(filter, session)
-    }
+    const current = this.#byClientId.get(clientId)
+    if (current === device) this.#byClientId.delete(clientId)
+    // Another connection may have taken the session over.
+    if (current === device || current?.session !== session) this.#sessions.leave(session)
   }
 }

@@ -5,9 +5,12 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Address, Network } from '../net/network.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
+import type { Say } from './kafka-side.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
+import type { Outflow } from './outflow.ts'
 import { PacketLink } from './packet-link.ts'
-import type { Packet, PacketFormat } from './packets.ts'
+import type { IPublishPacket, Packet, PacketFormat } from './packets.ts'
+import { matchTopic, overlap } from './topic-filter.ts'
 
 export interface RemoteBrokerOptions {
   readonly network: Network
@@ -18,7 +21,11 @@ export interface RemoteBrokerOptions {
   readonly username?: string
   readonly password?: string
   readonly filters: readonly string[]
+  /** Filters of the topics that the outflow publishes to. */
+  readonly echoes: readonly string[]
   readonly forwarder: Forwarder
+  readonly outflow?: Outflow | undefined
+  readonly say: Say
   /** The connection is there (null), or gone for this reason; it is tried again. */
   readonly changed: (reason: string | null) => void
   /** The broker refuses what trying again does not change. Told once. */
@@ -121,11 +128,22 @@ export class RemoteBroker {
   }
 
   #received(packet: Packet): void {
-    if (packet.cmd === 'publish') this.#intake!.take(packet)
+    if (packet.cmd === 'publish') this.#published(packet)
+    else if (packet.cmd === 'puback') this.#options.outflow?.acknowledged(packet.messageId!)
     else if (packet.cmd === 'connack')
       this.#connected(packet.returnCode ?? 0, packet.sessionPresent)
     else if (packet.cmd === 'unsuback') this.#old.answered()
     else if (packet.cmd === 'suback') this.#subscribed(packet.granted as readonly number[])
+  }
+
+  /** MQTT 3.1.1 does not say who has published a message. Remembering what was sent would not last
+   * over a restart, so everything on the topics of the outflow counts as its own. */
+  #published(packet: IPublishPacket): void {
+    const isEcho = this.#options.echoes.some(
+      (filter) => matchTopic(filter.split('/'), packet.topic.split('/')) !== undefined,
+    )
+    if (isEcho) this.#intake!.pass(packet)
+    else this.#intake!.take(packet)
   }
 
   #connected(returnCode: number, sessionPresent: boolean): void {
@@ -134,6 +152,7 @@ export class RemoteBroker {
     else if (returnCode !== 0) this.#link!.destroy(`the broker answered ${returnCode}`)
     // Subscribing again brings every retained message again.
     else if (sessionPresent && this.#hasSubscribed) this.#ready()
+    else if (this.#options.filters.length === 0) this.#ready()
     else {
       const subscriptions = this.#options.filters.map((topic) => ({ topic, qos: 1 as const }))
       this.#link!.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })
@@ -147,11 +166,24 @@ export class RemoteBroker {
   }
 
   #ready(): void {
+    if (!this.#hasSubscribed) this.#warnOfEchoes()
     this.#hasSubscribed = true
     this.#state = 'connected'
     this.#failures = 0
     this.#options.changed(null)
     this.#keepAlive()
+    this.#options.outflow?.connect(this.#link!)
+  }
+
+  #warnOfEchoes(): void {
+    const { echoes, filters, say } = this.#options
+    for (const echo of new Set(echoes)) {
+      if (!filters.some((filter) => overlap(filter, echo))) continue
+      say(
+        'warn',
+        `Nothing is taken from ${echo}: MQTT 3.1.1 does not tell our own messages there from others`,
+      )
+    }
   }
 
   /** Asks for a sign of life twice in the time that the broker waits for one of ours. */
@@ -170,7 +202,9 @@ export class RemoteBroker {
   }
 
   #lost(link: PacketLink, reason: string): void {
-    if (this.#state === 'closed' || link !== this.#link) return
+    if (link !== this.#link) return
+    this.#options.outflow?.disconnect()
+    if (this.#state === 'closed') return
     this.#alarm?.cancel()
     this.#state = 'waiting'
     this.#options.changed(reason)

@@ -1,32 +1,38 @@
 // Retained messages: the last one of each MQTT topic, for whoever subscribes later. They are kept
 // in a compacted topic, from which the next start reads them, and in memory.
 import type { Clock } from '../../base/clock.ts'
-import { errors } from '../../protocol/errors.ts'
-import { Codecs } from '../../protocol/records/index.ts'
-import { createTopics } from '../client/admin.ts'
-import { type Client, consume, KafkaError, type Producer } from '../client/index.ts'
+import type { Client, Producer } from '../client/index.ts'
+import { createCompacted, readCompacted } from './compacted-topic.ts'
 import { QOS_0, qosOf } from './destinations.ts'
-import type { KeptMessage } from './forwarder.ts'
+import type { OutgoingMessage } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { RETAINED_TOPIC } from './routes.ts'
-import type { OutgoingMessage } from './session.ts'
-import { matchTopic } from './topic-filter.ts'
+import { matchTopic, textOf } from './topic-filter.ts'
 
 export interface RetainedOptions {
   readonly clock: Clock
   readonly client: Client
   readonly producer: Producer
   readonly warn: (line: string) => void
+  /** Whose ACLs count for a message that a device has published. */
+  readonly originOf: (topic: string) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
+}
+
+export interface RetainedMessage {
+  readonly topic: string
+  readonly payload: Buffer
+  readonly qos: 0 | 1 | 2
+  /** Of a record that a route has published: where it is from. */
+  readonly kafkaTopic?: string | undefined
 }
 
 interface Kept {
-  readonly payload: Buffer
-  readonly qos: 0 | 1
+  readonly message: RetainedMessage
   /** Counts the topics as they came: the order of the map. */
   readonly number: number
 }
 
-const READ_AGAIN_MS = 200
+const SOURCE_HEADER = 'mqtt.source'
 
 export class RetainedMessages {
   readonly #options: RetainedOptions
@@ -41,45 +47,26 @@ export class RetainedMessages {
 
   /** Makes the topic, or reads what it holds. Rejects with KafkaError, PeerError, ClientError. */
   async load(): Promise<void> {
-    const { client, clock } = this.#options
-    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
-    const [made] = await createTopics(client, [{ name: RETAINED_TOPIC, numPartitions: 1, configs }])
-    const errorCode = made?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
-    if (errorCode === errors.NONE) return
-    if (errorCode !== errors.TOPIC_ALREADY_EXISTS) {
-      throw new KafkaError(errorCode, `create ${RETAINED_TOPIC}`)
-    }
-    // In a cluster the topic may be a moment old, or its leader may still be starting.
-    const deadline = clock.monotonic() + client.requestTimeoutMs
-    for (;;) {
-      try {
-        return await this.#read()
-      } catch (error) {
-        const isFinal = error instanceof KafkaError && !error.isRetriable
-        if (isFinal || clock.monotonic() > deadline) throw error
-        await client.sleep(READ_AGAIN_MS)
-      }
-    }
-  }
-
-  async #read(): Promise<void> {
     const { client } = this.#options
-    for await (const records of consume(client, RETAINED_TOPIC, { codecs: new Codecs() })) {
-      for (const { key, value, headers } of records) {
-        if (key === null) continue
-        this.#set(Buffer.from(key).toString('utf8'), Buffer.from(value ?? []), qosOf(headers))
-      }
-    }
+    if (await createCompacted(client, RETAINED_TOPIC)) return
+    await readCompacted(client, RETAINED_TOPIC, ({ key, value, headers }) => {
+      if (key === null) return
+      const source = headers.find((header) => header.key === SOURCE_HEADER)?.value
+      const kafkaTopic = source ? textOf(source) : undefined
+      const payload = Buffer.from(value ?? [])
+      this.#set({ topic: textOf(key), payload, qos: qosOf(headers), kafkaTopic })
+    })
   }
 
   /** Keeps a message; an empty one ends what its topic had. `done` is called when Kafka has it. */
-  keep({ topic, payload: value, qos }: KeptMessage, done: () => void): void {
+  keep(message: RetainedMessage, done: () => void): void {
+    const { topic, payload: value, qos, kafkaTopic } = message
     if (!this.#hasRoomFor(topic, value)) {
       this.#warnOnce()
       done()
       return
     }
-    this.#set(topic, value, qos === 0 ? 0 : 1)
+    this.#set({ topic, payload: value, qos, kafkaTopic })
     const { producer, clock, warn } = this.#options
     const key = Buffer.from(topic)
     const record = {
@@ -88,30 +75,34 @@ export class RetainedMessages {
       value: value.length === 0 ? null : value,
       headers: qos === 0 ? [QOS_0] : [],
     }
+    if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
       if (error !== null) warn(`${topic} is retained until the next start only: ${error.message}`)
       done()
     })
   }
 
-  /** Those that a new subscription gets, of the topics that its owner may read. */
-  replay(filter: string, mayRead: (topic: string) => boolean): Replay {
-    return new Replay(this.#messages, { filter, mayRead }, this.#lastNumber)
+  /** Those that a new subscription gets. */
+  replay(filter: string): Replay {
+    const { originOf } = this.#options
+    return new Replay(this.#messages, { filter, originOf }, this.#lastNumber)
   }
 
   #hasRoomFor(topic: string, value: Buffer): boolean {
     if (value.length === 0) return true
     const old = this.#messages.get(topic)
     if (old === undefined && this.#messages.size >= MAX_RETAINED_MESSAGES) return false
-    return this.#bytes - sizeOf(topic, old?.payload) + sizeOf(topic, value) <= MAX_RETAINED_BYTES
+    return (
+      this.#bytes - sizeOf(topic, old?.message.payload) + sizeOf(topic, value) <= MAX_RETAINED_BYTES
+    )
   }
 
-  #set(topic: string, value: Buffer, qos: 0 | 1): void {
+  #set(message: RetainedMessage): void {
+    const { topic, payload: value } = message
     const old = this.#messages.get(topic)
-    this.#bytes += sizeOf(topic, value) - sizeOf(topic, old?.payload)
+    this.#bytes += sizeOf(topic, value) - sizeOf(topic, old?.message.payload)
     if (value.length === 0) this.#messages.delete(topic)
-    else
-      this.#messages.set(topic, { payload: value, qos, number: old?.number ?? ++this.#lastNumber })
+    else this.#messages.set(topic, { message, number: old?.number ?? ++this.#lastNumber })
   }
 
   #warnOnce(): void {
@@ -132,7 +123,7 @@ function sizeOf(topic: string, payload: Buffer | undefined): number {
 export class Replay {
   readonly #messages: ReadonlyMap<string, Kept>
   readonly #levels: readonly string[]
-  readonly #mayRead: (topic: string) => boolean
+  readonly #originOf: RetainedOptions['originOf']
   readonly #topics: Iterator<string>
   /** Topics with a higher number came after the subscription, which gets them live. */
   readonly #lastNumber: number
@@ -142,10 +133,10 @@ export class Replay {
 
   constructor(
     messages: ReadonlyMap<string, Kept>,
-    { filter, mayRead }: { filter: string; mayRead: (topic: string) => boolean },
+    { filter, originOf }: { filter: string; originOf: RetainedOptions['originOf'] },
     lastNumber: number,
   ) {
-    this.#mayRead = mayRead
+    this.#originOf = originOf
     this.#messages = messages
     this.#levels = filter.split('/')
     const isWide = this.#levels.some((level) => level === '+' || level === '#')
@@ -177,7 +168,9 @@ export class Replay {
       return undefined
     }
     if (matchTopic(this.#levels, topic.split('/')) === undefined) return undefined
-    if (!this.#mayRead(topic)) return undefined
-    return { topic, payload: kept.payload, qos: kept.qos, retain: true }
+    const { payload, qos, kafkaTopic } = kept.message
+    const origin =
+      kafkaTopic === undefined ? this.#originOf(topic) : { kafkaTopic, isForged: false }
+    return { topic, payload, qos: qos === 0 ? 0 : 1, ...origin, source: null, offset: -1 }
   }
 }

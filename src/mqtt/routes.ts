@@ -4,12 +4,14 @@
 //
 // and what is wrong with a line of it. TOPIC and KEY may hold {1}, {2}, ... for what the wildcards
 // of the filter stand for, and {topic} for the whole MQTT topic. KEY may also be $.FIELD.
+import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
 import { invalidFilter, matchTopic, wildcardsOf } from './topic-filter.ts'
 
 /** A piece of a template: text, the number of a wildcard from 1, or 0 for the whole topic. */
 type Piece = string | number
 
 export interface Route {
+  readonly direction: 'in'
   /** As it was written. */
   readonly text: string
   readonly filter: string
@@ -23,6 +25,16 @@ export interface Route {
   readonly field: readonly string[] | null
 }
 
+export type AnyRoute = Route | OutwardRoute
+
+export function inward(routes: readonly AnyRoute[]): Route[] {
+  return routes.filter((route) => route.direction === 'in')
+}
+
+export function outward(routes: readonly AnyRoute[]): OutwardRoute[] {
+  return routes.filter((route) => route.direction === 'out')
+}
+
 /** A route that cannot be read: the sentence names it and the place. */
 export class BadRoute extends Error {
   override readonly name = 'BadRoute'
@@ -31,14 +43,28 @@ export class BadRoute extends Error {
 /** Where Samsa keeps retained messages: whoever writes to it writes those. */
 export const RETAINED_TOPIC = 'mqtt-retained'
 
+/** Where Samsa keeps sessions. No route names a topic that begins so. */
+export const SESSIONS_TOPIC = '__mqtt_sessions'
+
 /** Without routes everything goes to one topic, so that a first message is found. */
 export const DEFAULT_ROUTE = '# => mqtt'
 
+/** A route of either direction. A filter before `=>` may hold `<=`. Throws BadRoute. */
+export function parseAnyRoute(text: string, where: string): AnyRoute {
+  if (text.includes('=>') || !text.includes('<=')) return parseRoute(text, where)
+  return parseOutwardRoute(text, refusesMessages, failing(text, where))
+}
+
 /** `where` is what stands before the place in an error: `--route`, or a file and its line. */
-export function parseRoute(text: string, where: string): Route {
-  const fail = (at: number, why: string): never => {
+function failing(text: string, where: string): Fail {
+  return (at, why) => {
     throw new BadRoute(`${where} '${text}', character ${at + 1}: ${why}.`)
   }
+}
+
+/** Throws BadRoute. */
+export function parseRoute(text: string, where: string): Route {
+  const fail = failing(text, where)
   const arrow = text.indexOf('=>')
   if (arrow < 0) {
     return fail(text.length, "'=> TOPIC' is missing, as in 'vehicles/+/obd => obd key={1}'")
@@ -47,11 +73,7 @@ export function parseRoute(text: string, where: string): Route {
   const wrong = filter === '' ? 'an MQTT filter is missing before =>' : invalidFilter(filter)
   if (wrong !== undefined) fail(text.length - text.trimStart().length, wrong)
   const wildcards = wildcardsOf(filter)
-  const words = [...text.slice(arrow + 2).matchAll(/\S+/g)].map((match) => ({
-    word: match[0],
-    at: arrow + 2 + match.index,
-  }))
-  const [target, ...options] = words
+  const [target, ...options] = wordsOf(text, arrow + 2)
   if (target === undefined || /^(key|value)=/.test(target.word)) {
     return fail(target?.at ?? text.length, 'a Kafka topic is missing after =>')
   }
@@ -76,6 +98,7 @@ export function parseRoute(text: string, where: string): Route {
     } else fail(at, `'${word}' is not understood: allowed is key=KEY and value=$.FIELD, once each`)
   }
   return {
+    direction: 'in',
     text: text.trim(),
     filter,
     levels: filter.split('/'),
@@ -88,14 +111,14 @@ export function parseRoute(text: string, where: string): Route {
 
 /** Routes of a file, one a line. Empty lines and lines that begin with # are passed over, but for a
  * route of the filter '#' itself. */
-export function parseRouteFile(text: string, name: string): Route[] {
+export function parseRouteFile(text: string, name: string): AnyRoute[] {
   return text
     .replace(/^\uFEFF/, '')
     .split(/\r\n|\r|\n/)
     .flatMap((line, index) => {
       const trimmed = line.trim()
       if (trimmed === '' || (trimmed.startsWith('#') && !/^#\s*=>/.test(trimmed))) return []
-      return [parseRoute(line, `${name}, line ${index + 1}`)]
+      return [parseAnyRoute(line, `${name}, line ${index + 1}`)]
     })
 }
 
@@ -138,7 +161,7 @@ export function refusesMessages(name: string): string | undefined {
 function parseTemplate(
   { word, at }: { readonly word: string; readonly at: number },
   wildcards: number,
-  fail: (at: number, why: string) => never,
+  fail: Fail,
 ): Piece[] {
   if (word === '') return fail(at, 'the key is empty')
   const pieces: Piece[] = []

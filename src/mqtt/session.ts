@@ -1,50 +1,45 @@
 // What a broker remembers of a client by its id, over connections where it asks for that: its
-// subscriptions, and the messages of QoS 1 that it has not acknowledged. All of it is in memory.
+// subscriptions, and the messages of QoS 1 that it has not acknowledged. Sends them as fast as the
+// client takes them.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
-import { MAX_QUEUED_MESSAGES, MAX_UNACKNOWLEDGED, MAX_UNSENT_BYTES } from './limits.ts'
+import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
+import type { Subscriber, Subscription } from './inbox.ts'
+import { MAX_UNACKNOWLEDGED, MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
+import { unusedId } from './packets.ts'
 import type { Replay } from './retained.ts'
-
-export interface OutgoingMessage {
-  readonly topic: string
-  readonly payload: Uint8Array
-  /** With which it was published, at most 1. */
-  readonly qos: 0 | 1
-  readonly retain: boolean
-}
 
 export interface SessionOptions {
   readonly clock: Clock
-  readonly clientId: string
-  /** Who has logged in with it. */
-  readonly user: string
   /** The session has become full, or is not any more. */
   readonly fullness: (session: Session, isFull: boolean) => void
-  /** The Kafka topic whose ACLs count for an MQTT topic. */
-  readonly topicBehind: (topic: string) => string
+  /** It has room for records that it has left in Kafka. */
+  readonly hungry: (session: Session) => void
   /** A message was left out because the subscriber does not take them. */
-  readonly dropped: (session: Session) => void
+  readonly dropped: () => void
 }
 
-const MAX_MESSAGE_ID = 65_535
 /** How long a subscriber that takes nothing holds up the others. */
 const PATIENCE_MS = 2000
 
-export class Session {
+export class Session implements Subscriber {
   readonly clientId: string
+  /** Who has logged in with it. */
   readonly user: string
   /** Of the connection that it had last. */
   rights: TopicRights = ALL_RIGHTS
-  /** QoS by filter. */
-  readonly subscriptions = new Map<string, 0 | 1>()
+  /** By filter. */
+  readonly subscriptions = new Map<string, Subscription>()
+  readonly inbox = new Inbox()
+  /** The text in which it outlasts a restart; undefined when that may have changed. */
+  stored: string | undefined
   /** Messages of QoS 2 that the device has not released yet. Those on their way to Kafka have a
    * list of what waits for them: the device may send them again by another connection. */
   readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
   readonly #options: SessionOptions
   #link: PacketLink | null = null
-  readonly #unacknowledged = new Map<number, OutgoingMessage>()
-  #queue: OutgoingMessage[] = []
+  readonly #unacknowledged = new Map<number, Delivery>()
   /** Retained messages that new subscriptions still have to get, by filter. */
   readonly #replays = new Map<string, { readonly replay: Replay; readonly qos: 0 | 1 }>()
   #lastId = 0
@@ -58,19 +53,28 @@ export class Session {
   /** Messages of QoS 0 in the queue. They wait there only for the end of a throttle. */
   #queuedAtMostOnce = 0
 
-  constructor(options: SessionOptions) {
+  constructor(clientId: string, user: string, options: SessionOptions) {
     this.#options = options
-    this.clientId = options.clientId
-    this.user = options.user
+    this.clientId = clientId
+    this.user = user
   }
 
   isConnected(): boolean {
     return this.#link !== null
   }
 
+  isHungry(): boolean {
+    return this.#link !== null && this.inbox.isHungry()
+  }
+
+  /** Where its first message without an acknowledgement is, in each partition that has one. */
+  owed(): Places {
+    return this.inbox.places(this.#unacknowledged.values())
+  }
+
   /** By the rights of this moment. */
-  mayGet(topic: string): boolean {
-    return this.rights === ALL_RIGHTS || this.rights.mayRead(this.#options.topicBehind(topic))
+  mayGet({ kafkaTopic, isForged }: OutgoingMessage): boolean {
+    return this.rights === ALL_RIGHTS || (!isForged && this.rights.mayRead(kafkaTopic))
   }
 
   /** The connection that the client has now; what was not acknowledged is sent again. */
@@ -79,8 +83,8 @@ export class Session {
     this.rights = rights
     this.#meter = meter
     this.#count(0)
-    for (const [messageId, message] of this.#unacknowledged) {
-      if (this.mayGet(message.topic)) this.#send(message, messageId, true)
+    for (const [messageId, delivery] of this.#unacknowledged) {
+      if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
       else this.#unacknowledged.delete(messageId)
     }
     this.progress()
@@ -94,8 +98,7 @@ export class Session {
   }
 
   /** `replay` is sent as the client takes it, from the next call of `progress` on. */
-  subscribe(filter: string, qos: 0 | 1, replay: Replay): void {
-    this.subscriptions.set(filter, qos)
+  replay({ filter, qos }: Subscription, replay: Replay): void {
     this.#replays.set(filter, { replay, qos })
   }
 
@@ -104,26 +107,27 @@ export class Session {
     this.#replays.delete(filter)
   }
 
-  deliver(message: OutgoingMessage, qos: 0 | 1): void {
+  offer(message: OutgoingMessage, matching: readonly Subscription[]): void {
+    if (!this.mayGet(message)) return
     for (const { replay, qos } of this.#replays.values()) {
       const older = replay.take(message.topic)
-      if (older !== undefined) this.#deliver(older, qos)
+      if (older !== undefined && this.mayGet(older)) this.#deliver(retainedDelivery(older, qos))
     }
-    this.#deliver(message, qos)
+    const qos = matching.some((subscription) => subscription.qos === 1) ? message.qos : 0
+    this.#deliver({ message, qos, retain: false })
   }
 
-  /** With the lower QoS of message and subscription [MQTT-3.8.4-6]. */
-  #deliver(message: OutgoingMessage, granted: 0 | 1): void {
-    const isAtMostOnce = granted === 0 || message.qos === 0
+  #deliver(delivery: Delivery): void {
+    const isAtMostOnce = delivery.qos === 0
     if (isAtMostOnce && this.#link === null) return
     if (isAtMostOnce && this.#throttle === null && this.#queuedAtMostOnce === 0) {
-      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.#send(message, 0, false)
-      else this.#options.dropped(this)
-    } else if (this.#queue.length < MAX_QUEUED_MESSAGES) {
-      this.#queue.push(isAtMostOnce ? { ...message, qos: 0 } : message)
+      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.#send(delivery, 0, false)
+      else this.#options.dropped()
+    } else if (this.inbox.add(delivery)) {
       if (isAtMostOnce) this.#queuedAtMostOnce++
+      this.stored = undefined
       this.#sendQueued()
-    } else this.#options.dropped(this)
+    } else this.#options.dropped()
     this.#look()
   }
 
@@ -133,25 +137,28 @@ export class Session {
 
   /** The client has taken something: more can be sent. */
   progress(): void {
+    this.stored = undefined
     this.#sendQueued()
     this.#look()
+    if (this.isHungry()) this.#options.hungry(this)
   }
 
   #sendQueued(): void {
     if (this.#link === null) return
+    const { waiting } = this.inbox
     let count = 0
     while (
-      count < this.#queue.length &&
+      count < waiting.length &&
       this.#throttle === null &&
       this.#unacknowledged.size < MAX_UNACKNOWLEDGED &&
       this.#link.unsent() < MAX_UNSENT_BYTES
     ) {
-      const message = this.#queue[count++]!
-      if (message.qos === 0) this.#queuedAtMostOnce--
-      if (this.mayGet(message.topic)) this.#transmit(message, message.qos)
+      const delivery = waiting[count++]!
+      if (delivery.qos === 0) this.#queuedAtMostOnce--
+      this.#transmit(delivery)
     }
-    if (count > 0) this.#queue.splice(0, count)
-    if (this.#queue.length === 0) this.#sendRetained(this.#link)
+    if (count > 0) waiting.splice(0, count)
+    if (waiting.length === 0) this.#sendRetained(this.#link)
   }
 
   /** Leaves room for live messages: a subscriber counts as slow for those alone. */
@@ -164,24 +171,21 @@ export class Session {
           this.#replays.delete(filter)
           break
         }
-        this.#transmit(message, qos === 0 ? 0 : message.qos)
+        this.#transmit(retainedDelivery(message, qos))
       }
     }
   }
 
-  #transmit(message: OutgoingMessage, qos: 0 | 1): void {
-    const messageId = qos === 0 ? 0 : this.#nextId()
-    if (qos === 1) this.#unacknowledged.set(messageId, message)
-    this.#send(message, messageId, false)
+  #transmit(delivery: Delivery): void {
+    if (!this.mayGet(delivery.message)) return
+    if (delivery.qos === 0) return this.#send(delivery, 0, false)
+    this.#lastId = unusedId(this.#lastId, this.#unacknowledged)
+    this.#unacknowledged.set(this.#lastId, delivery)
+    this.#send(delivery, this.#lastId, false)
   }
 
-  #nextId(): number {
-    do this.#lastId = (this.#lastId % MAX_MESSAGE_ID) + 1
-    while (this.#unacknowledged.has(this.#lastId))
-    return this.#lastId
-  }
-
-  #send({ topic, payload, retain }: OutgoingMessage, messageId: number, dup: boolean): void {
+  #send({ message, retain }: Delivery, messageId: number, dup: boolean): void {
+    const { topic, payload } = message
     const content = { cmd: 'publish' as const, topic, payload: payload as Buffer, retain, dup }
     if (messageId === 0) this.#link!.send({ ...content, qos: 0 })
     else this.#link!.send({ ...content, qos: 1, messageId })
@@ -202,10 +206,10 @@ export class Session {
 
   /** A connected client that falls behind holds up the reading from Kafka, for a while. */
   #look(): void {
-    const isBehind =
-      this.#queue.length >= MAX_QUEUED_MESSAGES ||
-      (this.#link !== null && this.#link.unsent() >= MAX_UNSENT_BYTES)
-    if (!isBehind && this.#queue.length === 0) this.#isLate = false
+    const { inbox } = this
+    const isBehind = inbox.isFull() || (this.#link?.unsent() ?? 0) >= MAX_UNSENT_BYTES
+    if (inbox.unread.size > 0) this.#isLate = true
+    else if (!isBehind && inbox.waiting.length === 0) this.#isLate = false
     const isFull = isBehind && this.#link !== null && !this.#isLate
     if (isFull === this.#isFull) return
     this.#isFull = isFull
@@ -220,4 +224,8 @@ export class Session {
     }
     this.#options.fullness(this, isFull)
   }
+}
+
+function retainedDelivery(message: OutgoingMessage, granted: 0 | 1): Delivery {
+  return { message, qos: granted === 0 ? 0 : message.qos, retain: true }
 }

@@ -1,12 +1,18 @@
 // MQTT topic names and filters (MQTT 3.1.1, section 4.7): what is legal, and what matches.
 
-const MAX_BYTES = 65_535
+/** Of a topic, a filter and every other text of MQTT. */
+export const MAX_TEXT_BYTES = 65_535
+
+export function textOf({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString('utf8')
+}
 
 /** Why a filter is not legal; undefined when it is. */
 export function invalidFilter(filter: string): string | undefined {
   const levels = filter.split('/')
   if (filter === '') return 'a filter has at least one character'
-  if (Buffer.byteLength(filter) > MAX_BYTES) return `a filter has at most ${MAX_BYTES} bytes`
+  if (Buffer.byteLength(filter) > MAX_TEXT_BYTES)
+    return `a filter has at most ${MAX_TEXT_BYTES} bytes`
   if (filter.includes('\0')) return 'a filter holds no null character'
   for (const [index, level] of levels.entries()) {
     if (level.includes('#') && (level !== '#' || index < levels.length - 1)) {

@@ -57,7 +57,7 @@ test('who follows the topic goes on with the others, and with it when it is back
     take: (_topic, records) => void taken.push(...records.map(({ value }) => String(value))),
     gone: () => undefined,
   })
-  await cluster.run(follower.add('t', 'earliest'))
+  follower.add('t', new Map())
   await within(100, send(1, 'before'))
   await cluster.run(client.sleep(1000))
   partitions[1].leader = -1

@@ -75,7 +75,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** These stand in docs/mqtt.md. */
-const NOT_KEPT = '3.1.2-2 3.1.2-5 3.1.2-8 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
+const NOT_KEPT = '3.1.2-2 3.1.2-8 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
 const text = (value: string | Buffer): number[] => [
   value.length >> 8,
@@ -380,7 +380,11 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
       packet(0x10, ...text('MQTT'), 4, 2, 0, 0),
     ),
   ],
-  ['3.1.2-4 3.1.2-6 3.1.4-3 3.1.4-4 3.2.2-1 3.2.2-2 3.2.2-3', 'sessions are kept or not', sessions],
+  [
+    '3.1.2-4 3.1.2-5 3.1.2-6 3.1.4-3 3.1.4-4 3.2.2-1 3.2.2-2 3.2.2-3',
+    'sessions are kept or not',
+    sessions,
+  ],
   ['3.1.2-7 3.3.1-5 3.3.1-6 3.3.1-7 3.3.1-8', 'retained messages', retained],
   ['3.3.1-10 3.3.1-11 3.3.1-12', 'what does not replace a retained message', retained],
   ['3.1.2-10 3.1.2-12 3.1.2-16 3.14.4-3', 'a will that is not retained', withWill(1, false)],

@@ -12,6 +12,10 @@ export class FakeMqttBroker {
   readonly subscribed = new Set<string>()
   returnCode = 0
   granted = 1
+  /** What the client has published: topic and payload. */
+  readonly published: string[] = []
+  /** So many more of its messages are acknowledged. */
+  acknowledges = Infinity
   /** Messages without an acknowledgement, in their order. */
   readonly waiting: { readonly messageId: number; readonly topic: string; payload: string }[] = []
   #link: PacketLink | null = null
@@ -64,6 +68,11 @@ export class FakeMqttBroker {
       this.#link = link
       if (this.#hasSession) for (const message of this.waiting) this.#send(message, true)
       this.#hasSession = true
+    } else if (packet.cmd === 'publish') {
+      const payload = (packet.payload = String(packet.payload))
+      this.published.push(`${packet.topic} ${payload}`)
+      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1)
+      if (this.subscribed.size > 0) this.publish(packet.topic, payload)
     } else if (packet.cmd === 'subscribe') {
       const { messageId } = packet
       for (const { topic } of packet.subscriptions) this.subscribed.add(topic)

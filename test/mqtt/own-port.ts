@@ -2,17 +2,45 @@
 import { seededRandom } from '../../base/random.ts'
 import type { Guard } from '../../src/mqtt/guard.ts'
 import { openMqttPort, type RunningMqttPort } from '../../src/mqtt/port.ts'
-import { parseRoute } from '../../src/mqtt/routes.ts'
-import type { Client } from '../../src/client/index.ts'
+import { parseAnyRoute } from '../../src/mqtt/routes.ts'
+import { type Client, produce } from '../../src/client/index.ts'
+import type { Network, Socket } from '../../src/net/network.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { clientOf, passing, recordsOf } from '../support/broker-client.ts'
 import { TestDevice } from './test-device.ts'
 
 const PORT = 1883
 
-function open(bench: BrokerBench, said: string[], routes: readonly string[], guard?: Guard) {
-  const { clock, network } = bench
-  return passing(
+/** A network whose connections can be cut for good, as by the kill of their process. */
+export function mortal(inner: Network) {
+  const sockets: Socket[] = []
+  let isDead = false
+  const network: Network = {
+    listen: (address, accept) =>
+      inner.listen(address, (socket) => {
+        sockets.push(socket)
+        return accept(socket)
+      }),
+    connect(address, events, connected) {
+      inner.connect(isDead ? { host: 'localhost', port: 1 } : address, events, (result) => {
+        if (!(result instanceof Error)) sockets.push(result)
+        connected(result)
+      })
+    },
+  }
+  const kill = (): void => {
+    isDead = true
+    for (const socket of sockets) socket.destroy()
+  }
+  return { network, kill }
+}
+
+const kills = new WeakMap<RunningMqttPort, () => void>()
+
+async function open(bench: BrokerBench, said: string[], routes: readonly string[], guard?: Guard) {
+  const { clock } = bench
+  const { network, kill } = mortal(bench.network)
+  const port = await passing(
     bench,
     openMqttPort({
       network,
@@ -21,11 +49,13 @@ function open(bench: BrokerBench, said: string[], routes: readonly string[], gua
       random: seededRandom(3),
       address: { host: 'localhost', port: PORT },
       bootstrap: [{ host: 'localhost', port: 9092 }],
-      routes: routes.map((route) => parseRoute(route, '--route')),
+      routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
       say: (_level, message) => said.push(message),
     }),
   )
+  kills.set(port, kill)
+  return port
 }
 
 export async function start(
@@ -46,9 +76,33 @@ export async function start(
     device: () => new TestDevice(bench, PORT),
     values: async (topic: string) =>
       (await passing(bench, recordsOf(client, topic))).map(({ value }) => String(value)),
-    restart: async (running: RunningMqttPort) => {
+    /** `meanwhile` happens while no port runs. */
+    restart: async (
+      running: RunningMqttPort,
+      how: 'stop' | 'kill' = 'stop',
+      meanwhile = (): Promise<unknown> => Promise.resolve(),
+    ) => {
+      if (how === 'kill') kills.get(running)!()
       await passing(bench, running.stop())
+      await meanwhile()
       return open(bench, said, routes, guard)
     },
+    /** Writes records as a Kafka client does: `KEY VALUE`, or only a key for a null value. */
+    write: (topic: string, lines: readonly string[], headers: Record<string, string> = {}) =>
+      passing(bench, produce(client, topic, recordsFrom(lines, headers))),
+    /** Lets so much time pass. */
+    pass: (ms: number) => passing(bench, client.sleep(ms)),
   }
+}
+
+export function recordsFrom(lines: readonly string[], named: Record<string, string> = {}) {
+  const headers = Object.entries(named).map(([key, value]) => ({ key, value: Buffer.from(value) }))
+  return lines.map((line) => {
+    const [key, value] = line.split(' ')
+    return {
+      key: key === '' ? null : Buffer.from(key!),
+      value: value === undefined ? null : Buffer.from(value),
+      headers,
+    }
+  })
 }

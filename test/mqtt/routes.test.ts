@@ -1,5 +1,13 @@
 import { expect, test } from 'vitest'
-import { fillTemplate, findRoute, parseRoute, parseRouteFile } from '../../src/mqtt/routes.ts'
+import { topicOfRecord } from '../../src/mqtt/outward-routes.ts'
+import {
+  fillTemplate,
+  findRoute,
+  outward,
+  parseAnyRoute,
+  parseRoute,
+  parseRouteFile,
+} from '../../src/mqtt/routes.ts'
 import { covers, matchTopic, overlap } from '../../src/mqtt/topic-filter.ts'
 
 function match(filter: string, topic: string) {
@@ -72,8 +80,15 @@ test.each([
   ['a => b key=$.x.', 12, "'$.x.' is no field of a JSON payload"],
   ['a => b value=$..x', 14, "'$..x' is no field of a JSON payload"],
   ['a => b kye=x', 8, "'kye=x' is not understood"],
+  [' <= b', 2, 'an MQTT topic is missing before <='],
+  ['a <=', 5, 'a Kafka topic is missing after <='],
+  ['a/+/c <= b', 3, 'before <= stands {key} in place of a wildcard'],
+  ['a/{1} <= b', 3, "'{1}' is not understood: allowed is {key}, {header.NAME}"],
+  ['a/{key <= b', 3, "'{key' is not understood"],
+  ['a <= __mqtt_sessions', 6, "'__mqtt_sessions' is one of Kafka's own topics"],
+  ['a <= b key=x', 8, "'key=x' is not understood: allowed is retain"],
 ])('%s is refused at character %i', (text, at, why) => {
-  expect(() => parseRoute(text, '--route')).toThrow(`--route '${text}', character ${at}: ${why}`)
+  expect(() => parseAnyRoute(text, '--route')).toThrow(`--route '${text}', character ${at}: ${why}`)
 })
 
 test('a file of routes has comments, any line end, and errors with their line', () => {
@@ -83,4 +98,26 @@ test('a file of routes has comments, any line end, and errors with their line', 
   expect(() => parseRouteFile('a => b\n\nc d', 'routes.txt')).toThrow(
     "routes.txt, line 3 'c d', character 4",
   )
+})
+
+test.each([
+  ['d/{key}/cmd', 'v7', 'd/+/cmd', 'd/v7/cmd'],
+  ['d/car-{key}/{header.kind}', 'v7', 'd/+/#', 'd/car-v7/door/left'],
+  ['{key}', 'a/b', '#', 'a/b'],
+  ['d/{key}/cmd', 'a/b', 'd/+/cmd', { reason: "the key holds a '/'" }],
+  ['{key}', '$SYS/x', '#', { reason: "the key begins with '$'" }],
+  ['d/{key}', '', 'd/#', { reason: 'the record has no key' }],
+  ['d/{header.x}', 'a', 'd/#', { reason: 'the record has no header x' }],
+  ['d/{key}', '#', 'd/#', { reason: "a topic holds no '+', '#' or null character" }],
+  ['d/{key}', 'a\n', 'd/#', { reason: 'the MQTT topic would hold a control character' }],
+  ['d/{key}', '\xff', 'd/#', { reason: 'the key is not UTF-8' }],
+])('%s <= t with the key %j', (name, key, filter, topic) => {
+  const [route] = outward([parseAnyRoute(`${name} <= t`, '--route')])
+  const headers = [{ key: 'kind', value: Buffer.from('door/left') }]
+  expect(route!.filter).toBe(filter)
+  expect(topicOfRecord(route!, { key: Buffer.from(key, 'latin1'), headers })).toEqual(topic)
+})
+
+test('a filter before => may hold <=', () => {
+  expect(parseAnyRoute('a<=b => t', '--route')).toMatchObject({ direction: 'in', filter: 'a<=b' })
 })

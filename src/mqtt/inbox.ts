@@ -1,0 +1,98 @@
+// The messages that wait for one subscriber. The first ones are in memory; of the rest only the
+// offsets are kept at which they begin, and they are read from Kafka again when there is room.
+import type { TopicPartition } from '../client/index.ts'
+import { MAX_QUEUED_MESSAGES } from './limits.ts'
+
+/** A partition that is read for subscribers. */
+export interface Source extends TopicPartition {
+  /** The offset of the next record that subscribers are offered. */
+  next: number
+  /** Records below it were written before this process read the topic: only subscriptions of an
+   * earlier run get them. */
+  liveFrom: number
+  /** Its topic was deleted, or is not read any more. */
+  isGone: boolean
+}
+
+/** An offset in each of some partitions. */
+export type Places = ReadonlyMap<Source, number>
+
+export interface OutgoingMessage {
+  readonly topic: string
+  readonly payload: Uint8Array
+  /** With which it was published, at most 1. */
+  readonly qos: 0 | 1
+  /** The Kafka topic whose ACLs count. */
+  readonly kafkaTopic: string
+  /** Its MQTT topic is not one that leads to `kafkaTopic`. Where rights count nobody gets it: the
+   * right to one Kafka topic would be enough to publish under any MQTT topic. */
+  readonly isForged: boolean
+  /** Where its record is; null for a retained message. */
+  readonly source: Source | null
+  readonly offset: number
+}
+
+/** A message as one subscriber gets it. */
+export interface Delivery {
+  readonly message: OutgoingMessage
+  /** The lower one of message and subscription [MQTT-3.8.4-6]. */
+  readonly qos: 0 | 1
+  readonly retain: boolean
+}
+
+export interface Subscription {
+  readonly subscriber: Subscriber
+  readonly filter: string
+  readonly qos: 0 | 1
+  /** Where it began, in the partitions of which its subscriber had older records to get then. */
+  readonly since: Places
+  /** It was made in an earlier run. */
+  readonly isRestored: boolean
+}
+
+export interface Subscriber {
+  readonly inbox: Inbox
+  /** Takes a message that these subscriptions of it match. */
+  offer(message: OutgoingMessage, matching: readonly Subscription[]): void
+  /** Whether records should be read again for it now. */
+  isHungry(): boolean
+  /** Sends what can be sent. */
+  progress(): void
+}
+
+export class Inbox {
+  /** In their order. */
+  readonly waiting: Delivery[] = []
+  /** From these offsets on no message of QoS 1 has been put into `waiting`. */
+  readonly unread = new Map<Source, number>()
+
+  isFull(): boolean {
+    return this.waiting.length >= MAX_QUEUED_MESSAGES
+  }
+
+  isHungry(): boolean {
+    return this.unread.size > 0 && this.waiting.length <= MAX_QUEUED_MESSAGES / 2
+  }
+
+  /** False: there is no room, and it is not read again either. */
+  add(delivery: Delivery): boolean {
+    const { source, offset } = delivery.message
+    const isOwed = delivery.qos === 1 && source !== null
+    if (isOwed && this.unread.has(source)) return true
+    if (!this.isFull()) this.waiting.push(delivery)
+    else if (isOwed) this.unread.set(source, offset)
+    else return false
+    return true
+  }
+
+  /** The first offset that is not acknowledged, in each partition that has one. */
+  places(unacknowledged: Iterable<Delivery>): Places {
+    const places = new Map(this.unread)
+    for (const { qos, message } of [...unacknowledged, ...this.waiting]) {
+      const { source, offset } = message
+      if (qos === 0 || source === null) continue
+      if (offset < (places.get(source) ?? Infinity)) places.set(source, offset)
+    }
+    return places
+  }
+}

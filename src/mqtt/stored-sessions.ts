@@ -1,0 +1,87 @@
+// The texts in which sessions outlast a restart. No message is among them, only offsets:
+//
+//   session/CLIENT-ID   its user, its subscriptions, and `owed`: where its first message without an
+//                       acknowledgement is, in each partition that has one
+//   topic/NAME          how far the feed has offered that topic. A session has everything before,
+//                       except what it is owed
+//
+// The keys of topics sort last, so a crash between two records repeats messages and loses none.
+import type { TopicPartition } from '../client/index.ts'
+import type { Progress } from './feed.ts'
+import type { Places, Source } from './inbox.ts'
+
+export const SESSION_KEY = 'session/'
+export const TOPIC_KEY = 'topic/'
+
+export type StoredPlaces = readonly (readonly [topic: string, partition: number, offset: number])[]
+
+export interface StoredSubscription {
+  readonly filter: string
+  readonly qos: 0 | 1
+  readonly since: StoredPlaces
+}
+
+export interface StoredSession {
+  readonly user: string
+  readonly subscriptions: readonly StoredSubscription[]
+  readonly owed: StoredPlaces
+}
+
+export function storedPlaces(places: Places): StoredPlaces {
+  return [...places]
+    .filter(([source]) => !source.isGone)
+    .map(([{ topic, partition }, offset]) => [topic, partition, offset])
+}
+
+export function restoredPlaces(
+  stored: StoredPlaces,
+  sourceOf: (partition: TopicPartition) => Source | undefined,
+): Map<Source, number> {
+  const places = new Map<Source, number>()
+  for (const [topic, partition, offset] of stored) {
+    const source = sourceOf({ topic, partition })
+    if (source !== undefined) places.set(source, offset)
+  }
+  return places
+}
+
+/** undefined: somebody else has written it. */
+export function readProgress(text: string): Progress | undefined {
+  const { topicId, offsets } = fieldsOf(text)
+  if (typeof topicId !== 'string' || typeof offsets !== 'object' || !offsets) return undefined
+  const isOffset = ([at, offset]: [string, unknown]): boolean => /^\d+$/.test(at) && isCount(offset)
+  if (!Object.entries(offsets).every(isOffset)) return undefined
+  return { topicId, offsets: offsets as Progress['offsets'] }
+}
+
+/** undefined: somebody else has written it. */
+export function readSession(text: string): StoredSession | undefined {
+  const found = fieldsOf(text)
+  const { user, subscriptions, owed } = found
+  if (typeof user !== 'string' || !arePlaces(owed) || !Array.isArray(subscriptions)) {
+    return undefined
+  }
+  const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
+    const { filter, qos, since } = one ?? {}
+    return typeof filter === 'string' && (qos === 0 || qos === 1) && arePlaces(since)
+  })
+  return areWhole ? (found as unknown as StoredSession) : undefined
+}
+
+function fieldsOf(text: string): Record<string, unknown> {
+  try {
+    return (JSON.parse(text) as Record<string, unknown> | null) ?? {}
+  } catch {
+    return {}
+  }
+}
+
+function arePlaces(value: unknown): value is StoredPlaces {
+  const isPlace = (one: unknown): boolean =>
+    Array.isArray(one) && typeof one[0] === 'string' && isCount(one[1]) && isCount(one[2])
+  return Array.isArray(value) && value.every(isPlace)
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0
+}

@@ -1,0 +1,120 @@
+// Records of Kafka to an MQTT broker that is there already.
+import { expect, test } from 'vitest'
+import { committedOffsets, produce } from '../../src/client/index.ts'
+import { startBridge } from '../../src/mqtt/bridge.ts'
+import { parseAnyRoute } from '../../src/mqtt/routes.ts'
+import { BrokerBench } from '../support/broker-bench.ts'
+import { clientOf, passing, recordsOf, until } from '../support/broker-client.ts'
+import { FakeMqttBroker } from './fake-mqtt-broker.ts'
+import { mortal, recordsFrom } from './own-port.ts'
+
+const OUT = 'd/{key}/cmd <= commands'
+
+async function start(routes = [OUT]) {
+  const bench = await BrokerBench.start()
+  const { clock } = bench
+  const mqtt = await FakeMqttBroker.start(clock, bench.network, 1883)
+  const client = await clientOf(bench)
+  const said: string[] = []
+  const run = () => {
+    const { network, kill } = mortal(bench.network)
+    const bridge = startBridge({
+      network,
+      clock,
+      bootstrap: [{ host: 'localhost', port: 9092 }],
+      routes: routes.map((route) => parseAnyRoute(route, '--route')),
+      deadLetterTopic: 'dead',
+      say: (_level, message) => said.push(message),
+      mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge' },
+      failed: (sentence) => said.push(sentence),
+    })
+    return { bridge, kill, stop: () => passing(bench, bridge.stop()) }
+  }
+  return {
+    bench,
+    mqtt,
+    said,
+    run,
+    write: (lines, headers = {}, topic = 'commands') =>
+      passing(bench, produce(client, topic, recordsFrom(lines, headers))),
+    pass: (ms) => passing(bench, client.sleep(ms)),
+    committed: async () =>
+      (await passing(bench, committedOffsets(client, 'bridge'))).get('commands')?.get(0),
+    records: async (topic) =>
+      (await passing(bench, recordsOf(client, topic))).map(({ key, value, headers }) =>
+        [key, value, ...headers.map((one) => `${one.key}=${String(one.value)}`)].join(' '),
+      ),
+  }
+}
+
+test('records are published, also of a topic that comes later, and once over a stop', async () => {
+  const { mqtt, run, write, pass, committed } = await start([OUT, 'c/{key} <= configs retain'])
+  await write(['a 1'])
+  const first = run()
+  await pass(1000)
+  await write(['a 2', 'b'], {}, 'configs')
+  await pass(2000)
+  await first.stop()
+  await write(['b 3'])
+  run()
+  await pass(2000)
+  expect(mqtt.published).toEqual(['d/a/cmd 1', 'c/a 2', 'c/b ', 'd/b/cmd 3'])
+  const flags = mqtt.received.flatMap((one) =>
+    one.cmd === 'publish' ? [[one.qos, one.retain]] : [],
+  )
+  expect(flags.join(' ')).toBe('1,false 1,true 1,true 1,false')
+  expect([mqtt.subscriptions(), await committed()]).toEqual([[], 2])
+})
+
+test('what has no acknowledgement is sent again, after a lost connection and a kill', async () => {
+  const { bench, mqtt, run, write, pass, committed } = await start()
+  const all = Array.from({ length: 1500 }, (_, i) => i)
+  await write(all.map((i) => `a ${i}`))
+  mqtt.acknowledges = 30
+  const first = run()
+  await pass(2000)
+  expect([mqtt.published.length, await committed()]).toEqual([130, 30])
+  mqtt.cut()
+  mqtt.acknowledges = 20
+  await pass(2000)
+  expect([mqtt.published[130], await committed()]).toEqual(['d/a/cmd 30', 50])
+  first.kill()
+  await first.stop()
+  mqtt.acknowledges = Infinity
+  const before = mqtt.published.length
+  run()
+  await until(bench, () => mqtt.published.at(-1) === 'd/a/cmd 1499')
+  expect(mqtt.published.slice(before)).toEqual(all.slice(50).map((i) => `d/a/cmd ${i}`))
+})
+
+test('a record without an MQTT topic is a dead letter, and holds up no other', async () => {
+  const { mqtt, run, write, pass, records, committed } = await start([OUT, 'e/{header.x} <= dead'])
+  await write(['a/b 1', 'a 2'])
+  run()
+  await pass(3000)
+  expect([mqtt.published, await committed()]).toEqual([['d/a/cmd 2'], 2])
+  expect(await records('dead')).toEqual([
+    "a/b 1 mqtt.error=the key holds a '/' (commands-0 at offset 0)",
+  ])
+})
+
+test('what went out does not come in again, and the log names the topics', async () => {
+  const { bench, mqtt, run, write, pass, records, said } = await start([OUT, '# => all'])
+  run()
+  await write(['a open'])
+  await until(bench, () => mqtt.published.length === 1)
+  mqtt.publish('d/a/ack', 'opened')
+  await pass(2000)
+  expect(await records('all')).toEqual(['d/a/ack opened mqtt.topic=d/a/ack'])
+  expect(mqtt.waiting).toEqual([])
+  expect(said.join()).toContain('Nothing is taken from d/+/cmd')
+})
+
+test('what came in does not go out again under the same topic', async () => {
+  const { mqtt, run, write, pass } = await start([OUT, '+/+/cmd => commands key={2}'])
+  await write(['a 1'], { 'mqtt.topic': 'd/a/cmd' })
+  await write(['a 2'], { 'mqtt.topic': 'app/a/cmd' })
+  run()
+  await pass(2000)
+  expect(mqtt.published).toEqual(['d/a/cmd 2'])
+})
