@@ -154,6 +154,11 @@ export class Partition implements AppendTarget {
   get follows(): boolean {
     return this.#state === 'follower' || this.#state === 'truncating'
   }
+  /** It has not always been the only replica and led: it goes by its role after a failure, so each
+   * change has to come as one. */
+  get hasRole(): boolean {
+    return this.#role !== undefined
+  }
   /** Other brokers have replicas too. */
   get isReplicated(): boolean {
     return this.#role !== undefined && this.#role.assignment.replicas.length > 1

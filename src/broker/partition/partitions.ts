@@ -417,7 +417,7 @@ export class Partitions {
         limits ??= this.#options.settingsOf(image, topic.name)
         const { name, id } = topic
         this.#unopened.add({ topic: name, topicId: id, index, leaderEpoch, role, limits })
-      } else if (role === undefined && known.replicas === undefined && !known.follows) {
+      } else if (role === undefined && !known.hasRole) {
         known.becomeLeader(leaderEpoch)
       } else {
         known.takeRole({ ownId, leads: leader === ownId, assignment, now })

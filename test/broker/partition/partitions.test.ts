@@ -467,3 +467,35 @@ test('damage that a reader meets fences the partition at once, with one line', (
   expect(notes[0]).toContain(`at byte ${second} of ${file}`)
   expect(after.close()).toBe(false)
 })
+
+describe('the only replica, which has been without a leader', () => {
+  const led = (leader, leaderEpoch) => {
+    const topic = topicOf(OLD_ID)
+    return { ...topic, partitions: [{ ...topic.partitions[0]!, leader, leaderEpoch }] }
+  }
+  function start() {
+    const partitions = open(files().fs)
+    const elect = (leader, epoch) => publish(partitions, [], [led(leader, epoch)])
+    elect(1, 0)
+    const partition = partitions.get('t', 0)!
+    elect(-1, 1)
+    return { elect, partition }
+  }
+
+  test('serves in its last epoch when it is reopened', () => {
+    const { elect, partition } = start()
+    elect(1, 2)
+    elect(1, 4)
+    partition.fence()
+    partition.reopened(partition.log)
+    expect(partition.check(4)).toBe(errors.NONE)
+  })
+
+  test('leads when it was elected while its log had failed', () => {
+    const { elect, partition } = start()
+    partition.fence()
+    elect(1, 2)
+    partition.reopened(partition.log)
+    expect(partition.check(2)).toBe(errors.NONE)
+  })
+})
