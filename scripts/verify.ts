@@ -236,6 +236,12 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/streams/', 'src/client/'],
   },
   {
+    name: 'operators',
+    command: 'npx tsx test/apache/streams/seeds.ts --seed $SEED',
+    covers: "src/streams: windows and joins beside Java's TopologyTestDriver, 200 seeds",
+    touchedBy: ['src/streams/dsl/', 'src/streams/state/', 'test/apache/streams/'],
+  },
+  {
     name: 'lab',
     command: 'npm run build:pages && npx tsx test/lab/main.ts --seed $SEED',
     covers:

@@ -30,6 +30,11 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function'
 }
 
+/** Also one of another realm, such as a test of Jest. */
+export function isPattern(value: unknown): value is RegExp {
+  return Object.prototype.toString.call(value) === '[object RegExp]'
+}
+
 /** An error in the topology itself, whatever the record. */
 export function invalid(what: string): StreamsError {
   return new StreamsError('INVALID_TOPOLOGY', what)
@@ -42,12 +47,12 @@ function refusedPromise(operator: string, result?: PromiseLike<unknown>): Stream
   return invalid(`${operator} got an async function, but operators are synchronous: ${hint}`)
 }
 
-/** Topics by their names: patterns are not supported. */
+/** Topics by their names. */
 export function topicNames(operator: string, topics: string | readonly string[]): string[] {
   const list: readonly unknown[] = Array.isArray(topics) ? topics : [topics]
   return list.map((topic) => {
     if (typeof topic === 'string' && topic !== '') return topic
-    const hint = topic instanceof RegExp ? ': patterns are not supported' : ''
+    const hint = isPattern(topic) ? ': a pattern stands alone, in stream()' : ''
     throw invalid(`${operator} needs the names of topics, not ${kindOf(topic)}${hint}`)
   })
 }

@@ -11,6 +11,7 @@ export type StreamsErrorCode =
   | 'MISSING_KAFKAJS'
   | 'UNREADABLE_RECORD'
   | 'PROCESSING_FAILED'
+  | 'BUFFER_FULL'
   | 'CHANGELOG'
   | 'CLOSED'
 

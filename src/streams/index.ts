@@ -1,10 +1,16 @@
 // Public entry of samsa/streams.
 export { StreamsError, type StreamsErrorCode } from './errors.ts'
-export type * from './processor.ts'
+export type {
+  Cancellable,
+  DropReason,
+  ProcessorContext,
+  ProcessorSupplier,
+  PunctuationType,
+} from './processor.ts'
 export type * from './record.ts'
 export { type Serde, Serdes } from './serdes.ts'
 export { type SchemaSerde, schemaSerde, type SchemaSerdeOptions } from './schema-serde.ts'
-export { SessionWindows, TimeWindows } from './windows.ts'
+export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './windows.ts'
 export { type Consumed, type ConsumedTable, StreamsBuilder } from './streams-builder.ts'
 export type { Topology } from './topology.ts'
 export type { KStream } from './dsl/k-stream.ts'
@@ -16,11 +22,31 @@ export type {
   SessionWindowedKStream,
   TimeWindowedKStream,
 } from './dsl/k-grouped-stream.ts'
+export type {
+  CogroupedKStream,
+  SessionWindowedCogroupedKStream,
+  TimeWindowedCogroupedKStream,
+} from './dsl/cogrouped-k-stream.ts'
+export type { StreamJoined } from './dsl/stream-join.ts'
+export type { TableJoined } from './dsl/foreign-key-join.ts'
+export { type BufferConfig, Suppressed } from './dsl/suppress.ts'
 export type { Materialized } from './dsl/materialized.ts'
-export { type KeyValueStore, keyValueStoreBuilder } from './state/key-value-store.ts'
-export { type SessionStore, sessionStoreBuilder } from './state/session-store.ts'
+export {
+  type KeyValueStore,
+  type ReadOnlyKeyValueStore,
+  keyValueStoreBuilder,
+} from './state/key-value-store.ts'
+export {
+  type ReadOnlySessionStore,
+  type SessionStore,
+  sessionStoreBuilder,
+} from './state/session-store.ts'
 export type { StateStore, StoreBuilder } from './state/state-store.ts'
-export { type WindowStore, windowStoreBuilder } from './state/window-store.ts'
+export {
+  type ReadOnlyWindowStore,
+  type WindowStore,
+  windowStoreBuilder,
+} from './state/window-store.ts'
 export type { ErrorPolicy } from './task.ts'
 export {
   type TestInputTopic,

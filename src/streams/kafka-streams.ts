@@ -24,11 +24,14 @@ import { Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
 import { preparation, type Prepare } from './runtime/preparation.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
+import { subscriptionOf } from './runtime/topics.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
-import { mergedReader, type ReadOnlyKeyValueStore } from './state/key-value-store.ts'
-import { keyValueReader } from './state/readers.ts'
+import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
+import { mergedKeyValueReader, mergedSessionReader, mergedWindowReader } from './state/readers.ts'
+import type { ReadOnlySessionStore } from './state/session-store.ts'
 import type { StateStore } from './state/state-store.ts'
+import type { ReadOnlyWindowStore } from './state/window-store.ts'
 import type { ErrorPolicy } from './task.ts'
 import { Topology } from './topology.ts'
 
@@ -49,7 +52,7 @@ export interface KafkaStreamsOptions {
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
   /** Time after which the group drops an instance that does not answer. Default: 30,000. */
   readonly sessionTimeoutMs?: number
-  /** Time within which new partitions of a topic are found. Default: 300,000. */
+  /** Time within which new partitions, and new topics of a pattern, are found. Default: 300,000. */
   readonly metadataMaxAgeMs?: number
   /** Time that close() waits for the cluster. Then the batch under way is given up, as in a crash.
    * Default: 30,000. */
@@ -198,10 +201,23 @@ export class KafkaStreams {
     key: Serde<K>,
     value: Serde<V>,
   ): ReadOnlyKeyValueStore<K, V> {
+    return mergedKeyValueReader(() => this.#stores(name), { key, value })
+  }
+
+  /** Read access to the windows of a store that this instance processes. */
+  getWindowStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlyWindowStore<K, V> {
+    return mergedWindowReader(() => this.#stores(name), { key, value })
+  }
+
+  /** Read access to the sessions of a store that this instance processes. */
+  getSessionStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlySessionStore<K, V> {
+    return mergedSessionReader(() => this.#stores(name), { key, value })
+  }
+
+  #stores(name: string): StateStore[] {
     const tasks = this.#running?.worker.tasks() ?? []
     const stores = [...tasks.map(({ task }) => task.stores.get(name)), this.#globalStores.get(name)]
-    const found = stores.filter((store) => store !== undefined)
-    return mergedReader(found.map((store) => keyValueReader(store, { key, value })))
+    return stores.filter((store) => store !== undefined)
   }
 
   /** Number of dropped records by reason, in the current tasks of this instance. */
@@ -238,7 +254,8 @@ export class KafkaStreams {
     const running = this.#assemble(client, names, planner)
     this.#running = running
     const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
-    running.consumer.subscribe([...topics], {
+    const wanted = topology.hasPatterns() ? subscriptionOf(topology, names) : [...topics]
+    running.consumer.subscribe(wanted, {
       revoked: () => {
         running.worker.suspend()
         if (this.#state === 'RUNNING') this.#state = 'REBALANCING'

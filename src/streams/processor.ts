@@ -48,3 +48,23 @@ export interface ProcessorContext<KOut = unknown, VOut = unknown> {
 export type ProcessorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (
   context: ProcessorContext<KOut, VOut>,
 ) => (record: StreamRecord<KIn, VIn>) => void
+
+/** The highest timestamp that an operator has seen. It is committed with the offsets, so a window
+ * that has closed stays closed after a restart. */
+export interface ObservedTime {
+  ms: number
+}
+
+/** What the operators of the DSL get besides. */
+export interface OperatorContext<KOut = unknown, VOut = unknown> extends ProcessorContext<
+  KOut,
+  VOut
+> {
+  readonly partition: number
+  /** Processors of a task that give the same name share it. */
+  observedTime(name: string): ObservedTime
+}
+
+export type OperatorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (
+  context: OperatorContext<KOut, VOut>,
+) => (record: StreamRecord<KIn, VIn>) => void

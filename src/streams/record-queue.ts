@@ -17,11 +17,12 @@ export interface RawRecord {
 
 export interface QueuedRecord {
   readonly raw: RawRecord
-  readonly record: AnyRecord
+  /** As each source of the queue reads it. The first one's timestamp decides about the turn. */
+  readonly records: readonly AnyRecord[]
 }
 
 export class RecordQueue {
-  readonly source: SourceNode
+  readonly sources: readonly SourceNode[]
   readonly #records: RawRecord[] = []
   #next = 0
   #head: QueuedRecord | null = null
@@ -29,8 +30,11 @@ export class RecordQueue {
    * */
   readonly #unreadable: (raw: RawRecord, error: unknown) => void
 
-  constructor(source: SourceNode, unreadable: (raw: RawRecord, error: unknown) => void) {
-    this.source = source
+  constructor(
+    sources: readonly SourceNode[],
+    unreadable: (raw: RawRecord, error: unknown) => void,
+  ) {
+    this.sources = sources
     this.#unreadable = unreadable
   }
 
@@ -47,7 +51,7 @@ export class RecordQueue {
     while (this.#head === null && this.#next < this.#records.length) {
       const raw = this.#records[this.#next]!
       try {
-        this.#head = { raw, record: decode(this.source, raw) }
+        this.#head = { raw, records: this.sources.map((source) => decode(source, raw)) }
       } catch (error) {
         this.#drop()
         this.#unreadable(raw, error)

@@ -112,6 +112,45 @@ function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
   return key.prepare === undefined ? {} : { prepare: (from) => key.prepare!(from) }
 }
 
+/** For a serde whose bytes contain those of others: lets each prepare for its part. */
+export function preparedInParts(
+  serdes: readonly Pick<Serde<unknown>, 'prepare'>[],
+  partsOf: (bytes: Uint8Array) => Iterable<[Pick<Serde<unknown>, 'prepare'>, Uint8Array | null]>,
+): Pick<Serde<unknown>, 'prepare'> {
+  if (serdes.every((serde) => serde.prepare === undefined)) return {}
+  return {
+    prepare(bytes) {
+      const pending = [...partsOf(bytes)].flatMap(
+        ([serde, part]) => (part && serde.prepare?.(part)) ?? [],
+      )
+      return pending.length === 0 ? undefined : Promise.all(pending)
+    },
+  }
+}
+
+/** Fields of any length in a row, each behind its length; -1 is null. */
+export function packed(fields: readonly (Uint8Array | null)[]): Buffer {
+  const to = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), 0))
+  let at = 0
+  for (const field of fields) {
+    at = to.writeInt32BE(field?.length ?? -1, at)
+    if (field !== null) to.set(field, at)
+    at += field?.length ?? 0
+  }
+  return to
+}
+
+export function unpacked(bytes: Uint8Array): (Uint8Array | null)[] {
+  const from = asBuffer(bytes)
+  const fields: (Uint8Array | null)[] = []
+  for (let at = 0; at < from.length;) {
+    const length = from.readInt32BE(at)
+    at += 4
+    fields.push(length < 0 ? null : from.subarray(at, (at += length)))
+  }
+  return fields
+}
+
 /** Serdes for common types. Any object with `serialize` and `deserialize` is a serde too. */
 export const Serdes = {
   string,

@@ -1,6 +1,6 @@
 // StreamsBuilder starts streams and tables from topics. `build` returns the topology that their
 // operators describe.
-import { invalid, requireSerdes, synchronous, topicNames } from './arguments.ts'
+import { invalid, isPattern, requireSerdes, synchronous, topicNames } from './arguments.ts'
 import { GlobalKTable } from './dsl/global-k-table.ts'
 import { KStream } from './dsl/k-stream.ts'
 import { KTable } from './dsl/k-table.ts'
@@ -33,9 +33,13 @@ export class StreamsBuilder {
     table: (stage, view) => new KTable(stage, view),
   })
 
-  /** A stream of the records of one or several topics. */
-  stream<K, V>(topics: string | readonly string[], consumed: Consumed<K, V>): KStream<K, V> {
-    const list = topicNames('stream', topics)
+  /** A stream of the records of one or several topics, or of all whose whole name a pattern
+   * matches. */
+  stream<K, V>(
+    topics: string | readonly string[] | RegExp,
+    consumed: Consumed<K, V>,
+  ): KStream<K, V> {
+    const list = isPattern(topics) ? topics : topicNames('stream', topics)
     requireSerdes('stream', consumed)
     const name = this.#graph.newName('KSTREAM-SOURCE-')
     return new KStream(this.#source(name, list, consumed))
@@ -52,7 +56,7 @@ export class StreamsBuilder {
     const name = graph.newName('KTABLE-SOURCE-')
     const store = keyValueStoreBuilder(storeName, consumed)
     const isNamed = consumed.as !== undefined
-    const table = new TableSource(graph.topology, name, store, isNamed)
+    const table = new TableSource(graph.topology, name, () => store, isNamed)
     graph.process(name, table.supplier, [source.name], isNamed ? [store] : [])
     return new KTable({ ...source, name }, table)
   }
@@ -73,7 +77,11 @@ export class StreamsBuilder {
     return this.#graph.topology
   }
 
-  #source<K, V>(name: string, topics: readonly string[], consumed: Consumed<K, V>): Stage<K, V> {
+  #source<K, V>(
+    name: string,
+    topics: readonly string[] | RegExp,
+    consumed: Consumed<K, V>,
+  ): Stage<K, V> {
     this.#graph.topology.add(sourceNode(name, topics, consumed))
     const { key, value } = consumed
     return { graph: this.#graph, name, key, value, sources: new Set([name]), isMisplaced: false }
@@ -88,10 +96,14 @@ function requireTopic(operator: string, topic: string): void {
 
 function sourceNode<K, V>(
   name: string,
-  topics: readonly string[],
+  topics: readonly string[] | RegExp,
   { key, value, timestamp, reset = 'earliest' }: Consumed<K, V>,
 ): SourceNode {
   const checked = timestamp === undefined ? null : synchronous('timestamp', timestamp)
   const extractor = checked as TimestampExtractor<unknown, unknown> | null
-  return { kind: 'source', name, topics, key, value, timestamp: extractor, reset }
+  const node = { kind: 'source', name, key, value, timestamp: extractor, reset } as const
+  if (!isPattern(topics)) return { ...node, topics }
+  // With these two flags a pattern would go on where its last match ended.
+  const pattern = new RegExp(`^(?:${topics.source})$`, topics.flags.replaceAll(/[gy]/g, ''))
+  return { ...node, topics: [], pattern }
 }

@@ -4,7 +4,7 @@
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
 import { StreamsError } from './errors.ts'
-import type { DropReason, ProcessorContext } from './processor.ts'
+import type { DropReason, ObservedTime, OperatorContext } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
 import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
@@ -48,7 +48,9 @@ export class Task {
     unreadable: 0,
     failed: 0,
   }
-  readonly queues = new Map<string, RecordQueue>()
+  /** By the names that the operators give them. */
+  readonly observedTimes = new Map<string, ObservedTime>()
+  readonly #queues = new Map<string, RecordQueue>()
   readonly #options: TaskOptions
   readonly #receivers = new Map<string, Receive>()
   /** What follows each source. */
@@ -65,11 +67,21 @@ export class Task {
     this.#options = options
     const context = { log, timestamp: () => this.#timestamp() }
     for (const store of part.stores) this.stores.set(store.name, store.build(context))
-    for (const node of part.nodes) {
-      if (node.kind !== 'source') continue
-      const queue = () => new RecordQueue(node, (raw, error) => this.#refuse(raw, error))
-      for (const topic of node.topics) this.queues.set(topic, queue())
-    }
+    for (const topic of part.topics) this.queueOf(topic)
+  }
+
+  /** Undefined for a topic that the task does not read. */
+  queueOf(topic: string): RecordQueue | undefined {
+    const known = this.#queues.get(topic)
+    if (known !== undefined) return known
+    const { topology, part } = this.#options
+    const sources = topology
+      .sources()
+      .filter((source) => part.nodes.includes(source) && topology.reads(source, topic))
+    if (sources.length === 0) return undefined
+    const queue = new RecordQueue(sources, (raw, error) => this.#refuse(raw, error))
+    this.#queues.set(topic, queue)
+    return queue
   }
 
   /** Makes the processors. Called when the stores are as they were. */
@@ -83,7 +95,7 @@ export class Task {
   }
 
   add(raw: RawRecord): void {
-    const queue = this.queues.get(raw.topic)
+    const queue = this.queueOf(raw.topic)
     if (queue === undefined) throw new Error(`task ${this.id} does not read ${raw.topic}`)
     queue.push(raw)
   }
@@ -92,8 +104,8 @@ export class Task {
   process(): RawRecord | null {
     let first: RecordQueue | null = null
     let lowest = Infinity
-    for (const queue of this.queues.values()) {
-      const timestamp = queue.peek()?.record.timestamp ?? Infinity
+    for (const queue of this.#queues.values()) {
+      const timestamp = queue.peek()?.records[0]!.timestamp ?? Infinity
       if (timestamp < lowest) {
         lowest = timestamp
         first = queue
@@ -102,9 +114,11 @@ export class Task {
     const taken = first?.take() ?? null
     if (taken === null) return null
     this.#current = taken
-    this.#streamTime = Math.max(this.#streamTime, taken.record.timestamp)
+    this.#streamTime = Math.max(this.#streamTime, lowest)
     try {
-      this.#sources.get(first!.source.name)!(taken.record)
+      const { sources } = first!
+      for (let i = 0; i < sources.length; i++)
+        this.#sources.get(sources[i]!.name)!(taken.records[i]!)
     } catch (error) {
       this.#fail(taken.raw, error)
     } finally {
@@ -134,7 +148,7 @@ export class Task {
   }
 
   #timestamp(): number {
-    return this.#current?.record.timestamp ?? Math.max(0, this.#streamTime)
+    return this.#current?.records[0]!.timestamp ?? Math.max(0, this.#streamTime)
   }
 
   /** What sends a record of this node on. Its children are looked up once. */
@@ -153,8 +167,13 @@ export class Task {
 
   #processor(node: ProcessorNode): Receive {
     const { now } = this.#options
-    const context: ProcessorContext = {
+    const context: OperatorContext = {
       taskId: this.id,
+      partition: this.#options.partition,
+      observedTime: (name) => {
+        if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
+        return this.observedTimes.get(name)!
+      },
       forward: this.#forwarder(node.name),
       getStateStore: (store) => this.#storeFor(node.name, store),
       schedule: (intervalMs, type, punctuate) => {
@@ -192,7 +211,7 @@ export class Task {
       const metadata = this.#current?.raw ?? null
       this.#options.send({
         topic: typeof topic === 'string' ? topic : topic(key, value, metadata),
-        partition: null,
+        partition: node.partitionOf?.(value) ?? null,
         key: isMissing(key) ? null : encoded(node.key, key),
         value: isMissing(value) ? null : encoded(node.value, value),
         timestamp,
@@ -202,14 +221,14 @@ export class Task {
   }
 
   #refuse(raw: RawRecord, error: unknown): void {
-    if (isOfTopology(error)) throw error
+    if (isFinal(error)) throw error
     const what = `${placeOf(raw)} cannot be read: ${messageOf(error)}`
     this.#settle(this.#options.unreadable, raw, new StreamsError('UNREADABLE_RECORD', what, error))
     this.dropped.unreadable++
   }
 
   #fail(raw: RawRecord, error: unknown): void {
-    if (isOfTopology(error)) throw error
+    if (isFinal(error)) throw error
     const what = `${placeOf(raw)} could not be processed: ${messageOf(error)}`
     this.#settle(this.#options.failed, raw, new StreamsError('PROCESSING_FAILED', what, error))
     this.dropped.failed++
@@ -225,9 +244,9 @@ export class Task {
   }
 }
 
-/** No policy for single records makes up for an error in the topology. */
-function isOfTopology(error: unknown): boolean {
-  return error instanceof StreamsError && error.code === 'INVALID_TOPOLOGY'
+/** No policy for single records makes up for these. */
+function isFinal(error: unknown): boolean {
+  return error instanceof StreamsError && ['INVALID_TOPOLOGY', 'BUFFER_FULL'].includes(error.code)
 }
 
 /** The headers of Kafka Streams' dead letter queues (KIP-1034). */

@@ -115,7 +115,7 @@ export class TopologyTestDriver {
       else store.restore(raw.key, raw.value, raw.timestamp)
       return
     }
-    if (!this.#task.queues.has(topic)) {
+    if (this.#task.queueOf(topic) === undefined) {
       throw new Error(`the topology does not read topic ${topic}`)
     }
     this.#task.add(raw)
@@ -165,7 +165,7 @@ export class TopologyTestDriver {
       const queue = this.#outputs.get(topic)
       if (queue === undefined) this.#outputs.set(topic, [record])
       else queue.push(record)
-      if (!this.#task.queues.has(topic)) continue
+      if (this.#task.queueOf(topic) === undefined) continue
       const offset = this.#ends.get(topic) ?? 0
       this.#ends.set(topic, offset + 1)
       this.#task.add({ ...record, partition: 0, offset })

@@ -2,7 +2,7 @@
 // parts hang together (sub-topologies) and which topics need equally many partitions; it runs
 // nothing.
 import { StreamsError } from './errors.ts'
-import type { ProcessorSupplier } from './processor.ts'
+import type { OperatorSupplier } from './processor.ts'
 import type { RecordMetadata } from './record.ts'
 import type { Serde } from './serdes.ts'
 import type { StoreBuilder } from './state/state-store.ts'
@@ -13,6 +13,8 @@ export interface SourceNode {
   readonly kind: 'source'
   readonly name: string
   readonly topics: readonly string[]
+  /** Matches whole names, of topics that it reads besides. */
+  readonly pattern?: RegExp
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
   readonly timestamp: TimestampExtractor<unknown, unknown> | null
@@ -23,7 +25,7 @@ export interface SourceNode {
 export interface ProcessorNode {
   readonly kind: 'processor'
   readonly name: string
-  readonly supplier: ProcessorSupplier<unknown, unknown>
+  readonly supplier: OperatorSupplier<unknown, unknown>
 }
 
 /** Names the topic of a record. */
@@ -35,6 +37,8 @@ export interface SinkNode {
   readonly topic: string | TopicNameExtractor<unknown, unknown>
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
+  /** Chooses the partition by the value. Default: by the key. */
+  readonly partitionOf?: (value: unknown) => number
 }
 
 export type TopologyNode = SourceNode | ProcessorNode | SinkNode
@@ -104,6 +108,20 @@ export class Topology {
     return this.#nodes.get(name)
   }
 
+  sources(): SourceNode[] {
+    return [...this.#nodes.values()].filter((node) => node.kind === 'source')
+  }
+
+  hasPatterns(): boolean {
+    return this.sources().some(({ pattern }) => pattern !== undefined)
+  }
+
+  /** Patterns leave out the topics that the application makes for itself. */
+  reads({ topics, pattern }: SourceNode, topic: string): boolean {
+    if (topics.includes(topic)) return true
+    return pattern?.test(topic) === true && !this.repartitionTopics.has(topic)
+  }
+
   stores(): readonly StoreBuilder[] {
     return [...this.#stores.values()]
   }
@@ -126,6 +144,13 @@ export class Topology {
     }
     for (const [name, children] of this.#children) join([name, ...children])
     for (const users of this.#users.values()) join([...users])
+    // A partition has one task. Which topics two patterns will have in common is not known.
+    const sources = this.sources()
+    const nameOf = ({ name }: SourceNode) => name
+    join(sources.filter(({ pattern }) => pattern !== undefined).map(nameOf))
+    for (const topic of sources.flatMap(({ topics }) => topics)) {
+      join(sources.filter((source) => this.reads(source, topic)).map(nameOf))
+    }
     const byRoot = new Map<string, string[]>()
     for (const name of this.#nodes.keys()) {
       const group = byRoot.get(find(name))
@@ -141,17 +166,19 @@ export class Topology {
       names.some((node) => this.#users.get(name)!.has(node)),
     )
     const topics = nodes.flatMap((node) => (node.kind === 'source' ? node.topics : []))
-    return { id, nodes, stores: used, topics }
+    return { id, nodes, stores: used, topics: [...new Set(topics)] }
   }
 
-  #checkTopics({ topics }: SourceNode): void {
-    if (topics.length === 0) throw new StreamsError('INVALID_TOPOLOGY', 'a stream needs a topic')
-    for (const other of this.#nodes.values()) {
-      const twice = other.kind === 'source' && topics.find((topic) => other.topics.includes(topic))
-      if (typeof twice === 'string') {
-        const hint = 'use the stream that the first call returned'
-        throw new StreamsError('INVALID_TOPOLOGY', `topic ${twice} is read twice: ${hint}`)
-      }
+  #checkTopics(node: SourceNode): void {
+    if (node.topics.length === 0 && node.pattern === undefined) {
+      throw new StreamsError('INVALID_TOPOLOGY', 'a stream needs a topic')
+    }
+    for (const other of this.sources()) {
+      const isOfBoth = (topic: string) => this.reads(node, topic) && this.reads(other, topic)
+      const shared = [...node.topics, ...other.topics].find(isOfBoth)
+      if (shared === undefined || other.reset === node.reset) continue
+      const what = `topic ${shared} is read with reset '${other.reset}' and '${node.reset}'`
+      throw new StreamsError('INVALID_TOPOLOGY', `${what}: an application has one place in it`)
     }
   }
 }

@@ -1,4 +1,4 @@
-// Time windows and session windows, and their grace periods for late records. Names are those of
+// Windows of aggregations and joins, and their grace periods for late records. Names are those of
 // Kafka Streams, times are milliseconds.
 import { StreamsError } from './errors.ts'
 import type { Window } from './record.ts'
@@ -69,12 +69,73 @@ export class SessionWindows {
   }
 }
 
-function positive(what: string, value: number): number {
+/** A window for each set of records of a key that lie within `timeDifferenceMs` of each other. Both
+ * ends belong to it. */
+export class SlidingWindows {
+  readonly timeDifferenceMs: number
+  readonly graceMs: number
+
+  private constructor(timeDifferenceMs: number, graceMs: number) {
+    this.timeDifferenceMs = notNegative('the time difference of a window', timeDifferenceMs)
+    this.graceMs = notNegative('the grace of a window', graceMs)
+  }
+
+  /** Windows that drop late records. */
+  static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): SlidingWindows {
+    return new SlidingWindows(timeDifferenceMs, 0)
+  }
+
+  /** Windows that accept records until `afterWindowEndMs` after their end. */
+  static ofTimeDifferenceAndGrace(
+    timeDifferenceMs: number,
+    afterWindowEndMs: number,
+  ): SlidingWindows {
+    return new SlidingWindows(timeDifferenceMs, afterWindowEndMs)
+  }
+}
+
+/** Which records of two streams are joined: the other one is at most `beforeMs` earlier and
+ * `afterMs` later. */
+export class JoinWindows {
+  readonly beforeMs: number
+  readonly afterMs: number
+  readonly graceMs: number
+
+  private constructor(beforeMs: number, afterMs: number, graceMs: number) {
+    // One of both may be negative: "from 5 to 10 seconds later".
+    for (const ms of [beforeMs, afterMs]) notNegative('the time difference of a join', Math.abs(ms))
+    notNegative('the size of a join window', beforeMs + afterMs)
+    this.beforeMs = beforeMs
+    this.afterMs = afterMs
+    this.graceMs = notNegative('the grace of a join', graceMs)
+  }
+
+  static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): JoinWindows {
+    return new JoinWindows(timeDifferenceMs, timeDifferenceMs, 0)
+  }
+
+  /** A record waits `afterWindowEndMs` longer for partners that come late. */
+  static ofTimeDifferenceAndGrace(timeDifferenceMs: number, afterWindowEndMs: number): JoinWindows {
+    return new JoinWindows(timeDifferenceMs, timeDifferenceMs, afterWindowEndMs)
+  }
+
+  /** The record of the other stream is at most so much earlier. */
+  before(timeDifferenceMs: number): JoinWindows {
+    return new JoinWindows(timeDifferenceMs, this.afterMs, this.graceMs)
+  }
+
+  /** The record of the other stream is at most so much later. */
+  after(timeDifferenceMs: number): JoinWindows {
+    return new JoinWindows(this.beforeMs, timeDifferenceMs, this.graceMs)
+  }
+}
+
+export function positive(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value > 0) return value
   throw new StreamsError('INVALID_TOPOLOGY', `${what} is ${value}: it has to be whole and above 0`)
 }
 
-function notNegative(what: string, value: number): number {
+export function notNegative(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw new StreamsError('INVALID_TOPOLOGY', `${what} is ${value}: it has to be whole, 0 or more`)
 }

@@ -1,6 +1,7 @@
 // What only programs in plain JavaScript can write, and async functions, which types let through.
 import { expect, test } from 'vitest'
 import {
+  JoinWindows,
   KafkaStreams,
   type KStream,
   type KTable,
@@ -8,6 +9,7 @@ import {
   Serdes,
   SessionWindows,
   StreamsBuilder,
+  Suppressed,
   TopologyTestDriver,
 } from '../../src/streams/index.ts'
 
@@ -42,6 +44,14 @@ const PLACES: Record<string, (stream: Stream, work: never, table: Table) => unkn
       ),
   join: (stream, work, table) => stream.join(table, work),
   leftJoin: (stream, work, table) => stream.leftJoin(table, work),
+  outerJoin: (stream, work) =>
+    stream.outerJoin(stream, work, JoinWindows.ofTimeDifferenceWithNoGrace(5)),
+  cogroup: (stream, work) =>
+    stream
+      .groupByKey()
+      .cogroup<string>(work)
+      .aggregate(() => 'a', text),
+  'leftJoin ': (_stream, work, table) => table.leftJoin(table, work, String),
   'filter ': (_stream, work, table) => table.filter(work),
   'filterNot ': (_stream, work, table) => table.filterNot(work),
   'mapValues ': (_stream, work, table) => table.mapValues(work),
@@ -112,15 +122,47 @@ test('a processor cannot forward a record when its turn is over', async () => {
 })
 
 const windows = { sizeMs: 10 } as never
+const near = JoinWindows.ofTimeDifferenceWithNoGrace(5)
 const byKey = (value: string) => value
 const options = { applicationId: 'a', bootstrapServers: 'a:1' }
 const topology = () => new StreamsBuilder().build()
 
 /** What a compiler would refuse, and the sentence that says so. */
 const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) => unknown][] = [
-  ['join of two streams is not supported', (a) => a.join(a as never, byKey)],
-  ['leftJoin of two streams is not supported', (a) => a.leftJoin(a as never, byKey)],
-  ['join takes a table, not undefined', (a) => a.join(undefined as never, byKey)],
+  ['join of two streams needs JoinWindows, not undefined', (a) => a.join(a as never, byKey)],
+  ['leftJoin of two streams needs JoinWindows', (a) => a.leftJoin(a as never, byKey)],
+  [
+    'outerJoin of a stream takes another KStream, not KTable',
+    (a, b) => a.outerJoin(b as never, String, near),
+  ],
+  ['the size of a join window is -1', () => near.before(-6)],
+  ['suppress takes Suppressed.untilWindowCloses()', (_a, table) => table.suppress(5 as never)],
+  [
+    'untilWindowCloses needs the table of an aggregation after windowedBy()',
+    (_a, table) => table.suppress(Suppressed.untilWindowCloses()),
+  ],
+  [
+    "whenFull is 'fail' for final results",
+    () => Suppressed.untilWindowCloses({ whenFull: 'emit' }),
+  ],
+  ['maxRecords of suppress is 0', () => Suppressed.untilTimeLimit(1, { maxRecords: 0 })],
+  [
+    'cogroup takes what groupByKey() or groupBy() returns, not KStream',
+    (a) =>
+      a
+        .groupByKey()
+        .cogroup(byKey)
+        .cogroup(a as never, byKey),
+  ],
+  [
+    "topic in is read with reset 'earliest' and 'latest'",
+    (_a, _b, all) => all.stream(/i./, { ...text, reset: 'latest' }),
+  ],
+  [
+    'two streams go through one-repartition',
+    (a) => a.repartition({ name: 'one' }).repartition({ name: 'one' }),
+  ],
+  ['join takes a table or a stream, not undefined', (a) => a.join(undefined as never, byKey)],
   [
     'join with a GlobalKTable takes (table, select, joiner)',
     (a, _table, builder) => a.join(builder.globalTable('all', text) as never, byKey),
@@ -129,17 +171,17 @@ const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) 
     'join with a KTable takes (table, joiner)',
     (a, table) => a.join(table as never, byKey, {} as never),
   ],
-  [
-    'join by a foreign key is not supported',
-    (_a, table) => table.join(table, byKey, byKey as never),
-  ],
+  ['outerJoin takes no foreign key', (_a, table) => table.outerJoin(table, String, byKey as never)],
   [
     'leftJoin of a table takes another KTable, not KStream',
     (a, b) => b.leftJoin(a as never, byKey),
   ],
   ['merge takes a stream, not KTable', (a, table) => a.merge(table as never)],
-  ['windowedBy takes TimeWindows or Sess', (a) => a.groupByKey().windowedBy(windows)],
-  ['not RegExp: patterns are not supported', (_a, _b, all) => all.stream(/a.*/ as never, text)],
+  [
+    'windowedBy takes TimeWindows, SlidingWindows or Sess',
+    (a) => a.groupByKey().windowedBy(windows),
+  ],
+  ['not RegExp: a pattern stands alone', (_a, _b, all) => all.stream([/a.*/] as never, text)],
   ['value: Serdes.string }: key is undefined', (_a, _b, all) => all.stream('x', {} as never)],
   ['stream needs serdes', (_a, _b, all) => all.stream('x', undefined as never)],
   ['table takes one topic, not several', (_a, _b, all) => all.table(['x', 'y'] as never, text)],

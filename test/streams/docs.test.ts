@@ -47,3 +47,26 @@ test('the example of a processor leaves out what it has seen within the hour', (
     ['a', '3'],
   ])
 })
+
+test('the examples of joins find payments and customers', () => {
+  const builder = new streams.StreamsBuilder()
+  const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
+  const [orders, payments] = [builder.stream('orders', json), builder.stream('payments', json)]
+  const code = examples.find((each) => each.includes('JoinWindows'))!
+  const given = { orders, payments, customers: builder.table('customers', json) }
+  const both = run(code, 'paid.merge(named.toStream())', given) as typeof orders
+  both.to('out', json)
+  const driver = new streams.TopologyTestDriver(builder.build())
+  const send = (topic, key, value, time) =>
+    driver.createInputTopic(topic, json.key, json.value).pipeInput(key, value, time)
+  send('customers', 'ann', { name: 'Ann' }, 0)
+  send('orders', '1', { customer: 'ann' }, 1000)
+  send('orders', '2', {}, 1000)
+  send('payments', '1', 5, 61_000)
+  send('payments', '2', 7, 66_001)
+  expect(driver.createOutputTopic('out', json.key, json.value).readKeyValuesToList()).toEqual([
+    ['1', { customer: 'ann', name: 'Ann' }],
+    ['1', { customer: 'ann', payment: 5 }],
+    ['2', { payment: null }],
+  ])
+})

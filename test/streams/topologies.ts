@@ -1,12 +1,16 @@
 // One small topology for each operator and window, by name: those of test/apache/streams/Topologies.java.
 import {
+  JoinWindows,
   keyValueStoreBuilder,
+  type KGroupedStream,
   type KStream,
   type ProcessorContext,
   Serdes,
   SessionWindows,
+  SlidingWindows,
   type StreamRecord,
   StreamsBuilder,
+  Suppressed,
   TimeWindows,
   type Windowed,
 } from '../../src/streams/index.ts'
@@ -15,6 +19,13 @@ const text = { key: Serdes.string, value: Serdes.string }
 const isLong = (_key: string, value: string) => value !== null && value.length > 1
 const withSlash = (value: string | null, other: string | null) => `${value}/${other}`
 const joined = (one: string, other: string) => one + other
+const byValue = (_key: string, value: string) => value
+const foreignKey = (value: string) => (value === 'zzz' ? null : value)
+const near = (ms: number, graceMs: number) => JoinWindows.ofTimeDifferenceAndGrace(ms, graceMs)
+const streamA = (builder: StreamsBuilder) => builder.stream('a', text)
+const streamB = (builder: StreamsBuilder) => builder.stream('b', text)
+const nothing = () => ''
+const inText = { value: Serdes.string }
 
 export const topologies: Record<string, (builder: StreamsBuilder) => void> = {
   filter(builder) {
@@ -53,9 +64,9 @@ export const topologies: Record<string, (builder: StreamsBuilder) => void> = {
   },
   repartition(builder) {
     const a = builder.stream('a', text)
-    const byValue = () => a.selectKey((_key, value) => value)
-    byValue().repartition(text).to('out')
-    byValue()
+    const moved = () => a.selectKey(byValue)
+    moved().repartition(text).to('out')
+    moved()
       .repartition({ ...text, name: 'named' })
       .to('out-2')
   },
@@ -178,8 +189,8 @@ export const topologies: Record<string, (builder: StreamsBuilder) => void> = {
   'to-table'(builder) {
     const a = builder.stream('a', text)
     const table = a.toTable()
-    const byValue = a.selectKey((_key, value) => value, Serdes.string).toTable()
-    table.join(byValue, withSlash, Serdes.string).toStream().to('out')
+    const moved = a.selectKey(byValue, Serdes.string).toTable()
+    table.join(moved, withSlash, Serdes.string).toStream().to('out')
   },
   processor(builder) {
     const last = keyValueStoreBuilder('last', text)
@@ -201,6 +212,115 @@ export const topologies: Record<string, (builder: StreamsBuilder) => void> = {
       .process(supplier, { ...text, stores: [last] })
       .to('out')
   },
+  'same-topic'(builder) {
+    streamA(builder)
+      .filter((_key, value) => value !== null)
+      .to('out')
+    streamA(builder).groupByKey().reduce(joined).toStream().to('out')
+  },
+  pattern(builder) {
+    builder.stream(/a|c/, text).to('out')
+    builder.stream(/b.*/g, text).to('out-2')
+  },
+  'stream-join'(builder) {
+    streamA(builder).join(streamB(builder), withSlash, near(6, 4)).to('out', text)
+  },
+  'stream-left-join'(builder) {
+    streamA(builder).leftJoin(streamB(builder), withSlash, near(5, 0)).to('out', text)
+  },
+  'stream-outer-join'(builder) {
+    streamA(builder).outerJoin(streamB(builder), withSlash, near(3, 8).before(9)).to('out', text)
+  },
+  'stream-later-join'(builder) {
+    streamA(builder)
+      .outerJoin(streamB(builder), withSlash, near(12, 3).before(-2), { name: 'later' })
+      .to('out', text)
+  },
+  'stream-moved-join'(builder) {
+    const moved = streamA(builder).selectKey(byValue, Serdes.string)
+    moved.leftJoin(streamB(builder).selectKey(byValue), withSlash, near(8, 20)).to('out', text)
+  },
+  'stream-self-join'(builder) {
+    const a = streamA(builder)
+    a.join(a, withSlash, near(4, 2)).to('out', text)
+  },
+  sliding(builder) {
+    const a = streamA(builder)
+      .groupByKey()
+      .windowedBy(SlidingWindows.ofTimeDifferenceAndGrace(10, 12))
+    windowed(a.reduce(joined).toStream()).to('out')
+  },
+  'sliding-count'(builder) {
+    const a = streamA(builder).groupBy(byValue, text)
+    windowed(a.windowedBy(SlidingWindows.ofTimeDifferenceWithNoGrace(25)).count().toStream()).to(
+      'out',
+    )
+  },
+  'suppress-windows'(builder) {
+    const windows = TimeWindows.ofSizeAndGrace(10, 5).advanceBy(5)
+    const counts = streamA(builder).groupByKey().windowedBy(windows).count()
+    windowed(counts.suppress(Suppressed.untilWindowCloses()).toStream()).to('out')
+  },
+  'suppress-sessions'(builder) {
+    const windows = SessionWindows.ofInactivityGapAndGrace(5, 4)
+    const counts = streamA(builder).groupByKey().windowedBy(windows).count()
+    windowed(counts.suppress(Suppressed.untilWindowCloses({ name: 'final' })).toStream()).to('out')
+  },
+  'suppress-sliding'(builder) {
+    const windows = SlidingWindows.ofTimeDifferenceAndGrace(6, 3)
+    const counts = streamA(builder).groupByKey().windowedBy(windows).count()
+    windowed(counts.suppress(Suppressed.untilWindowCloses()).toStream()).to('out')
+  },
+  'suppress-time'(builder) {
+    const held = builder.table('a', text).suppress(Suppressed.untilTimeLimit(12, { maxRecords: 2 }))
+    held.toStream().to('out')
+    streamB(builder).leftJoin(held, withSlash).to('out-2', text)
+  },
+  cogroup(builder) {
+    const both = cogroup(streamA(builder).groupByKey(), streamB(builder).groupBy(byValue, text))
+    both.aggregate(nothing, inText).toStream().to('out')
+  },
+  'cogroup-windows'(builder) {
+    const both = cogroup(streamA(builder).groupByKey(), streamB(builder).groupByKey())
+    const sums = both.windowedBy(TimeWindows.ofSizeAndGrace(10, 5)).aggregate(nothing, inText)
+    windowed(sums.toStream()).to('out')
+  },
+  'cogroup-sliding'(builder) {
+    const both = cogroup(streamA(builder).groupByKey(), streamB(builder).groupByKey())
+    const sums = both
+      .windowedBy(SlidingWindows.ofTimeDifferenceAndGrace(7, 9))
+      .aggregate(nothing, inText)
+    windowed(sums.toStream()).to('out')
+  },
+  'cogroup-sessions'(builder) {
+    const both = cogroup(streamA(builder).groupByKey(), streamB(builder).groupByKey())
+    const sums = both
+      .windowedBy(SessionWindows.ofInactivityGapAndGrace(5, 6))
+      .aggregate(nothing, (_key, one, other) => `${one}|${other}`, inText)
+    windowed(sums.toStream()).to('out')
+  },
+  'foreign-key-join'(builder) {
+    const a = builder.table('a', text)
+    a.join(builder.table('b', text), foreignKey, withSlash).toStream().to('out', text)
+  },
+  'foreign-key-left-join'(builder) {
+    const a = builder.table('a', text)
+    const how = { name: 'named', as: 'joined', ...inText }
+    a.leftJoin(builder.table('b', text), foreignKey, withSlash, how).toStream().to('out')
+  },
+  'foreign-key-count'(builder) {
+    const rows = builder
+      .table('a', text)
+      .join(builder.table('b', text), foreignKey, withSlash, inText)
+    const counts = rows.groupBy((key, value) => [value, key], text).count()
+    counts.toStream().mapValues(String, Serdes.string).to('out')
+  },
+}
+
+function cogroup(one: KGroupedStream<string, string>, other: KGroupedStream<string, string>) {
+  return one
+    .cogroup<string>((_key, value, sum) => `${sum}+${value}`)
+    .cogroup(other, (_key, value, sum) => `${sum}-${value}`)
 }
 
 function windowed(stream: KStream<Windowed<string>, string | number | null>) {

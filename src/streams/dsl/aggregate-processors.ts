@@ -1,7 +1,7 @@
 // The processors behind count, reduce and aggregate: of streams, of streams in windows and
 // sessions, and of tables. Late records are dropped and counted; timestamps of results are those of
 // the latest record that went into them.
-import type { ProcessorSupplier } from '../processor.ts'
+import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Change, Window, Windowed } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
@@ -12,7 +12,16 @@ import type { SessionWindows, TimeWindows } from '../windows.ts'
 /** `aggregate` is null for the first record of a key. */
 export type Fold<K, V, VR> = (key: K, value: V, aggregate: VR | null) => VR | null
 
-interface SendsOldValues {
+export type Merge<K, VR> = (key: K, one: VR | null, other: VR) => VR | null
+
+/** One stream that goes into an aggregation. */
+export interface Input<K, V, VR> {
+  /** Of its processor. */
+  readonly name: string
+  readonly fold: Fold<K, V, VR>
+}
+
+export interface SendsOldValues {
   readonly sendsOldValues: boolean
 }
 
@@ -39,18 +48,18 @@ export function aggregateStream<K, V, VR>(
 export function aggregateWindows<K, V, VR>(
   store: StoreBuilder<WindowStore<K, VR>>,
   windows: TimeWindows,
-  fold: Fold<K, V, VR>,
+  { name, fold }: Input<K, V, VR>,
   flags: SendsOldValues,
-): ProcessorSupplier<K, V, Windowed<K>, Change<VR>> {
+): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
-    let streamTime = 0
+    const time = context.observedTime(name)
     return (record) => {
       const { key, value } = record
       if (key === null) return context.drop('null-key-or-value')
-      streamTime = Math.max(streamTime, record.timestamp)
+      time.ms = Math.max(time.ms, record.timestamp)
       for (const window of windows.windowsFor(record.timestamp)) {
-        if (window.end <= streamTime - windows.graceMs) {
+        if (window.end <= time.ms - windows.graceMs) {
           context.drop('late')
           continue
         }
@@ -69,17 +78,17 @@ export function aggregateWindows<K, V, VR>(
 export function aggregateSessions<K, V, VR>(
   store: StoreBuilder<SessionStore<K, VR>>,
   windows: SessionWindows,
-  fold: Fold<K, V, VR>,
-  merge: (key: K, one: VR | null, other: VR) => VR | null,
-): ProcessorSupplier<K, V, Windowed<K>, Change<VR>> {
+  { name, fold }: Input<K, V, VR>,
+  merge: Merge<K, VR>,
+): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   const { gapMs, graceMs } = windows
   return (context) => {
     const kept = context.getStateStore(store)
-    let streamTime = 0
+    const time = context.observedTime(name)
     return (record) => {
       const { key, value, timestamp } = record
       if (key === null) return context.drop('null-key-or-value')
-      streamTime = Math.max(streamTime, timestamp)
+      time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
       const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
@@ -87,7 +96,7 @@ export function aggregateSessions<K, V, VR>(
         aggregate = merge(key, aggregate, sum)
         window = around(window, session.window)
       }
-      if (window.end < streamTime - graceMs - gapMs) return context.drop('late')
+      if (window.end < time.ms - graceMs - gapMs) return context.drop('late')
       const send = (of: Windowed<K>, newValue: VR | null, oldValue: VR | null) =>
         context.forward({
           ...record,

@@ -1,36 +1,31 @@
 // Aggregations of a stream by key: over all time, in time windows or in sessions. A stream whose
 // keys may have changed passes through a repartition topic first.
-import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { synchronous } from '../arguments.ts'
 import type { Windowed } from '../record.ts'
-import { type Serde, Serdes } from '../serdes.ts'
-import { sessionStoreBuilder } from '../state/session-store.ts'
-import { windowStoreBuilder } from '../state/window-store.ts'
-import { SessionWindows, TimeWindows } from '../windows.ts'
+import { Serdes } from '../serdes.ts'
+import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
+import type { Fold, Merge } from './aggregate-processors.ts'
 import {
-  aggregateSessions,
-  aggregateStream,
-  aggregateWindows,
-  type Fold,
-} from './aggregate-processors.ts'
+  type AggregationKind,
+  foldOf,
+  inSessions,
+  inWindows,
+  mergeOf,
+  overAllTime,
+  timeWindowsOf,
+} from './aggregation.ts'
+import { CogroupedKStream, type Grouping } from './cogrouped-k-stream.ts'
 import type { KTable } from './k-table.ts'
-import {
-  type Materialized,
-  type MaterializedAnew,
-  storeSerdes,
-  tableStore,
-} from './materialized.ts'
-import { keySerde, passThrough, type Stage, valueSerde } from './stage.ts'
-import { StoredView } from './table-view.ts'
-import { SessionView, WindowView } from './windowed-view.ts'
+import { type Materialized, type MaterializedAnew, storeSerdes } from './materialized.ts'
+import { placed, valueSerde } from './stage.ts'
 
 /** The aggregations that grouped and windowed streams share. */
 abstract class Aggregations<K, V, KR> {
-  protected readonly stage: Stage<K, V>
-  readonly #topic: string | null
+  /** Internal: for cogroup. */
+  readonly grouping: Grouping<K, V>
 
-  constructor(stage: Stage<K, V>, topic: string | null) {
-    this.stage = stage
-    this.#topic = topic
+  constructor(grouping: Grouping<K, V>) {
+    this.grouping = grouping
   }
 
   /** Counts the records of each key. */
@@ -38,7 +33,7 @@ abstract class Aggregations<K, V, KR> {
     const fold: Fold<K, V, number> = (_key, _value, count) => (count ?? 0) + 1
     const merge = (_key: K, one: number | null, other: number) => (one ?? 0) + other
     const how = { value: Serdes.long, ...materialized }
-    return this.fold('KSTREAM-AGGREGATE-', fold, merge, how)
+    return this.fold('KSTREAM-AGGREGATE-', fold, this.kind(merge), how)
   }
 
   /** Combines the values of each key. The first value is the first aggregate. */
@@ -49,49 +44,35 @@ abstract class Aggregations<K, V, KR> {
     const reduce = synchronous('reduce', reducer)
     const fold: Fold<K, V, V> = (_key, value, sum) => (sum === null ? value : reduce(sum, value))
     const merge = (_key: K, one: V | null, other: V) => (one === null ? other : reduce(one, other))
-    const how = { value: valueSerde(this.stage, materialized.value), ...materialized }
-    return this.fold('KSTREAM-REDUCE-', fold, merge, how)
+    const how = { value: valueSerde(this.grouping.stage, materialized.value), ...materialized }
+    return this.fold('KSTREAM-REDUCE-', fold, this.kind(merge), how)
   }
 
-  protected abstract fold<VR>(
+  protected abstract kind<VR>(merge: Merge<K, VR>): AggregationKind<K, KR, VR>
+
+  protected fold<VR>(
     prefix: string,
     fold: Fold<K, V, VR>,
-    merge: (key: K, one: VR | null, other: VR) => VR | null,
+    kind: AggregationKind<K, KR, VR>,
     materialized: MaterializedAnew<K, VR>,
-  ): KTable<KR, VR>
-
-  /** Chooses names and adds a repartition topic if one is needed. `from` is the stage before the
-   * aggregation. */
-  protected prepare(
-    prefix: string,
-    materialized: Materialized<K, unknown>,
-  ): { name: string; storeName: string; from: Stage<K, V> } {
-    const { graph } = this.stage
+  ): KTable<KR, VR> {
+    const { stage, topic } = this.grouping
+    const { graph } = stage
     const storeName = materialized.as ?? graph.newStoreName(prefix)
     const name = graph.newName(prefix)
-    if (!this.stage.isMisplaced) return { name, storeName, from: this.stage }
-    const key = keySerde(this.stage, undefined)
-    const value = valueSerde(this.stage, undefined)
-    const from = passThrough(this.stage, {
-      name: this.#topic ?? storeName,
-      key,
-      value,
-      keepsNullKeys: false,
-    })
-    return { name, storeName, from }
+    const from = placed(stage, topic ?? storeName)
+    const serdes = storeSerdes(from, materialized, null)
+    const { retentionMs = 0 } = materialized
+    const made = kind({ name: storeName, serdes, retentionMs, isShared: false })
+    graph.process(name, made.processor({ name: storeName, fold }), [from.name], [made.store])
+    const { key, closesAfterMs = from.closesAfterMs } = made
+    const result = { ...from, name, key, value: serdes.value, closesAfterMs }
+    return graph.factories.table(result, made.view)
   }
 }
 
 /** A stream grouped by key, from KStream.groupByKey() or groupBy(). */
 export class KGroupedStream<K, V> extends Aggregations<K, V, K> {
-  readonly #name: string | null
-
-  /** Internal: use KStream.groupByKey() or groupBy(). */
-  constructor(stage: Stage<K, V>, name: string | null) {
-    super(stage, name)
-    this.#name = name
-  }
-
   /** Aggregates the values of each key, starting with `initializer()`. */
   aggregate<VR>(
     initializer: () => VR,
@@ -99,46 +80,36 @@ export class KGroupedStream<K, V> extends Aggregations<K, V, K> {
     materialized: MaterializedAnew<K, VR>,
   ): KTable<K, VR> {
     const fold = foldOf(initializer, aggregator)
-    return this.fold('KSTREAM-AGGREGATE-', fold, null, materialized)
+    return this.fold('KSTREAM-AGGREGATE-', fold, this.kind(), materialized)
+  }
+
+  /** Begins an aggregate of each key that several streams add to, each with its own function. */
+  cogroup<VR>(aggregator: (key: K, value: V, aggregate: VR) => VR): CogroupedKStream<K, VR> {
+    return new CogroupedKStream<K, VR>([]).cogroup(this, aggregator)
   }
 
   /** Aggregates the records of each key separately per window or session. */
-  windowedBy(windows: TimeWindows): TimeWindowedKStream<K, V>
+  windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedKStream<K, V>
   windowedBy(windows: SessionWindows): SessionWindowedKStream<K, V>
   windowedBy(
-    windows: TimeWindows | SessionWindows,
+    windows: TimeWindows | SlidingWindows | SessionWindows,
   ): TimeWindowedKStream<K, V> | SessionWindowedKStream<K, V> {
-    if (windows instanceof SessionWindows) {
-      return new SessionWindowedKStream(this.stage, this.#name, windows)
-    }
-    if (windows instanceof TimeWindows) {
-      return new TimeWindowedKStream(this.stage, this.#name, windows)
-    }
-    throw invalid(`windowedBy takes TimeWindows or SessionWindows, not ${kindOf(windows)}`)
+    if (windows instanceof SessionWindows) return new SessionWindowedKStream(this.grouping, windows)
+    return new TimeWindowedKStream(this.grouping, timeWindowsOf(windows))
   }
 
-  protected override fold<VR>(
-    prefix: string,
-    fold: Fold<K, V, VR>,
-    _merge: unknown,
-    materialized: MaterializedAnew<K, VR>,
-  ): KTable<K, VR> {
-    const { graph } = this.stage
-    const { name, storeName, from } = this.prepare(prefix, materialized)
-    const store = tableStore(storeName, from, materialized, null)
-    const view = new StoredView(store)
-    graph.process(name, aggregateStream(store, fold, view), [from.name], [store])
-    return graph.factories.table({ ...from, name, value: materialized.value }, view)
+  protected override kind<VR>(): AggregationKind<K, K, VR> {
+    return overAllTime
   }
 }
 
 /** A stream grouped by key and time window. */
 export class TimeWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>> {
-  readonly #windows: TimeWindows
+  readonly #windows: TimeWindows | SlidingWindows
 
   /** Internal: use KGroupedStream.windowedBy(). */
-  constructor(stage: Stage<K, V>, name: string | null, windows: TimeWindows) {
-    super(stage, name)
+  constructor(grouping: Grouping<K, V>, windows: TimeWindows | SlidingWindows) {
+    super(grouping)
     this.#windows = windows
   }
 
@@ -149,26 +120,11 @@ export class TimeWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>> {
     materialized: MaterializedAnew<K, VR>,
   ): KTable<Windowed<K>, VR> {
     const fold = foldOf(initializer, aggregator)
-    return this.fold('KSTREAM-AGGREGATE-', fold, null, materialized)
+    return this.fold('KSTREAM-AGGREGATE-', fold, this.kind(), materialized)
   }
 
-  protected override fold<VR>(
-    prefix: string,
-    fold: Fold<K, V, VR>,
-    _merge: unknown,
-    materialized: MaterializedAnew<K, VR>,
-  ): KTable<Windowed<K>, VR> {
-    const { graph } = this.stage
-    const { sizeMs, graceMs } = this.#windows
-    const { name, storeName, from } = this.prepare(prefix, materialized)
-    const serdes = storeSerdes(from, materialized, null)
-    const retentionMs = Math.max(sizeMs + graceMs, materialized.retentionMs ?? 0)
-    const store = windowStoreBuilder(storeName, serdes, { windowSizeMs: sizeMs, retentionMs })
-    const view = new WindowView(store)
-    const supplier = aggregateWindows(store, this.#windows, fold, view)
-    graph.process(name, supplier, [from.name], [store])
-    const key = Serdes.timeWindowed(serdes.key, sizeMs)
-    return graph.factories.table({ ...from, name, key, value: serdes.value }, view)
+  protected override kind<VR>(): AggregationKind<K, Windowed<K>, VR> {
+    return inWindows(this.#windows)
   }
 }
 
@@ -177,8 +133,8 @@ export class SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>
   readonly #windows: SessionWindows
 
   /** Internal: use KGroupedStream.windowedBy(). */
-  constructor(stage: Stage<K, V>, name: string | null, windows: SessionWindows) {
-    super(stage, name)
+  constructor(grouping: Grouping<K, V>, windows: SessionWindows) {
+    super(grouping)
     this.#windows = windows
   }
 
@@ -191,36 +147,11 @@ export class SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>
     materialized: MaterializedAnew<K, VR>,
   ): KTable<Windowed<K>, VR> {
     const fold = foldOf(initializer, aggregator)
-    const merged = synchronous('aggregate', merger)
-    const merge = (key: K, one: VR | null, other: VR) => merged(key, one ?? initializer(), other)
-    return this.fold('KSTREAM-AGGREGATE-', fold, merge, materialized)
+    const kind = this.kind(mergeOf(initializer, merger))
+    return this.fold('KSTREAM-AGGREGATE-', fold, kind, materialized)
   }
 
-  protected override fold<VR>(
-    prefix: string,
-    fold: Fold<K, V, VR>,
-    merge: (key: K, one: VR | null, other: VR) => VR | null,
-    materialized: MaterializedAnew<K, VR>,
-  ): KTable<Windowed<K>, VR> {
-    const { graph } = this.stage
-    const { gapMs, graceMs } = this.#windows
-    const { name, storeName, from } = this.prepare(prefix, materialized)
-    const serdes: { key: Serde<K>; value: Serde<VR> } = storeSerdes(from, materialized, null)
-    const retentionMs = Math.max(gapMs + graceMs, materialized.retentionMs ?? 0)
-    const store = sessionStoreBuilder(storeName, serdes, retentionMs)
-    const view = new SessionView(store)
-    const supplier = aggregateSessions(store, this.#windows, fold, merge)
-    graph.process(name, supplier, [from.name], [store])
-    const key = Serdes.sessionWindowed(serdes.key)
-    return graph.factories.table({ ...from, name, key, value: serdes.value }, view)
+  protected override kind<VR>(merge: Merge<K, VR>): AggregationKind<K, Windowed<K>, VR> {
+    return inSessions(this.#windows, merge)
   }
-}
-
-function foldOf<K, V, VR>(
-  initializer: () => VR,
-  aggregator: (key: K, value: V, aggregate: VR) => VR,
-): Fold<K, V, VR> {
-  const first = synchronous('aggregate', initializer)
-  const add = synchronous('aggregate', aggregator)
-  return (key, value, sum) => add(key, value, sum ?? first())
 }

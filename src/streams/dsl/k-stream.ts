@@ -6,6 +6,7 @@ import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { TopicNameExtractor } from '../topology.ts'
+import type { JoinWindows } from '../windows.ts'
 import { Branches } from './branches.ts'
 import type { GlobalKTable } from './global-k-table.ts'
 import { KGroupedStream } from './k-grouped-stream.ts'
@@ -13,12 +14,15 @@ import type { KTable } from './k-table.ts'
 import { type Materialized, tableStore } from './materialized.ts'
 import {
   copartition,
+  forwardAll,
   keySerde,
   passThrough,
   type SerdeOptions,
   type Stage,
   valueSerde,
 } from './stage.ts'
+import { joinStreams, type StreamJoined } from './stream-join.ts'
+import type { JoinKind } from './table-operators.ts'
 import { TableSource } from './table-source.ts'
 import type { ValueGetter } from './table-view.ts'
 
@@ -146,10 +150,7 @@ export class KStream<K, V> {
     const one = this.#stage
     const two = other.stage
     const name = one.graph.newName('KSTREAM-MERGE-')
-    one.graph.process<K, V, K, V>(name, (context) => (record) => context.forward(record), [
-      one.name,
-      two.name,
-    ])
+    one.graph.process(name, forwardAll, [one.name, two.name])
     return new KStream({
       ...one,
       name,
@@ -186,7 +187,7 @@ export class KStream<K, V> {
     const from = this.#stage.isMisplaced ? this.#through(name, materialized, false) : this.#stage
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
-    const table = new TableSource(graph.topology, name, store, isNamed)
+    const table = new TableSource(graph.topology, name, () => store, isNamed)
     graph.process(name, table.supplier, [from.name], isNamed ? [store] : [])
     return graph.factories.table({ ...from, name }, table)
   }
@@ -195,7 +196,10 @@ export class KStream<K, V> {
   groupByKey(grouped: SerdeOptions<K, V> & { readonly name?: string } = {}): KGroupedStream<K, V> {
     const key = grouped.key ?? this.#stage.key
     const value = grouped.value ?? this.#stage.value
-    return new KGroupedStream({ ...this.#stage, key, value }, grouped.name ?? null)
+    return new KGroupedStream({
+      stage: { ...this.#stage, key, value },
+      topic: grouped.name ?? null,
+    })
   }
 
   /** Groups the records by a new key, for an aggregation. */
@@ -214,7 +218,15 @@ export class KStream<K, V> {
     select: (key: K, value: V) => KO | null,
     joiner: (value: V, other: VO, key: K) => VR,
   ): KStream<K, VR>
+  /** Joins each record with each one of the other stream that has its key and is near in time. */
+  join<VO, VR>(
+    other: KStream<K, VO>,
+    joiner: (value: V, other: VO, key: K) => VR,
+    windows: JoinWindows,
+    joined?: StreamJoined<K, V, VO>,
+  ): KStream<K, VR>
   join(...how: readonly unknown[]): KStream<K, unknown> {
+    if (how[0] instanceof KStream) return this.#joinStream(how, 'inner')
     return this.#joinTable(how, false)
   }
 
@@ -228,8 +240,28 @@ export class KStream<K, V> {
     select: (key: K, value: V) => KO | null,
     joiner: (value: V, other: VO | null, key: K) => VR,
   ): KStream<K, VR>
+  /** As `join`. A record that has found no partner when its window closes is joined with null. */
+  leftJoin<VO, VR>(
+    other: KStream<K, VO>,
+    joiner: (value: V, other: VO | null, key: K) => VR,
+    windows: JoinWindows,
+    joined?: StreamJoined<K, V, VO>,
+  ): KStream<K, VR>
   leftJoin(...how: readonly unknown[]): KStream<K, unknown> {
+    if (how[0] instanceof KStream) return this.#joinStream(how, 'left')
     return this.#joinTable(how, true)
+  }
+
+  /** As `leftJoin` with a stream, for the records of both streams. */
+  outerJoin<VO, VR>(
+    other: KStream<K, VO>,
+    joiner: (value: V | null, other: VO | null, key: K) => VR,
+    windows: JoinWindows,
+    joined?: StreamJoined<K, V, VO>,
+  ): KStream<K, VR>
+  outerJoin(...how: readonly unknown[]): KStream<K, unknown> {
+    if (how[0] instanceof KStream) return this.#joinStream(how, 'outer')
+    throw invalid(`outerJoin of a stream takes another KStream, not ${kindOf(how[0])}`)
   }
 
   /** Runs your own processor, with stores and punctuators: see ProcessorContext. */
@@ -241,6 +273,16 @@ export class KStream<K, V> {
     const name = graph.newName('KSTREAM-PROCESSOR-')
     graph.process(name, synchronous('process', supplier), [this.#stage.name], options.stores)
     return new KStream({ ...anew(this.#stage, options), name })
+  }
+
+  #joinStream(how: readonly unknown[], kind: JoinKind): KStream<K, unknown> {
+    const [other, joiner, windows, joined = {}] = how as [
+      KStream<K, unknown>,
+      (value: V | null, other: unknown, key: K) => unknown,
+      JoinWindows,
+      StreamJoined<K, V, unknown>?,
+    ]
+    return new KStream(joinStreams(this.#stage, other.stage, { kind, joiner, windows, joined }))
   }
 
   #joinTable(how: readonly unknown[], isLeft: boolean): KStream<K, unknown> {
@@ -293,15 +335,12 @@ export class KStream<K, V> {
   }
 }
 
-/** The table that a stream is joined with. Refuses what Kafka Streams can join and Samsa cannot. */
+/** The table that a stream is joined with. */
 function tableOf(operator: string, how: readonly unknown[]): object {
   const [table] = how
-  if (table instanceof KStream) {
-    throw invalid(`${operator} of two streams is not supported: make one a table with toTable()`)
-  }
   const isObject = typeof table === 'object' && table !== null
   if (!isObject || !('source' in table || 'getter' in table)) {
-    throw invalid(`${operator} takes a table, not ${kindOf(table)}`)
+    throw invalid(`${operator} takes a table or a stream, not ${kindOf(table)}`)
   }
   const [count, form] = 'source' in table ? [2, 'joiner'] : [3, 'select, joiner']
   if (how.length === count) return table

@@ -1,13 +1,14 @@
 // KTable: a table with the latest value of each key, and its operators.
 import { invalid, kindOf, synchronous } from '../arguments.ts'
 import { changeSerde, type Serde } from '../serdes.ts'
-import type { ProcessorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
+import { joinByForeignKey, type TableJoined } from './foreign-key-join.ts'
 import { KGroupedTable } from './k-grouped-table.ts'
 import type { KStream } from './k-stream.ts'
-import { copartition, type SerdeOptions, type Stage } from './stage.ts'
+import { copartition, forwardAll, type SerdeOptions, type Stage } from './stage.ts'
+import { suppress, type Suppressed } from './suppress.ts'
 import { type JoinKind, JoinedTable, MappedTable } from './table-operators.ts'
-import type { TableView } from './table-view.ts'
+import type { TableParts, TableView } from './table-view.ts'
 
 /** A table with the latest value of each key. Each operator returns a new table. */
 export class KTable<K, V> {
@@ -21,7 +22,7 @@ export class KTable<K, V> {
   }
 
   /** Internal: for joins. */
-  get source(): { readonly stage: Stage<K, V>; readonly view: TableView<K, V> } {
+  get source(): TableParts<K, V> {
     return { stage: this.#stage, view: this.#view }
   }
 
@@ -59,13 +60,26 @@ export class KTable<K, V> {
     return graph.factories.stream({ ...this.#stage, name, value, isMisplaced: false })
   }
 
+  /** Holds changes back and passes on only the last one of each key: see Suppressed. */
+  suppress(suppressed: Suppressed): KTable<K, V> {
+    return suppress(this.source, suppressed)
+  }
+
   /** Joins the rows whose key is in both tables. */
   join<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V, other: VO) => VR,
     value?: Serde<VR>,
-  ): KTable<K, VR> {
-    return this.#join(other, joiner as (one: V | null, two: VO | null) => VR, 'inner', value)
+  ): KTable<K, VR>
+  /** Joins each row with the row of the other table that `foreignKey` names. */
+  join<KO, VO, VR>(
+    other: KTable<KO, VO>,
+    foreignKey: (value: V, key: K) => KO | null | undefined,
+    joiner: (value: V, other: VO) => VR,
+    joined?: TableJoined<VR>,
+  ): KTable<K, VR>
+  join(...how: readonly unknown[]): KTable<K, unknown> {
+    return this.#joinEither(how, 'inner')
   }
 
   /** Joins all rows of this table; `other` is null for keys that the other table lacks. */
@@ -73,8 +87,16 @@ export class KTable<K, V> {
     other: KTable<K, VO>,
     joiner: (value: V, other: VO | null) => VR,
     value?: Serde<VR>,
-  ): KTable<K, VR> {
-    return this.#join(other, joiner as (one: V | null, two: VO | null) => VR, 'left', value)
+  ): KTable<K, VR>
+  /** As `join` by a foreign key; `other` is null where there is no such row. */
+  leftJoin<KO, VO, VR>(
+    other: KTable<KO, VO>,
+    foreignKey: (value: V, key: K) => KO | null | undefined,
+    joiner: (value: V, other: VO | null) => VR,
+    joined?: TableJoined<VR>,
+  ): KTable<K, VR>
+  leftJoin(...how: readonly unknown[]): KTable<K, unknown> {
+    return this.#joinEither(how, 'left')
   }
 
   /** Joins the rows of both tables; a value is null if its table lacks the key. */
@@ -139,6 +161,27 @@ export class KTable<K, V> {
     return new KTable({ ...this.#stage, name, value }, table)
   }
 
+  /** A second function makes it a join by a foreign key. */
+  #joinEither(how: readonly unknown[], kind: 'inner' | 'left'): KTable<K, unknown> {
+    type Work = (value: V | null, other: unknown) => unknown
+    const [other, first, second, joined = {}] = how as [
+      KTable<K, unknown>,
+      Work,
+      (Work | Serde<unknown>)?,
+      TableJoined<unknown>?,
+    ]
+    if (typeof second !== 'function' || !(other instanceof KTable)) {
+      return this.#join(other, first, kind, second as Serde<unknown> | undefined)
+    }
+    const operator = kind === 'inner' ? 'join' : 'leftJoin'
+    return joinByForeignKey<K, V, K, unknown, unknown>(this.source, other.source, {
+      isLeft: kind === 'left',
+      foreignKey: synchronous(operator, first as (value: V, key: K) => K),
+      joiner: synchronous(operator, second),
+      joined,
+    })
+  }
+
   #join<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V | null, other: VO | null) => VR,
@@ -150,9 +193,7 @@ export class KTable<K, V> {
       throw invalid(`${operator} of a table takes another KTable, not ${kindOf(other)}`)
     }
     if (typeof value === 'function') {
-      throw invalid(
-        `${operator} by a foreign key is not supported: it takes (table, joiner, serde)`,
-      )
+      throw invalid(`${operator} takes no foreign key, only join and leftJoin do`)
     }
     const { graph } = this.#stage
     const right = other.source
@@ -164,10 +205,10 @@ export class KTable<K, V> {
     const fromRight = graph.newName('KTABLE-JOINOTHER-')
     graph.process(fromLeft, table.fromLeft, [this.#stage.name], right.view.stores())
     graph.process(fromRight, table.fromRight, [right.stage.name], this.#view.stores())
-    const merge: ProcessorSupplier<K, Change<VR>, K, Change<VR>> = (context) => (record) =>
-      context.forward(record)
-    graph.process(name, merge, [fromLeft, fromRight])
-    return new KTable({ ...this.#stage, name, value: value ?? null, sources }, table)
+    graph.process(name, forwardAll, [fromLeft, fromRight])
+    const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
+    const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)
+    return new KTable({ ...this.#stage, name, value: value ?? null, sources, closesAfterMs }, table)
   }
 }
 

@@ -2,7 +2,7 @@
 // (that of Kafka Streams, so that stores and topics get the same names), and how a stream passes
 // through a topic of its own to get to the partition of its new keys.
 import { StreamsError } from '../errors.ts'
-import type { ProcessorSupplier } from '../processor.ts'
+import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import { Topology } from '../topology.ts'
@@ -22,6 +22,8 @@ export interface Stage<K, V> {
   readonly sources: ReadonlySet<string>
   /** The key was changed: the partition is that of the old one. */
   readonly isMisplaced: boolean
+  /** After an aggregation in windows: how long after its end a window can still change. */
+  readonly closesAfterMs?: number | undefined
 }
 
 export interface Factories {
@@ -38,6 +40,8 @@ export class Graph {
   readonly topology = new Topology()
   /** Makes streams and tables, whose modules need each other. */
   readonly factories: Factories
+  /** By topic: the stage that is written to it, and the source that reads it. */
+  readonly passages = new Map<string, { from: string; source: string; keepsNullKeys: boolean }>()
   #index = 0
 
   constructor(factories: Factories) {
@@ -54,11 +58,11 @@ export class Graph {
 
   process<KIn, VIn, KOut, VOut>(
     name: string,
-    supplier: ProcessorSupplier<KIn, VIn, KOut, VOut>,
+    supplier: OperatorSupplier<KIn, VIn, KOut, VOut>,
     parents: readonly string[],
     stores: readonly StoreBuilder[] = [],
   ): void {
-    const untyped = supplier as ProcessorSupplier<unknown, unknown>
+    const untyped = supplier as OperatorSupplier<unknown, unknown>
     this.topology.add({ kind: 'processor', name, supplier: untyped }, parents)
     for (const store of stores) this.topology.addStore(store, [name])
   }
@@ -94,7 +98,8 @@ export interface Passage<K, V> {
 
 const SUFFIX = '-repartition'
 
-/** Writes the stage to a topic of the application and reads it from there. */
+/** Writes the stage to a topic of the application and reads it from there. Operators that send
+ * one stage through one topic share it. */
 export function passThrough<K, V>(stage: Stage<K, V>, passage: Passage<K, V>): Stage<K, V> {
   const { graph } = stage
   const { key, value } = passage
@@ -105,20 +110,46 @@ export function passThrough<K, V>(stage: Stage<K, V>, passage: Passage<K, V>): S
   const isGenerated = /^KSTREAM.*-\d{10}$/.test(passage.name)
   const sink = isGenerated ? numbered[0]! : `${topic}-sink`
   const source = isGenerated ? numbered[2]! : `${topic}-source`
-  let from: Stage<unknown, unknown> = stage
-  if (!passage.keepsNullKeys) {
-    const name = isGenerated ? numbered[1]! : `${topic}-filter`
-    graph.process(name, withKey, [stage.name])
-    from = { ...stage, name }
-  }
-  addPassage(from, { topic, sink, source, key, value, partitions: passage.partitions ?? null })
-  return { ...stage, name: source, key, value, sources: new Set([source]), isMisplaced: false }
+  const known = graph.passages.get(topic)
+  if (known === undefined) {
+    const made = { from: stage.name, source, keepsNullKeys: passage.keepsNullKeys }
+    graph.passages.set(topic, made)
+    const filter = isGenerated ? numbered[1]! : `${topic}-filter`
+    graph.process(filter, withKey(made), [stage.name])
+    const partitions = passage.partitions ?? null
+    addPassage({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
+  } else if (known.from === stage.name) known.keepsNullKeys ||= passage.keepsNullKeys
+  else throw nameTaken(topic)
+  const name = known?.source ?? source
+  return { ...stage, name, key, value, sources: new Set([name]), isMisplaced: false }
 }
 
-const withKey: ProcessorSupplier<unknown, unknown> = (context) => (record) => {
-  if (record.key === null) context.drop('null-key-before-repartition')
-  else context.forward(record)
+function withKey(passage: {
+  readonly keepsNullKeys: boolean
+}): ProcessorSupplier<unknown, unknown> {
+  return (context) => (record) => {
+    if (record.key === null && !passage.keepsNullKeys) context.drop('null-key-before-repartition')
+    else context.forward(record)
+  }
 }
+
+function nameTaken(topic: string): StreamsError {
+  return new StreamsError(
+    'INVALID_TOPOLOGY',
+    `two streams go through ${topic}: give one another name`,
+  )
+}
+
+/** The stage as it is, or behind a topic if its keys have changed. */
+export function placed<K, V>(stage: Stage<K, V>, name: string, keepsNullKeys = false): Stage<K, V> {
+  if (!stage.isMisplaced) return stage
+  const key = keySerde(stage, undefined)
+  return passThrough(stage, { name, key, value: valueSerde(stage, undefined), keepsNullKeys })
+}
+
+/** A processor that only brings the records of several others together. */
+export const forwardAll: ProcessorSupplier<unknown, unknown> = (context) => (record) =>
+  context.forward(record)
 
 /** The nodes of a passage whose names are settled. */
 export function addPassage(
@@ -130,24 +161,38 @@ export function addPassage(
     key: Serde<unknown>
     value: Serde<unknown>
     partitions: number | null
+    /** Where the keys that are written are of another type than those that are read. */
+    writtenKey?: Serde<unknown>
+    partitionOf?: (value: unknown) => number
   },
+  parents: readonly string[] = [stage.name],
 ): void {
   const { topology } = stage.graph
-  const { topic, sink, source, key, value, partitions } = nodes
+  const { topic, sink, source, key, value, partitions, partitionOf } = nodes
+  if (topology.repartitionTopics.has(topic)) throw nameTaken(topic)
   topology.repartitionTopics.set(topic, partitions)
-  topology.add({ kind: 'sink', name: sink, topic, key, value }, [stage.name])
+  topology.add(
+    {
+      kind: 'sink',
+      name: sink,
+      topic,
+      key: nodes.writtenKey ?? key,
+      value,
+      ...(partitionOf && { partitionOf }),
+    },
+    parents,
+  )
   const topics = [topic]
   const reset = 'earliest'
   topology.add({ kind: 'source', name: source, topics, key, value, timestamp: null, reset })
 }
 
-/** Notes that both sides of a join need equally many partitions. */
+/** Notes that all sides of a join need equally many partitions. */
 export function copartition(
   by: string,
-  left: Stage<unknown, unknown>,
-  right: Stage<unknown, unknown>,
+  ...sides: readonly Stage<unknown, unknown>[]
 ): ReadonlySet<string> {
-  const sources = new Set([...left.sources, ...right.sources])
-  left.graph.topology.copartitions.push({ by, sources })
+  const sources = new Set(sides.flatMap((side) => [...side.sources]))
+  sides[0]!.graph.topology.copartitions.push({ by, sources })
   return sources
 }

@@ -10,43 +10,44 @@ import type { TableView, ValueGetter } from './table-view.ts'
 export class TableSource<K, V> implements TableView<K, V> {
   readonly #topology: Topology
   readonly #node: string
-  readonly #store: StoreBuilder<KeyValueStore<K, V>>
-  #isStored = false
+  readonly #declare: () => StoreBuilder<KeyValueStore<K, V>>
+  /** Null as long as the table is not stored. */
+  #store: StoreBuilder<KeyValueStore<K, V>> | null
   #sendsOldValues = false
 
   constructor(
     topology: Topology,
     node: string,
-    store: StoreBuilder<KeyValueStore<K, V>>,
+    declare: () => StoreBuilder<KeyValueStore<K, V>>,
     isNamed: boolean,
   ) {
     this.#topology = topology
     this.#node = node
-    this.#store = store
+    this.#declare = declare
     // The node is not there yet: a store of a name is connected by the caller.
-    this.#isStored = isNamed
+    this.#store = isNamed ? declare() : null
   }
 
   stores(): readonly StoreBuilder[] {
-    this.#isStored = true
+    this.#store ??= this.#declare()
     this.#topology.addStore(this.#store, [this.#node])
     return [this.#store]
   }
 
   getter(context: ProcessorContext): ValueGetter<K, V> {
-    const store = context.getStateStore(this.#store)
+    const store = context.getStateStore(this.#store!)
     return (key) => store.getWithTimestamp(key)
   }
 
   sendOldValues(force: boolean): boolean {
-    if (!this.#isStored && !force) return false
+    if (this.#store === null && !force) return false
     this.stores()
     this.#sendsOldValues = true
     return true
   }
 
   readonly supplier: ProcessorSupplier<K, V | null, K, Change<V>> = (context) => {
-    const store = this.#isStored ? context.getStateStore(this.#store) : null
+    const store = this.#store && context.getStateStore(this.#store)
     return (record) => {
       const { key, value } = record
       if (key === null) return context.drop('null-key-or-value')

@@ -3,6 +3,13 @@
 import type { ProcessorContext } from '../processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import type { Stage } from './stage.ts'
+
+/** A table as other operators see it. */
+export interface TableParts<K, V> {
+  readonly stage: Stage<K, V>
+  readonly view: TableView<K, V>
+}
 
 export type ValueGetter<K, V> = (key: K) => ValueAndTimestamp<V> | null
 

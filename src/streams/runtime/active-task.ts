@@ -10,7 +10,9 @@ import {
   LAST_STABLE,
   listOffsets,
   type Polled,
+  type TopicPartitionOffset,
 } from '../../client/index.ts'
+import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
@@ -20,6 +22,7 @@ import { type Changelog, endOf, restore } from './restore.ts'
 interface Place {
   /** The name that the topology uses. */
   readonly name: string
+  readonly queue: RecordQueue
   /** The next offset that is to be received. */
   next: number
   /** The next offset that is to be processed. */
@@ -39,6 +42,9 @@ export interface ActiveTaskOptions {
   readonly consumer: Consumer
   readonly prepare: Prepare
 }
+
+/** Brokers refuse more than offset.metadata.max.bytes, 4,096 unless it is set. */
+const MOST_METADATA_BYTES = 4096
 
 export class ActiveTask {
   readonly task: Task
@@ -68,18 +74,19 @@ export class ActiveTask {
     }
     const committed = await this.#committedOffsets()
     const { partition } = this
-    for (const [name, { source }] of task.queues) {
-      const topic = names.topic(name)
-      if (!planned.topics.includes(topic)) continue
-      const edge = source.reset === 'latest' ? LAST_STABLE : EARLIEST
+    for (const topic of planned.topics) {
+      const name = names.inTopology(topic)
+      const queue = task.queueOf(name)!
+      const edge = queue.sources[0]!.reset === 'latest' ? LAST_STABLE : EARLIEST
+      this.#observe(committed.get(topic)?.metadata)
       const start =
-        committed.get(topic) ??
+        committed.get(topic)?.offset ??
         (await listOffsets(client, topic, [partition], edge)).get(partition) ??
         0
       const end = planned.topics.length === 1 ? start : await endOf(client, { topic, partition })
       // The end is committed at once: the task's next life would begin at a later one.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
-      this.places.set(topic, { name, next: start, done: start, committed: known, end })
+      this.places.set(topic, { name, queue, next: start, done: start, committed: known, end })
     }
     task.start()
   }
@@ -88,7 +95,7 @@ export class ActiveTask {
    * state is the latest. */
   async isCurrent(): Promise<boolean> {
     try {
-      for (const [topic, offset] of await this.#committedOffsets()) {
+      for (const [topic, { offset }] of await this.#committedOffsets()) {
         if (offset > this.places.get(topic)!.done) return false
       }
     } catch (error) {
@@ -105,12 +112,28 @@ export class ActiveTask {
   }
 
   /** By topic; one without an offset is left out. */
-  async #committedOffsets(): Promise<Map<string, number>> {
+  async #committedOffsets(): Promise<Map<string, TopicPartitionOffset>> {
     const { partition, topics } = this
     const found = await this.#options.consumer.committed(
       topics.map((topic) => ({ topic, partition })),
     )
-    return new Map(found.map(({ topic, offset }) => [topic, offset]))
+    return new Map(found.map((one) => [one.topic, one]))
+  }
+
+  /** How far the time of the task's operators has come, as the metadata of its offsets. */
+  observedTimes(): string {
+    const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
+    const text = times.length === 0 ? '' : JSON.stringify({ times })
+    return Buffer.byteLength(text) > MOST_METADATA_BYTES ? '' : text
+  }
+
+  /** Tools and other releases commit other metadata, or none. */
+  #observe(metadata: string | undefined): void {
+    if (metadata?.startsWith('{"times":') !== true) return
+    const { observedTimes } = this.task
+    for (const [name, ms] of (JSON.parse(metadata) as { times: [string, number][] }).times) {
+      observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
+    }
   }
 
   /** Notes how far this instance wrote a changelog. */
@@ -119,11 +142,10 @@ export class ActiveTask {
   }
 
   /** Lets the serdes of the topic fetch what they need for these records. */
-  prepare({ topic, records }: Polled): Promise<void> | undefined {
-    return this.#options.prepare(
-      this.task.queues.get(this.places.get(topic)!.name)!.source,
-      records,
-    )
+  async prepare({ topic, records }: Polled): Promise<void> {
+    for (const source of this.places.get(topic)!.queue.sources) {
+      await this.#options.prepare(source, records)
+    }
   }
 
   /** Takes the next records of a topic in. */
@@ -143,19 +165,19 @@ export class ActiveTask {
 
   /** Processes one record; false when none may be processed now. */
   process(): boolean {
-    for (const { name, next, end } of this.places.values()) {
-      if (this.task.queues.get(name)!.length === 0 && next < end) return false
+    for (const { queue, next, end } of this.places.values()) {
+      if (queue.length === 0 && next < end) return false
     }
     const raw = this.task.process()
     for (const place of this.places.values()) {
       if (place.name === raw?.topic) place.done = raw.offset + 1
-      if (this.task.queues.get(place.name)!.length === 0) place.done = place.next
+      if (place.queue.length === 0) place.done = place.next
     }
     return raw !== null
   }
 
   waiting(topic: string): number {
-    return this.task.queues.get(this.places.get(topic)!.name)!.length
+    return this.places.get(topic)!.queue.length
   }
 
   /** Offsets to commit, by topic. */

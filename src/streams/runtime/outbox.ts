@@ -31,15 +31,13 @@ export class Outbox {
     this.#bytes += sizeOf(record)
   }
 
-  take(): OutgoingRecord[] {
-    const records = this.#records
-    for (const changes of this.#changes.values()) {
-      for (const change of changes.values()) records.push(change)
-    }
+  take(): { results: OutgoingRecord[]; changes: OutgoingRecord[] } {
+    const results = this.#records
+    const changes = [...this.#changes.values()].flatMap((ofStore) => [...ofStore.values()])
     this.#records = []
     this.#changes.clear()
     this.#bytes = 0
-    return records
+    return { results, changes }
   }
 }
 

@@ -14,7 +14,9 @@ import {
 import type { OutgoingRecord } from '../task.ts'
 
 export interface Delivery {
-  readonly records: readonly OutgoingRecord[]
+  readonly results: readonly OutgoingRecord[]
+  /** Records of changelogs. */
+  readonly changes: readonly OutgoingRecord[]
   readonly offsets: readonly TopicPartitionOffset[]
   /** Told once, when all records count: by topic, the offset behind the last record that named its
    * partition (NaN: not known). A failure before that leaves the task ahead of its output. */
@@ -32,8 +34,10 @@ export type OpenOutlet = (task: string) => Promise<Outlet>
 /** The producer is that of all tasks. */
 export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutlet {
   const outlet: Outlet = {
-    async deliver({ records, offsets, wrote }) {
-      wrote(await sendAll(producer, records))
+    async deliver({ results, changes, offsets, wrote }) {
+      // A store must not forget a record that it held back before its result is written.
+      await sendAll(producer, results)
+      wrote(await sendAll(producer, changes))
       await consumer.commit(offsets)
     },
     close: () => Promise.resolve(),
@@ -51,9 +55,9 @@ export function exactlyOnce(
     const transactionalId = `${group}-${task}`
     const producer = await TransactionalProducer.open({ ...options, transactionalId })
     return {
-      async deliver({ records, offsets, wrote }) {
+      async deliver({ results, changes, offsets, wrote }) {
         try {
-          const ends = await sendAll(producer, records)
+          const ends = await sendAll(producer, results.concat(changes))
           if (offsets.length > 0) await producer.sendOffsets(group, offsets, consumer.committer())
           await producer.commit()
           // The marker takes an offset, too.

@@ -1,7 +1,7 @@
 // What a topology is on a cluster: the real names of its topics, their partitions, and the tasks
 // that follow from them. Pure; runtime/topics.ts asks the cluster and makes what is missing.
 import { StreamsError } from '../errors.ts'
-import type { SubTopology, Topology } from '../topology.ts'
+import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
 
 export interface InternalTopic {
   readonly name: string
@@ -48,39 +48,84 @@ export class Names {
     return isOwn ? `${this.#applicationId}-${name}` : name
   }
 
+  /** The name that the topology uses for a topic on the cluster. */
+  inTopology(topic: string): string {
+    const name = topic.slice(this.#applicationId.length + 1)
+    return name !== topic && this.topic(name) === topic ? name : topic
+  }
+
+  /** Whether the application makes this topic for itself. */
+  isOwn(topic: string): boolean {
+    if (this.inTopology(topic) !== topic) return true
+    return this.#topology.stores().some(({ name }) => this.changelog(name) === topic)
+  }
+
+  /** Whether a source reads this topic of the cluster, by its name or by a pattern. */
+  isRead(source: SourceNode, topic: string): boolean {
+    if (source.topics.some((name) => this.topic(name) === topic)) return true
+    return this.#topology.reads(source, topic) && !this.isOwn(topic)
+  }
+
   changelog(store: string): string {
     return `${this.#applicationId}-${store}-changelog`
   }
 }
 
-/** `counts`: the partitions of the topics that the user made. */
+/** `counts`: the partitions of the topics that the user made. With patterns it has the application's
+ * own topics too, which keep their partitions when a topic that matches is deleted. */
 export function planOf(
   topology: Topology,
   names: Names,
   counts: ReadonlyMap<string, number>,
 ): Plan {
   const parts = topology.subTopologies()
-  const partitions = partitionCounts(topology, parts, counts)
+  const topicsOf: TopicsOf = (nodes) => {
+    const sources = nodes.filter((node) => node.kind === 'source')
+    const found = sources.flatMap((source) => [
+      ...source.topics.map((name) => names.topic(name)),
+      ...[...counts.keys()].filter((topic) => names.isRead(source, topic)).sort(),
+    ])
+    return [...new Set(found)]
+  }
+  const partitions = partitionCounts({ topology, names, parts, topicsOf }, counts)
   const tasks = new Map<string, PlannedTask>()
   const internalTopics: InternalTopic[] = []
   for (const name of topology.repartitionTopics.keys()) {
-    const count = partitions.get(name)!
-    const configs = REPARTITION_CONFIGS
-    internalTopics.push({ name: names.topic(name), partitions: count, configs })
+    const topic = names.topic(name)
+    internalTopics.push({
+      name: topic,
+      partitions: partitions.get(topic)!,
+      configs: REPARTITION_CONFIGS,
+    })
   }
   for (const part of parts) {
-    const count = Math.max(0, ...part.topics.map((topic) => partitions.get(topic)!))
+    const all = topicsOf(part.nodes)
+    const count = Math.max(0, ...all.map((topic) => partitions.get(topic)!))
     for (let partition = 0; partition < count; partition++) {
-      const topics = part.topics.filter((topic) => partition < partitions.get(topic)!)
+      const topics = all.filter((topic) => partition < partitions.get(topic)!)
       const id = `${part.id}_${partition}`
-      tasks.set(id, { id, part, partition, topics: topics.map((topic) => names.topic(topic)) })
+      tasks.set(id, { id, part, partition, topics })
     }
-    for (const { name, retentionMs } of part.stores) {
-      const configs = changelogConfigs(retentionMs)
-      internalTopics.push({ name: names.changelog(name), partitions: count, configs })
+    for (const store of part.stores) {
+      const name = names.changelog(store.name)
+      const configs = changelogConfigs(store.retentionMs)
+      internalTopics.push({ name, partitions: Math.max(count, counts.get(name) ?? 0), configs })
     }
   }
-  return { tasks, internalTopics }
+  const empty = internalTopics.find((topic) => topic.partitions === 0)
+  if (empty === undefined) return { tasks, internalTopics }
+  const what = `no topic matches the pattern, and ${empty.name} needs its number of partitions`
+  throw new StreamsError('MISSING_TOPIC', `${what}; create one before the application starts`)
+}
+
+/** The topics on the cluster that the sources among these nodes read. */
+type TopicsOf = (nodes: readonly TopologyNode[]) => string[]
+
+interface Layout {
+  readonly topology: Topology
+  readonly names: Names
+  readonly parts: readonly SubTopology[]
+  readonly topicsOf: TopicsOf
 }
 
 function changelogConfigs(retentionMs: number | null): Record<string, string> {
@@ -92,36 +137,48 @@ function changelogConfigs(retentionMs: number | null): Record<string, string> {
 /** A repartition topic has as many partitions as the user said, as what it is joined with, or as
  * what is written to it has. */
 function partitionCounts(
-  topology: Topology,
-  parts: readonly SubTopology[],
+  { topology, names, parts, topicsOf }: Layout,
   known: ReadonlyMap<string, number>,
 ): Map<string, number> {
   const counts = new Map(known)
-  for (const [topic, wanted] of topology.repartitionTopics) {
-    if (wanted !== null) counts.set(topic, wanted)
+  /** The topics that follow others, and the topics that their writer reads. */
+  const free = new Map<string, string[]>()
+  for (const [name, wanted] of topology.repartitionTopics) {
+    const topic = names.topic(name)
+    counts.set(topic, wanted ?? known.get(topic) ?? 0)
+    const isSink = (node: TopologyNode) => node.kind === 'sink' && node.topic === name
+    if (wanted === null)
+      free.set(topic, topicsOf(parts.find(({ nodes }) => nodes.some(isSink))!.nodes))
   }
-  const groups = topology.copartitions.map(({ by, sources }) => {
-    const nodes = [...sources].map((source) => topology.node(source))
-    return { by, topics: nodes.flatMap((node) => (node?.kind === 'source' ? node.topics : [])) }
-  })
+  const groups = topology.copartitions.map(({ by, sources }) => ({
+    by,
+    topics: topicsOf([...sources].map((source) => topology.node(source)!)),
+  }))
   for (let isChanged = true; isChanged;) {
     isChanged = false
-    for (const [topic, wanted] of topology.repartitionTopics) {
-      if (wanted !== null || counts.has(topic)) continue
-      const given = groups
-        .filter(({ topics }) => topics.includes(topic))
-        .flatMap(({ topics }) => topics.filter((other) => known.has(other)))
-      const writer = parts.find(({ nodes }) =>
-        nodes.some((node) => node.kind === 'sink' && node.topic === topic),
-      )!
-      const sources = given.length > 0 ? given : writer.topics
-      if (!sources.every((source) => counts.has(source))) continue
-      counts.set(topic, Math.max(...sources.map((source) => counts.get(source)!)))
+    for (const topic of free.keys()) {
+      const joined = joinedWith(topic, groups)
+      const fixed = joined.filter((other) => !free.has(other))
+      const models =
+        fixed.length > 0 ? fixed : joined.flatMap((other) => [other, ...free.get(other)!])
+      const count = Math.max(...models.map((model) => counts.get(model)!))
+      if (count <= counts.get(topic)!) continue
+      counts.set(topic, count)
       isChanged = true
     }
   }
   for (const { by, topics } of groups) checkEqual(by, topics, counts)
   return counts
+}
+
+/** The topic and all that it is joined with, also by way of others. */
+function joinedWith(topic: string, groups: readonly { topics: readonly string[] }[]): string[] {
+  const found = new Set([topic])
+  for (const each of found) {
+    for (const { topics } of groups)
+      if (topics.includes(each)) for (const one of topics) found.add(one)
+  }
+  return [...found]
 }
 
 function checkEqual(

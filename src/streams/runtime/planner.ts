@@ -27,8 +27,8 @@ export class Planner {
 
   /** Makes the topics of the application. Rejects with StreamsError, KafkaError, PeerError. */
   static async open(options: PlannerOptions): Promise<Planner> {
-    const { client, topology } = options
-    const planner = new Planner(options, await countPartitions(client, topology))
+    const { client, topology, names } = options
+    const planner = new Planner(options, await countPartitions(client, topology, names))
     await createInternalTopics(client, planner.#plan.internalTopics)
     return planner
   }
@@ -41,16 +41,19 @@ export class Planner {
    * the topics of the application. */
   async refresh(): Promise<Plan> {
     const { client, topology, names } = this.#options
-    const counts = await countPartitions(client, topology)
+    const counts = await countPartitions(client, topology, names)
     const changed = [...counts].filter(([topic, count]) => count !== this.#counts.get(topic))
-    if (changed.length === 0) return this.#plan
+    if (changed.length === 0 && counts.size === this.#counts.size) return this.#plan
     const plan = planOf(topology, names, counts)
     const made = new Map(this.#plan.internalTopics.map((each) => [each.name, each.partitions]))
     const misfit = plan.internalTopics.find(({ name, partitions }) => partitions !== made.get(name))
     if (misfit !== undefined) {
-      const sources = changed.map(([topic, count]) => {
-        return `${topic} has ${count} partitions, it had ${this.#counts.get(topic)}`
-      })
+      const sources = changed
+        .filter(([topic]) => !names.isOwn(topic))
+        .map(([topic, count]) => {
+          const before = this.#counts.get(topic)
+          return `${topic} has ${count} partitions, ${before ? `it had ${before}` : 'and is new'}`
+        })
       const what = `${sources.join('; ')}: ${misfit.name} keeps ${made.get(misfit.name)}`
       const hint = 'start with another application id, which reads everything anew'
       throw new StreamsError(

@@ -1,23 +1,18 @@
 // Serdes are synchronous, and some have to fetch a schema first. They see the bytes of each batch
 // before a task or a store gets it, and the batch waits for them.
-import type { StateStore } from '../state/state-store.ts'
-
-export interface Received {
-  readonly key: Uint8Array | null
-  readonly value: Uint8Array | null
-}
+import type { Serialized, StateStore } from '../state/state-store.ts'
 
 /** undefined if neither serde ever prepares. Rejects only when the application stops. */
 export type Prepare = (
   serdes: StateStore['serdes'],
-  records: readonly Received[],
+  records: readonly Serialized[],
 ) => Promise<void> | undefined
 
 /** `wait` is called between two tries, and ends them by throwing. */
 export function preparation(wait: (error: unknown) => Promise<void>): Prepare {
   const prepareAll = async (
     serdes: NonNullable<StateStore['serdes']>,
-    records: readonly Received[],
+    records: readonly Serialized[],
   ) => {
     for (const of of ['key', 'value'] as const) {
       for (let i = 0; i < records.length;) {

@@ -1,8 +1,8 @@
 // Reads changelogs into stores, and keeps the tables that every instance has whole.
 import type { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../client/index.ts'
-import type { StateStore } from '../state/state-store.ts'
-import type { Prepare, Received } from './preparation.ts'
+import type { Serialized, StateStore } from '../state/state-store.ts'
+import type { Prepare } from './preparation.ts'
 
 const RETRY_MS = 500
 
@@ -38,7 +38,7 @@ export interface GlobalUpdates {
   readonly signal: AbortSignal
   /** New partitions are found within this time. */
   readonly metadataMaxAgeMs: number
-  prepare(records: readonly Received[]): Promise<void> | undefined
+  prepare(records: readonly Serialized[]): Promise<void> | undefined
   apply(key: Uint8Array | null, value: Uint8Array | null, timestamp: number): void
   warn(error: unknown): void
 }

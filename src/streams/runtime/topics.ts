@@ -6,12 +6,14 @@ import { createTopics } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
-import type { InternalTopic } from './plan.ts'
+import type { InternalTopic, Names } from './plan.ts'
 
-/** Partitions by topic, of all that the topology reads and did not make. */
+/** Partitions by topic, of all that the topology reads and did not make. With patterns, those
+ * that it has made are there too. */
 export async function countPartitions(
   client: Client,
   topology: Topology,
+  names: Names,
 ): Promise<Map<string, number>> {
   const read = topology.whole().topics.filter((topic) => !topology.repartitionTopics.has(topic))
   const global = topology.globalTables.flatMap(({ source }) => source.topics)
@@ -23,9 +25,29 @@ export async function countPartitions(
     else if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) missing.push(name!)
     else throw new KafkaError(errorCode, `topic ${name}`)
   }
-  if (missing.length === 0) return counts
+  if (missing.length === 0) {
+    if (!topology.hasPatterns()) return counts
+    const isWanted = subscriptionOf(topology, names)
+    for (const { name, isInternal, partitions } of (await client.metadata(null)).topics) {
+      const isKnown = isWanted(name!, isInternal) || names.isOwn(name!)
+      if (isKnown && partitions.length > 0) counts.set(name!, partitions.length)
+    }
+    return counts
+  }
   const what = `the topology reads topics that do not exist: ${missing.join(', ')}`
   throw new StreamsError('MISSING_TOPIC', `${what}; create them before the application starts`)
+}
+
+/** A test for the topics that the application reads. Patterns leave out those of Kafka itself. */
+export function subscriptionOf(
+  topology: Topology,
+  names: Names,
+): (topic: string, isInternal: boolean) => boolean {
+  const sources = topology.sources()
+  return (topic, isInternal) =>
+    sources.some((source) =>
+      isInternal ? source.topics.includes(topic) : names.isRead(source, topic),
+    )
 }
 
 /** Makes what is not there. A topic with other partitions than planned belongs to an older

@@ -98,8 +98,8 @@ export class Worker {
       if (known?.isProven === true) continue
       // Opening a task fences whoever has it by now.
       if (!consumer.isSettled()) return false
-      // With a topic that has grown its task may read one more.
-      const fits = known?.active.topics.length === planned.topics.length
+      // With a topic that has grown or that matches a pattern, its task may read others.
+      const fits = known?.active.topics.join() === planned.topics.join()
       const task = fits && (await known.active.isCurrent()) ? known : await this.#open(planned)
       const { partition, places } = task.active
       for (const [topic, { next }] of places) consumer.seek({ topic, partition }, next)
@@ -117,9 +117,12 @@ export class Worker {
     const mine = new Set(
       consumer.assignment().map(({ topic, partition }) => `${topic} ${partition}`),
     )
-    const assigned = [...tasks.values()].filter(({ topics, partition }) =>
-      topics.every((topic) => mine.has(`${topic} ${partition}`)),
-    )
+    const assigned = [...tasks.values()].flatMap((task) => {
+      const topics = task.topics.filter((topic) => mine.has(`${topic} ${task.partition}`))
+      // The member that has assigned did not know them all yet.
+      if (topics.length > 0 && topics.length < task.topics.length) consumer.rejoin()
+      return topics.length === task.topics.length ? [task] : []
+    })
     for (const id of this.#tasks.keys()) {
       if (!assigned.some((task) => task.id === id)) await this.#drop(id)
     }
@@ -138,8 +141,7 @@ export class Worker {
   async work(polled: readonly Polled[]): Promise<void> {
     for (const one of polled) {
       const task = this.#taskOf(one)
-      const preparing = task?.active.prepare(one)
-      if (preparing !== undefined) await preparing
+      await task?.active.prepare(one)
       if (task?.isProven === true) this.#receive(task.active, one)
     }
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
@@ -208,11 +210,14 @@ export class Worker {
   async #flush(task: Running): Promise<void> {
     const { active, outbox, outlet } = task
     const { partition } = active
-    const records = outbox.take()
+    const { results, changes } = outbox.take()
+    const records = results.concat(changes)
+    const metadata = active.observedTimes()
     const offsets = Array.from(active.progress(), ([topic, offset]) => ({
       topic,
       partition,
       offset,
+      metadata,
     }))
     if (records.length === 0 && offsets.length === 0) return
     let isWritten = false
@@ -222,7 +227,7 @@ export class Worker {
     }
     try {
       for (const { topic } of records) if (!this.#targets.has(topic)) await this.#awaitTarget(topic)
-      await outlet.deliver({ records, offsets, wrote })
+      await outlet.deliver({ results, changes, offsets, wrote })
     } catch (error) {
       // The next flush of this task would commit offsets behind results that are missing.
       if (!isWritten) await this.#drop(active.id)

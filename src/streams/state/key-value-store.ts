@@ -1,13 +1,14 @@
 // A store with one value for each key and the timestamp of its last update.
+import { type Entries, MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
-  lowerBound,
-  ownBytes,
+  type Serialized,
   type StateStore,
   type StoreBuilder,
   type StoreContext,
   type Stored,
+  storedOf,
   type StoreSerdes,
   type ValueAndTimestamp,
 } from './state-store.ts'
@@ -21,38 +22,22 @@ export interface ReadOnlyKeyValueStore<K, V> {
   readonly size: number
 }
 
-class SortedEntries {
-  readonly map = new Map<string, Stored>()
-  /** The keys in order, as long as none came or went. */
-  #sorted: string[] | null = null
-
-  set(key: string, entry: Stored | null): void {
-    if (this.map.has(key) !== (entry !== null)) this.#sorted = null
-    if (entry === null) this.map.delete(key)
-    else this.map.set(key, entry)
-  }
-
-  keys(): readonly string[] {
-    this.#sorted ??= [...this.map.keys()].sort()
-    return this.#sorted
-  }
-}
-
 /** A key-value store, from ProcessorContext.getStateStore(). */
 export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K, V> {
   readonly name: string
   readonly serdes: StoreSerdes<K, V>
   readonly #context: StoreContext
-  #entries = new SortedEntries()
+  #entries: Entries
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
     this.serdes = serdes
     this.#context = context
+    this.#entries = context.entries?.(name) ?? new MemoryEntries()
   }
 
   get size(): number {
-    return this.#entries.map.size
+    return this.#entries.size
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyKeyValueStore<KR, VR> {
@@ -66,8 +51,8 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   getWithTimestamp(key: K): ValueAndTimestamp<V> | null {
-    const found = this.#entries.map.get(keyOf(this.serdes.key.serialize(key)))
-    if (found === undefined) return null
+    const found = this.#entries.get(keyOf(this.serdes.key.serialize(key)))
+    if (found === null) return null
     return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
   }
 
@@ -95,26 +80,32 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   range(from: K, to: K): IterableIterator<[K, V]> {
     const low = keyOf(this.serdes.key.serialize(from))
     const high = keyOf(this.serdes.key.serialize(to))
-    const keys = this.#entries.keys()
-    const first = lowerBound(keys, (key) => key < low)
-    const end = lowerBound(keys, (key) => key <= high)
-    return this.#entriesOf(keys.slice(first, Math.max(first, end)))
+    return this.#decoded(this.#entries.range(low, `${high}\0`))
   }
 
   all(): IterableIterator<[K, V]> {
-    return this.#entriesOf(this.#entries.keys())
+    return this.#decoded(this.#entries.range('', null))
+  }
+
+  /** Entries whose serialized key begins with these bytes. */
+  prefixScan(prefix: Uint8Array): IterableIterator<[K, V]> {
+    const low = keyOf(prefix)
+    // No byte is as high as this character.
+    return this.#decoded(this.#entries.range(low, `${low}\u0100`))
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    this.#entries.set(keyOf(key), value === null ? null : { value: ownBytes(value), timestamp })
+    this.#entries.set(keyOf(key), storedOf(value, timestamp))
   }
 
-  /** Entries deleted during the iteration are skipped, new ones are not returned. */
-  *#entriesOf(keys: readonly string[]): IterableIterator<[K, V]> {
+  *serialized(): IterableIterator<Serialized> {
+    for (const [id, { value }] of this.#entries.range('', null)) yield { key: bytesOf(id), value }
+  }
+
+  *#decoded(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
     const { key, value } = this.serdes
-    for (const id of keys) {
-      const found = this.#entries.map.get(id)
-      if (found !== undefined) yield [key.deserialize(bytesOf(id)), value.deserialize(found.value)]
+    for (const [id, stored] of entries) {
+      yield [key.deserialize(bytesOf(id)), value.deserialize(stored.value)]
     }
   }
 }
@@ -128,24 +119,5 @@ export function keyValueStoreBuilder<K, V>(
     name,
     retentionMs: null,
     build: (context) => new KeyValueStore(name, serdes, context),
-  }
-}
-
-/** Reads several partitions of a store as one. */
-export function mergedReader<K, V>(
-  parts: readonly ReadOnlyKeyValueStore<K, V>[],
-): ReadOnlyKeyValueStore<K, V> {
-  function* each(
-    read: (part: ReadOnlyKeyValueStore<K, V>) => Iterable<[K, V]>,
-  ): IterableIterator<[K, V]> {
-    for (const part of parts) yield* read(part)
-  }
-  return {
-    get: (key) => parts.map((part) => part.get(key)).find((value) => value !== null) ?? null,
-    range: (from, to) => each((part) => part.range(from, to)),
-    all: () => each((part) => part.all()),
-    get size() {
-      return parts.reduce((sum, { size }) => sum + size, 0)
-    },
   }
 }

@@ -30,6 +30,64 @@ export function sessionReader<K, V>(
   throw noSuch('session', store)
 }
 
+/** The partitions of a store that an instance has at the moment. */
+type Parts = () => readonly StateStore[]
+
+/** Reads several partitions of a store as one. */
+export function mergedKeyValueReader<K, V>(
+  stores: Parts,
+  serdes: StoreSerdes<K, V>,
+): ReadOnlyKeyValueStore<K, V> {
+  const { parts, first, each } = merged(stores, (store) => keyValueReader(store, serdes))
+  return {
+    get: (key) => first((part) => part.get(key)),
+    range: (from, to) => each((part) => part.range(from, to)),
+    all: () => each((part) => part.all()),
+    get size() {
+      return parts().reduce((sum, { size }) => sum + size, 0)
+    },
+  }
+}
+
+export function mergedWindowReader<K, V>(
+  stores: Parts,
+  serdes: StoreSerdes<K, V>,
+): ReadOnlyWindowStore<K, V> {
+  const { first, each } = merged(stores, (store) => windowReader(store, serdes))
+  return {
+    fetch: (key, start) => first((part) => part.fetch(key, start)),
+    fetchRange: (key, from, to) => each((part) => part.fetchRange(key, from, to)),
+    fetchAll: (from, to) => each((part) => part.fetchAll(from, to)),
+    all: () => each((part) => part.all()),
+  }
+}
+
+export function mergedSessionReader<K, V>(
+  stores: Parts,
+  serdes: StoreSerdes<K, V>,
+): ReadOnlySessionStore<K, V> {
+  const { each } = merged(stores, (store) => sessionReader(store, serdes))
+  return {
+    fetch: (key) => each((part) => part.fetch(key)),
+    findSessions: (key, end, start) => each((part) => part.findSessions(key, end, start)),
+    all: () => each((part) => part.all()),
+  }
+}
+
+function merged<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) {
+  const parts = () => stores().map(readerOf)
+  // A store of another kind is refused at once.
+  parts()
+  const first = <T>(read: (part: Reader) => T | null): T | null =>
+    parts()
+      .map(read)
+      .find((value) => value !== null) ?? null
+  function* each<T>(read: (part: Reader) => Iterable<T>): IterableIterator<T> {
+    for (const part of parts()) yield* read(part)
+  }
+  return { parts, first, each }
+}
+
 function noSuch(kind: string, store: StateStore | undefined): StreamsError {
   const what =
     store === undefined ? 'there is no store of that name' : `${store.name} is of another kind`

@@ -1,6 +1,7 @@
-// The contract of all state stores. A store keeps serialized entries in memory and writes each
+// The contract of all state stores. A store keeps serialized entries and writes each
 // change to its changelog topic. After a restart `restore` replays that topic.
 import type { Serde } from '../serdes.ts'
+import type { Entries } from './entries.ts'
 
 /** A state store. */
 export interface StateStore {
@@ -9,6 +10,13 @@ export interface StateStore {
   readonly serdes?: Readonly<Record<'key' | 'value', Pick<Serde<unknown>, 'prepare'>>>
   /** Applies a record of the changelog. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void
+  /** Of a store that has entries from its context: what its serdes have to prepare for. */
+  serialized?(): Iterable<Serialized>
+}
+
+export interface Serialized {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
 }
 
 /** Access of a store to its task. */
@@ -16,6 +24,8 @@ export interface StoreContext {
   log(store: string, key: Uint8Array, value: Uint8Array | null, timestamp: number): void
   /** Timestamp of the current record. */
   timestamp(): number
+  /** Where a store keeps its state, which may be there already. Default: in new memory. */
+  entries?(store: string): Entries
 }
 
 /** Declares a store. Each task builds its own. */
@@ -51,9 +61,9 @@ export function bytesOf(key: string): Uint8Array {
   return Buffer.from(key, 'latin1')
 }
 
-/** A copy that pins no larger buffer: values live long, and come as views of what was received. */
-export function ownBytes(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes)
+/** Copies the value, to pin no larger buffer: it lives long, and is a view of what was received. */
+export function storedOf(value: Uint8Array | null, timestamp: number): Stored | null {
+  return value === null ? null : { value: new Uint8Array(value), timestamp }
 }
 
 /** The index of the first of `sorted` that is not below `value`. */

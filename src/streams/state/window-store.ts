@@ -1,35 +1,43 @@
-// A store with one value for each key and window. Windows are deleted when a later one starts more
-// than the retention time after them.
-import { withTimes, splitTime } from '../serdes.ts'
+// A store with one value for each key and window, or with all values of each. Windows are deleted
+// when a later one starts more than the retention time after them.
+import type { Windowed } from '../record.ts'
+import { splitTime, withTimes } from '../serdes.ts'
+import { MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
-  lowerBound,
-  ownBytes,
+  type Serialized,
   type StateStore,
   type StoreBuilder,
   type StoreContext,
   type Stored,
+  storedOf,
   type StoreSerdes,
   type ValueAndTimestamp,
 } from './state-store.ts'
-import type { Windowed } from '../record.ts'
+import { TimedEntries } from './timed-entries.ts'
 
+/** Read access to a store of windows, from KafkaStreams.getWindowStore(). */
 export interface ReadOnlyWindowStore<K, V> {
   /** Value of the window that starts at `start`. */
   fetch(key: K, start: number): V | null
   /** [start, value] of all windows that start between `from` and `to`, both included. */
   fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]>
+  /** The windows of all keys that start between `from` and `to`, both included. */
+  fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]>
   all(): IterableIterator<[Windowed<K>, V]>
 }
 
 export interface WindowStoreOptions {
   readonly windowSizeMs: number
   readonly retentionMs: number
+  /** `put` adds a value to those of its key and start, and `fetchRange` returns all. Nothing can be
+   * deleted. Default: false. */
+  readonly retainDuplicates?: boolean
 }
 
 /** Kafka Streams writes a counter behind the start, which is 0 where a key has one value. */
-const SEQUENCE = Buffer.alloc(4)
+const SEQUENCE_BYTES = 4
 
 /** A window store, from ProcessorContext.getStateStore(). */
 export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> {
@@ -37,9 +45,7 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   readonly serdes: StoreSerdes<K, V>
   readonly #options: WindowStoreOptions
   readonly #context: StoreContext
-  #windows = new Map<number, Map<string, Stored>>()
-  /** The starts of the windows, in order. */
-  #starts: number[] = []
+  #windows: TimedEntries
 
   constructor(
     name: string,
@@ -51,12 +57,13 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
     this.serdes = serdes
     this.#options = options
     this.#context = context
+    const entries = context.entries?.(name) ?? new MemoryEntries()
+    this.#windows = new TimedEntries(entries, options.retentionMs)
   }
 
   reader<KR, VR>(serdes: StoreSerdes<KR, VR>): ReadOnlyWindowStore<KR, VR> {
     const reader = new WindowStore(this.name, serdes, this.#options, this.#context)
     reader.#windows = this.#windows
-    reader.#starts = this.#starts
     return reader
   }
 
@@ -65,72 +72,68 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
   }
 
   fetchWithTimestamp(key: K, start: number): ValueAndTimestamp<V> | null {
-    const found = this.#windows.get(start)?.get(keyOf(this.serdes.key.serialize(key)))
-    if (found === undefined) return null
+    const found =
+      this.#options.retainDuplicates === true
+        ? ([...this.storedRange(key, start, start)].at(-1)?.[1] ?? null)
+        : this.#windows.get({ id: this.#idOf(key), time: start, tie: 0 })
+    if (found === null) return null
     return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
   }
 
   *fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]> {
-    const id = keyOf(this.serdes.key.serialize(key))
-    for (const start of this.#startsBetween(from, to)) {
-      const found = this.#windows.get(start)?.get(id)
-      if (found !== undefined) yield [start, this.serdes.value.deserialize(found.value)]
+    for (const [start, { value }] of this.storedRange(key, from, to)) {
+      yield [start, this.serdes.value.deserialize(value)]
     }
   }
 
-  /** All entries: earliest windows first, then in the order of the serialized keys. */
-  *all(): IterableIterator<[Windowed<K>, V]> {
-    const { key, value } = this.serdes
-    for (const start of this.#starts.slice()) {
-      const window = { start, end: start + this.#options.windowSizeMs }
-      for (const id of [...(this.#windows.get(start)?.keys() ?? [])].sort()) {
-        const found = this.#windows.get(start)?.get(id)
-        if (found === undefined) continue
-        yield [{ key: key.deserialize(bytesOf(id)), window }, value.deserialize(found.value)]
-      }
+  /** As `fetchRange`, with the bytes and the timestamp of each value. */
+  *storedRange(key: K, from: number, to: number): IterableIterator<[number, Stored]> {
+    for (const [{ time }, stored] of this.#windows.ofKey(this.#idOf(key), from, to)) {
+      yield [time, stored]
     }
+  }
+
+  /** Earliest windows first, then in the order of the serialized keys. */
+  *fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]> {
+    const { key, value } = this.serdes
+    for (const [{ id, time }, stored] of this.#windows.byTime(from, to)) {
+      const window = { start: time, end: time + this.#options.windowSizeMs }
+      yield [{ key: key.deserialize(bytesOf(id)), window }, value.deserialize(stored.value)]
+    }
+  }
+
+  all(): IterableIterator<[Windowed<K>, V]> {
+    return this.fetchAll(-Infinity, Infinity)
   }
 
   /** Sets the value of a window; null deletes it. */
   put(key: K, value: V | null, start: number, timestamp = this.#context.timestamp()): void {
-    const keyBytes = this.serdes.key.serialize(key)
+    const { retainDuplicates = false } = this.#options
+    if (retainDuplicates && value === null) return
+    const sequence = Buffer.alloc(SEQUENCE_BYTES)
+    if (retainDuplicates) sequence.writeUInt32BE((this.#windows.lastTie + 1) >>> 0)
+    const logged = Buffer.concat([withTimes(this.serdes.key.serialize(key), start), sequence])
     const valueBytes = value === null ? null : this.serdes.value.serialize(value)
-    const logged = Buffer.concat([withTimes(keyBytes, start), SEQUENCE])
     this.#context.log(this.name, logged, valueBytes, timestamp)
-    this.#set(keyBytes, start, valueBytes, timestamp)
+    this.restore(logged, valueBytes, timestamp)
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    const [id, start] = splitTime(key.subarray(0, -SEQUENCE.length))
-    this.#set(id, start, value, timestamp)
-  }
-
-  #set(key: Uint8Array, start: number, value: Uint8Array | null, timestamp: number): void {
-    const newest = this.#starts.at(-1) ?? start
-    if (start < newest - this.#options.retentionMs) return
-    let window = this.#windows.get(start)
-    if (value === null) {
-      window?.delete(keyOf(key))
-      return
+    const [id, time] = splitTime(key.subarray(0, -SEQUENCE_BYTES))
+    let tie = 0
+    if (this.#options.retainDuplicates === true) {
+      tie = Buffer.from(key.subarray(-SEQUENCE_BYTES)).readUInt32BE()
+      this.#windows.lastTie = tie
     }
-    if (window === undefined) {
-      this.#windows.set(start, (window = new Map()))
-      const at = lowerBound(this.#starts, (each) => each < start)
-      this.#starts.splice(at, 0, start)
-      this.#forgetBefore(Math.max(newest, start) - this.#options.retentionMs)
-    }
-    window.set(keyOf(key), { value: ownBytes(value), timestamp })
+    this.#windows.set({ id: keyOf(id), time, tie }, storedOf(value, timestamp))
   }
 
-  #startsBetween(from: number, to: number): number[] {
-    const first = lowerBound(this.#starts, (each) => each < from)
-    const end = lowerBound(this.#starts, (each) => each <= to)
-    return this.#starts.slice(first, Math.max(first, end))
+  *serialized(): IterableIterator<Serialized> {
+    for (const [{ id }, { value }] of this.#windows.byKey()) yield { key: bytesOf(id), value }
   }
 
-  #forgetBefore(time: number): void {
-    const count = lowerBound(this.#starts, (each) => each < time)
-    for (const start of this.#starts.splice(0, count)) this.#windows.delete(start)
+  #idOf(key: K): string {
+    return keyOf(this.serdes.key.serialize(key))
   }
 }
 

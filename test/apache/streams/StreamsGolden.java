@@ -1,4 +1,4 @@
-// Runs every topology with the input of its file and writes what came out below each record:
+// Runs each file NAME.txt or NAME.SEED.txt of a directory through the topology of that name, and writes what came out below each record:
 //   = store NAME | = topic NAME      what the topology makes for itself
 //   > topic  timestamp  key  value   a record that goes in ('-' is null)
 //   > wall  milliseconds             the wall clock moves on
@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -32,11 +33,14 @@ public final class StreamsGolden {
             return;
         }
         final Path dir = Path.of(args[0]);
+        final List<Path> files;
+        try (var all = Files.list(dir)) {
+            files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
+        }
         final Path state = Files.createTempDirectory(dir, "state");
-        for (final var each : Topologies.ALL.entrySet()) {
+        for (final Path file : files) {
             final StreamsBuilder builder = new StreamsBuilder();
-            each.getValue().accept(builder);
-            final Path file = dir.resolve(each.getKey() + ".txt");
+            Topologies.ALL.get(file.getFileName().toString().split("\\.")[0]).accept(builder);
             final List<String> lines = run(builder.build(), Files.readAllLines(file), state);
             Files.writeString(file, String.join("\n", lines) + "\n");
         }
@@ -51,10 +55,13 @@ public final class StreamsGolden {
         config.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, "0");
         config.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.String().getClass().getName());
         config.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.String().getClass().getName());
+        // Otherwise outer joins look for closed windows once in a second of the wall clock.
+        config.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_OUTER_JOIN_SPURIOUS_RESULTS_FIX, 0L);
+        final List<String> read = Stream.of("a", "b").filter(topic -> reads(topology, topic)).toList();
         try (TopologyTestDriver driver = new TopologyTestDriver(topology, config, Instant.ofEpochMilli(0))) {
             for (final String line : input) {
                 final String[] part = line.split("\t", -1);
-                if (!part[0].equals("> wall") && !reads(topology, part[0].substring(2))) continue;
+                if (!part[0].equals("> wall") && !read.contains(part[0].substring(2))) continue;
                 lines.add(line);
                 if (part[0].equals("> wall")) {
                     driver.advanceWallClockTime(Duration.ofMillis(Long.parseLong(part[1])));
@@ -81,7 +88,9 @@ public final class StreamsGolden {
     }
 
     private static boolean reads(final Topology topology, final String topic) {
-        return topology.describe().toString().contains("[" + topic + "]")
+        return topology.describe().subtopologies().stream().flatMap(part -> part.nodes().stream())
+                .anyMatch(node -> node instanceof TopologyDescription.Source source && (source.topicSet() == null
+                    ? source.topicPattern().matcher(topic).matches() : source.topicSet().contains(topic)))
             || topology.describe().globalStores().stream().anyMatch(each -> each.source().topicSet().contains(topic));
     }
 
@@ -93,9 +102,9 @@ public final class StreamsGolden {
                 if (node instanceof TopologyDescription.Processor) {
                     for (final String store : ((TopologyDescription.Processor) node).stores()) made.add("= store " + store);
                 }
-                if (node instanceof TopologyDescription.Source) {
-                    for (final String topic : ((TopologyDescription.Source) node).topicSet()) {
-                        if (topic.endsWith("-repartition")) made.add("= topic " + topic);
+                if (node instanceof TopologyDescription.Source source && source.topicSet() != null) {
+                    for (final String topic : source.topicSet()) {
+                        if (topic.endsWith("-repartition") || topic.endsWith("-topic")) made.add("= topic " + topic);
                     }
                 }
             }

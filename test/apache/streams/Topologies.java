@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.time.Duration;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KeyValue;
@@ -156,6 +157,74 @@ final class Topologies {
             final KStream<String, String> a = b.stream("a");
             a.process(LastValues::new, "last").to("out");
         });
+        ALL.put("same-topic", b -> {
+            b.<String, String>stream("a").filter((k, v) -> v != null).to("out");
+            b.<String, String>stream("a").groupByKey().reduce((one, other) -> one + other).toStream().to("out");
+        });
+        ALL.put("pattern", b -> {
+            b.<String, String>stream(Pattern.compile("a|c")).to("out");
+            b.<String, String>stream(Pattern.compile("b.*")).to("out-2");
+        });
+        ALL.put("stream-join", b -> a(b).join(b(b), Topologies::slash, near(6, 4)).to("out"));
+        ALL.put("stream-left-join", b -> a(b).leftJoin(b(b), Topologies::slash, near(5, 0)).to("out"));
+        ALL.put("stream-outer-join", b ->
+            a(b).outerJoin(b(b), Topologies::slash, near(3, 8).before(ms(9))).to("out"));
+        ALL.put("stream-later-join", b ->
+            a(b).outerJoin(b(b), Topologies::slash, near(12, 3).before(ms(-2)),
+                StreamJoined.<String, String, String>as("later").withName("later")).to("out"));
+        ALL.put("stream-moved-join", b ->
+            a(b).selectKey((k, v) -> v).leftJoin(b(b).selectKey((k, v) -> v), Topologies::slash, near(8, 20))
+                .to("out"));
+        ALL.put("stream-self-join", b -> {
+            final KStream<String, String> a = a(b);
+            a.join(a, Topologies::slash, near(4, 2)).to("out");
+        });
+        ALL.put("sliding", b -> windowed(a(b).groupByKey()
+            .windowedBy(SlidingWindows.ofTimeDifferenceAndGrace(ms(10), ms(12)))
+            .reduce((one, other) -> one + other).toStream()).to("out"));
+        ALL.put("sliding-count", b -> windowed(a(b).groupBy((k, v) -> v)
+            .windowedBy(SlidingWindows.ofTimeDifferenceWithNoGrace(ms(25))).count().toStream()).to("out"));
+        ALL.put("suppress-windows", b -> windowed(a(b).groupByKey()
+            .windowedBy(TimeWindows.ofSizeAndGrace(ms(10), ms(5)).advanceBy(ms(5))).count()
+            .suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded())).toStream()).to("out"));
+        ALL.put("suppress-sessions", b -> windowed(a(b).groupByKey()
+            .windowedBy(SessionWindows.ofInactivityGapAndGrace(ms(5), ms(4))).count()
+            .suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded()).withName("final"))
+            .toStream()).to("out"));
+        ALL.put("suppress-sliding", b -> windowed(a(b).groupByKey()
+            .windowedBy(SlidingWindows.ofTimeDifferenceAndGrace(ms(6), ms(3))).count()
+            .suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded())).toStream()).to("out"));
+        ALL.put("suppress-time", b -> {
+            final KTable<String, String> a = b.table("a");
+            final KTable<String, String> held =
+                a.suppress(Suppressed.untilTimeLimit(ms(12), Suppressed.BufferConfig.maxRecords(2)));
+            held.toStream().to("out");
+            b(b).leftJoin(held, Topologies::slash).to("out-2");
+        });
+        ALL.put("cogroup", b -> cogroup(a(b).groupByKey(), b(b).groupBy((k, v) -> v))
+            .aggregate(() -> "").toStream().to("out"));
+        ALL.put("cogroup-windows", b -> windowed(cogroup(a(b).groupByKey(), b(b).groupByKey())
+            .windowedBy(TimeWindows.ofSizeAndGrace(ms(10), ms(5))).aggregate(() -> "").toStream()).to("out"));
+        ALL.put("cogroup-sliding", b -> windowed(cogroup(a(b).groupByKey(), b(b).groupByKey())
+            .windowedBy(SlidingWindows.ofTimeDifferenceAndGrace(ms(7), ms(9))).aggregate(() -> "").toStream())
+            .to("out"));
+        ALL.put("cogroup-sessions", b -> windowed(cogroup(a(b).groupByKey(), b(b).groupByKey())
+            .windowedBy(SessionWindows.ofInactivityGapAndGrace(ms(5), ms(6)))
+            .aggregate(() -> "", (k, one, other) -> one + "|" + other).toStream()).to("out"));
+        ALL.put("foreign-key-join", b -> {
+            final KTable<String, String> a = b.table("a");
+            a.join(b.<String, String>table("b"), Topologies::foreignKey, Topologies::slash).toStream().to("out");
+        });
+        ALL.put("foreign-key-left-join", b -> {
+            final KTable<String, String> a = b.table("a");
+            a.leftJoin(b.<String, String>table("b"), Topologies::foreignKey, Topologies::slash,
+                TableJoined.as("named"), Materialized.as("joined")).toStream().to("out");
+        });
+        ALL.put("foreign-key-count", b -> {
+            final KTable<String, String> a = b.table("a");
+            a.join(b.<String, String>table("b"), Topologies::foreignKey, Topologies::slash)
+                .groupBy((k, v) -> KeyValue.pair(v, k)).count().toStream().mapValues(Topologies::text).to("out");
+        });
     }
 
     /** Keeps the last value of each key and sends all of them at intervals. */
@@ -181,6 +250,35 @@ final class Topologies {
                 all.forEachRemaining(each -> context.forward(new Record<>(each.key, kind + " " + each.value, at)));
             }
         }
+    }
+
+    private static KStream<String, String> a(final StreamsBuilder builder) {
+        return builder.stream("a", Consumed.with(Serdes.String(), Serdes.String()));
+    }
+
+    private static KStream<String, String> b(final StreamsBuilder builder) {
+        return builder.stream("b");
+    }
+
+    private static Duration ms(final long ms) {
+        return Duration.ofMillis(ms);
+    }
+
+    private static JoinWindows near(final long differenceMs, final long graceMs) {
+        return JoinWindows.ofTimeDifferenceAndGrace(ms(differenceMs), ms(graceMs));
+    }
+
+    private static String slash(final String one, final String other) {
+        return one + "/" + other;
+    }
+
+    private static String foreignKey(final String value) {
+        return value.equals("zzz") ? null : value;
+    }
+
+    private static CogroupedKStream<String, String> cogroup(
+        final KGroupedStream<String, String> one, final KGroupedStream<String, String> other) {
+        return one.<String>cogroup((k, v, sum) -> sum + "+" + v).cogroup(other, (k, v, sum) -> sum + "-" + v);
     }
 
     private static String text(final Object value) {

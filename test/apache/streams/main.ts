@@ -1,6 +1,7 @@
-// The second half of `npm run golden`: lets Kafka Streams' TopologyTestDriver run one topology for each
-// operator, and write what came out of it into test/golden/streams.
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+// Lets Kafka Streams' TopologyTestDriver run one topology for each operator on random records. The
+// second half of `npm run golden` writes what came out into test/golden/streams.
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { below, seededRandom } from '../../../base/random.ts'
 import { mavenLibs } from '../../interop/maven.ts'
@@ -11,34 +12,50 @@ const OUTPUT = path.resolve('test', 'golden', 'streams')
 const RECORDS = 60
 
 export function writeStreamsGolden(): void {
-  const libs = path.join(mavenLibs('streams-golden', path.join(SOURCES, 'pom.xml')), '*')
+  const results = runInJava((names) => new Map(names.map((name, index) => [name, input(index)])))
   rmSync(OUTPUT, { recursive: true, force: true })
   mkdirSync(OUTPUT, { recursive: true })
-  const work = mkdtempSync(path.join(OUTPUT, 'run-'))
+  for (const [name, text] of results) writeFileSync(path.join(OUTPUT, `${name}.txt`), text)
+  process.stdout.write(`wrote ${results.size} topologies\n`)
+}
+
+/** `inputsOf` gets the names of all topologies, and returns records by NAME or NAME.SEED. The result
+ * has the same keys. */
+export function runInJava(
+  inputsOf: (names: readonly string[]) => ReadonlyMap<string, readonly string[]>,
+): Map<string, string> {
+  const libs = path.join(mavenLibs('streams-golden', path.join(SOURCES, 'pom.xml')), '*')
+  const work = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
   try {
     const sources = readdirSync(SOURCES).filter((name) => name.endsWith('.java'))
     const files = sources.map((name) => path.join(SOURCES, name))
     runProgram('javac', ['-nowarn', '-cp', libs, '-d', work, ...files])
-    const classPath = `${work}${path.delimiter}${libs}`
-    const names = runProgram('java', ['-cp', classPath, 'StreamsGolden']).trim().split('\n')
-    for (const [index, name] of names.entries()) {
-      writeFileSync(path.join(work, `${name}.txt`), `${input(index).join('\n')}\n`)
-    }
-    runProgram('java', ['-cp', classPath, 'StreamsGolden', work])
-    for (const name of names)
-      renameSync(path.join(work, `${name}.txt`), path.join(OUTPUT, `${name}.txt`))
-    process.stdout.write(`wrote ${names.length} topologies\n`)
+    const java = [
+      '-XX:TieredStopAtLevel=1',
+      '-XX:+UseSerialGC',
+      '-cp',
+      work + path.delimiter + libs,
+    ]
+    const inputs = inputsOf(
+      runProgram('java', [...java, 'StreamsGolden'])
+        .trim()
+        .split('\n'),
+    )
+    const fileOf = (name: string) => path.join(work, `${name}.txt`)
+    for (const [name, lines] of inputs) writeFileSync(fileOf(name), `${lines.join('\n')}\n`)
+    runProgram('java', [...java, 'StreamsGolden', work], { timeoutMs: 3_600_000 })
+    return new Map(Array.from(inputs.keys(), (name) => [name, readFileSync(fileOf(name), 'utf8')]))
   } finally {
     rmSync(work, { recursive: true, force: true })
   }
 }
 
 /** Records in two topics, some late, some without key or value, and a wall clock that moves. */
-function input(seed: number): string[] {
+export function input(seed: number): string[] {
   const random = seededRandom(seed)
   const pick = (from: readonly string[]) => from[below(random, from.length)]!
   const lines: string[] = []
-  for (let i = 0, time = 20; i < RECORDS; i++) {
+  for (let i = 0, time = seed % 2 === 0 ? 20 : 0; i < RECORDS; i++) {
     time += below(random, 5) === 0 ? below(random, 25) : below(random, 3)
     const at = Math.max(0, time - (below(random, 3) === 0 ? below(random, 30) : 0))
     const key = pick(['k', 'l', 'x', 'yy', '-'])

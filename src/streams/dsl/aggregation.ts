@@ -1,0 +1,128 @@
+// The kinds of aggregations of streams: over all time, in time windows, in sliding windows and in
+// sessions. Each has its store, and a processor for every stream that goes into it.
+import { invalid, kindOf, synchronous } from '../arguments.ts'
+import type { OperatorSupplier } from '../processor.ts'
+import type { Change, Windowed } from '../record.ts'
+import { type Serde, Serdes } from '../serdes.ts'
+import { keyValueStoreBuilder } from '../state/key-value-store.ts'
+import { sessionStoreBuilder } from '../state/session-store.ts'
+import type { StateStore, StoreBuilder, StoreSerdes } from '../state/state-store.ts'
+import { windowStoreBuilder } from '../state/window-store.ts'
+import { type SessionWindows, SlidingWindows, TimeWindows } from '../windows.ts'
+import {
+  aggregateSessions,
+  aggregateStream,
+  aggregateWindows,
+  type Fold,
+  type Input,
+  type Merge,
+} from './aggregate-processors.ts'
+import { aggregateSliding } from './sliding-aggregate.ts'
+import { StoredView, type TableView } from './table-view.ts'
+import { SessionView, WindowView } from './windowed-view.ts'
+
+/** `KR` is the key of the results. */
+export interface Aggregation<K, KR, VR> {
+  readonly store: StoreBuilder
+  readonly view: TableView<KR, VR>
+  readonly key: Serde<KR>
+  readonly closesAfterMs?: number
+  processor<V>(input: Input<K, V, VR>): OperatorSupplier<K, V, KR, Change<VR>>
+}
+
+export interface StorePlan<K, VR> {
+  readonly name: string
+  readonly serdes: StoreSerdes<K, VR>
+  /** What the user has asked for, or 0. */
+  readonly retentionMs: number
+  /** Several streams write to it. */
+  readonly isShared: boolean
+}
+
+export type AggregationKind<K, KR, VR> = (plan: StorePlan<K, VR>) => Aggregation<K, KR, VR>
+
+export function overAllTime<K, VR>({ name, serdes }: StorePlan<K, VR>): Aggregation<K, K, VR> {
+  const store = keyValueStoreBuilder(name, serdes)
+  const view = new StoredView(store)
+  const { key } = serdes
+  return { store, view, key, processor: ({ fold }) => aggregateStream(store, fold, view) }
+}
+
+export function inWindows<K, VR>(
+  windows: TimeWindows | SlidingWindows,
+): AggregationKind<K, Windowed<K>, VR> {
+  const isSliding = windows instanceof SlidingWindows
+  const windowSizeMs = isSliding ? windows.timeDifferenceMs : windows.sizeMs
+  // A new sliding window is made from one that has ended.
+  const neededMs = (isSliding ? 2 : 1) * windowSizeMs + windows.graceMs
+  return ({ name, serdes, retentionMs: wantedMs, isShared }) => {
+    const build = (retentionMs: number) =>
+      windowStoreBuilder(name, serdes, { windowSizeMs, retentionMs })
+    const retentionMs = Math.max(neededMs, wantedMs)
+    // Elsewhere the last millisecond changes no result, and shows readers the window that has just
+    // closed.
+    const store = isSliding || isShared ? endingEarlier(retentionMs, build) : build(retentionMs)
+    const view = new WindowView(store)
+    return {
+      store,
+      view,
+      key: Serdes.timeWindowed(serdes.key, windowSizeMs),
+      closesAfterMs: windows.graceMs,
+      processor: (input) =>
+        isSliding
+          ? aggregateSliding(store, windows, input, view)
+          : aggregateWindows(store, windows, input, view),
+    }
+  }
+}
+
+export function inSessions<K, VR>(
+  windows: SessionWindows,
+  merge: Merge<K, VR>,
+): AggregationKind<K, Windowed<K>, VR> {
+  const closesAfterMs = windows.gapMs + windows.graceMs
+  return ({ name, serdes, retentionMs }) => {
+    const store = endingEarlier(Math.max(closesAfterMs, retentionMs), (keptMs) =>
+      sessionStoreBuilder(name, serdes, keptMs),
+    )
+    return {
+      store,
+      view: new SessionView(store),
+      key: Serdes.sessionWindowed(serdes.key),
+      closesAfterMs,
+      processor: (input) => aggregateSessions(store, windows, input, merge),
+    }
+  }
+}
+
+/** A store that does not show an entry any more when it is exactly as old as the retention, like
+ * those of Kafka Streams. Results for late records depend on it. */
+export function endingEarlier<S extends StateStore>(
+  retentionMs: number,
+  build: (keptMs: number) => StoreBuilder<S>,
+): StoreBuilder<S> {
+  return { ...build(Math.max(0, retentionMs - 1)), retentionMs }
+}
+
+export function timeWindowsOf(windows: unknown): TimeWindows | SlidingWindows {
+  if (windows instanceof TimeWindows || windows instanceof SlidingWindows) return windows
+  const kinds = 'TimeWindows, SlidingWindows or SessionWindows'
+  throw invalid(`windowedBy takes ${kinds}, not ${kindOf(windows)}`)
+}
+
+export function foldOf<K, V, VR>(
+  initializer: () => VR,
+  aggregator: (key: K, value: V, aggregate: VR) => VR,
+): Fold<K, V, VR> {
+  const first = synchronous('aggregate', initializer)
+  const add = synchronous('aggregate', aggregator)
+  return (key, value, sum) => add(key, value, sum ?? first())
+}
+
+export function mergeOf<K, VR>(
+  initializer: () => VR,
+  merger: (key: K, one: VR, other: VR) => VR,
+): Merge<K, VR> {
+  const merge = synchronous('aggregate', merger)
+  return (key, one, other) => merge(key, one ?? initializer(), other)
+}

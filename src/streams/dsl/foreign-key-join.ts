@@ -1,0 +1,206 @@
+// Joins of two tables by a foreign key (KIP-213). Each row subscribes to its foreign key through a
+// topic. The task that has this key keeps the subscription, and answers through a second topic: at
+// once, and whenever its own row changes. An answer for a row that has changed since is dropped.
+import type { OperatorSupplier } from '../processor.ts'
+import type { Change } from '../record.ts'
+import { packed, type Serde, Serdes } from '../serdes.ts'
+import { type KeyValueStore, keyValueStoreBuilder } from '../state/key-value-store.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
+import {
+  type Answer,
+  answerSerde,
+  hashOf,
+  type Subscription,
+  subscriptionSerde,
+} from './foreign-key-messages.ts'
+import type { KTable } from './k-table.ts'
+import { addPassage, copartition, keySerde, type Stage, valueSerde } from './stage.ts'
+import { TableSource } from './table-source.ts'
+import type { TableParts, TableView } from './table-view.ts'
+
+/** Options of a join by a foreign key. */
+export interface TableJoined<VR> {
+  /** Of the results. */
+  readonly value?: Serde<VR>
+  /** Keeps the results in a store of this name. */
+  readonly as?: string
+  /** Part of the names of its topics, which then stay when the topology changes. */
+  readonly name?: string
+}
+
+export interface ForeignKeyJoin<K, V, KO, VO, VR> {
+  readonly isLeft: boolean
+  readonly foreignKey: (value: V, key: K) => KO | null | undefined
+  readonly joiner: (value: V, other: VO | null) => VR
+  readonly joined: TableJoined<VR>
+}
+
+/** By foreign key, packed, and the key of the row. */
+type Subscriptions = StoreBuilder<KeyValueStore<Uint8Array, Subscription>>
+type Addressed<VO> = Answer<VO> & { readonly partition: number }
+
+export function joinByForeignKey<K, V, KO, VO, VR>(
+  rows: TableParts<K, V>,
+  others: TableParts<KO, VO>,
+  join: ForeignKeyJoin<K, V, KO, VO, VR>,
+): KTable<K, VR> {
+  const { graph } = rows.stage
+  const { joined } = join
+  const names = namesOf(rows.stage, joined)
+  const [key, value] = [keySerde(rows.stage, undefined), valueSerde(rows.stage, undefined)]
+  const foreign = keySerde(others.stage, undefined)
+  others.view.sendOldValues(true)
+  rows.view.sendOldValues(true)
+  const meets = (table: Stage<unknown, unknown>, source: string) =>
+    copartition(`the join ${names.result}`, table, { ...table, sources: new Set([source]) })
+
+  graph.process(names.subscriber, subscribe(join, { key, value, foreign }), [rows.stage.name])
+  const outward = { ...names.outward, key: foreign, value: subscriptionSerde, partitions: null }
+  addPassage(rows.stage, outward, [names.subscriber])
+  meets(others.stage, outward.source)
+
+  const store = keyValueStoreBuilder(names.store, { key: Serdes.bytes, value: subscriptionSerde })
+  const stores = [store, ...others.view.stores()]
+  graph.process(names.receiver, receive(store, others.view, foreign), [outward.source], stores)
+  graph.process(names.notifier, notify<KO, VO>(store, foreign), [others.stage.name], [store])
+
+  const back = {
+    ...names.back,
+    key,
+    writtenKey: Serdes.bytes,
+    value: answerSerde(valueSerde(others.stage, undefined)),
+    partitions: null,
+    partitionOf: (answer: unknown) => (answer as Addressed<VO>).partition,
+  }
+  addPassage(rows.stage, back, [names.receiver, names.notifier])
+  const sources = meets(rows.stage, back.source)
+  graph.process(names.resolver, resolve(join, rows.view, value), [back.source], rows.view.stores())
+
+  const stage = { ...rows.stage, name: names.result, value: joined.value ?? null, sources }
+  // The serde is needed only if the results are kept.
+  const resultsOf = () =>
+    keyValueStoreBuilder(names.results, { key, value: valueSerde(stage, undefined) })
+  const table = new TableSource(graph.topology, stage.name, resultsOf, false)
+  graph.process(stage.name, table.supplier, [names.resolver])
+  if (joined.as !== undefined) table.stores()
+  return graph.factories.table(stage, table)
+}
+
+/** Names and numbers of Kafka Streams, which has one more processor. */
+function namesOf({ graph }: Stage<unknown, unknown>, joined: TableJoined<unknown>) {
+  const next = (suffix: string, prefix: string) =>
+    joined.name === undefined ? graph.newName(prefix) : `${joined.name}-${suffix}`
+  const of = (part: string) => `KTABLE-FK-JOIN-SUBSCRIPTION-${part}-`
+  const ends = (way: string) => ({
+    sink: next(`subscription-${way}-sink`, 'KTABLE-SINK-'),
+    source: next(`subscription-${way}-source`, 'KTABLE-SOURCE-'),
+  })
+  const topic = `${next('subscription-registration', of('REGISTRATION'))}-topic`
+  const subscriber = next('subscription-registration-processor', of('REGISTRATION'))
+  const outward = { topic, ...ends('registration') }
+  const store = next('subscription-store', of('STATE-STORE'))
+  const receiver = next('subscription-receive', of('PROCESSOR'))
+  next('subscription-join-foreign', of('PROCESSOR'))
+  const notifier = next('foreign-join-subscription', of('PROCESSOR'))
+  const back = {
+    topic: `${next('subscription-response', of('RESPONSE'))}-topic`,
+    ...ends('response'),
+  }
+  const resolver = next('subscription-response-resolver', of('RESPONSE-RESOLVER-PROCESSOR'))
+  const result = next('result', 'KTABLE-FK-JOIN-OUTPUT-')
+  const results = joined.as ?? graph.newStoreName('KTABLE-FK-JOIN-OUTPUT-')
+  return { subscriber, outward, store, receiver, notifier, back, resolver, result, results }
+}
+
+function subscribe<K, V, KO>(
+  { isLeft, foreignKey }: Pick<ForeignKeyJoin<K, V, KO, unknown, unknown>, 'isLeft' | 'foreignKey'>,
+  serdes: { key: Serde<K>; value: Serde<V>; foreign: Serde<KO> },
+): OperatorSupplier<K, Change<V>, KO | null, Subscription> {
+  const isSame = (one: KO, other: KO) =>
+    Buffer.compare(serdes.foreign.serialize(one), serdes.foreign.serialize(other)) === 0
+  return (context) => (record) => {
+    const { newValue, oldValue } = record.value
+    if (newValue === null && oldValue === null) return
+    const from = oldValue === null ? null : (foreignKey(oldValue, record.key) ?? null)
+    const to = newValue === null ? null : (foreignKey(newValue, record.key) ?? null)
+    const row = {
+      rowKey: serdes.key.serialize(record.key),
+      partition: context.partition,
+      hash: newValue === null ? null : hashOf(serdes.value.serialize(newValue)),
+    }
+    const send = (key: KO | null, wish: Subscription['wish']) =>
+      context.forward({ ...record, key, value: { ...row, wish } })
+    if (to === null && !isLeft) {
+      if (newValue !== null) context.drop('null-key-or-value')
+      if (from !== null) send(from, 'leave-and-answer')
+      return
+    }
+    const hasMoved = from !== null && (to === null || !isSame(from, to))
+    if (hasMoved) send(from, 'leave')
+    // The result of the old foreign key has to go, also if the new one has no row.
+    send(to, isLeft || hasMoved ? 'answer' : 'answer-if-found')
+  }
+}
+
+function receive<KO, VO>(
+  store: Subscriptions,
+  others: TableView<KO, VO>,
+  foreign: Serde<KO>,
+): OperatorSupplier<KO | null, Subscription, Uint8Array, Addressed<VO>> {
+  return (context) => {
+    const subscriptions = context.getStateStore(store)
+    const get = others.getter(context)
+    return (record) => {
+      const { key, value: subscription } = record
+      const { wish, rowKey, partition, hash } = subscription
+      const leaves = wish === 'leave' || wish === 'leave-and-answer'
+      if (key !== null) {
+        const id = Buffer.concat([packed([foreign.serialize(key)]), rowKey])
+        subscriptions.put(id, leaves ? null : subscription)
+      }
+      if (wish === 'leave') return
+      const found = key === null ? null : get(key)
+      if (found === null && wish === 'answer-if-found') return
+      const other = leaves ? null : (found?.value ?? null)
+      const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
+      context.forward({ ...record, key: rowKey, value: { hash, other, partition }, timestamp })
+    }
+  }
+}
+
+function notify<KO, VO>(
+  store: Subscriptions,
+  foreign: Serde<KO>,
+): OperatorSupplier<KO, Change<VO>, Uint8Array, Addressed<VO>> {
+  return (context) => {
+    const subscriptions = context.getStateStore(store)
+    return (record) => {
+      const other = record.value.newValue
+      const prefix = packed([foreign.serialize(record.key)])
+      for (const [, { rowKey, hash, partition }] of subscriptions.prefixScan(prefix)) {
+        context.forward({ ...record, key: rowKey, value: { hash, other, partition } })
+      }
+    }
+  }
+}
+
+function resolve<K, V, VO, VR>(
+  { isLeft, joiner }: Pick<ForeignKeyJoin<K, V, unknown, VO, VR>, 'isLeft' | 'joiner'>,
+  rows: TableView<K, V>,
+  value: Serde<V>,
+): OperatorSupplier<K, Answer<VO>, K, VR | null> {
+  return (context) => {
+    const get = rows.getter(context)
+    return (record) => {
+      const { hash, other } = record.value
+      const row = get(record.key)
+      const isCurrent =
+        row === null || hash === null
+          ? row === null && hash === null
+          : Buffer.compare(hash, hashOf(value.serialize(row.value))) === 0
+      if (!isCurrent) return context.drop('late')
+      const isJoined = row !== null && (other !== null || isLeft)
+      context.forward({ ...record, value: isJoined ? joiner(row.value, other) : null })
+    }
+  }
+}

@@ -1,0 +1,112 @@
+// The processor of sliding windows (KIP-450). The set of a key's records in a window changes only
+// where a record enters or leaves, so each record has two windows: the one that ends with it, and
+// the one that starts right behind it, as soon as a later record is in there. Windows never start
+// before time 0. Results come in the order of Kafka Streams.
+import type { OperatorSupplier } from '../processor.ts'
+import type { Change, StreamRecord, Windowed } from '../record.ts'
+import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import type { WindowStore } from '../state/window-store.ts'
+import type { SlidingWindows } from '../windows.ts'
+import type { Input, SendsOldValues } from './aggregate-processors.ts'
+
+/** What one record can do to the windows of its key. */
+interface Moves {
+  readonly timestamp: number
+  readonly sizeMs: number
+  /** The windows that are there, from those that have just ended to the one behind the record:
+   * by start, earliest first, the timestamp of the latest record in each. */
+  readonly latest: ReadonlyMap<number, number>
+  /** Writes the window with the record added to the aggregate that `base` had before the record. */
+  add(start: number, base: number | null): void
+  /** Writes the window with the aggregate that `base` had before the record. */
+  copy(start: number, base: number): void
+}
+
+export function aggregateSliding<K, V, VR>(
+  store: StoreBuilder<WindowStore<K, VR>>,
+  { timeDifferenceMs: sizeMs, graceMs }: SlidingWindows,
+  { name, fold }: Input<K, V, VR>,
+  flags: SendsOldValues,
+): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
+  return (context) => {
+    const kept = context.getStateStore(store)
+    const time = context.observedTime(name)
+    const serde = kept.serdes.value
+    const movesOf = (record: StreamRecord<K, V>): Moves => {
+      const { key, value, timestamp } = record
+      // Aggregates stay bytes: each use gets its own, which the user's function may change.
+      const before = new Map(kept.storedRange(key, timestamp - 2 * sizeMs, timestamp + 1))
+      const write = (start: number, sum: ValueAndTimestamp<VR | null>, oldValue: VR | null) => {
+        kept.put(key, sum.value, start, sum.timestamp)
+        const window = { start, end: start + sizeMs }
+        const change = { newValue: sum.value, oldValue }
+        context.forward({
+          ...record,
+          key: { key, window },
+          value: change,
+          timestamp: sum.timestamp,
+        })
+      }
+      const read = (start: number) => serde.deserialize(before.get(start)!.value)
+      return {
+        timestamp,
+        sizeMs,
+        latest: new Map(Array.from(before, ([start, stored]) => [start, stored.timestamp])),
+        add(start, base) {
+          if (start + sizeMs < time.ms - graceMs) return context.drop('late')
+          const sum = fold(key, value, base === null ? null : read(base))
+          const isUpdate = base === start
+          const latest = Math.max(timestamp, isUpdate ? before.get(start)!.timestamp : 0)
+          const oldValue = isUpdate && flags.sendsOldValues ? read(start) : null
+          write(start, { value: sum, timestamp: latest }, oldValue)
+        },
+        copy: (start, base) =>
+          write(start, { value: read(base), timestamp: before.get(base)!.timestamp }, null),
+      }
+    }
+    return (record) => {
+      if (record.key === null || record.value === null) return context.drop('null-key-or-value')
+      time.ms = Math.max(time.ms, record.timestamp)
+      if (record.timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
+      if (record.timestamp < sizeMs) slideFromZero(movesOf(record))
+      else slide(movesOf(record))
+    }
+  }
+}
+
+function slide(moves: Moves): void {
+  const { timestamp, sizeMs, latest } = moves
+  const own = timestamp - sizeMs
+  const starts = [...latest.keys()]
+  const around = starts.filter((start) => start >= own && start <= timestamp)
+  for (const start of around.toReversed()) moves.add(start, start)
+  // An earlier record with this timestamp has made all windows.
+  if ((latest.get(own) ?? -1) >= timestamp) return
+  const neighbour = starts.findLast((start) => start <= own)
+  const previous = neighbour === undefined ? -Infinity : latest.get(neighbour)!
+  if (previous + 1 >= own && !latest.has(previous + 1)) moves.add(previous + 1, null)
+  if (!latest.has(own)) moves.add(own, previous >= own ? neighbour! : null)
+  openBehind(
+    moves,
+    around.findLast((start) => start > own),
+  )
+}
+
+/** The records of the first moments share the window that starts at 0. */
+function slideFromZero(moves: Moves): void {
+  const { timestamp, latest } = moves
+  const around = [...latest.keys()].filter((start) => start > 0 && start <= timestamp)
+  for (const start of around) moves.add(start, start)
+  const first = latest.has(0) ? 0 : undefined
+  openBehind(moves, around.at(-1) ?? first)
+  const previous = latest.get(0) ?? Infinity
+  if (previous < timestamp && !latest.has(previous + 1)) moves.add(previous + 1, null)
+  moves.add(0, first ?? null)
+}
+
+/** Makes the window behind a late record, from the last window around it. */
+function openBehind(moves: Moves, base: number | undefined): void {
+  const { timestamp, latest } = moves
+  if (base === undefined || latest.has(timestamp + 1)) return
+  if (latest.get(base)! > timestamp) moves.copy(timestamp + 1, base)
+}

@@ -1,0 +1,163 @@
+// Joins of two streams. Each side keeps its records for the length of the window, and each record
+// looks for partners among those of the other side. In left and outer joins a record without one
+// waits in a third store until its window has closed.
+import { invalid, kindOf, synchronous } from '../arguments.ts'
+import type { OperatorContext, OperatorSupplier } from '../processor.ts'
+import type { StreamRecord } from '../record.ts'
+import type { Serde } from '../serdes.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
+import { type Sides, type UnmatchedStore, unmatchedStoreBuilder } from '../state/unmatched-store.ts'
+import { type WindowStore, windowStoreBuilder } from '../state/window-store.ts'
+import { JoinWindows } from '../windows.ts'
+import { endingEarlier } from './aggregation.ts'
+import { copartition, forwardAll, keySerde, placed, type Stage, valueSerde } from './stage.ts'
+import type { JoinKind } from './table-operators.ts'
+
+/** Options of a join of two streams. */
+export interface StreamJoined<K, V, VO> {
+  /** Serdes of the records that the join keeps. Default: those of the streams. */
+  readonly key?: Serde<K>
+  readonly value?: Serde<V>
+  readonly otherValue?: Serde<VO>
+  /** Part of the names of its stores and topics, which then stay when the topology changes. */
+  readonly name?: string
+}
+
+export interface StreamJoin<K, V, VO, VR> {
+  readonly kind: JoinKind
+  readonly joiner: (value: V | null, other: VO | null, key: K) => VR
+  readonly windows: JoinWindows
+  readonly joined: StreamJoined<K, V, VO>
+}
+
+interface Parts<K> {
+  readonly kind: JoinKind
+  readonly joiner: (left: unknown, right: unknown, key: K) => unknown
+  readonly windows: JoinWindows
+  readonly stores: Sides<StoreBuilder<WindowStore<K, unknown>>>
+  readonly unmatched: StoreBuilder<UnmatchedStore<K>> | null
+}
+
+export function joinStreams<K, V, VO, VR>(
+  one: Stage<K, V>,
+  other: Stage<K, VO>,
+  { kind, joiner, windows, joined }: StreamJoin<K, V, VO, VR>,
+): Stage<K, VR> {
+  const operator = kind === 'inner' ? 'join' : `${kind}Join`
+  const join = synchronous(operator, joiner) as Parts<K>['joiner']
+  if (!(windows instanceof JoinWindows)) {
+    throw invalid(`${operator} of two streams needs JoinWindows, not ${kindOf(windows)}`)
+  }
+  const { graph } = one
+  const key = keySerde(one, joined.key ?? one.key ?? other.key ?? undefined)
+  const values = {
+    left: valueSerde(one, joined.value),
+    right: valueSerde(other, joined.otherValue),
+  }
+  const place = (stage: Stage<K, unknown>, side: keyof Sides<unknown>) => {
+    const topic = joined.name === undefined ? stage.name : `${joined.name}-${side}`
+    return placed<K, unknown>({ ...stage, key, value: values[side] }, topic, kind !== 'inner')
+  }
+  const [left, right] = [place(one, 'left'), place(other, 'right')]
+  const names = namesOf(one, kind, joined.name)
+  const windowSizeMs = windows.beforeMs + windows.afterMs
+  const storeOf = (name: string, value: Serde<unknown>) =>
+    endingEarlier(windowSizeMs + windows.graceMs, (retentionMs) =>
+      windowStoreBuilder(
+        name,
+        { key, value },
+        { windowSizeMs, retentionMs, retainDuplicates: true },
+      ),
+    )
+  const stores = {
+    left: storeOf(`${names.left}-store`, values.left),
+    right: storeOf(`${names.right}-store`, values.right),
+  }
+  const unmatched = kind === 'inner' ? null : unmatchedStoreBuilder(names.unmatched, key, values)
+  const parts = { kind, joiner: join, windows, stores, unmatched }
+  const all = [stores.left, stores.right, ...(unmatched === null ? [] : [unmatched])]
+  graph.process(names.left, sideOf(parts, 'left'), [left.name], all)
+  graph.process(names.right, sideOf(parts, 'right'), [right.name], all)
+  graph.process(names.merge, forwardAll, [names.left, names.right])
+  const sources = copartition(`the ${kind} join ${names.merge}`, left, right)
+  return { ...left, name: names.merge, key, value: null, sources }
+}
+
+/** Names and numbers of Kafka Streams, which has two more processors. */
+function namesOf({ graph }: Stage<unknown, unknown>, kind: JoinKind, name: string | undefined) {
+  if (name === undefined) for (let i = 0; i < 2; i++) graph.newName('KSTREAM-WINDOWED-')
+  const left = graph.newName(kind === 'outer' ? 'KSTREAM-OUTERTHIS-' : 'KSTREAM-JOINTHIS-')
+  const right = graph.newName(kind === 'inner' ? 'KSTREAM-JOINOTHER-' : 'KSTREAM-OUTEROTHER-')
+  if (name === undefined) {
+    const unmatched = `KSTREAM-OUTERSHARED-${left.slice(left.lastIndexOf('-') + 1)}-store`
+    return { left, right, unmatched, merge: graph.newName('KSTREAM-MERGE-') }
+  }
+  return {
+    left: `${name}${kind === 'outer' ? '-outer' : ''}-this-join`,
+    right: `${name}${kind === 'inner' ? '' : '-outer'}-other-join`,
+    unmatched: `${name}-${kind}-shared-join-store`,
+    merge: `${name}-merge`,
+  }
+}
+
+function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K, unknown, K> {
+  const { kind, joiner, windows, stores } = parts
+  const isLeft = side === 'left'
+  const opposite = isLeft ? 'right' : 'left'
+  const needsPartner = kind === 'inner' || (kind === 'left' && !isLeft)
+  const [backMs, aheadMs] = [reachOf(windows, opposite), reachOf(windows, side)]
+  return (context) => {
+    const mine = context.getStateStore(stores[side])
+    const theirs = context.getStateStore(stores[opposite])
+    const unmatched = parts.unmatched && context.getStateStore(parts.unmatched)
+    const time = context.observedTime(stores.left.name)
+    const send = (record: StreamRecord<K, unknown>, partner: unknown, timestamp: number) => {
+      const { key, value } = record
+      const result = isLeft ? joiner(value, partner, key) : joiner(partner, value, key)
+      context.forward({ ...record, value: result, timestamp })
+    }
+    return (record) => {
+      const { key, value, timestamp } = record
+      time.ms = Math.max(time.ms, timestamp)
+      if (key === null && value !== null && !needsPartner) return send(record, null, timestamp)
+      if (key === null || value === null) return context.drop('null-key-or-value')
+      // Kept first: a failure behind the join must not cost later records their partner.
+      mine.put(key, value, timestamp, timestamp)
+      const isDue = unmatched !== null && unmatched.lookedTo + aheadMs + windows.graceMs < time.ms
+      if (isDue && timestamp === time.ms) sendUnmatched(parts, context, record)
+      let isMatched = false
+      const to = Math.max(0, timestamp + aheadMs)
+      for (const [at, partner] of theirs.fetchRange(key, timestamp - backMs, to)) {
+        isMatched = true
+        unmatched?.take({ side: opposite, key, timestamp: at })
+        send(record, partner, Math.max(timestamp, at))
+      }
+      if (isMatched || needsPartner) return
+      if (to < time.ms) send(record, null, timestamp)
+      else unmatched!.add({ side, key, timestamp }, value)
+    }
+  }
+}
+
+/** How much later than a record of this side its partner may be. */
+function reachOf(windows: JoinWindows, side: 'left' | 'right'): number {
+  return side === 'left' ? windows.afterMs : windows.beforeMs
+}
+
+/** Joins the records whose window has closed with null. `latest` has moved the time. */
+function sendUnmatched<K>(
+  { joiner, windows, unmatched: store }: Parts<K>,
+  context: OperatorContext<K>,
+  latest: StreamRecord<K, unknown>,
+): void {
+  const unmatched = context.getStateStore(store!)
+  const isClosed = (side: 'left' | 'right', timestamp: number) =>
+    timestamp + reachOf(windows, side) + windows.graceMs < latest.timestamp
+  for (const place of unmatched.closed(isClosed)) {
+    const { side, key, timestamp } = place
+    for (const value of unmatched.take(place)) {
+      const result = side === 'left' ? joiner(value, null, key) : joiner(null, value, key)
+      context.forward({ ...latest, key, value: result, timestamp })
+    }
+  }
+}

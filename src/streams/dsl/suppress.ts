@@ -1,0 +1,131 @@
+// suppress: holds the changes of a table back, and passes on the last one of each key when its
+// window has closed or its time is up. Time is that of the records.
+import { invalid, kindOf } from '../arguments.ts'
+import { StreamsError } from '../errors.ts'
+import type { OperatorSupplier } from '../processor.ts'
+import type { Change, Windowed } from '../record.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
+import { SuppressBuffer } from '../state/suppress-buffer.ts'
+import { notNegative, positive } from '../windows.ts'
+import type { KTable } from './k-table.ts'
+import { keySerde, valueSerde } from './stage.ts'
+import type { TableParts, TableView } from './table-view.ts'
+
+/** How much `suppress` holds in each task. Default: no limit. */
+export interface BufferConfig {
+  readonly maxRecords?: number
+  readonly maxBytes?: number
+  /** 'emit' passes the oldest changes on early, 'fail' stops the application. Default: 'emit' with
+   * a time limit; final results can only fail. */
+  readonly whenFull?: 'emit' | 'fail'
+  /** Its store is '<name>-store', and keeps that name when the topology changes. */
+  readonly name?: string
+}
+
+/** For how long KTable.suppress() holds changes back. */
+export class Suppressed {
+  /** null: until the window closes. */
+  readonly limitMs: number | null
+  readonly buffer: BufferConfig
+
+  private constructor(limitMs: number | null, buffer: BufferConfig) {
+    const { maxRecords = 1, maxBytes = 1, whenFull = limitMs === null ? 'fail' : 'emit' } = buffer
+    positive('maxRecords of suppress', maxRecords)
+    positive('maxBytes of suppress', maxBytes)
+    if (whenFull !== 'fail' && (whenFull !== 'emit' || limitMs === null)) {
+      const allowed = limitMs === null ? "'fail' for final results" : "'emit' or 'fail'"
+      throw invalid(`whenFull is ${allowed}, not ${kindOf(whenFull)}`)
+    }
+    this.limitMs = limitMs
+    this.buffer = { ...buffer, whenFull }
+  }
+
+  /** Only the final result of each window or session. */
+  static untilWindowCloses(buffer: BufferConfig = {}): Suppressed {
+    return new Suppressed(null, buffer)
+  }
+
+  /** The last change of a key, `limitMs` after the first one that was held. */
+  static untilTimeLimit(limitMs: number, buffer: BufferConfig = {}): Suppressed {
+    return new Suppressed(notNegative('the time limit of suppress', limitMs), buffer)
+  }
+}
+
+export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppressed): KTable<K, V> {
+  if (!(how instanceof Suppressed)) {
+    const kinds = 'Suppressed.untilWindowCloses() or untilTimeLimit(ms)'
+    throw invalid(`suppress takes ${kinds}, not ${kindOf(how)}`)
+  }
+  const waitMs = how.limitMs ?? stage.closesAfterMs
+  if (waitMs === undefined) throw withoutWindows()
+  const { graph } = stage
+  const given = how.buffer.name
+  const name = given ?? graph.newName('KTABLE-SUPPRESS-')
+  const storeName = given === undefined ? graph.newStoreName('KTABLE-SUPPRESS-') : `${given}-store`
+  const serdes = { key: keySerde(stage, undefined), value: valueSerde(stage, undefined) }
+  const store: StoreBuilder<SuppressBuffer<K, V>> = {
+    name: storeName,
+    retentionMs: null,
+    build: (context) => new SuppressBuffer(storeName, serdes, context),
+  }
+  view.sendOldValues(true)
+  graph.process(name, holdBack(store, how, waitMs), [stage.name], [store])
+  return graph.factories.table({ ...stage, name }, viewOf(view, store))
+}
+
+function holdBack<K, V>(
+  store: StoreBuilder<SuppressBuffer<K, V>>,
+  { limitMs, buffer: config }: Suppressed,
+  waitMs: number,
+): OperatorSupplier<K, Change<V>, K, Change<V>> {
+  const { maxRecords = Infinity, maxBytes = Infinity, whenFull } = config
+  const isFinal = limitMs === null
+  return (context) => {
+    const buffer = context.getStateStore(store)
+    const time = context.observedTime(store.name)
+    const isFull = () => buffer.records > maxRecords || buffer.bytes > maxBytes
+    return (record) => {
+      time.ms = Math.max(time.ms, record.timestamp)
+      buffer.hold(isFinal ? endOf(record.key) : record.timestamp, record)
+      for (;;) {
+        const due = buffer.takeFirst(whenFull === 'emit' && isFull() ? Infinity : time.ms - waitMs)
+        if (due === null) break
+        // No earlier result of the window was passed on, so there is none to delete.
+        if (!isFinal || due.value.newValue !== null) context.forward(due)
+      }
+      if (!isFull()) return
+      const what = `${store.name} holds ${buffer.records} records in ${buffer.bytes} bytes`
+      throw new StreamsError('BUFFER_FULL', `${what}: raise maxRecords or maxBytes of suppress`)
+    }
+  }
+}
+
+/** Joins see the table as its changes were passed on. */
+function viewOf<K, V>(
+  parent: TableView<K, V>,
+  store: StoreBuilder<SuppressBuffer<K, V>>,
+): TableView<K, V> {
+  return {
+    stores: () => [store, ...parent.stores()],
+    sendOldValues: () => true,
+    getter(context) {
+      const buffer = context.getStateStore(store)
+      const latest = parent.getter(context)
+      return (key) => {
+        const value = buffer.oldValue(key)
+        if (value === undefined) return latest(key)
+        return value === null ? null : { value, timestamp: 0 }
+      }
+    },
+  }
+}
+
+function endOf(key: unknown): number {
+  const end = (key as Partial<Windowed<unknown>> | null)?.window?.end
+  if (end === undefined) throw withoutWindows()
+  return end
+}
+
+function withoutWindows(): StreamsError {
+  return invalid('untilWindowCloses needs the table of an aggregation after windowedBy()')
+}

@@ -1,0 +1,136 @@
+// The changes that `suppress` holds back: the last one of each key, in the order in which they are
+// due.
+import type { Change, StreamRecord } from '../record.ts'
+import { packed, preparedInParts, Serdes, unpacked } from '../serdes.ts'
+import {
+  type Entries,
+  MemoryEntries,
+  numberEntry,
+  TIME_KEY_LENGTH,
+  timeAt,
+  timeKey,
+} from './entries.ts'
+import {
+  bytesOf,
+  keyOf,
+  type Serialized,
+  type StateStore,
+  type StoreContext,
+  type Stored,
+  storedOf,
+  type StoreSerdes,
+} from './state-store.ts'
+
+const BYTES = 'b'
+const BY_KEY = 'k'
+const BEHIND_BY_KEY = 'l'
+const BY_TIME = 't'
+const MARK = numberEntry(0)
+
+/** A value is packed: the time of its key, the old value, the new one, then name and value of each
+ * header. */
+export class SuppressBuffer<K, V> implements StateStore {
+  readonly name: string
+  readonly serdes: NonNullable<StateStore['serdes']>
+  readonly #of: StoreSerdes<K, V>
+  readonly #context: StoreContext
+  readonly #entries: Entries
+  /** No key of the order of the times is below this one. */
+  #first = BY_TIME + timeKey(-Infinity)
+
+  constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
+    this.name = name
+    this.#of = serdes
+    this.#context = context
+    this.#entries = context.entries?.(name) ?? new MemoryEntries()
+    const value = preparedInParts([serdes.value], (bytes) =>
+      unpacked(bytes)
+        .slice(1, 3)
+        .map((part) => [serdes.value, part]),
+    )
+    this.serdes = { key: serdes.key, value }
+  }
+
+  get records(): number {
+    // Each has two entries, and one more entry counts the bytes.
+    return Math.floor(this.#entries.size / 2)
+  }
+
+  /** Of keys and values. */
+  get bytes(): number {
+    return this.#entries.get(BYTES)?.timestamp ?? 0
+  }
+
+  /** A key that is held already keeps its time and its old value: others have seen no later one. */
+  hold(time: number, { key, value, timestamp, headers }: StreamRecord<K, Change<V>>): void {
+    const keyBytes = this.#of.key.serialize(key)
+    const serialize = (of: V | null) => (of === null ? null : this.#of.value.serialize(of))
+    const held = this.#entries.get(BY_KEY + keyOf(keyBytes))
+    const first =
+      held === null
+        ? [Serdes.long.serialize(Math.floor(time)), serialize(value.oldValue)]
+        : unpacked(held.value).slice(0, 2)
+    const named = headers.flatMap((header) => [Buffer.from(header.key), header.value])
+    this.#write(keyBytes, packed([...first, serialize(value.newValue), ...named]), timestamp)
+  }
+
+  /** Removes and returns the change with the earliest time, unless that is after `latestTime`. */
+  takeFirst(latestTime: number): StreamRecord<K, Change<V>> | null {
+    if (timeAt(this.#first, 1) > latestTime) return null
+    const [found] = this.#entries.range(this.#first, null)
+    if (found === undefined) return null
+    this.#first = found[0]
+    if (timeAt(this.#first, 1) > latestTime) return null
+    const id = this.#first.slice(1 + TIME_KEY_LENGTH)
+    const { value, timestamp } = this.#entries.get(BY_KEY + id)!
+    this.#write(bytesOf(id), null, this.#context.timestamp())
+    const [, old, fresh, ...named] = unpacked(value)
+    const headers = Array.from({ length: named.length / 2 }, (_, i) => ({
+      key: Serdes.string.deserialize(named[2 * i]!),
+      value: named[2 * i + 1] ?? null,
+    }))
+    const change = { newValue: this.#read(fresh), oldValue: this.#read(old) }
+    return { key: this.#of.key.deserialize(bytesOf(id)), value: change, timestamp, headers }
+  }
+
+  /** The value that was passed on last, for a key whose change is held; else undefined. */
+  oldValue(key: K): V | null | undefined {
+    const held = this.#entries.get(BY_KEY + keyOf(this.#of.key.serialize(key)))
+    return held === null ? undefined : this.#read(unpacked(held.value)[1])
+  }
+
+  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+    const id = keyOf(key)
+    const [before, after] = [this.#entries.get(BY_KEY + id), storedOf(value, timestamp)]
+    const [oldPlace, place] = [placeOf(id, before), placeOf(id, after)]
+    this.#entries.set(BY_KEY + id, after)
+    const sizeOf = (stored: Stored | null) => (stored ? key.length + stored.value.length : 0)
+    this.#entries.set(BYTES, numberEntry(this.bytes - sizeOf(before) + sizeOf(after)))
+    if (place === oldPlace) return
+    if (oldPlace !== null) this.#entries.set(oldPlace, null)
+    if (place === null) return
+    this.#entries.set(place, MARK)
+    if (place < this.#first) this.#first = place
+  }
+
+  *serialized(): IterableIterator<Serialized> {
+    for (const [key, { value }] of this.#entries.range(BY_KEY, BEHIND_BY_KEY)) {
+      yield { key: bytesOf(key.slice(1)), value }
+    }
+  }
+
+  #write(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+    this.#context.log(this.name, key, value, timestamp)
+    this.restore(key, value, timestamp)
+  }
+
+  #read(bytes: Uint8Array | null | undefined): V | null {
+    return bytes ? this.#of.value.deserialize(bytes) : null
+  }
+}
+
+/** The key of an entry in the order of the times. */
+function placeOf(id: string, stored: Stored | null): string | null {
+  if (stored === null) return null
+  return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(stored.value)[0]!)) + id
+}

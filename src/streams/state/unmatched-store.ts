@@ -1,0 +1,106 @@
+// The records of a left or outer join that have no partner yet, in the order of their timestamps.
+import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
+import { KeyValueStore } from './key-value-store.ts'
+import type { Serialized, StateStore, StoreBuilder, StoreContext } from './state-store.ts'
+
+export interface Sides<T> {
+  readonly left: T
+  readonly right: T
+}
+
+type Side = keyof Sides<unknown>
+
+export interface UnmatchedKey<K> {
+  readonly timestamp: number
+  readonly side: Side
+  readonly key: K
+}
+
+const SIDES = ['right', 'left'] as const
+/** A key is the timestamp, the side, and the key of the record. */
+const KEY_AT = 9
+
+export class UnmatchedStore<K> implements StateStore {
+  readonly name: string
+  readonly serdes: NonNullable<StateStore['serdes']>
+  /** The next look for closed windows is due when that of a record with this timestamp closes.
+   * Kafka Streams takes the last record that it has looked at, and results depend on it. */
+  lookedTo = -Infinity
+  readonly #values: Sides<Serde<unknown>>
+  /** A value is the side, then all values of the key, packed. */
+  readonly #records: KeyValueStore<UnmatchedKey<K>, Uint8Array>
+
+  constructor(name: string, key: Serde<K>, values: Sides<Serde<unknown>>, context: StoreContext) {
+    this.name = name
+    this.#values = values
+    const serdes = { key: placeSerde(key), value: Serdes.bytes }
+    this.#records = new KeyValueStore(name, serdes, context)
+    const value = preparedInParts([values.left, values.right], (bytes) =>
+      unpacked(bytes.subarray(1)).map((part) => [values[SIDES[bytes[0]!]!], part]),
+    )
+    this.serdes = { key: serdes.key, value }
+  }
+
+  add(place: UnmatchedKey<K>, value: unknown): void {
+    const { side, timestamp } = place
+    const earlier = this.#records.get(place) ?? Buffer.of(SIDES.indexOf(side))
+    this.#records.put(
+      place,
+      Buffer.concat([earlier, packed([this.#values[side].serialize(value)])]),
+    )
+    this.lookedTo = this.lookedTo === -Infinity ? timestamp : Math.min(this.lookedTo, timestamp)
+  }
+
+  /** Deletes the values of a key and returns them. */
+  take(place: UnmatchedKey<K>): unknown[] {
+    const found = this.#records.delete(place)
+    if (found === null) return []
+    return unpacked(found.subarray(1)).map((part) => this.#values[place.side].deserialize(part!))
+  }
+
+  /** The keys whose window has closed, earliest first. */
+  *closed(isClosed: (side: Side, timestamp: number) => boolean): IterableIterator<UnmatchedKey<K>> {
+    this.lookedTo = -Infinity
+    const open = new Set<Side>()
+    for (const [place] of this.#records.all()) {
+      this.lookedTo = place.timestamp
+      if (open.size === SIDES.length) return
+      if (isClosed(place.side, place.timestamp)) yield place
+      else open.add(place.side)
+    }
+  }
+
+  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+    this.#records.restore(key, value, timestamp)
+  }
+
+  serialized(): Iterable<Serialized> {
+    return this.#records.serialized()
+  }
+}
+
+function placeSerde<K>(key: Serde<K>): Serde<UnmatchedKey<K>> {
+  return {
+    ...preparedInParts([key], (bytes) => [[key, bytes.subarray(KEY_AT)]]),
+    serialize: (place) =>
+      Buffer.concat([
+        Serdes.long.serialize(place.timestamp),
+        Buffer.of(SIDES.indexOf(place.side)),
+        key.serialize(place.key),
+      ]),
+    deserialize: (bytes) => ({
+      timestamp: Serdes.long.deserialize(bytes.subarray(0, KEY_AT - 1)),
+      side: SIDES[bytes[KEY_AT - 1]!]!,
+      key: key.deserialize(bytes.subarray(KEY_AT)),
+    }),
+  }
+}
+
+export function unmatchedStoreBuilder<K>(
+  name: string,
+  key: Serde<K>,
+  values: Sides<Serde<unknown>>,
+): StoreBuilder<UnmatchedStore<K>> {
+  const build = (context: StoreContext) => new UnmatchedStore(name, key, values, context)
+  return { name, retentionMs: null, build }
+}
