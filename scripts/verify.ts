@@ -166,6 +166,12 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/cli/cluster/', 'src/broker/raft/', 'test/interop/hand-over/'],
   },
   {
+    name: 'mirror',
+    command: 'npm run interop -- mirror',
+    covers: 'src/mirror: a copy of Apache Kafka 4.4 over SASL_SSL, by a user who may only read',
+    touchedBy: ['src/mirror/', 'src/cli/mirror', 'src/broker/assembly/mirror-target.ts'],
+  },
+  {
     name: 'logs',
     command: 'npm run interop -- logs cleaners --seed=$SEED',
     covers: "formats of storage/ and the cleaner, read and compacted by Apache Kafka's code",

@@ -56,8 +56,10 @@ export type BrokerParts = Pick<
   | 'metadata'
   | 'partitions'
   | 'quorum'
+  | 'retention'
   | 'shares'
   | 'toBrokers'
+  | 'turn'
 >
 
 /** Starts a broker. `watch` is called when its parts are made and before they start, which may take

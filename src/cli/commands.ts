@@ -103,6 +103,12 @@ const COMMANDS: readonly Command[] = [
     help: async () => helpText((await import('./mqtt.ts')).mqttDeclaration),
   },
   {
+    name: 'mirror',
+    summary: 'Runs a broker with a copy of any Kafka cluster',
+    run: async (context, words) => (await import('./mirror.ts')).mirror(context, words),
+    help: async () => helpText((await import('./mirror.ts')).mirrorDeclaration),
+  },
+  {
     name: 'config',
     summary: 'Prints the effective configuration',
     run: async (context, words) => (await import('./config.ts')).config(context, words),

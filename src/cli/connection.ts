@@ -54,26 +54,36 @@ export async function withClient<Result>(
   }
 }
 
-/** The brokers that --bootstrap-server names. Throws StartFailure. */
-export function bootstrapOf(servers: string | undefined): Address[] {
-  return (servers ?? `localhost:${DEFAULT_PORT}`).split(',').map(parseAddress)
+/** The brokers that --bootstrap-server, or another option, names. Throws StartFailure. */
+export function bootstrapOf(servers: string | undefined, option = '--bootstrap-server'): Address[] {
+  return (servers ?? `localhost:${DEFAULT_PORT}`).split(',').map((text) => addressOf(text, option))
 }
 
 export function parseAddress(text: string): Address {
+  return addressOf(text, '--bootstrap-server')
+}
+
+function addressOf(text: string, option: string): Address {
   const match = /^\s*(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?\s*$/.exec(text)
   const port = Number(match?.[3] ?? DEFAULT_PORT)
   if (match === null || port < 1 || port > 65_535) {
-    throw usageFailure(`--bootstrap-server is '${text}': allowed is HOST:PORT.`)
+    throw usageFailure(`${option} is '${text}': allowed is HOST:PORT.`)
   }
   return { host: match[1] ?? match[2]!, port }
 }
 
-function asSentence(error: unknown, bootstrap: readonly Address[]): unknown {
+/** What a client failed with as a StartFailure; other errors are returned as they are. `ifNobody`
+ * is the advice where nothing listens. */
+export function asSentence(
+  error: unknown,
+  bootstrap: readonly Address[],
+  ifNobody = `start one with samsa start${portOption(bootstrap)}, or name another with --bootstrap-server`,
+): unknown {
   if (error instanceof ClientError && error.code === 'NO_BROKER') {
     const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
     const advice =
       error.cause === undefined
-        ? `start one with samsa start${portOption(bootstrap)}, or name another with --bootstrap-server`
+        ? ifNobody
         : 'the connection was accepted and ended. If a broker runs there, its log says why; ' +
           'TLS and certificate in --command-config have to fit its listener'
     return new StartFailure(`No broker answers at ${tried}: ${advice}.`, EXIT_FAILURE, error)

@@ -20,7 +20,8 @@ export interface OwnBroker {
   parts(): BrokerParts | undefined
 }
 
-export function ownBroker(): OwnBroker {
+/** `watch` is told the parts of the broker before they start. */
+export function ownBroker(watch?: (parts: BrokerParts) => void): OwnBroker {
   const tcp = tcpNetwork()
   const network = new InsideNetwork(tcp, systemClock(), 0)
   // Other nodes are other processes, also where their ports have the same numbers as those here.
@@ -30,6 +31,7 @@ export function ownBroker(): OwnBroker {
     startBroker: (options) =>
       startBroker(options, outer, (made) => {
         parts = made
+        watch?.(made)
       }),
     network: network.inner,
     accept: (socket, port) => network.accept(socket, port),

@@ -19,7 +19,13 @@ import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortSurroundings } from './other-ports.ts'
 import { type PortToken, portToken } from './port-token.ts'
 import { WITH_CLUSTER } from './process-life.ts'
-import { CONSOLE_OPTIONS, hasConsole, openConsole, telemetryOf } from './start-console.ts'
+import {
+  CONSOLE_OPTIONS,
+  type ConsoleWishes,
+  hasConsole,
+  openConsole,
+  telemetryOf,
+} from './start-console.ts'
 import { secureSetup, type SecureWishes } from './start-secure.ts'
 import { ROUTE_OPTIONS } from './mqtt-options.ts'
 
@@ -178,9 +184,9 @@ async function reportOf(
 }
 
 /** Costs a start no more than a socket: the console is loaded at the first visit. */
-function consoleOf(
+export function consoleOf(
   { context, config, token }: Omit<PortSurroundings, 'log'>,
-  options: Arguments<typeof startDeclaration>['options'],
+  options: ConsoleWishes,
   broker: RunningBroker,
   registry: string | undefined,
 ): Promise<ConsoleDoor | undefined> | undefined {
@@ -205,7 +211,7 @@ function consoleOf(
 }
 
 /** Begins with the warnings of the configuration. */
-function logOf(context: CommandContext, config: BrokerConfig): Logger {
+export function logOf(context: CommandContext, config: BrokerConfig): Logger {
   const log = createLogger({
     level: config.get('samsa.log.level') as LogLevel,
     format: config.get('samsa.log.format') as 'text' | 'json',
@@ -216,7 +222,7 @@ function logOf(context: CommandContext, config: BrokerConfig): Logger {
   return log
 }
 
-function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address {
+export function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address {
   const found = listeners.find(
     ({ name }) => !config.listeners.some((one) => one.name === name && one.isController),
   )

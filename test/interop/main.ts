@@ -30,6 +30,7 @@ import { many } from './many.ts'
 import { cleaners } from './log-files/cleaners.ts'
 import { logs } from './log-files/check.ts'
 import { matrix } from './matrix/matrix.ts'
+import { mirror } from './mirror.ts'
 import { mqtt } from './mqtt.ts'
 import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
@@ -75,6 +76,7 @@ const checks: readonly Check[] = [
   streamsKills,
   streamsCost,
   handOver,
+  mirror,
   packed,
 ]
 

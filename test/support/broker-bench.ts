@@ -6,6 +6,7 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
 import * as nodeReport from '../../src/broker/assembly/node-report.ts'
 import { type BrokerParts, type RunningBroker, startBrokerOn } from '../../src/broker/broker.ts'
+import type { Interceptor } from '../../src/broker/handlers/interceptor.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { Network } from '../../src/net/network.ts'
@@ -30,6 +31,7 @@ export interface BenchOptions {
   readonly ignoresCase?: boolean
   /** The broker remembers what its clients ask and are refused. */
   readonly isWatched?: boolean
+  readonly interceptor?: Interceptor
   /** What the name server knows. */
   readonly names?: ReadonlyMap<string, readonly string[]>
 }
@@ -80,7 +82,7 @@ export class BrokerBench {
 
   /** Starts the broker on what the files hold, with `set` in place of the first settings. */
   async start(set = this.#options.set ?? []): Promise<void> {
-    const { seed = 1, isWatched = false } = this.#options
+    const { seed = 1, isWatched = false, interceptor } = this.#options
     const seams = {
       clock: this.clock,
       random: seededRandom(seed + 1000 * this.#starts++),
@@ -98,8 +100,9 @@ export class BrokerBench {
     })
     const failed = (error: unknown): void => void this.failures.push(error)
     const telemetry = isWatched ? new Telemetry(this.clock) : undefined
+    const options = { config, log, failed, telemetry, ...(interceptor && { interceptor }) }
     this.#broker = await this.settled(
-      startBrokerOn(seams, { config, log, failed, telemetry }, (parts) => (this.parts = parts)),
+      startBrokerOn(seams, options, (parts) => (this.parts = parts)),
     )
   }
 

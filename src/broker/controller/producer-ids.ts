@@ -6,17 +6,18 @@ import type { MetadataState } from './state.ts'
 
 export const PRODUCER_ID_BLOCK = 1000
 
+/** `firstAtLeast` is not on the wire: only the controller's own broker can skip ids. */
 export function allocateProducerIds(
   state: MetadataState,
-  request: AllocateProducerIdsRequest,
+  request: AllocateProducerIdsRequest & { readonly firstAtLeast?: number },
 ): { readonly records: readonly MetadataRecord[]; readonly reply: AllocateProducerIdsResponse } {
-  const { brokerId, brokerEpoch } = request
+  const { brokerId, brokerEpoch, firstAtLeast = 0 } = request
   const errorCode = brokerEpochError(state, brokerId, brokerEpoch)
   if (errorCode !== 0) {
     const refusal = { throttleTimeMs: 0, errorCode, producerIdStart: 0, producerIdLen: 0 }
     return { records: [], reply: refusal }
   }
-  const producerIdStart = state.producerIds?.nextProducerId ?? 0
+  const producerIdStart = Math.max(state.producerIds?.nextProducerId ?? 0, firstAtLeast)
   const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK
   const body = { brokerId, brokerEpoch, nextProducerId }
   return {

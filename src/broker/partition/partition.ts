@@ -9,7 +9,7 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { EMPTY_SLICE, type LogSlice } from '../../../storage/log/log-slice.ts'
-import type { Log } from '../../../storage/log/log.ts'
+import type { Log, Truncated } from '../../../storage/log/log.ts'
 import { type Expired, expireSegments } from '../../../storage/log/retention.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import {
@@ -70,6 +70,8 @@ export interface PartitionSurroundings {
   readonly isrLimits?: (() => readonly [IsrLimits, number] | undefined) | undefined
   /** A read has failed. True when its log directory is offline for that. */
   readonly diskFailed?: (partition: Partition, error: unknown) => boolean
+  /** Names of the topics that only a mirror writes to. */
+  readonly mirrored?: ReadonlySet<string>
   /** Told when the partition serves no more until it is reopened. */
   readonly fenced: (partition: Partition) => void
 }
@@ -87,6 +89,7 @@ export class Partition implements AppendTarget {
   readonly #fenced: (partition: Partition) => void
   readonly #diskFailed: PartitionSurroundings['diskFailed']
   readonly #isrLimits: PartitionSurroundings['isrLimits']
+  readonly #mirrored: PartitionSurroundings['mirrored']
   /** As the metadata said last, also while the log has failed; undefined for the only replica. */
   #role: ReplicaRole | undefined
   #state: PartitionState = 'leader'
@@ -114,6 +117,7 @@ export class Partition implements AppendTarget {
     this.#fenced = around.fenced
     this.#diskFailed = around.diskFailed
     this.#isrLimits = around.isrLimits
+    this.#mirrored = around.mirrored
     this.#waiters = new Waiters(this, around.unexpected)
     this.settings = around.settings
     this.#leaderEpoch = leaderEpoch
@@ -288,6 +292,7 @@ export class Partition implements AppendTarget {
   append(request: AppendRequest): AppendResult {
     const errorCode = this.check(-1)
     if (errorCode !== errors.NONE) return { ...NOT_APPENDED, errorCode }
+    if (this.#mirrored?.has(this.topic) === true) return this.#notInMirror(request)
     try {
       return appendBatch(this, request)
     } catch (error) {
@@ -297,6 +302,14 @@ export class Partition implements AppendTarget {
       if (!(error instanceof LogFailure)) throw error
       return { ...NOT_APPENDED, errorCode: errors.KAFKA_STORAGE_ERROR }
     }
+  }
+
+  /** The next offset is the source's. A transaction that added this partition has no records in
+   * it, so it ends without a marker. */
+  #notInMirror({ origin }: AppendRequest): AppendResult {
+    if (origin === 'coordinator') return { ...NOT_APPENDED, errorCode: errors.NONE }
+    const errorMessage = `${this.topic} takes no records while it is mirrored from another cluster.`
+    return { ...NOT_APPENDED, errorCode: errors.POLICY_VIOLATION, errorMessage }
   }
 
   /** Looks at the records of a request before its append, in steps: see `needsExamination`. */
@@ -433,13 +446,19 @@ export class Partition implements AppendTarget {
    * own records are answered as served; readers that were further are told that their offset is
    * out of range. Only for a partition with one replica. */
   clear(): LogFailure | undefined {
+    return this.log.logEndOffset === 0 ? undefined : this.cut(0, 'all')
+  }
+
+  /** As `clear`, of the records from `offset` on, or of all; the next record gets `offset`. The
+   * caller has the offset checkpoints written. */
+  cut(offset: number, removed: Truncated): LogFailure | undefined {
     assert(this.#state === 'leader' && this.#replicas === undefined, 'nobody follows')
-    if (this.log.logEndOffset === 0) return undefined
-    const failure = this.log.truncateFullyAndStartAt(0)
+    const { log } = this
+    const failure = removed === 'all' ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset)
     if (failure !== undefined) return failure
-    this.#highWatermark = 0
-    this.#epochStartOffset = 0
-    this.#takeUp(this.log)
+    this.#highWatermark = log.promisedEndOffset
+    this.#epochStartOffset = Math.min(this.#epochStartOffset, offset)
+    this.#takeUp(log)
     this.#waiters.settle(Infinity, Infinity)
     this.#waiters.wakeReaders()
     return undefined

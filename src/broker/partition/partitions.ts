@@ -71,6 +71,8 @@ export class Partitions {
   readonly reopening: Reopening
   readonly directories: LogDirectories
   readonly truncations: Truncations
+  /** Names of the topics that only a mirror writes to (assembly/mirror-target.ts). */
+  readonly mirrored = new Set<string>()
   readonly #options: PartitionsOptions
   readonly #logs: LogOpener
   readonly #byTopic = new Map<string, (Partition | undefined)[]>()
@@ -99,7 +101,9 @@ export class Partitions {
     const { isrLimits } = options
     const diskFailed = (partition: Partition, error: unknown): boolean =>
       this.directories.failed(this.directories.of(partition), error)
-    this.#around = { codecs, unexpected, fenced, diskFailed, isrLimits, now: () => clock.now() }
+    const { mirrored } = this
+    const now = (): number => clock.now()
+    this.#around = { codecs, unexpected, fenced, diskFailed, isrLimits, mirrored, now }
     const isOurs = (partition: Partition): boolean => this.#isOurs(partition)
     const openAgain = (partition: Partition): void => this.reopen(partition)
     const directories = new LogDirectories({

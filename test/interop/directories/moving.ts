@@ -7,13 +7,11 @@ import { TOOLS_VERSION, type ApacheVersion } from '../../apache/libs.ts'
 import { jvmOptions, loggingOptions } from '../../apache/node.ts'
 import { stablePort } from '../../apache/port.ts'
 import { startProgram } from '../../apache/program.ts'
-import { requireKcat } from '../prepare.ts'
 import type { Trial } from '../trial.ts'
 
 const DOCUMENT = 'docs/moving.md'
-/** The stories before it have clusters: test/interop/hand-over plays them. */
+/** The stories before it have clusters: test/interop/hand-over and mirror.ts play them. */
 const FIRST = '\n## One data directory, by hand'
-const NEWER = '\n## Copying topics'
 const TOOLS = 'org.apache.kafka.tools'
 /** The script takes a minute on a machine of its own. */
 const PATIENCE_MS = 600_000
@@ -41,14 +39,11 @@ interface Block {
 }
 
 export async function moving(trial: Trial, version: ApacheVersion): Promise<void> {
-  requireKcat()
   const page = readFileSync(DOCUMENT, 'utf8')
   const first = page.indexOf(FIRST)
   if (first < 0) throw new Error(`${DOCUMENT} has no section${FIRST}`)
   // Lines keep their numbers.
-  const whole = page.slice(0, first).replaceAll(/[^\n]/g, '') + page.slice(first)
-  // Apache Kafka 3 has no format that is newer.
-  const text = version.startsWith('3.') ? whole.slice(0, whole.indexOf(NEWER)) : whole
+  const text = page.slice(0, first).replaceAll(/[^\n]/g, '') + page.slice(first)
   const blocks = blocksOf(text)
   const strange = blocks.filter(({ language }) => language !== 'sh' && language !== 'text')
   trial.equal(`${DOCUMENT}: every block is shell or what it prints`, strange, [])
@@ -151,11 +146,7 @@ async function run(trial: Trial, version: ApacheVersion, script: readonly string
   const file = path.join(home, 'moving.sh')
   writeFileSync(file, script.join('\n'))
   const trace = path.join(home, 'trace')
-  const [port, controllerPort, newPort] = [
-    await stablePort(),
-    await stablePort(),
-    await stablePort(),
-  ]
+  const [port, controllerPort] = [await stablePort(), await stablePort()]
   const env = {
     ...process.env,
     PATH: `${path.join(kafka, 'ours')}:${process.env['PATH']}`,
@@ -164,7 +155,6 @@ async function run(trial: Trial, version: ApacheVersion, script: readonly string
     DATA: path.join(home, 'data'),
     PORT: String(port),
     CONTROLLER_PORT: String(controllerPort),
-    NEW_PORT: String(newPort),
   }
   // The trace has a file of its own, away from what the commands print; at any end the brokers that the
   // script has left go with it.
