@@ -43,7 +43,7 @@ export function invalid(what: string): StreamsError {
 function refusedPromise(operator: string, result?: PromiseLike<unknown>): StreamsError {
   // Its own failure, which comes later, would end the process before this one is told.
   result?.then(undefined, () => undefined)
-  const hint = 'requests and databases belong into a consumer behind the topology'
+  const hint = 'mapValuesAsync and foreachAsync of a stream can wait'
   return invalid(`${operator} got an async function, but operators are synchronous: ${hint}`)
 }
 

@@ -14,6 +14,7 @@ export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './wind
 export { type Consumed, type ConsumedTable, StreamsBuilder } from './streams-builder.ts'
 export type { Topology } from './topology.ts'
 export type { KStream } from './dsl/k-stream.ts'
+export type { AsyncCall, AsyncOptions } from './dsl/async-calls.ts'
 export type { KTable } from './dsl/k-table.ts'
 export type { GlobalKTable } from './dsl/global-k-table.ts'
 export type { KGroupedTable } from './dsl/k-grouped-table.ts'

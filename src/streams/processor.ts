@@ -1,6 +1,6 @@
 // The contract of a processor. It receives one record at a time, may forward others, keeps state in
 // stores and may be called at intervals. Processors are synchronous: requests and other waiting
-// belong into a consumer before or after the topology.
+// belong into mapValuesAsync or foreachAsync.
 import type { RecordMetadata, StreamRecord } from './record.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 
@@ -63,6 +63,14 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   readonly partition: number
   /** Processors of a task that give the same name share it. */
   observedTime(name: string): ObservedTime
+  /** For a node that waits: forwards the record when it and all before it are there. A rejection
+   * is a failure of the current record. The task takes no records while `most` are under way.
+   * Resolves when the record has gone on, or its failure was accepted. */
+  forwardLater(record: Promise<StreamRecord<KOut, VOut>>, most: number): Promise<void>
+  /** Runs once after this time, outside of any record's turn. */
+  after(ms: number, run: () => void): Cancellable
+  /** Aborted when the task is given up. */
+  readonly closed: AbortSignal
 }
 
 export type OperatorSupplier<KIn, VIn, KOut = unknown, VOut = unknown> = (

@@ -30,7 +30,7 @@ export class Punctuation {
   }
 
   /** Runs what is due at `now`, the earliest first. */
-  run(now: number): boolean {
+  run(now: number): void {
     const due = this.#schedules.filter(({ next }) => next <= now).sort((a, b) => a.next - b.next)
     for (const schedule of due) {
       if (schedule.isCancelled) continue
@@ -38,6 +38,5 @@ export class Punctuation {
       const passed = Math.floor((now - schedule.next) / schedule.intervalMs)
       schedule.next += (passed + 1) * schedule.intervalMs
     }
-    return due.length > 0
   }
 }

@@ -1,15 +1,16 @@
 // One sub-topology at work on one partition of each of its topics: takes records in the order of
-// their timestamps, runs the processors, keeps the stores. Synchronous; it knows neither brokers
-// nor groups. What it sends is collected by its output.
+// their timestamps, runs the processors, keeps the stores. It knows neither brokers nor groups.
+// What it sends is collected by its output. Only `release` waits, for asynchronous functions.
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
 import { StreamsError } from './errors.ts'
-import type { DropReason, ObservedTime, OperatorContext } from './processor.ts'
+import type { Cancellable, DropReason, ObservedTime, OperatorContext } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
 import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
 import type { StateStore, StoreBuilder, StoreContext } from './state/state-store.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
+import { depthsOf, WaitingLines } from './waiting-lines.ts'
 
 export interface OutgoingRecord {
   readonly topic: string
@@ -30,11 +31,21 @@ export interface TaskOptions {
   readonly part: SubTopology
   readonly partition: number
   readonly now: () => number
+  readonly after: (ms: number, run: () => void) => Cancellable
   readonly send: (record: OutgoingRecord) => void
   readonly log: StoreContext['log']
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
+}
+
+/** A record of a topic, or a punctuator, and all that processors make of it. */
+interface Turn {
+  /** Null for a punctuator. */
+  readonly queued: QueuedRecord | null
+  readonly streamTime: number
+  /** What is left of it goes no further. */
+  hasFailed: boolean
 }
 
 export class Task {
@@ -55,16 +66,19 @@ export class Task {
   readonly #receivers = new Map<string, Receive>()
   /** What follows each source. */
   readonly #sources = new Map<string, Receive>()
-  readonly #streamPunctuation = new Punctuation()
+  /** By the depth of their processors. */
+  readonly #streamPunctuations = new Map<number, Punctuation>()
   readonly #wallPunctuation = new Punctuation()
-  #current: QueuedRecord | null = null
+  readonly #depths: ReadonlyMap<string, number>
+  readonly #lines = new WaitingLines<Turn>()
+  #turn: Turn | null = null
   #streamTime = -1
-  #isPunctuating = false
 
   constructor(options: TaskOptions) {
     const { part, partition, log } = options
     this.id = `${part.id}_${partition}`
     this.#options = options
+    this.#depths = depthsOf(options.topology, part)
     const context = { log, timestamp: () => this.#timestamp() }
     for (const store of part.stores) this.stores.set(store.name, store.build(context))
     for (const topic of part.topics) this.queueOf(topic)
@@ -88,7 +102,7 @@ export class Task {
   start(): void {
     // Children first, so that their parents find them.
     for (const node of this.#options.part.nodes.toReversed()) {
-      if (node.kind === 'source') this.#sources.set(node.name, this.#forwarder(node.name))
+      if (node.kind === 'source') this.#sources.set(node.name, this.#forwarder(node.name, 0))
       if (node.kind === 'sink') this.#receivers.set(node.name, this.#sink(node))
       if (node.kind === 'processor') this.#receivers.set(node.name, this.#processor(node))
     }
@@ -113,24 +127,44 @@ export class Task {
     }
     const taken = first?.take() ?? null
     if (taken === null) return null
-    this.#current = taken
-    this.#streamTime = Math.max(this.#streamTime, lowest)
-    try {
-      const { sources } = first!
+    const streamTime = (this.#streamTime = Math.max(this.#streamTime, lowest))
+    const { sources } = first!
+    this.#run({ queued: taken, streamTime, hasFailed: false }, () => {
       for (let i = 0; i < sources.length; i++)
         this.#sources.get(sources[i]!.name)!(taken.records[i]!)
-    } catch (error) {
-      this.#fail(taken.raw, error)
-    } finally {
-      this.#current = null
+    })
+    for (const [depth, punctuation] of this.#streamPunctuations) {
+      if (punctuation.next() > streamTime) continue
+      const turn = this.#punctuatorTurn()
+      this.#run(turn, () => this.#lines.pass(0, depth, turn, () => punctuation.run(streamTime)))
     }
-    this.#punctuate(this.#streamPunctuation, this.#streamTime)
     return taken.raw
   }
 
+  /** True while records wait for asynchronous functions: their offsets must not be committed. */
+  isWaiting(): boolean {
+    return this.#lines.isWaiting()
+  }
+
+  /** True while so many wait that the task should take no more. */
+  isFull(): boolean {
+    return this.#lines.isFull()
+  }
+
+  /** Waits until waiting records can go on, and processes them. Rejects as `process` throws, and
+   * after `close`. */
+  release(): Promise<void> {
+    return this.#lines.release((turn, go) => this.#run(turn, go))
+  }
+
+  /** Gives up the calls of asynchronous functions. */
+  close(): void {
+    this.#lines.close()
+  }
+
   /** Runs the punctuators of the wall clock that are due. */
-  punctuate(): boolean {
-    return this.#punctuate(this.#wallPunctuation, this.#options.now())
+  punctuate(): void {
+    this.#run(this.#punctuatorTurn(), () => this.#wallPunctuation.run(this.#options.now()))
   }
 
   /** When punctuate() has something to do, or Infinity. */
@@ -138,25 +172,42 @@ export class Task {
     return this.#wallPunctuation.next()
   }
 
-  #punctuate(punctuation: Punctuation, time: number): boolean {
-    this.#isPunctuating = true
+  #punctuatorTurn(): Turn {
+    return { queued: null, streamTime: this.#streamTime, hasFailed: false }
+  }
+
+  #run(turn: Turn, work: () => void): void {
+    if (turn.hasFailed) return
+    this.#turn = turn
     try {
-      return punctuation.run(time)
+      work()
+    } catch (error) {
+      if (turn.queued === null) throw error
+      this.#fail(turn.queued.raw, error)
+      turn.hasFailed = true
     } finally {
-      this.#isPunctuating = false
+      this.#turn = null
     }
   }
 
   #timestamp(): number {
-    return this.#current?.records[0]!.timestamp ?? Math.max(0, this.#streamTime)
+    return this.#turn?.queued?.records[0]!.timestamp ?? Math.max(0, this.#currentStreamTime())
   }
 
-  /** What sends a record of this node on. Its children are looked up once. */
-  #forwarder(from: string): (record: AnyRecord, childName?: string) => void {
+  #currentStreamTime(): number {
+    return this.#turn?.streamTime ?? this.#streamTime
+  }
+
+  /** What sends a record of this node on, from this depth. Its children are looked up once. */
+  #forwarder(from: string, depth: number): (record: AnyRecord, childName?: string) => void {
     const names = this.#options.topology.childrenOf(from)
-    const children = names.map((name) => this.#receivers.get(name)!)
+    const children = names.map((name): Receive => {
+      const [receive, to] = [this.#receivers.get(name)!, this.#depths.get(name)!]
+      if (to === depth) return receive
+      return (record) => this.#lines.pass(depth, to, this.#turn!, () => receive(record))
+    })
     return (record, childName) => {
-      if (this.#current === null && !this.#isPunctuating) {
+      if (this.#turn === null) {
         // Its offset may be committed already, and its transaction closed.
         throw invalid(`${from} forwarded a record after its turn: processors are synchronous`)
       }
@@ -166,15 +217,28 @@ export class Task {
   }
 
   #processor(node: ProcessorNode): Receive {
-    const { now } = this.#options
+    const { now, after } = this.#options
+    const depth = this.#depths.get(node.name)!
+    const forward = this.#forwarder(node.name, node.waits === true ? depth + 1 : depth)
     const context: OperatorContext = {
       taskId: this.id,
       partition: this.#options.partition,
+      after,
+      closed: this.#lines.closed,
+      forwardLater: (later, most) => {
+        const answer = later.then(
+          (record) => () => forward(record),
+          (error: unknown) => () => {
+            throw error
+          },
+        )
+        return this.#lines.hold(depth, this.#turn!, answer, most)
+      },
       observedTime: (name) => {
         if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })
         return this.observedTimes.get(name)!
       },
-      forward: this.#forwarder(node.name),
+      forward,
       getStateStore: (store) => this.#storeFor(node.name, store),
       schedule: (intervalMs, type, punctuate) => {
         if (!(intervalMs >= 1)) {
@@ -183,12 +247,16 @@ export class Task {
             'a punctuator needs an interval of 1 ms or more',
           )
         }
-        if (type === 'stream-time') return this.#streamPunctuation.add(0, intervalMs, punctuate)
-        return this.#wallPunctuation.add(now() + intervalMs, intervalMs, punctuate)
+        if (type !== 'stream-time') {
+          return this.#wallPunctuation.add(now() + intervalMs, intervalMs, punctuate)
+        }
+        const punctuation = this.#streamPunctuations.get(depth) ?? new Punctuation()
+        this.#streamPunctuations.set(depth, punctuation)
+        return punctuation.add(0, intervalMs, punctuate)
       },
-      currentStreamTimeMs: () => this.#streamTime,
+      currentStreamTimeMs: () => this.#currentStreamTime(),
       currentSystemTimeMs: now,
-      recordMetadata: () => this.#current?.raw ?? null,
+      recordMetadata: () => this.#turn?.queued?.raw ?? null,
       drop: (reason) => {
         this.dropped[reason]++
       },
@@ -208,7 +276,7 @@ export class Task {
   #sink(node: SinkNode): Receive {
     return ({ key, value, timestamp, headers }) => {
       const { topic } = node
-      const metadata = this.#current?.raw ?? null
+      const metadata = this.#turn?.queued?.raw ?? null
       this.#options.send({
         topic: typeof topic === 'string' ? topic : topic(key, value, metadata),
         partition: node.partitionOf?.(value) ?? null,

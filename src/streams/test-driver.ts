@@ -6,7 +6,7 @@ import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
 import type { ReadOnlySessionStore } from './state/session-store.ts'
 import type { StateStore } from './state/state-store.ts'
 import type { ReadOnlyWindowStore } from './state/window-store.ts'
-import type { DropReason } from './processor.ts'
+import type { Cancellable, DropReason } from './processor.ts'
 import type { Headers, StreamRecord } from './record.ts'
 import type { RawRecord } from './record-queue.ts'
 import type { Serde } from './serdes.ts'
@@ -47,6 +47,9 @@ export class TopologyTestDriver {
   readonly #sent: OutgoingRecord[] = []
   readonly #outputs = new Map<string, OutgoingRecord[]>()
   readonly #ends = new Map<string, number>()
+  /** The ends of the times that asynchronous functions have. */
+  readonly #alarms = new Set<{ readonly at: number; readonly run: () => void }>()
+  #settling: Promise<void> | null = null
   #now: number
 
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
@@ -62,6 +65,7 @@ export class TopologyTestDriver {
       part: topology.whole(),
       partition: 0,
       now: () => this.#now,
+      after: (ms, run) => this.#after(ms, run),
       send: (record) => this.#sent.push(record),
       log,
       globalStores: this.#globalStores,
@@ -125,8 +129,20 @@ export class TopologyTestDriver {
   /** Advances the wall clock and runs the punctuators that are due. */
   advanceWallClockTime(ms: number): void {
     this.#now += ms
+    for (const { at, run } of this.#alarms) if (at <= this.#now) run()
     this.#task.punctuate()
     this.#work()
+  }
+
+  /** Resolves when all asynchronous functions have answered and their results are processed. */
+  settled(): Promise<void> {
+    const settle = async () => {
+      while (this.#task.isWaiting()) {
+        await this.#task.release()
+        this.#work()
+      }
+    }
+    return (this.#settling ??= settle().finally(() => (this.#settling = null)))
   }
 
   getKeyValueStore<K, V>(
@@ -152,6 +168,12 @@ export class TopologyTestDriver {
 
   #store(name: string): StateStore | undefined {
     return this.#task.stores.get(name) ?? this.#globalStores.get(name)
+  }
+
+  #after(ms: number, run: () => void): Cancellable {
+    const alarm = { at: this.#now + ms, run }
+    this.#alarms.add(alarm)
+    return { cancel: () => void this.#alarms.delete(alarm) }
   }
 
   #work(): void {

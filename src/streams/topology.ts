@@ -26,6 +26,8 @@ export interface ProcessorNode {
   readonly kind: 'processor'
   readonly name: string
   readonly supplier: OperatorSupplier<unknown, unknown>
+  /** It forwards later, when an asynchronous function has answered. */
+  readonly waits?: boolean
 }
 
 /** Names the topic of a record. */

@@ -70,3 +70,23 @@ test('the examples of joins find payments and customers', () => {
     ['2', { payment: null }],
   ])
 })
+
+test('the example of functions that wait saves each order with its price', async () => {
+  const builder = new streams.StreamsBuilder()
+  const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
+  const saved = new Map()
+  const given = {
+    orders: builder.stream('orders', json),
+    priceOf: async () => 5,
+    save: async (key, order) => saved.set(key, order),
+  }
+  run(
+    examples.find((each) => each.includes('mapValuesAsync'))!,
+    '',
+    given,
+  )
+  const driver = new streams.TopologyTestDriver(builder.build())
+  driver.createInputTopic('orders', json.key, json.value).pipeInput('1', { item: 'tea' })
+  await driver.settled()
+  expect([...saved]).toEqual([['1', { item: 'tea', price: 5 }]])
+})

@@ -1,12 +1,13 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
 import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
-import type { ProcessorContext, ProcessorSupplier } from '../processor.ts'
+import type { OperatorSupplier, ProcessorContext, ProcessorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { TopicNameExtractor } from '../topology.ts'
 import type { JoinWindows } from '../windows.ts'
+import { type AsyncCall, asyncCalls, type AsyncOptions } from './async-calls.ts'
 import { Branches } from './branches.ts'
 import type { GlobalKTable } from './global-k-table.ts'
 import { KGroupedStream } from './k-grouped-stream.ts'
@@ -92,6 +93,18 @@ export class KStream<K, V> {
     )
   }
 
+  /** As `mapValues`, with a function that has to be waited for, such as a look-up in a database.
+   * Records keep their order. After a crash the function may be called again for a record. */
+  mapValuesAsync<VR>(
+    mapper: (value: V, key: K, call: AsyncCall) => VR | PromiseLike<VR>,
+    options: AsyncOptions & { readonly value?: Serde<VR> } = {},
+  ): KStream<K, VR> {
+    if ('serialize' in options) throw invalid('mapValuesAsync takes its serde as { value: serde }')
+    const calls = asyncCalls('mapValuesAsync', mapper, this.#stage.key, options)
+    const name = this.#waitFor('KSTREAM-MAPVALUES-', calls)
+    return new KStream({ ...this.#stage, name, value: options.value ?? null })
+  }
+
   /** Replaces each record by any number of records. */
   flatMap<KR, VR>(
     mapper: (key: K, value: V) => Iterable<readonly [KR, VR]>,
@@ -137,6 +150,16 @@ export class KStream<K, V> {
     callable('foreach', action)
     const act = (record: StreamRecord<K, V>) => action(record.key, record.value)
     this.#follow('KSTREAM-FOREACH-', this.#stage, act)
+  }
+
+  /** As `foreach`, but the record is committed only when the action is done. */
+  foreachAsync(
+    action: (key: K, value: V, call: AsyncCall) => unknown,
+    options: AsyncOptions = {},
+  ): void {
+    callable('foreachAsync', action)
+    const act = (value: V, key: K, call: AsyncCall) => action(key, value, call)
+    this.#waitFor('KSTREAM-FOREACH-', asyncCalls('foreachAsync', act, this.#stage.key, options))
   }
 
   /** Splits the stream into named branches. */
@@ -319,6 +342,15 @@ export class KStream<K, V> {
     const key = keySerde(this.#stage, options.key)
     const value = valueSerde(this.#stage, options.value)
     return passThrough(this.#stage, { name, key, value, partitions, keepsNullKeys })
+  }
+
+  /** Returns the name of the new node. */
+  #waitFor<VR>(prefix: string, calls: OperatorSupplier<K, V, K, VR>): string {
+    const { graph } = this.#stage
+    const name = graph.newName(prefix)
+    const supplier = calls as OperatorSupplier<unknown, unknown>
+    graph.topology.add({ kind: 'processor', name, supplier, waits: true }, [this.#stage.name])
+    return name
   }
 
   #follow<KR, VR>(

@@ -47,7 +47,7 @@ interface Running {
   readonly outlet: Outlet
   /** False after a rebalance: the task has to show that nobody else had it meanwhile. */
   isProven: boolean
-  /** True after a failed commit: offsets, and maybe records in the queues, are left to do. */
+  /** After a failed commit or slow asynchronous functions: offsets or queued records are left. */
   isBehind: boolean
 }
 
@@ -55,6 +55,9 @@ interface Running {
 const FLUSH_BYTES = 4 * 1024 * 1024
 /** While so many records wait for those of another topic, no more of theirs are fetched. */
 const MOST_WAITING = 10_000
+/** A task that waits for asynchronous functions takes records for so long. Then it commits, and
+ * the group gets its turn. */
+const BATCH_MS = 1000
 const PURGE_MS = 30_000
 
 export class Worker {
@@ -104,7 +107,7 @@ export class Worker {
       const { partition, places } = task.active
       for (const [topic, { next }] of places) consumer.seek({ topic, partition }, next)
       task.isProven = true
-      this.#throttle(task.active)
+      this.#throttle(task)
       await this.#flush(task)
     }
     return true
@@ -183,26 +186,45 @@ export class Worker {
   async #drop(id: string): Promise<void> {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
+    task?.active.task.close()
     await task?.outlet.close()
   }
 
   async #run(task: Running): Promise<void> {
-    const { active, outbox } = task
-    if (active.task.nextPunctuation() <= this.#options.clock.now()) active.task.punctuate()
-    let isMore = true
-    while (isMore) {
-      while (outbox.bytes < FLUSH_BYTES && (isMore = active.process()));
+    const { clock } = this.#options
+    const { active } = task
+    if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
+    const deadline = clock.monotonic() + BATCH_MS
+    let end
+    do {
+      end = await this.#process(task, deadline)
       await this.#flush(task)
-    }
-    task.isBehind = false
-    this.#throttle(active)
+    } while (end === 'large')
+    task.isBehind = end === 'slow'
+    this.#throttle(task)
   }
 
-  #throttle(task: ActiveTask): void {
+  /** Processes the records of one commit: none of them waits any more. Says why it ends there. */
+  async #process({ active, outbox }: Running, deadline: number): Promise<'all' | 'large' | 'slow'> {
+    const { task } = active
+    let end: 'all' | 'large' | 'slow' | null = null
+    while (end === null || task.isWaiting()) {
+      while (end === null && !task.isFull()) {
+        if (outbox.bytes >= FLUSH_BYTES) end = 'large'
+        else if (!active.process()) end = 'all'
+      }
+      if (!task.isWaiting()) continue
+      await task.release()
+      if (end !== 'all' && this.#options.clock.monotonic() > deadline) end = 'slow'
+    }
+    return end
+  }
+
+  #throttle({ active, isBehind }: Running): void {
     const { consumer } = this.#options
-    for (const topic of task.topics) {
-      const partition = { topic, partition: task.partition }
-      if (task.waiting(topic) > MOST_WAITING) consumer.pause(partition)
+    for (const topic of active.topics) {
+      const partition = { topic, partition: active.partition }
+      if (active.waiting(topic) > (isBehind ? 0 : MOST_WAITING)) consumer.pause(partition)
       else consumer.resume(partition)
     }
   }
@@ -257,6 +279,7 @@ export class Worker {
       part,
       partition,
       now: () => clock.now(),
+      after: (ms, run) => clock.at(clock.monotonic() + ms, run),
       send: (record) => outbox.add(names.topic(record.topic), record),
       log: (store, key, value, timestamp) => {
         const topic = names.changelog(store)
