@@ -270,10 +270,11 @@ const STAGES: readonly Stage[] = [
   {
     name: 'registry',
     command:
-      'npx tsx test/registry/main.ts && npx tsx test/registry/verdicts/sizes.ts && npx tsx test/registry/verdicts/main.ts --seed $SEED',
+      'npx tsx test/registry/main.ts && npx tsx test/registry/verdicts/sizes.ts && npx tsx test/registry/verdicts/main.ts --seed $SEED && ' +
+      'npx tsx test/rest-proxy/beside-apache.ts',
     covers:
-      "src/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio",
-    touchedBy: ['src/registry/', 'src/rest/', 'test/registry/'],
+      "src/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio; the REST proxy",
+    touchedBy: ['src/registry/', 'src/rest/', 'src/rest-proxy/', 'test/registry/'],
   },
   {
     name: 'console',

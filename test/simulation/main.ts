@@ -6,6 +6,7 @@
 // schedules of the quorum's rules alone, some thousand a second. `--groups` plays short runs of coordinators
 // and their clients, whose scenes take turns; `--scene NAME` plays that one with every seed.
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { type Played, playQuorum } from './quorum-seeds.ts'
 import type { Scene } from '../../src/lab/scene.ts'
@@ -122,6 +123,8 @@ async function playAll(asked: Asked): Promise<number> {
       writeFileSync(file, `${timeline.join('\n')}\n${failure.stack}\n`)
       process.stdout.write(`seed ${seed}: ${failure.message.slice(0, 200)} (${file})\n`)
     }
+    // A run never leaves virtual time, so signals get their turn here.
+    await setImmediate()
     if (performance.now() - toldAt > (process.stdout.isTTY ? 500 : 30_000)) tell(seed)
   }
   tell(to)
