@@ -39,7 +39,7 @@ export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard 
   }
 }
 
-/** MQTT 3.1.1 has no second login on a connection: the device has to connect again. */
+/** There is no second login on a connection: the device has to connect again. */
 function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Guard, 'loginMs'> {
   if (!protocol.startsWith('SASL')) return {}
   const value = listenerValues(staticLayers(config), name)

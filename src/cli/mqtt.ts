@@ -35,6 +35,11 @@ export const mqttDeclaration = {
       value: 'ID',
       doc: 'Names the session at the MQTT broker and the group in Kafka; samsa-mqtt without it.',
     },
+    'mqtt-version': {
+      type: 'string',
+      value: 'VERSION',
+      doc: '3.1.1 or 5; without it 5 where the MQTT broker speaks it.',
+    },
     json: { type: 'boolean', doc: 'Prints the log as JSON lines.' },
   },
   examples: [
@@ -56,6 +61,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   if (caFile !== undefined && !isSecure) {
     throw usageFailure('--ca-file needs --connect mqtts://HOST, a connection over TLS.')
   }
+  const version = versionOf(options['mqtt-version'])
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
   const bootstrap = bootstrapOf(options['bootstrap-server'])
@@ -79,6 +85,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     mqtt: {
       network: isSecure ? tlsNetwork(ca) : network,
       clientId: options['client-id'] ?? 'samsa-mqtt',
+      version,
       ...remote,
     },
     failed: (sentence) => fail(sentence),
@@ -93,6 +100,12 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   } finally {
     clearInterval(awake)
   }
+}
+
+function versionOf(text: string | undefined): BridgeOptions['mqtt']['version'] {
+  if (text === undefined) return undefined
+  if (text === '3.1.1' || text === '5') return text === '5' ? 5 : 4
+  throw usageFailure(`--mqtt-version is '${text}': allowed is 3.1.1 or 5.`)
 }
 
 function bridgeOf(options: BridgeOptions): RunningBridge {

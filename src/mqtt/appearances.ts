@@ -2,7 +2,7 @@
 // those of the routes out of its Kafka topic, and else kafka/TOPIC. Also the other way round: which
 // Kafka topics stand behind a filter.
 import type { DecodedRecord } from '../../protocol/records/index.ts'
-import { qosOf, TOPIC_HEADER } from './destinations.ts'
+import { headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import {
   type AnyRoute,
@@ -12,7 +12,7 @@ import {
   type Route,
   SESSIONS_TOPIC,
 } from './routes.ts'
-import { matchTopic, overlap, textOf } from './topic-filter.ts'
+import { matchTopic, overlap } from './topic-filter.ts'
 
 export interface AppearancesOptions {
   readonly routes: readonly AnyRoute[]
@@ -59,8 +59,8 @@ export class Appearances {
     return (record) => {
       const { headers } = record
       const found: Appearance[] = []
-      const named = isRouted ? headers.find(({ key }) => key === TOPIC_HEADER)?.value : undefined
-      if (named) found.push({ topic: textOf(named), qos: qosOf(headers), route: null })
+      const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
+      if (named) found.push({ topic: named, qos: qosOf(headers), route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)

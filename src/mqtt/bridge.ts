@@ -1,10 +1,12 @@
 // Between an MQTT broker that is there already and any Kafka: joins the two sides and stops them in
 // order.
 import type { Address, Network } from '../net/network.ts'
+import { Echoes } from './echoes.ts'
 import type { Traffic } from './forwarder.ts'
 import { KafkaSide, type KafkaSideOptions, type Say } from './kafka-side.ts'
 import { Outflow } from './outflow.ts'
 import { loadPacketFormat } from './packets.ts'
+import type { Version } from './publish.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
 import { inward, outward, type Route } from './routes.ts'
 import { covers, overlap } from './topic-filter.ts'
@@ -16,6 +18,8 @@ export interface BridgeOptions extends KafkaSideOptions {
     readonly clientId: string
     readonly username?: string
     readonly password?: string
+    /** Default: 5 where the broker speaks it. */
+    readonly version?: Version | undefined
   }
   /** The MQTT broker refuses what trying again does not change. Told once. */
   readonly failed: (sentence: string) => void
@@ -46,17 +50,20 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   })
   const { client, forwarder } = kafka
   const routesOut = outward(routes)
+  const echoes = new Echoes(mqtt.clientId, inward(routes), routesOut)
   const remoteOptions: RemoteBrokerOptions = {
     ...mqtt,
     clock,
     format,
     filters: filtersOf(inward(routes), say),
-    echoes: routesOut.map(({ filter }) => filter),
+    echoes,
+    retains: routesOut.some(({ retain }) => retain),
     forwarder,
     say,
     failed,
-    changed: (reason) => {
-      if (reason === null) say('info', `Connected to the MQTT broker at ${host}:${port}`)
+    changed: (reason, version) => {
+      if (reason === null)
+        say('info', `Connected to the MQTT broker at ${host}:${port}`, { version })
       else if (reason !== said)
         say('warn', `No MQTT broker at ${host}:${port}, trying again: ${reason}`)
       said = reason
@@ -65,7 +72,9 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   void kafka.reachable().then((isReached) => {
     if (!isReached || isStopped) return
     if (routesOut.length > 0) {
-      outflow = new Outflow({ client, groupId: mqtt.clientId, routes: routesOut, forwarder, say })
+      const markOf = echoes.markOf.bind(echoes)
+      const groupId = mqtt.clientId
+      outflow = new Outflow({ client, groupId, routes: routesOut, forwarder, markOf, say })
     }
     remote = new RemoteBroker({ ...remoteOptions, outflow })
   })
@@ -83,12 +92,17 @@ export function startBridge(options: BridgeOptions): RunningBridge {
 /** What to subscribe to. A broker may send a message once for each subscription that it matches, so
  * those inside others are left out. */
 function filtersOf(routes: readonly Route[], say: Say): string[] {
-  const all = [...new Set(routes.map(({ filter }) => filter))]
-  const filters = all.filter((one) => !all.some((other) => other !== one && covers(other, one)))
-  for (const [index, one] of filters.entries()) {
-    const twin = filters.slice(index + 1).find((other) => overlap(one, other))
+  const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
+  const isInside = (one: Route, other: Route): boolean =>
+    other !== one && other.share === one.share && covers(other.filter, one.filter)
+  const widest = all.filter((one) => !all.some((other) => isInside(one, other)))
+  for (const [index, { filter }] of widest.entries()) {
+    const twin = widest.slice(index + 1).find((other) => overlap(filter, other.filter))?.filter
     if (twin === undefined) continue
-    say('warn', `Messages that match both ${one} and ${twin} may come twice from the MQTT broker`)
+    say(
+      'warn',
+      `Messages that match both ${filter} and ${twin} may come twice from the MQTT broker`,
+    )
   }
-  return filters
+  return widest.map(({ share, filter }) => share + filter)
 }

@@ -1,20 +1,10 @@
 // Where the messages of an MQTT topic go: worked out once for each topic, since devices send to
 // few. Takes key and value out of a payload too.
 import type { RecordHeader } from '../../protocol/records/index.ts'
+import { TOPIC_HEADER } from './headers.ts'
 import { fieldText } from './json-text.ts'
 import { MAX_REMEMBERED_TOPICS } from './limits.ts'
 import { fillTemplate, findRoute, refusesMessages, type Route } from './routes.ts'
-
-/** The header of each record that came by MQTT: its MQTT topic. */
-export const TOPIC_HEADER = 'mqtt.topic'
-
-/** The header of a record that came with QoS 0: no subscriber gets it with a higher one. */
-export const QOS_0: RecordHeader = { key: 'mqtt.qos', value: Buffer.from('0') }
-
-/** With which QoS subscribers get a record at most. */
-export function qosOf(headers: readonly RecordHeader[]): 0 | 1 {
-  return headers.some(({ key }) => key === QOS_0.key) ? 0 : 1
-}
 
 /** Why a message that no route matches becomes a dead letter. */
 export const NO_ROUTE = 'no route matches the MQTT topic'

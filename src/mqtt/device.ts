@@ -1,4 +1,4 @@
-// One connection of a device or subscriber to our own MQTT port: the server's side of MQTT 3.1.1. A
+// One connection of a device or subscriber to our own MQTT port: the server's side of MQTT. A
 // message is acknowledged when Kafka has it; what a client subscribes to comes by its session.
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
@@ -6,27 +6,25 @@ import type { Occupant } from '../net/connection-count.ts'
 import type { Socket } from '../net/network.ts'
 import { ANONYMOUS, type Principal } from '../net/session.ts'
 import type { Appearances } from './appearances.ts'
-import type { Forwarder } from './forwarder.ts'
+import type { Forwarder, MqttMessage } from './forwarder.ts'
+import { grantsOf } from './grants.ts'
 import { ALL_RIGHTS, type Guard, type Meter, type TopicRights } from './guard.ts'
+import { bytesOf, headersOf, PUBLISHER_HEADER } from './headers.ts'
 import { Intake } from './intake.ts'
 import {
   MAX_PACKET_BYTES,
-  MAX_SUBSCRIPTIONS,
+  MAX_TOPIC_ALIASES,
   MAX_UNSENT_BYTES,
   MAX_UNTAKEN_ANSWERS,
   MAX_WAITING_MESSAGES,
 } from './limits.ts'
 import { PacketLink } from './packet-link.ts'
-import type {
-  IConnectPacket,
-  IPublishPacket,
-  ISubscribePacket,
-  Packet,
-  PacketFormat,
-} from './packets.ts'
+import type { ConnectPacket, PacketFormat, ReceivedPacket, SubscribePacket } from './packets.ts'
+import { FOR_EVER, NO_PROPERTIES, type Properties } from './properties.ts'
+import type { Publish } from './publish.ts'
+import { isFailure, type MalformedPacket, REASONS } from './reasons.ts'
 import type { Session } from './session.ts'
-import type { Opened, Sessions } from './sessions.ts'
-import { invalidFilter } from './topic-filter.ts'
+import type { Opened, Sessions, SessionWish, Will } from './sessions.ts'
 import { violationOf } from './violations.ts'
 
 /** What the connections of a port share. */
@@ -41,7 +39,9 @@ export interface Surroundings {
   readonly guard: Guard | undefined
   /** The session of a client, which any other connection with its id loses. undefined: the id
    * belongs to another user. */
-  readonly open: (device: Device, clientId: string, isClean: boolean) => Opened | undefined
+  readonly open: (device: Device, clientId: string, wish: SessionWish) => Opened | undefined
+  /** It does not hold its client id any more. */
+  readonly left: (device: Device) => void
   readonly closed: (device: Device) => void
   /** Something about a client that its owner should know. */
   readonly note: (device: Device, line: string) => void
@@ -50,17 +50,21 @@ export interface Surroundings {
 const CONNECT_TIMEOUT_MS = 10_000
 /** A device that has left is not seen while it waits. A Kafka client is closed as idle by then. */
 const LONGEST_WAIT_MS = 600_000
-const ACCEPTED = 0
-const IDENTIFIER_REJECTED = 2
-const BAD_USER_NAME_OR_PASSWORD = 4
-const NOT_AUTHORIZED = 5
+/** The return codes of CONNACK in MQTT 3.1.1, by the reason codes of MQTT 5. */
+const RETURN_CODES: Readonly<Record<number, number>> = {
+  [REASONS.UNSUPPORTED_PROTOCOL_VERSION]: 1,
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 2,
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 4,
+  [REASONS.NOT_AUTHORIZED]: 5,
+}
 /** Who tries passwords gets no further this way than at the other listeners. */
 const REFUSAL_DELAY_MS = 100
-const SUBSCRIPTION_REFUSED = 0x80
-/** CONNACK of MQTT 5: unsupported protocol version. */
-const NO_MQTT_5 = Buffer.of(0x20, 3, 0, 0x84, 0)
-
-const NO_LOGIN = 'was refused: it has to log in'
+/** What a client of MQTT 5 is told of the port. */
+const LIMITS = {
+  receiveMaximum: MAX_WAITING_MESSAGES,
+  maximumPacketSize: MAX_PACKET_BYTES,
+  topicAliasMaximum: MAX_TOPIC_ALIASES,
+}
 
 export class Device implements Occupant {
   readonly remote: string
@@ -75,9 +79,9 @@ export class Device implements Occupant {
   readonly #around: Surroundings
   readonly #intake: Intake
   readonly #socket: Socket
-  /** It is told so after a while. */
-  #isRefused = false
-  #will: IConnectPacket['will'] | null = null
+  /** 'refused': it is told so after a while. 'gone': it has no session any more. */
+  #state: 'new' | 'refused' | 'connected' | 'gone' = 'new'
+  #will: Will | undefined
   #keepAliveMs = 0
   /** For CONNECT, for the answer to a refused one, or for the keep-alive. */
   #deadline: Deadline | undefined
@@ -101,13 +105,14 @@ export class Device implements Occupant {
       format: around.format,
       maxPacketBytes: MAX_PACKET_BYTES,
       received: (packet, bytes) => this.#received(packet, bytes),
+      malformed: (error) => this.#malformed(error),
       closed: (reason) => {
         this.#closed(reason)
         left()
       },
       drained: () => this.session?.progress(),
     })
-    this.#intake = new Intake(this.link, around.forwarder)
+    this.#intake = new Intake(this.link, around.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
     this.lastActiveMs = around.clock.monotonic()
     // A TLS handshake has a time of its own.
     if (socket.whenSecured === undefined) this.#awaitConnect()
@@ -130,32 +135,52 @@ export class Device implements Occupant {
   }
 
   refuse(reason: string): void {
-    this.link.destroy(reason)
+    this.#disconnect(REASONS.SERVER_BUSY, reason)
   }
 
   /** Another connection has taken the client id over. */
   replace(): void {
-    this.link.destroy('another connection has the same client id')
+    this.#disconnect(REASONS.SESSION_TAKEN_OVER, 'another connection has the same client id')
+  }
+
+  /** Ends the connection. Only in MQTT 5, and only behind CONNACK, the client can be told why. */
+  #disconnect(reasonCode: number, reason: string): void {
+    if (this.link.version === 5 && this.#state === 'connected' && !this.link.isClosed()) {
+      this.link.endWith('disconnect', reasonCode, reason)
+      this.#around.note(this, `was disconnected: ${reason}`)
+    } else this.link.destroy(reason)
+    this.#leave()
+  }
+
+  #malformed({ reasonCode, message }: MalformedPacket): void {
+    if (this.#state !== 'new' || reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
+      return this.#disconnect(reasonCode, message)
+    }
+    this.#around.note(this, `was refused: ${message}`)
+    this.#sendRefusal(reasonCode, message)
   }
 
   /** Acknowledges what was read, then closes. */
   drain(): Promise<void> {
     // The device has not failed: its will is not due.
-    this.#will = null
+    this.#will = undefined
     return new Promise((resolve) =>
       this.#intake.drain(() => {
-        this.link.end()
+        if (this.link.version === 5 && this.#state === 'connected') {
+          this.link.endWith('disconnect', REASONS.SERVER_SHUTTING_DOWN, 'the broker stops')
+        } else this.link.end()
+        this.#leave()
         resolve()
       }),
     )
   }
 
-  #received(packet: Packet, bytes: Buffer): void {
-    if (this.#isRefused) return
+  #received(packet: ReceivedPacket, bytes: Buffer): void {
+    if (this.#state === 'refused') return
     this.lastActiveMs = this.#around.clock.monotonic()
     const violation = violationOf(packet, bytes)
     if (violation !== undefined) {
-      this.link.destroy(violation)
+      this.#disconnect(REASONS.PROTOCOL_ERROR, violation)
       return
     }
     if (this.session === null) {
@@ -191,7 +216,7 @@ export class Device implements Occupant {
     this.#intake.throttle(true)
   }
 
-  #serve(packet: Packet, session: Session): void {
+  #serve(packet: ReceivedPacket, session: Session): void {
     switch (packet.cmd) {
       case 'publish':
         this.#publish(packet, session)
@@ -199,72 +224,110 @@ export class Device implements Occupant {
       case 'puback':
         session.acknowledged(packet.messageId!)
         break
-      case 'pubrel':
-        session.unreleased.delete(packet.messageId!)
-        this.link.send({ cmd: 'pubcomp', messageId: packet.messageId! })
+      case 'pubrel': {
+        const isKnown = session.unreleased.delete(packet.messageId!)
+        const reasonCode = isKnown ? REASONS.SUCCESS : REASONS.PACKET_IDENTIFIER_NOT_FOUND
+        this.link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode })
         break
+      }
       case 'subscribe':
         void this.#subscribe(packet, session)
         break
       case 'unsubscribe':
-        void this.#around.sessions.unsubscribe(session, packet.unsubscriptions).then(() => {
-          this.link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
-        })
+        void this.#unsubscribe(packet.messageId!, packet.unsubscriptions, session)
         break
       case 'pingreq':
         this.link.send({ cmd: 'pingresp' })
         break
       case 'disconnect':
-        this.#will = null
-        this.link.end()
+        this.#sayGoodbye(session, packet.reasonCode, packet.ofFive?.sessionExpirySeconds)
         break
       default:
-        this.link.destroy(`a client does not send ${packet.cmd.toUpperCase()} here`)
+        this.#disconnect(
+          REASONS.PROTOCOL_ERROR,
+          `a client does not send ${packet.cmd.toUpperCase()} here`,
+        )
     }
   }
 
-  #connect(packet: IConnectPacket): void {
-    const { around, clientId, isClean } = {
-      around: this.#around,
-      clientId: packet.clientId,
-      isClean: packet.clean === true,
+  #sayGoodbye(session: Session, reasonCode = 0, expirySeconds = session.expirySeconds): void {
+    if (session.expirySeconds === 0 && expirySeconds > 0) {
+      return this.#disconnect(
+        REASONS.PROTOCOL_ERROR,
+        'its CONNECT has not asked to keep the session',
+      )
     }
+    session.expirySeconds = expirySeconds
+    session.stored = undefined
+    if (reasonCode === REASONS.SUCCESS) this.#will = undefined
+    this.link.end()
+    this.#leave()
+  }
+
+  #connect(packet: ConnectPacket): void {
+    const { clientId, ofFive } = packet
+    const isClean = packet.clean === true
     this.clientId = clientId
-    if (packet.protocolVersion === 5) {
-      this.link.sendBytes(NO_MQTT_5)
-      this.link.end()
-      around.note(this, 'speaks MQTT 5; MQTT 3.1.1 is served, which most clients have as a setting')
-      return
+    if (ofFive !== undefined) this.link.speakFive(ofFive)
+    if (ofFive === undefined && clientId === '' && !isClean) {
+      this.#around.note(this, 'wants its session kept, but has no client id')
+      return this.#sendRefusal(REASONS.CLIENT_IDENTIFIER_NOT_VALID, '')
     }
-    if (clientId === '' && !isClean) {
-      this.link.send({ cmd: 'connack', returnCode: IDENTIFIER_REJECTED, sessionPresent: false })
-      this.link.end()
-      around.note(this, 'wants its session kept, but has no client id')
-      return
+    if (ofFive?.authenticationMethod !== undefined) {
+      const why = 'it asks for an authentication method, where a name and a password are taken'
+      return this.#refuse(REASONS.BAD_AUTHENTICATION_METHOD, why)
     }
     if (!this.#logIn(packet)) return
-    const opened = around.open(this, clientId, isClean)
+    const expirySeconds = ofFive ? (ofFive.sessionExpirySeconds ?? 0) : isClean ? 0 : FOR_EVER
+    const opened = this.#around.open(this, clientId, { isClean, expirySeconds })
     if (opened === undefined) {
-      this.#refuse(IDENTIFIER_REJECTED, 'was refused: its client id belongs to another user')
-      return
-    }
-    this.#will = packet.will ?? null
-    // The payload is a view of what arrived.
-    if (this.#will !== null) this.#will.payload = Buffer.from(this.#will.payload)
+      this.#refuse(REASONS.CLIENT_IDENTIFIER_NOT_VALID, 'its client id belongs to another user')
+    } else this.#accept(packet, opened)
+  }
+
+  #accept(packet: ConnectPacket, { session, isPresent }: Opened): void {
+    const { clientId } = packet
+    this.#state = 'connected'
+    this.session = session
+    this.#will = this.#willOf(packet)
     this.#cancelDeadline()
     this.#keepAliveMs = (packet.keepalive ?? 0) * 1500
     this.#watch()
-    const { session, isPresent } = opened
-    this.session = session
-    this.link.send({ cmd: 'connack', returnCode: ACCEPTED, sessionPresent: isPresent })
-    this.#meter = around.guard?.meterOf?.(this.principal, clientId)
+    this.#nameIfNoLocal(session)
+    const assigned = clientId === '' && { assignedClientIdentifier: session.clientId }
+    const codes = { returnCode: 0, reasonCode: REASONS.SUCCESS, sessionPresent: isPresent }
+    this.link.send({ cmd: 'connack', ...codes, properties: { ...LIMITS, ...assigned } })
+    this.#meter = this.#around.guard?.meterOf?.(this.principal, clientId)
     session.connect(this.link, this.rights, this.#meter)
     // A new connection is no way round what the ones before have used up.
     this.#wait(this.#meter?.produced(0))
   }
 
+  #willOf({ will, ofWill = NO_PROPERTIES }: ConnectPacket): Will | undefined {
+    if (will === undefined) return undefined
+    const { topic, qos = 0, retain = false } = will
+    // The payload is a view of what arrived.
+    const payload = Buffer.from(will.payload)
+    const { mayCreate } = this.#intake
+    const message = { topic, payload, qos, retain, headers: headersOf(ofWill), mayCreate }
+    const publish = (): void => {
+      const missing = this.#admit(message, ofWill)
+      if (missing === undefined) this.#around.forwarder.forward(message, () => undefined)
+      else this.#around.note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
+    }
+    return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
+  }
+
+  /** Its messages go through Kafka, and only a header tells them from those of others. */
+  #nameIfNoLocal({ subscriptions, clientId }: Session): void {
+    const isNamed = [...subscriptions.values()].some(({ noLocal }) => noLocal)
+    this.#intake.publisher = isNamed
+      ? { key: PUBLISHER_HEADER, value: Buffer.from(clientId) }
+      : undefined
+  }
+
   /** False: it is refused. */
-  #logIn({ username, password, clientId }: IConnectPacket): boolean {
+  #logIn({ username, password, clientId }: ConnectPacket): boolean {
     const { guard } = this.#around
     if (guard === undefined) return true
     const { peerCertificate, remote } = this.#socket
@@ -278,28 +341,34 @@ export class Device implements Occupant {
       if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
       return true
     }
-    const isNamed = username !== undefined
-    const code = isNamed ? BAD_USER_NAME_OR_PASSWORD : NOT_AUTHORIZED
-    this.#refuse(code, isNamed ? 'was refused: its user name or password is wrong' : NO_LOGIN)
+    if (username === undefined) this.#refuse(REASONS.NOT_AUTHORIZED, 'it has to log in')
+    else this.#refuse(REASONS.BAD_USER_NAME_OR_PASSWORD, 'its user name or password is wrong')
     return false
   }
 
   #limitLogin(ms: number): void {
     const { clock, deadlines } = this.#around
     this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
-      this.link.destroy(`its login is older than ${ms} ms (connections.max.reauth.ms)`),
+      this.#disconnect(
+        REASONS.MAXIMUM_CONNECT_TIME,
+        `its login is older than ${ms} ms (connections.max.reauth.ms)`,
+      ),
     )
   }
 
-  #refuse(returnCode: number, line: string): void {
+  #refuse(reasonCode: number, why: string): void {
     const { clock, deadlines, note } = this.#around
-    this.#isRefused = true
-    note(this, line)
+    this.#state = 'refused'
+    note(this, `was refused: ${why}`)
     this.#cancelDeadline()
-    this.#deadline = deadlines.set(clock.monotonic() + REFUSAL_DELAY_MS, () => {
-      this.link.send({ cmd: 'connack', returnCode, sessionPresent: false })
-      this.link.end()
-    })
+    const later = clock.monotonic() + REFUSAL_DELAY_MS
+    this.#deadline = deadlines.set(later, () => this.#sendRefusal(reasonCode, why))
+  }
+
+  #sendRefusal(reasonCode: number, why: string): void {
+    if (this.link.version === 5) return this.link.endWith('connack', reasonCode, why)
+    this.link.send({ cmd: 'connack', returnCode: RETURN_CODES[reasonCode]!, sessionPresent: false })
+    this.link.end()
   }
 
   /** Closes a silent connection after one and a half times its keep-alive [MQTT-3.1.2-24]. */
@@ -310,22 +379,26 @@ export class Device implements Occupant {
       // While it is not read its packets wait in the socket.
       if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
       if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
-      else this.link.destroy('it was silent for longer than its keep-alive')
+      else
+        this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'it was silent for longer than its keep-alive')
     })
   }
 
-  #publish(packet: IPublishPacket, session: Session): void {
-    const missing = this.#admit(packet)
+  #publish(packet: Publish, session: Session): void {
+    const missing = this.#admit(packet, packet.ofFive)
     if (missing !== undefined) {
-      // Otherwise MQTT 3.1.1 leaves only a false acknowledgement [MQTT-3.3.5-2].
-      this.link.destroy(`it may not ${missing} the topic behind ${packet.topic}`)
-      return
+      const why = `it may not ${missing} the topic behind ${packet.topic}`
+      // Without a reason code only a false acknowledgement is left [MQTT-3.3.5-2].
+      if (this.link.version === 4 || packet.qos === 0)
+        return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
+      this.#around.note(this, `was refused a message: ${why}`)
+      return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
     }
     if (packet.qos !== 2) {
       this.#intake.take(packet)
       return
     }
-    const messageId = packet.messageId!
+    const { messageId } = packet
     const repeat = (): void => this.link.acknowledge(messageId, 2)
     // The device has not seen PUBREC: the message is in Kafka already, or on its way.
     const known = session.unreleased.get(messageId)
@@ -342,7 +415,10 @@ export class Device implements Occupant {
   }
 
   /** Counts a message against the quotas, or returns the right that is missing for it. */
-  #admit(message: Pick<IPublishPacket, 'topic' | 'payload'>): 'write to' | 'create' | undefined {
+  #admit(
+    message: Pick<MqttMessage, 'topic' | 'payload'>,
+    properties: Properties,
+  ): 'write to' | 'create' | undefined {
     const { guard, forwarder } = this.#around
     if (guard === undefined) return undefined
     const topic = forwarder.topicOf(message.topic)
@@ -358,63 +434,62 @@ export class Device implements Occupant {
       this.#creating.add(topic)
       this.#wait(this.#meter?.created(partitions))
     }
-    this.#wait(this.#meter?.produced(message.topic.length + message.payload.length))
+    const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
+    this.#wait(this.#meter?.produced(bytes))
     return undefined
   }
 
   /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */
-  async #subscribe(packet: ISubscribePacket, session: Session): Promise<void> {
-    const filters = new Map<string, 0 | 1>()
-    const granted = packet.subscriptions.map(({ topic, qos }) => {
-      const isKnown = session.subscriptions.has(topic) || filters.has(topic)
-      const count = session.subscriptions.size + filters.size
-      const isShared = topic.startsWith('$share/')
-      if (
-        invalidFilter(topic) !== undefined ||
-        isShared ||
-        (!isKnown && count >= MAX_SUBSCRIPTIONS)
-      ) {
-        this.#around.note(this, `was refused the subscription to ${topic}`)
-        return SUBSCRIPTION_REFUSED
-      }
-      // With a wildcard each record is looked at when it comes.
-      const isWide = /[+#]/.test(topic)
-      const behind = isWide ? [] : this.#around.appearances.topicsBehind(topic)
-      if (!isWide && !behind.some((kafkaTopic) => this.rights.mayRead(kafkaTopic))) {
-        this.#around.note(this, `was refused the subscription to ${topic}: it may not read it`)
-        return SUBSCRIPTION_REFUSED
-      }
-      const own = qos === 0 ? 0 : 1
-      filters.set(topic, own)
-      return own
-    })
-    await this.#around.sessions.subscribe(session, filters)
-    this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted })
+  async #subscribe(packet: SubscribePacket, session: Session): Promise<void> {
+    const { appearances, sessions, note } = this.#around
+    const { granted, codes } = grantsOf(packet, session, appearances, (filter, why) =>
+      note(this, `was refused the subscription to ${filter}: ${why}`),
+    )
+    const subscribed = sessions.subscribe(session, granted)
+    this.#nameIfNoLocal(session)
+    await subscribed
+    // MQTT 3.1.1 has one code for all refusals.
+    const told = codes.map((code) => (this.link.version === 4 && isFailure(code) ? 0x80 : code))
+    this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: told })
     session.progress()
   }
 
+  /** Never rejects. */
+  async #unsubscribe(messageId: number, filters: string[], session: Session): Promise<void> {
+    const ended = new Set<string>()
+    const granted = filters.map((filter) => {
+      const isThere = session.subscriptions.has(filter) && !ended.has(filter)
+      ended.add(filter)
+      return isThere ? REASONS.SUCCESS : REASONS.NO_SUBSCRIPTION_EXISTED
+    })
+    await this.#around.sessions.unsubscribe(session, filters)
+    this.#nameIfNoLocal(session)
+    this.link.send({ cmd: 'unsuback', messageId, granted })
+  }
+
+  /** Gives up session and client id. The socket may take longer to close, and a will that came then
+   * would follow the messages of the client's next connection. */
+  #leave(): void {
+    if (this.#state !== 'connected') return
+    const session = this.session!
+    this.#state = 'gone'
+    this.session = null
+    this.#around.left(this)
+    this.#around.sessions.leave(session, this.#will)
+  }
+
   #closed(reason: string | null): void {
-    const { deadlines, forwarder, closed, note } = this.#around
+    const { deadlines, closed, note } = this.#around
     for (const deadline of [this.#deadline, this.#loginEnd, this.#throttle?.end]) {
       if (deadline !== undefined) deadlines.cancel(deadline)
     }
-    const will = this.#will
-    this.#will = null
-    if (will !== null && will !== undefined) {
-      const { topic, qos = 0, retain = false } = will
-      const payload = will.payload as Buffer
-      const { mayCreate } = this.#intake
-      const missing = this.#admit(will)
-      if (missing === undefined) {
-        forwarder.forward({ topic, payload, qos, retain, mayCreate }, () => undefined)
-      } else note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
-    }
+    this.#leave()
     // A health check connects and leaves.
     if (reason !== null && !this.link.hasLeftSilently()) note(this, `was disconnected: ${reason}`)
     closed(this)
   }
 }
 
-function isAnswered(packet: Packet): boolean {
+function isAnswered(packet: ReceivedPacket): boolean {
   return packet.cmd !== 'puback' && (packet.cmd !== 'publish' || packet.qos !== 0)
 }

@@ -5,6 +5,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../protocol/records/index.ts'
 import { type Client, Follower, LAST_STABLE, listOffsets } from '../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../client/index.ts'
+import { headersOf, propertiesOf } from './headers.ts'
 import type { Source, Subscriber } from './inbox.ts'
 import { type Audience, offering } from './offers.ts'
 import type { RetainedMessages } from './retained.ts'
@@ -261,8 +262,11 @@ export class Feed {
         if (route?.retain === true) last.set(topic, record)
       }
     }
-    const kept = Array.from(last, ([topic, { value }]) => {
-      const message = { topic, payload: Buffer.from(value ?? []), qos: 1, kafkaTopic } as const
+    const kept = Array.from(last, ([topic, record]) => {
+      const payload = Buffer.from(record.value ?? [])
+      const headers = headersOf(propertiesOf(record.headers))
+      const { timestamp } = record
+      const message = { topic, payload, qos: 1, headers, timestamp, kafkaTopic } as const
       return new Promise<void>((resolve) => retained.keep(message, resolve))
     })
     await Promise.all(kept)

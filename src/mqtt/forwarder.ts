@@ -4,11 +4,11 @@
 import type { Clock } from '../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
-import { Destinations, NO_ROUTE, QOS_0, readPayload, TOPIC_HEADER } from './destinations.ts'
+import { Destinations, NO_ROUTE, readPayload } from './destinations.ts'
+import { bytesOf, QOS_0, RETAINED, TOPIC_HEADER } from './headers.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
 
-const RETAIN_HEADER = 'mqtt.retain'
 const ERROR_HEADER = 'mqtt.error'
 
 export interface MqttMessage {
@@ -17,6 +17,8 @@ export interface MqttMessage {
   readonly payload: Uint8Array
   readonly qos: 0 | 1 | 2
   readonly retain: boolean
+  /** Its properties, and whatever else the record gets behind the headers of every message. */
+  readonly headers: readonly RecordHeader[]
   /** Whether its Kafka topic may be created for it; without this it may. */
   readonly mayCreate?: ProducerRecord['mayCreate']
 }
@@ -57,7 +59,6 @@ interface DeadLetter {
   readonly headers: readonly RecordHeader[]
 }
 
-const RETAINED = { key: RETAIN_HEADER, value: Buffer.from('1') }
 const DEAD_LETTER_RETRY_MS = 1000
 const KEPT_OF_LARGE_BYTES = 500
 
@@ -100,17 +101,19 @@ export class Forwarder {
   }
 
   /** `done` is called once Kafka has the message, in its topic or as a dead letter. */
-  forward(message: MqttMessage, done: () => void): void {
+  forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
     this.#received++
     const payload = Buffer.from(message.payload)
-    this.#waitingBytes += payload.length
+    const bytes = payload.length + bytesOf(message.headers)
+    this.#waitingBytes += bytes
+    let isDeadLetter = false
     const { retain } = this.#options
     const isKept = message.retain && retain !== undefined
     let left = isKept ? 2 : 1
     const finish = (): void => {
       if (--left > 0) return
-      this.#waitingBytes -= payload.length
-      done()
+      this.#waitingBytes -= bytes
+      done(isDeadLetter)
       if (this.#whenRoom.length > 0 && this.#waitingBytes <= MAX_WAITING_BYTES / 2) {
         for (const run of this.#whenRoom.splice(0)) run()
       }
@@ -121,10 +124,12 @@ export class Forwarder {
     let { headers } = destination
     if (message.retain) headers = [...headers, RETAINED]
     if (message.qos === 0) headers = [...headers, QOS_0]
+    if (message.headers.length > 0) headers = [...headers, ...message.headers]
     const record = readPayload(payload, destination)
     if (topic === null || typeof record === 'string') {
       const reason = typeof record === 'string' ? record : destination.reason
       if (reason === NO_ROUTE) this.#options.unrouted?.(message.topic)
+      isDeadLetter = true
       this.#bury({ topic: message.topic, payload, headers }, reason, finish)
       return
     }
@@ -136,6 +141,7 @@ export class Forwarder {
         this.#options.written?.(topic)
         finish()
       } else if (!isClosed(error)) {
+        isDeadLetter = true
         this.#bury({ topic: message.topic, payload, headers }, error.message, finish)
       }
     })

@@ -2,6 +2,8 @@
 // offsets are kept at which they begin, and they are read from Kafka again when there is room.
 import type { TopicPartition } from '../client/index.ts'
 import { MAX_QUEUED_MESSAGES } from './limits.ts'
+import type { Properties } from './properties.ts'
+import type { Share } from './share.ts'
 
 /** A partition that is read for subscribers. */
 export interface Source extends TopicPartition {
@@ -19,9 +21,16 @@ export type Places = ReadonlyMap<Source, number>
 
 export interface OutgoingMessage {
   readonly topic: string
-  readonly payload: Uint8Array
+  readonly payload: Buffer
   /** With which it was published, at most 1. */
   readonly qos: 0 | 1
+  /** It was published with the retain flag. */
+  readonly isRetained: boolean
+  readonly properties: Readonly<Properties>
+  /** From when its expiry interval counts. */
+  readonly timestamp: number
+  /** The client id of a publisher that may not want it back. */
+  readonly publisher?: string | undefined
   /** The Kafka topic whose ACLs count. */
   readonly kafkaTopic: string
   /** Its MQTT topic is not one that leads to `kafkaTopic`. Where rights count nobody gets it: the
@@ -38,12 +47,24 @@ export interface Delivery {
   /** The lower one of message and subscription [MQTT-3.8.4-6]. */
   readonly qos: 0 | 1
   readonly retain: boolean
+  /** The identifiers of the subscriptions that it matches. */
+  readonly ids?: number[] | undefined
+  /** The shared subscription by which it comes. */
+  readonly share?: Share
 }
 
-export interface Subscription {
+export interface SubscriptionOptions {
+  readonly qos: 0 | 1
+  /** The messages of its own client are left out. */
+  readonly noLocal: boolean
+  readonly retainAsPublished: boolean
+  /** 0: it has no subscription identifier. */
+  readonly id: number
+}
+
+export interface Subscription extends SubscriptionOptions {
   readonly subscriber: Subscriber
   readonly filter: string
-  readonly qos: 0 | 1
   /** Where it began, in the partitions of which its subscriber had older records to get then. */
   readonly since: Places
   /** It was made in an earlier run. */

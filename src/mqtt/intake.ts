@@ -1,22 +1,29 @@
 // The messages that come by one connection: each is acknowledged when Kafka has it, in the order in
 // which they came [MQTT-4.6.0-2]. While too many wait the connection is not read, so that a slow
 // Kafka slows the sender.
+import type { RecordHeader } from '../../protocol/records/index.ts'
 import type { Forwarder, MqttMessage } from './forwarder.ts'
+import { headersOf } from './headers.ts'
 import { MAX_WAITING_MESSAGES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
-import type { IPublishPacket } from './packets.ts'
+import type { Publish } from './publish.ts'
+import { REASONS } from './reasons.ts'
 
 interface Waiting {
   readonly messageId: number
   readonly qos: 0 | 1 | 2
   readonly acknowledging: (() => void) | undefined
-  isDone: boolean
+  /** undefined until Kafka has it. */
+  reasonCode: number | undefined
 }
 
 export class Intake {
   /** Of the sender, once it has logged in. */
   mayCreate: MqttMessage['mayCreate']
+  /** The header that names the sender, while it asks not to get its own messages. */
+  publisher: RecordHeader | undefined
   readonly #link: PacketLink
+  readonly #ofDeadLetters: number
   readonly #forwarder: Forwarder
   /** In the order in which they came. */
   #waiting: Waiting[] = []
@@ -29,7 +36,9 @@ export class Intake {
   #waitsForRoom = false
   #whenEmpty: (() => void) | null = null
 
-  constructor(link: PacketLink, forwarder: Forwarder) {
+  /** `ofDeadLetters` is the reason code with which those are acknowledged in MQTT 5. */
+  constructor(link: PacketLink, forwarder: Forwarder, ofDeadLetters: number = REASONS.SUCCESS) {
+    this.#ofDeadLetters = ofDeadLetters
     this.#link = link
     this.#forwarder = forwarder
   }
@@ -52,14 +61,15 @@ export class Intake {
   }
 
   /** `acknowledging` is called just before the acknowledgement leaves. */
-  take(packet: IPublishPacket, acknowledging?: () => void): void {
-    const { messageId = 0, qos } = packet
-    const waiting: Waiting = { messageId, qos, acknowledging, isDone: false }
+  take(packet: Publish, acknowledging?: () => void): void {
+    const { messageId, qos, topic, payload, retain } = packet
+    const waiting: Waiting = { messageId, qos, acknowledging, reasonCode: undefined }
     this.#waiting.push(waiting)
-    const { topic, retain } = packet
-    const payload = packet.payload as Buffer
-    this.#forwarder.forward({ topic, payload, qos, retain, mayCreate: this.mayCreate }, () => {
-      waiting.isDone = true
+    const { mayCreate, publisher } = this
+    let headers = headersOf(packet.ofFive)
+    if (publisher !== undefined) headers = [...headers, publisher]
+    this.#forwarder.forward({ topic, payload, qos, retain, headers, mayCreate }, (isDeadLetter) => {
+      waiting.reasonCode = isDeadLetter ? this.#ofDeadLetters : REASONS.SUCCESS
       this.#settle()
     })
     const mayRead = this.#count() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
@@ -67,8 +77,8 @@ export class Intake {
   }
 
   /** Acknowledges a message in its turn, and makes no record of it. */
-  pass({ messageId = 0, qos }: IPublishPacket): void {
-    this.#waiting.push({ messageId, qos, acknowledging: undefined, isDone: true })
+  pass({ messageId, qos }: Publish, reasonCode: number = REASONS.SUCCESS): void {
+    this.#waiting.push({ messageId, qos, acknowledging: undefined, reasonCode })
     this.#settle()
     if (this.#count() >= MAX_WAITING_MESSAGES) this.#pause()
   }
@@ -81,11 +91,11 @@ export class Intake {
   }
 
   #settle(): void {
-    if (!this.#waiting[this.#first]!.isDone) return
-    while (this.#waiting[this.#first]?.isDone === true) {
-      const { messageId, qos, acknowledging } = this.#waiting[this.#first++]!
+    if (this.#waiting[this.#first]!.reasonCode === undefined) return
+    while (this.#waiting[this.#first]?.reasonCode !== undefined) {
+      const { messageId, qos, acknowledging, reasonCode } = this.#waiting[this.#first++]!
       acknowledging?.()
-      if (qos !== 0) this.#link.acknowledge(messageId, qos)
+      if (qos !== 0) this.#link.acknowledge(messageId, qos, reasonCode)
     }
     // Moving the rest up for each message would cost more than all else.
     if (this.#first * 2 >= this.#waiting.length) {

@@ -14,6 +14,8 @@ export const MAX_CONNECTIONS = 20_000
 /** Sessions that are kept without a connection. Past it the one that left first goes. */
 export const MAX_KEPT_SESSIONS = 10_000
 export const MAX_SUBSCRIPTIONS = 1000
+/** Topic aliases of a connection, in each direction. */
+export const MAX_TOPIC_ALIASES = 64
 /** Messages on their way to a subscriber without its acknowledgement. */
 export const MAX_UNACKNOWLEDGED = 100
 /** Messages that wait in memory for a subscriber, or for the MQTT broker of the bridge. */

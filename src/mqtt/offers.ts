@@ -2,6 +2,7 @@
 // whether the record is new or is read again.
 import type { DecodedRecord } from '../../protocol/records/index.ts'
 import type { Appearances } from './appearances.ts'
+import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from './headers.ts'
 import type { OutgoingMessage, Source, Subscriber, Subscription } from './inbox.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
 
@@ -22,7 +23,7 @@ export function offering(
   const kafkaTopic = source.topic
   const appearancesOf = appearances.of(kafkaTopic)
   return (record) => {
-    const { offset } = record
+    const { offset, timestamp, headers } = record
     const isOld = offset < source.liveFrom
     for (const { topic, qos, route } of appearancesOf(record)) {
       const found = new Map<Subscriber, Subscription[]>()
@@ -37,10 +38,20 @@ export function offering(
         else others.push(subscription)
       }
       if (found.size === 0) continue
-      // Copied: it may wait for a subscriber, and would hold the whole answer in memory.
-      const payload = Buffer.from(record.value ?? EMPTY)
-      const isForged = route === null && appearances.topicBehind(topic) !== kafkaTopic
-      const message: OutgoingMessage = { topic, payload, qos, kafkaTopic, isForged, source, offset }
+      const message: OutgoingMessage = {
+        topic,
+        // Copied: it may wait for a subscriber, and would hold the whole answer in memory.
+        payload: Buffer.from(record.value ?? EMPTY),
+        qos,
+        isRetained: route?.retain ?? headers.some(({ key }) => key === RETAINED.key),
+        properties: propertiesOf(headers),
+        timestamp,
+        publisher: route === null ? headerText(headers, PUBLISHER_HEADER) : undefined,
+        kafkaTopic,
+        isForged: route === null && appearances.topicBehind(topic) !== kafkaTopic,
+        source,
+        offset,
+      }
       for (const [subscriber, matching] of found) subscriber.offer(message, matching)
     }
   }

@@ -8,14 +8,15 @@ import { asError } from '../client/errors.ts'
 import { type Client, type ConsumedRecord, Consumer, type Polled } from '../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../client/index.ts'
 import { nameOf } from '../client/topic-partition.ts'
-import { TOPIC_HEADER } from './destinations.ts'
 import type { Forwarder } from './forwarder.ts'
+import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
 import type { Say } from './kafka-side.ts'
-import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES, MAX_UNACKNOWLEDGED } from './limits.ts'
+import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { PacketLink } from './packet-link.ts'
-import { unusedId } from './packets.ts'
-import { textOf } from './topic-filter.ts'
+import type { UserProperty } from './properties.ts'
+import { isFailure, reasonText } from './reasons.ts'
+import { SendWindow } from './send-window.ts'
 
 export interface OutflowOptions {
   readonly client: Client
@@ -23,6 +24,8 @@ export interface OutflowOptions {
   readonly groupId: string
   readonly routes: readonly OutwardRoute[]
   readonly forwarder: Forwarder
+  /** The user property by which the bridge knows a message when it comes back, where it may. */
+  readonly markOf: (topic: string) => UserProperty | undefined
   readonly say: Say
 }
 
@@ -52,12 +55,11 @@ export class Outflow {
   readonly #open = new Set<Outgoing>()
   #openBytes = 0
   readonly #unsent: Outgoing[] = []
-  readonly #unacknowledged = new Map<number, Outgoing>()
+  readonly #window = new SendWindow<Outgoing>()
   /** Behind what was read, by the name of the partition. */
   readonly #reached = new Map<string, TopicPartitionOffset>()
   #committed = { text: '[]', at: 0 }
   #link: PacketLink | null = null
-  #lastId = 0
   #trouble: string | null = null
   #isStopping = false
 
@@ -78,7 +80,7 @@ export class Outflow {
   /** What had no acknowledgement is sent again, before anything else [MQTT-4.4.0-1]. */
   connect(link: PacketLink): void {
     this.#link = link
-    for (const [messageId, outgoing] of this.#unacknowledged) this.#send(outgoing, messageId, true)
+    this.#window.reopen(link.receiveMaximum)
     this.#sendUnsent()
   }
 
@@ -87,12 +89,15 @@ export class Outflow {
     this.#bell.ring()
   }
 
-  acknowledged(messageId: number): void {
-    const outgoing = this.#unacknowledged.get(messageId)
+  acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
+    const outgoing = this.#window.remove(messageId)
     if (outgoing === undefined) return
-    this.#unacknowledged.delete(messageId)
-    this.sentCount++
-    this.#finish(outgoing)
+    if (isFailure(reasonCode)) {
+      this.#bury(outgoing, `the MQTT broker refuses it: ${reasonText(reasonCode, reasonString)}`)
+    } else {
+      this.sentCount++
+      this.#finish(outgoing)
+    }
     this.#sendUnsent()
   }
 
@@ -101,7 +106,7 @@ export class Outflow {
     const { clock } = this.#options.client
     const deadline = clock.monotonic() + patienceMs
     this.#isStopping = true
-    while (this.#link && this.#unacknowledged.size > 0 && clock.monotonic() < deadline) {
+    while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
       await this.#bell.wait(deadline)
     }
     const late = new Bell(clock)
@@ -175,7 +180,7 @@ export class Outflow {
         if (typeof topic === 'string' && this.#hasComeBy(topic, record, kafkaTopic)) continue
         const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
         this.#open.add(outgoing)
-        this.#openBytes += record.value?.length ?? 0
+        this.#openBytes += sizeOf(record)
         if (typeof topic === 'string') this.#unsent.push(outgoing)
         else this.#bury(outgoing, topic.reason)
       }
@@ -186,26 +191,39 @@ export class Outflow {
 
   /** The record is a message of that very MQTT topic, whose subscribers have had it. */
   #hasComeBy(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
-    const named = headers.find(({ key }) => key === TOPIC_HEADER)?.value
-    if (!named || textOf(named) !== topic) return false
+    if (headerText(headers, TOPIC_HEADER) !== topic) return false
     return this.#options.forwarder.topicOf(topic) === kafkaTopic
   }
 
   #sendUnsent(): void {
     if (this.#link === null || this.#isStopping) return
-    const room = Math.max(0, MAX_UNACKNOWLEDGED - this.#unacknowledged.size)
-    for (const outgoing of this.#unsent.splice(0, room)) {
-      this.#lastId = unusedId(this.#lastId, this.#unacknowledged)
-      this.#unacknowledged.set(this.#lastId, outgoing)
-      this.#send(outgoing, this.#lastId, false)
+    this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId, true))
+    let count = 0
+    while (count < this.#unsent.length && this.#window.hasRoom()) {
+      const outgoing = this.#unsent[count++]!
+      this.#send(outgoing, this.#window.add(outgoing), false)
     }
+    if (count > 0) this.#unsent.splice(0, count)
   }
 
-  #send({ route, record, topic }: Outgoing, messageId: number, dup: boolean): void {
+  #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
+    const { route, record, topic } = outgoing
+    const { client, markOf } = this.#options
     const { buffer, byteOffset, length } = record.value ?? EMPTY
     const payload = Buffer.from(buffer, byteOffset, length)
+    const properties = propertiesOf(record.headers)
+    const ageMs = client.clock.now() - record.timestamp
+    if (isExpired(properties, ageMs)) {
+      this.#window.remove(messageId)
+      return this.#finish(outgoing)
+    }
+    let ofFive = aged(properties, ageMs)
+    const mark = markOf(topic)
+    if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
     const { retain } = route
-    this.#link!.send({ cmd: 'publish', topic, payload, qos: 1, retain, dup, messageId })
+    if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
+    this.#window.remove(messageId)
+    this.#bury(outgoing, 'it is larger than the MQTT broker allows')
   }
 
   #bury(outgoing: Outgoing, reason: string): void {
@@ -217,7 +235,7 @@ export class Outflow {
 
   #finish(outgoing: Outgoing): void {
     this.#open.delete(outgoing)
-    this.#openBytes -= outgoing.record.value?.length ?? 0
+    this.#openBytes -= sizeOf(outgoing.record)
     if (this.#hasRoom() || this.#isStopping) this.#bell.ring()
   }
 
@@ -244,4 +262,8 @@ export class Outflow {
     if (silent.length === 0) return
     for (const one of await this.#consumer.committed(silent)) places.set(nameOf(one), one)
   }
+}
+
+function sizeOf({ key, value, headers }: ConsumedRecord): number {
+  return (key?.length ?? 0) + (value?.length ?? 0) + bytesOf(headers)
 }

@@ -7,7 +7,7 @@
 // the last level, where it may stand for several.
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../protocol/records/index.ts'
-import { invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
+import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
 
 /** A place in the MQTT topic that each record fills. */
 interface Blank {
@@ -87,8 +87,7 @@ export function topicOfRecord(
     topic += text
   }
   if (Buffer.byteLength(topic) > MAX_TEXT_BYTES) return { reason: 'the MQTT topic is too long' }
-  // Brokers may close the connection for these, and the record would be sent again for ever.
-  if (/[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(topic)) {
+  if (hasControlCharacter(topic)) {
     return { reason: 'the MQTT topic would hold a control character' }
   }
   const reason = invalidTopicName(topic)

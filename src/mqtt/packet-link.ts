@@ -2,14 +2,20 @@
 // What the packets mean is its owner's affair.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
-import { MalformedPacket, type Packet, PacketCutter, type PacketFormat } from './packets.ts'
+import { type Packet, PacketCutter, type PacketFormat, type ReceivedPacket } from './packets.ts'
+import type { Properties } from './properties.ts'
+import { type Publish, publishBytes, type Version } from './publish.ts'
+import { MalformedPacket, REASONS } from './reasons.ts'
+import { TopicAliases } from './topic-aliases.ts'
 
 export interface PacketLinkOptions {
   readonly clock: Clock
   readonly format: PacketFormat
   readonly maxPacketBytes: number
   /** A packet and its bytes; they and the payload are borrowed during the call. */
-  readonly received: (packet: Packet, bytes: Buffer) => void
+  readonly received: (packet: ReceivedPacket, bytes: Buffer) => void
+  /** The peer has sent what cannot be read. Without this the connection is closed at once. */
+  readonly malformed?: (error: MalformedPacket) => void
   /** Told once. `reason` says what went wrong, if anything did. */
   readonly closed: (reason: string | null) => void
   /** The system has taken everything that was sent: more can follow. */
@@ -22,6 +28,8 @@ const PEER_ENDED = 'the other side closed the connection'
 const NOTHING = Buffer.alloc(0)
 const PUBACK = 0x40
 const PUBREC = 0x50
+/** Longer ones quote what a peer has sent. */
+const MAX_REASON_CHARACTERS = 500
 
 export class PacketLink implements SocketEvents {
   readonly #options: PacketLinkOptions
@@ -38,6 +46,11 @@ export class PacketLink implements SocketEvents {
   #linger: Alarm | null = null
   /** Packets that were received, for keep-alives. */
   receivedCount = 0
+  version: Version = 4
+  /** Messages of QoS 1 that the peer takes before it has acknowledged one. */
+  receiveMaximum = Infinity
+  #maxSentBytes = Infinity
+  #aliases: TopicAliases | undefined
 
   constructor(options: PacketLinkOptions) {
     this.#options = options
@@ -48,6 +61,14 @@ export class PacketLink implements SocketEvents {
     this.#socket = socket
     if (this.#isClosed) socket.destroy()
     else this.#flushLater()
+  }
+
+  /** From now on MQTT 5 is spoken, within the limits of the peer's CONNECT or CONNACK. */
+  speakFive({ receiveMaximum, maximumPacketBytes, topicAliasMaximum }: Properties = {}): void {
+    this.version = 5
+    this.receiveMaximum = receiveMaximum ?? Infinity
+    this.#maxSentBytes = maximumPacketBytes ?? Infinity
+    this.#aliases = topicAliasMaximum ? new TopicAliases(topicAliasMaximum) : undefined
   }
 
   isClosed(): boolean {
@@ -65,7 +86,30 @@ export class PacketLink implements SocketEvents {
   }
 
   send(packet: Packet): void {
-    this.sendBytes(this.#options.format.generate(packet))
+    this.sendBytes(this.#options.format.generate(packet, this.version))
+  }
+
+  /** False: it is larger than the peer allows, and is not sent [MQTT-3.1.2-24]. */
+  publish(packet: Omit<Publish, 'cmd'>): boolean {
+    let sent = this.#aliases?.shorten(packet) ?? packet
+    let bytes = publishBytes(sent, this.version)
+    // A new alias makes it longer.
+    if (bytes.length > this.#maxSentBytes) bytes = publishBytes((sent = packet), this.version)
+    if (bytes.length > this.#maxSentBytes) return false
+    this.#aliases?.sent(sent)
+    this.sendBytes(bytes)
+    return true
+  }
+
+  /** Sends a CONNACK or DISCONNECT of MQTT 5 with the reason, as far as the peer takes it, and
+   * closes. */
+  endWith(cmd: 'connack' | 'disconnect', reasonCode: number, reason: string): void {
+    const packet = { cmd, reasonCode, sessionPresent: false }
+    const properties = { reasonString: reason.slice(0, MAX_REASON_CHARACTERS) }
+    const bytes = this.#options.format.generate({ ...packet, properties }, 5)
+    if (bytes.length <= this.#maxSentBytes) this.sendBytes(bytes)
+    else this.send(packet)
+    this.end()
   }
 
   /** Sends what mqtt-packet does not make. */
@@ -77,8 +121,12 @@ export class PacketLink implements SocketEvents {
   }
 
   /** The answer to a PUBLISH, the packet that is sent most. */
-  acknowledge(messageId: number, qos: 1 | 2): void {
-    this.sendBytes(Buffer.of(qos === 1 ? PUBACK : PUBREC, 2, messageId >>> 8, messageId & 0xff))
+  acknowledge(messageId: number, qos: 1 | 2, reasonCode: number = REASONS.SUCCESS): void {
+    const [head, high, low] = [qos === 1 ? PUBACK : PUBREC, messageId >>> 8, messageId & 0xff]
+    const isPlain = reasonCode === REASONS.SUCCESS || this.version === 4
+    this.sendBytes(
+      isPlain ? Buffer.of(head, 2, high, low) : Buffer.of(head, 3, high, low, reasonCode),
+    )
   }
 
   pause(): void {
@@ -130,17 +178,18 @@ export class PacketLink implements SocketEvents {
     try {
       this.#cutter.offer(chunk, (bytes) => {
         this.receivedCount++
-        this.#options.received(this.#options.format.parse(bytes), bytes)
+        const packet = this.#options.format.parse(bytes, this.version)
+        if (packet.cmd === 'publish' && packet.ofFive.topicAlias !== undefined) {
+          this.#aliases ??= new TopicAliases(0)
+          this.#aliases.resolve(packet, packet.ofFive.topicAlias)
+        }
+        this.#options.received(packet, bytes)
         return !this.isClosed()
       })
     } catch (error) {
       if (!(error instanceof MalformedPacket)) throw error
-      if (error.answer === null) this.destroy(error.message)
-      else {
-        this.#reason = error.message
-        this.sendBytes(error.answer)
-        this.end()
-      }
+      if (this.#options.malformed === undefined) this.destroy(error.message)
+      else this.#options.malformed(error)
     }
   }
 

@@ -1,27 +1,29 @@
 // MQTT packets to and from bytes, by the optional package mqtt-packet. Cuts packets out of what
 // arrives before they are parsed, so that one is refused by its length before its bytes stand in
-// memory.
+// memory. PUBLISH and the properties of MQTT 5 are read by files of our own.
 import { createRequire } from 'node:module'
-import type { Packet } from 'mqtt-packet'
+import type * as Mqtt from 'mqtt-packet'
+import { FieldReader, type Properties } from './properties.ts'
+import { type Publish, readPublish, type Version } from './publish.ts'
+import { MalformedPacket, REASONS } from './reasons.ts'
 
-export type { IConnectPacket, IPublishPacket, ISubscribePacket, Packet } from 'mqtt-packet'
+export type { IConnectPacket, Packet } from 'mqtt-packet'
 
-export interface PacketFormat {
-  /** The packet in these bytes, of which its payload is a view. Throws MalformedPacket. */
-  readonly parse: (bytes: Buffer) => Packet
-  readonly generate: (packet: Packet) => Buffer
+interface WithProperties {
+  /** Of MQTT 5, in place of those that mqtt-packet has read. */
+  readonly ofFive?: Readonly<Properties>
+  readonly ofWill?: Readonly<Properties>
 }
 
-/** The peer does not speak MQTT 3.1.1, or not within the limits: its connection is closed. */
-export class MalformedPacket extends Error {
-  override readonly name = 'MalformedPacket'
-  /** What the peer is told before. */
-  readonly answer: Buffer | null
+export type ReceivedPacket = Publish | (Exclude<Mqtt.Packet, Mqtt.IPublishPacket> & WithProperties)
+export type ConnectPacket = Mqtt.IConnectPacket & WithProperties
+export type SubscribePacket = Mqtt.ISubscribePacket & WithProperties
 
-  constructor(message: string, answer: Buffer | null = null) {
-    super(message)
-    this.answer = answer
-  }
+export interface PacketFormat {
+  /** The packet in these bytes, of which its payload is a view. A CONNECT says its version itself.
+   * Throws MalformedPacket. */
+  readonly parse: (bytes: Buffer, version?: Version) => ReceivedPacket
+  readonly generate: (packet: Mqtt.Packet, version?: Version) => Buffer
 }
 
 /** A package that only the bridge needs is not installed. */
@@ -33,7 +35,7 @@ export class MissingPackage extends Error {
 export function loadPacketFormat(): PacketFormat {
   try {
     const load = createRequire(import.meta.url)
-    return packetFormat(load('mqtt-packet') as typeof import('mqtt-packet'))
+    return packetFormat(load('mqtt-packet') as typeof Mqtt)
   } catch (error) {
     if ((error as { code?: unknown }).code !== 'MODULE_NOT_FOUND') throw error
     throw new MissingPackage(
@@ -43,50 +45,103 @@ export function loadPacketFormat(): PacketFormat {
   }
 }
 
-function packetFormat({ parser, generate }: typeof import('mqtt-packet')): PacketFormat {
-  const make = () => {
-    const last: { packet: Packet | null; error: Error | null } = { packet: null, error: null }
-    const made = parser({ protocolVersion: 4 })
-    made.on('packet', (packet) => (last.packet = packet))
-    made.on('error', (error: Error) => (last.error = error))
-    return (bytes: Buffer): Packet => {
-      last.packet = last.error = null
-      made.parse(bytes)
-      if (last.error !== null) throw new MalformedPacket((last.error as Error).message)
-      if (last.packet === null) throw new MalformedPacket('a packet is incomplete')
-      return last.packet
-    }
-  }
+const CONNECT = 1
+const PUBLISH = 3
+/** How many bytes stand before the properties of each packet. */
+const BEFORE_PROPERTIES: Readonly<Record<string, number>> = {
+  connack: 2,
+  puback: 3,
+  pubrec: 3,
+  pubrel: 3,
+  pubcomp: 3,
+  subscribe: 2,
+  suback: 2,
+  unsubscribe: 2,
+  unsuback: 2,
+  disconnect: 1,
+  auth: 1,
+}
+
+function packetFormat(library: typeof Mqtt): PacketFormat {
   // A parser goes over to the version of the last CONNECT that it has seen: others have their own.
-  const [connect, other] = [make(), make()]
-  const parse = (bytes: Buffer): Packet => {
-    if (bytes[0]! >>> 4 !== 1) return other(bytes)
-    refuseLevel(bytes)
-    return connect(bytes)
+  const connect = parsing(library, 4)
+  const others = { 4: parsing(library, 4), 5: parsing(library, 5) }
+  const parse = (bytes: Buffer, version: Version = 4): ReceivedPacket => {
+    const type = bytes[0]! >>> 4
+    if (type === PUBLISH) return readPublish(bytes, version)
+    if (type === CONNECT) {
+      refuseLevel(bytes)
+      return checkedConnect(connect(bytes) as Mqtt.IConnectPacket, bytes)
+    }
+    const packet = others[version](bytes) as Exclude<Mqtt.Packet, Mqtt.IPublishPacket>
+    const before = BEFORE_PROPERTIES[packet.cmd]
+    if (version === 4 || before === undefined) return packet
+    const reader = new FieldReader(bytes, 1)
+    reader.varint()
+    reader.at += before
+    return reader.isAtEnd()
+      ? packet
+      : Object.assign(packet, { ofFive: reader.properties(packet.cmd) })
   }
+  const generate = (packet: Mqtt.Packet, protocolVersion: Version = 4): Buffer =>
+    library.generate(packet, { protocolVersion })
   return { generate, parse }
 }
 
+function parsing(
+  { parser }: typeof Mqtt,
+  protocolVersion: Version,
+): (bytes: Buffer) => Mqtt.Packet {
+  const found: { packet?: Mqtt.Packet; error?: Error }[] = []
+  const make = (): Mqtt.Parser =>
+    parser({ protocolVersion })
+      .on('packet', (packet) => found.push({ packet }))
+      .on('error', (error: Error) => found.push({ error }))
+  let made = make()
+  return (bytes) => {
+    made.parse(bytes)
+    const { packet, error } = found.splice(0)[0] ?? {}
+    if (packet !== undefined) return packet
+    // It keeps its place in the packet that has failed, and would misread that of the next client.
+    made = make()
+    throw new MalformedPacket(error?.message ?? 'a packet is incomplete')
+  }
+}
+
+/** Goes through the fields that the flags announce: mqtt-packet does not look at their text, nor at
+ * what follows them [MQTT-3.1.4-1]. */
+function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPacket {
+  const isFive = packet.protocolVersion === 5
+  const reader = new FieldReader(bytes, 1)
+  const found: { ofFive?: Properties; ofWill?: Properties } = {}
+  reader.varint()
+  reader.text()
+  // Level, flags and keep-alive.
+  reader.skip(4)
+  if (isFive) found.ofFive = reader.properties('connect')
+  reader.text()
+  if (packet.will !== undefined) {
+    if (isFive) found.ofWill = reader.properties('will')
+    reader.text()
+    reader.bytes()
+  }
+  if (packet.username !== undefined) reader.text()
+  if (packet.password !== undefined) reader.bytes()
+  if (!reader.isAtEnd()) throw new MalformedPacket('CONNECT has other fields than its flags say')
+  return Object.assign(packet, found)
+}
+
 const NAME = Buffer.from([0, 4, ...Buffer.from('MQTT')])
-/** CONNACK: unacceptable protocol level. */
-const UNKNOWN_LEVEL = Buffer.of(0x20, 2, 0, 1)
 
 /** A CONNECT of a later MQTT is answered before the connection is closed [MQTT-3.1.2-2]. */
 function refuseLevel(bytes: Buffer): void {
   const name = bytes.indexOf(NAME)
   const level = bytes[name + NAME.length]
   if (name < 2 || name > 5 || level === undefined || level <= 5 || level >= 0x80) return
-  throw new MalformedPacket(`protocol level ${level} is not served`, UNKNOWN_LEVEL)
-}
-
-const MAX_MESSAGE_ID = 65_535
-
-/** The next packet identifier behind `last` that is not in use. */
-export function unusedId(last: number, used: ReadonlyMap<number, unknown>): number {
-  let id = last
-  do id = (id % MAX_MESSAGE_ID) + 1
-  while (used.has(id))
-  return id
+  throw new MalformedPacket(
+    `protocol level ${level} is not served`,
+    REASONS.UNSUPPORTED_PROTOCOL_VERSION,
+  )
 }
 
 /** Cuts a stream of bytes into packets. */
@@ -111,7 +166,7 @@ export class PacketCutter {
       const size = packetSize(bytes, at)
       if (size > this.#maxBytes) {
         const what = `a packet of ${size} bytes is over the limit of ${this.#maxBytes}`
-        throw new MalformedPacket(what)
+        throw new MalformedPacket(what, REASONS.PACKET_TOO_LARGE)
       }
       if (size === 0 || at + size > bytes.length) break
       const packet = bytes.subarray(at, at + size)

@@ -12,13 +12,13 @@ import { Device, type Surroundings } from './device.ts'
 import { Feed } from './feed.ts'
 import type { Traffic } from './forwarder.ts'
 import type { Guard } from './guard.ts'
-import type { Subscription } from './inbox.ts'
+import type { Source, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
 import { MAX_CONNECTIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
-import { type Opened, Sessions } from './sessions.ts'
+import { type Opened, Sessions, type SessionWish } from './sessions.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
 
 export interface MqttPortOptions extends KafkaSideOptions {
@@ -80,7 +80,7 @@ class MqttPort implements RunningMqttPort {
     this.#kafka = new KafkaSide({
       ...options,
       facts: () => ({ devices: this.#devices.size, dropped: this.#droppedCount }),
-      retain: (message, done) => this.#retained.keep(message, done),
+      retain: (message, done) => this.#retained.keep({ ...message, timestamp: clock.now() }, done),
       written: (topic) => this.#feed.written(topic),
     })
     const { client, producer, forwarder } = this.#kafka
@@ -94,14 +94,13 @@ class MqttPort implements RunningMqttPort {
     this.#catchUp = new CatchUp({
       ...audience,
       client: reading.fork(),
-      missed: ({ topic, partition }, from, to) => {
-        const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
-        peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
-      },
+      missed: (source, from, to) => this.#missed(source, from, to),
     })
+    const deadlines = new Deadlines(clock)
     this.#sessions = new Sessions({
       ...audience,
       clock,
+      deadlines,
       client,
       producer,
       feed,
@@ -114,21 +113,27 @@ class MqttPort implements RunningMqttPort {
     })
     this.#around = {
       clock,
-      deadlines: new Deadlines(clock),
+      deadlines,
       format,
       forwarder,
       appearances,
       sessions: this.#sessions,
       guard: options.guard,
-      open: (device, clientId, isClean) => this.#open(device, clientId, isClean),
-      closed: (device) => this.#closed(device),
-      note: ({ clientId, remote }, line) =>
-        peers.line(
-          'info',
-          remote.slice(0, remote.lastIndexOf(':')),
-          `${clientId ?? ''} (${remote}) ${line}`,
-        ),
+      open: (device, clientId, wish) => this.#open(device, clientId, wish),
+      left: ({ clientId }) => void this.#byClientId.delete(clientId!),
+      closed: (device) => void this.#devices.delete(device),
+      note: (device, line) => this.#note(device, line),
     }
+  }
+
+  #note({ clientId, remote }: Device, line: string): void {
+    const host = remote.slice(0, remote.lastIndexOf(':'))
+    this.#peers.line('info', host, `${clientId ?? ''} (${remote}) ${line}`)
+  }
+
+  #missed({ topic, partition }: Source, from: number, to: number): void {
+    const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
+    this.#peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
   }
 
   #appearances(): Appearances {
@@ -202,6 +207,8 @@ class MqttPort implements RunningMqttPort {
     )
     await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
     for (const { link } of this.#devices) link.destroy(null)
+    this.#around.deadlines.stop()
+    this.#retained.close()
     this.#feed.close()
     this.#catchUp.close()
     await this.#sessions.close(STOP_PATIENCE_MS)
@@ -209,7 +216,7 @@ class MqttPort implements RunningMqttPort {
     await this.#reading.close()
   }
 
-  #open(device: Device, wanted: string, isClean: boolean): Opened | undefined {
+  #open(device: Device, wanted: string, wish: SessionWish): Opened | undefined {
     const { random } = this.#options
     const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
     const user = device.principal.name
@@ -220,16 +227,6 @@ class MqttPort implements RunningMqttPort {
     device.clientId = clientId
     other?.replace()
     this.#byClientId.set(clientId, device)
-    return this.#sessions.open(clientId, user, isClean)
-  }
-
-  #closed(device: Device): void {
-    this.#devices.delete(device)
-    const { clientId, session } = device
-    if (clientId === null || session === null) return
-    const current = this.#byClientId.get(clientId)
-    if (current === device) this.#byClientId.delete(clientId)
-    // Another connection may have taken the session over.
-    if (current === device || current?.session !== session) this.#sessions.leave(session)
+    return this.#sessions.open(clientId, user, wish)
   }
 }

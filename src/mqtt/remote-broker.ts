@@ -3,14 +3,20 @@
 // (clean session = 0), so what comes while nobody is connected waits there.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Address, Network } from '../net/network.ts'
+import type { Echoes } from './echoes.ts'
 import type { Forwarder } from './forwarder.ts'
 import { Intake } from './intake.ts'
 import type { Say } from './kafka-side.ts'
+import { MAX_TOPIC_ALIASES } from './limits.ts'
 import { OldSubscriptions } from './old-subscriptions.ts'
 import type { Outflow } from './outflow.ts'
 import { PacketLink } from './packet-link.ts'
-import type { IPublishPacket, Packet, PacketFormat } from './packets.ts'
-import { matchTopic, overlap } from './topic-filter.ts'
+import type { PacketFormat, ReceivedPacket } from './packets.ts'
+import { FOR_EVER, type Properties } from './properties.ts'
+import type { Version } from './publish.ts'
+import { isFailure, REASONS, reasonText } from './reasons.ts'
+import { isShared } from './topic-filter.ts'
+import { VersionChoice } from './version-choice.ts'
 
 export interface RemoteBrokerOptions {
   readonly network: Network
@@ -21,13 +27,15 @@ export interface RemoteBrokerOptions {
   readonly username?: string
   readonly password?: string
   readonly filters: readonly string[]
-  /** Filters of the topics that the outflow publishes to. */
-  readonly echoes: readonly string[]
+  readonly version?: Version | undefined
+  readonly echoes: Echoes
+  /** The outflow publishes retained messages. */
+  readonly retains: boolean
   readonly forwarder: Forwarder
   readonly outflow?: Outflow | undefined
   readonly say: Say
   /** The connection is there (null), or gone for this reason; it is tried again. */
-  readonly changed: (reason: string | null) => void
+  readonly changed: (reason: string | null, version: string) => void
   /** The broker refuses what trying again does not change. Told once. */
   readonly failed: (sentence: string) => void
 }
@@ -40,30 +48,43 @@ const CONNECT_TIMEOUT_MS = 10_000
 const FIRST_RETRY_MS = 100
 const LAST_RETRY_MS = 5000
 const SUBSCRIBE_ID = 1
-const REFUSED = 0x80
+/** Messages that the broker may send before one is acknowledged. Those that are on their way when a
+ * connection breaks come twice. */
+const RECEIVE_MAXIMUM = 1000
+const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
+/** Of MQTT 3.1.1, and of MQTT 5. */
+const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
 
 /** Answers to CONNECT that a second attempt does not change. */
 const REFUSALS: Readonly<Record<number, string>> = {
-  1: 'it does not speak MQTT 3.1.1',
   2: 'it does not accept the client id',
   4: 'user name or password are wrong',
   5: 'this client is not allowed to connect',
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'it does not accept the client id',
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'user name or password are wrong',
+  [REASONS.NOT_AUTHORIZED]: 'this client is not allowed to connect',
+  [REASONS.BANNED]: 'this client is banned',
+  [REASONS.BAD_AUTHENTICATION_METHOD]: 'it asks for another way to log in',
 }
 
 export class RemoteBroker {
   readonly #options: RemoteBrokerOptions
-  #state: 'connecting' | 'connected' | 'waiting' | 'closed' = 'waiting'
+  /** 'asking': CONNECT has left, and has no answer. 'subscribing': it has one. */
+  #state: 'connecting' | 'asking' | 'subscribing' | 'connected' | 'waiting' | 'closed' = 'waiting'
   #link: PacketLink | null = null
   #intake: Intake | null = null
   #alarm: Alarm | null = null
   #failures = 0
   #hasSubscribed = false
   #receivedAtPing = 0
+  #keepAliveSeconds = KEEPALIVE_SECONDS
   readonly #old: OldSubscriptions
+  readonly #choice: VersionChoice
 
   constructor(options: RemoteBrokerOptions) {
     this.#options = options
     this.#old = new OldSubscriptions(options.filters)
+    this.#choice = new VersionChoice(options.version)
     this.#connect()
   }
 
@@ -73,7 +94,7 @@ export class RemoteBroker {
     this.#alarm?.cancel()
     return new Promise((resolve) => {
       const finish = (): void => {
-        if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect' })
+        if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
         this.#state = 'closed'
         this.#link?.end()
         resolve()
@@ -112,78 +133,125 @@ export class RemoteBroker {
     )
     network.connect(address, link, (result) => {
       if (result instanceof Error) link.closed(result)
-      else link.attach(result)
+      else {
+        if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
+        link.attach(result)
+      }
     })
+    if (this.#choice.version === 5) link.speakFive()
     const { clientId, username, password } = this.#options
     link.send({
       cmd: 'connect',
       protocolId: 'MQTT',
-      protocolVersion: 4,
+      protocolVersion: link.version,
       clientId,
       clean: false,
       keepalive: KEEPALIVE_SECONDS,
+      properties: {
+        sessionExpiryInterval: FOR_EVER,
+        receiveMaximum: RECEIVE_MAXIMUM,
+        topicAliasMaximum: MAX_TOPIC_ALIASES,
+      },
       ...(username === undefined ? {} : { username }),
       ...(password === undefined ? {} : { password: Buffer.from(password) }),
     })
   }
 
-  #received(packet: Packet): void {
-    if (packet.cmd === 'publish') this.#published(packet)
-    else if (packet.cmd === 'puback') this.#options.outflow?.acknowledged(packet.messageId!)
-    else if (packet.cmd === 'connack')
-      this.#connected(packet.returnCode ?? 0, packet.sessionPresent)
-    else if (packet.cmd === 'unsuback') this.#old.answered()
-    else if (packet.cmd === 'suback') this.#subscribed(packet.granted as readonly number[])
+  #received(packet: ReceivedPacket): void {
+    const { echoes, outflow } = this.#options
+    const link = this.#link!
+    switch (packet.cmd) {
+      case 'publish':
+        if (echoes.isEcho(packet, link.version)) this.#intake!.pass(packet)
+        else this.#intake!.take(packet)
+        break
+      case 'puback':
+        outflow?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
+        break
+      case 'connack':
+        this.#state = 'subscribing'
+        this.#answered(
+          packet.returnCode ?? packet.reasonCode ?? 0,
+          packet.sessionPresent,
+          packet.ofFive,
+        )
+        break
+      case 'unsuback':
+        this.#old.answered()
+        break
+      case 'suback':
+        this.#subscribed(packet.granted as readonly number[])
+        break
+      case 'disconnect':
+        link.destroy(
+          `the broker says ${reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString)}`,
+        )
+        break
+      default:
+    }
   }
 
-  /** MQTT 3.1.1 does not say who has published a message. Remembering what was sent would not last
-   * over a restart, so everything on the topics of the outflow counts as its own. */
-  #published(packet: IPublishPacket): void {
-    const isEcho = this.#options.echoes.some(
-      (filter) => matchTopic(filter.split('/'), packet.topic.split('/')) !== undefined,
-    )
-    if (isEcho) this.#intake!.pass(packet)
-    else this.#intake!.take(packet)
+  #answered(code: number, sessionPresent: boolean, properties: Properties = {}): void {
+    const link = this.#link!
+    const refusal = REFUSALS[code]
+    if (UNKNOWN_VERSION.includes(code)) {
+      if (this.#choice.refused()) this.#connectAnew()
+      else
+        this.#fail(`refuses the connection: it does not speak MQTT ${VERSION_NAMES[link.version]}.`)
+    } else if (refusal !== undefined) this.#fail(`refuses the connection: ${refusal}.`)
+    else if (code !== 0)
+      link.destroy(`the broker says ${reasonText(code, properties.reasonString)}`)
+    else if (!this.#choice.accepted()) this.#connectAnew()
+    else this.#accepted(sessionPresent, properties)
   }
 
-  #connected(returnCode: number, sessionPresent: boolean): void {
-    const refusal = REFUSALS[returnCode]
-    if (refusal !== undefined) this.#fail(`refuses the connection: ${refusal}.`)
-    else if (returnCode !== 0) this.#link!.destroy(`the broker answered ${returnCode}`)
-    // Subscribing again brings every retained message again.
-    else if (sessionPresent && this.#hasSubscribed) this.#ready()
-    else if (this.#options.filters.length === 0) this.#ready()
+  /** With another version, which is no trouble to be told. */
+  #connectAnew(): void {
+    this.#alarm?.cancel()
+    this.#link!.destroy(null)
+    this.#connect()
+  }
+
+  #accepted(sessionPresent: boolean, properties: Properties): void {
+    const { filters, outflow, retains } = this.#options
+    const link = this.#link!
+    if (link.version === 5) link.speakFive(properties)
+    this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
+    if (outflow !== undefined && properties.maximumQos === 0)
+      this.#fail('takes no messages of QoS 1.')
+    else if (retains && properties.retainAvailable === 0) this.#fail('retains no messages.')
+    // In MQTT 3.1.1 subscribing again brings every retained message again.
+    else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
     else {
-      const subscriptions = this.#options.filters.map((topic) => ({ topic, qos: 1 as const }))
-      this.#link!.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })
+      const subscriptions = filters.map((topic) => ({
+        topic,
+        qos: 1 as const,
+        nl: !isShared(topic),
+        rh: 1,
+      }))
+      link.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })
     }
   }
 
   #subscribed(granted: readonly number[]): void {
-    const refused = this.#options.filters.filter((_, index) => granted[index] === REFUSED)
+    const refused = this.#options.filters.filter((_, index) => isFailure(granted[index] ?? 0))
     if (refused.length > 0) this.#fail(`refuses the subscription to ${refused.join(', ')}.`)
     else this.#ready()
   }
 
   #ready(): void {
-    if (!this.#hasSubscribed) this.#warnOfEchoes()
+    const { echoes, say, changed, outflow } = this.#options
+    const link = this.#link!
+    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoes.crossing) {
+      const why = 'MQTT 3.1.1 does not tell our own messages there from others'
+      say('warn', `Nothing is taken from ${filter}: ${why}`)
+    }
     this.#hasSubscribed = true
     this.#state = 'connected'
     this.#failures = 0
-    this.#options.changed(null)
+    changed(null, VERSION_NAMES[link.version])
     this.#keepAlive()
-    this.#options.outflow?.connect(this.#link!)
-  }
-
-  #warnOfEchoes(): void {
-    const { echoes, filters, say } = this.#options
-    for (const echo of new Set(echoes)) {
-      if (!filters.some((filter) => overlap(filter, echo))) continue
-      say(
-        'warn',
-        `Nothing is taken from ${echo}: MQTT 3.1.1 does not tell our own messages there from others`,
-      )
-    }
+    outflow?.connect(link)
   }
 
   /** Asks for a sign of life twice in the time that the broker waits for one of ours. */
@@ -193,7 +261,7 @@ export class RemoteBroker {
     this.#alarm?.cancel()
     this.#receivedAtPing = link.receivedCount
     link.send({ cmd: 'pingreq' })
-    const next = clock.monotonic() + (KEEPALIVE_SECONDS / 2) * 1000
+    const next = clock.monotonic() + (this.#keepAliveSeconds / 2) * 1000
     this.#alarm = clock.at(next, () => {
       const isSilent = link.receivedCount === this.#receivedAtPing && !this.#intake!.isPaused()
       if (isSilent) link.destroy('the broker is silent')
@@ -206,8 +274,9 @@ export class RemoteBroker {
     this.#options.outflow?.disconnect()
     if (this.#state === 'closed') return
     this.#alarm?.cancel()
+    if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
-    this.#options.changed(reason)
+    this.#options.changed(reason, VERSION_NAMES[link.version])
     const { clock } = this.#options
     const delay = Math.min(FIRST_RETRY_MS * 2 ** this.#failures++, LAST_RETRY_MS)
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())

@@ -1,9 +1,11 @@
 // Retained messages: the last one of each MQTT topic, for whoever subscribes later. They are kept
 // in a compacted topic, from which the next start reads them, and in memory.
-import type { Clock } from '../../base/clock.ts'
+import type { Alarm, Clock } from '../../base/clock.ts'
+import type { RecordHeader } from '../../protocol/records/index.ts'
 import type { Client, Producer } from '../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
-import { QOS_0, qosOf } from './destinations.ts'
+import { bytesOf, headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
+import { hasExpiry, QOS_0, qosOf, SOURCE_HEADER } from './headers.ts'
 import type { OutgoingMessage } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { RETAINED_TOPIC } from './routes.ts'
@@ -22,6 +24,9 @@ export interface RetainedMessage {
   readonly topic: string
   readonly payload: Buffer
   readonly qos: 0 | 1 | 2
+  /** Its properties. */
+  readonly headers: readonly RecordHeader[]
+  readonly timestamp: number
   /** Of a record that a route has published: where it is from. */
   readonly kafkaTopic?: string | undefined
 }
@@ -32,7 +37,8 @@ interface Kept {
   readonly number: number
 }
 
-const SOURCE_HEADER = 'mqtt.source'
+/** Expired messages are removed so often. Until then they only take room. */
+const SWEEP_MS = 60_000
 
 export class RetainedMessages {
   readonly #options: RetainedOptions
@@ -40,6 +46,8 @@ export class RetainedMessages {
   #lastNumber = 0
   #bytes = 0
   #hasWarned = false
+  /** Set while a message has an expiry. */
+  #sweep: Alarm | null = null
 
   constructor(options: RetainedOptions) {
     this.#options = options
@@ -49,31 +57,39 @@ export class RetainedMessages {
   async load(): Promise<void> {
     const { client } = this.#options
     if (await createCompacted(client, RETAINED_TOPIC)) return
-    await readCompacted(client, RETAINED_TOPIC, ({ key, value, headers }) => {
+    await readCompacted(client, RETAINED_TOPIC, ({ key, value, headers, timestamp }) => {
       if (key === null) return
-      const source = headers.find((header) => header.key === SOURCE_HEADER)?.value
-      const kafkaTopic = source ? textOf(source) : undefined
-      const payload = Buffer.from(value ?? [])
-      this.#set({ topic: textOf(key), payload, qos: qosOf(headers), kafkaTopic })
+      this.#set({
+        topic: textOf(key),
+        payload: Buffer.from(value ?? []),
+        qos: qosOf(headers),
+        headers: headersOf(propertiesOf(headers)),
+        timestamp,
+        kafkaTopic: headerText(headers, SOURCE_HEADER),
+      })
     })
+  }
+
+  close(): void {
+    this.#sweep?.cancel()
   }
 
   /** Keeps a message; an empty one ends what its topic had. `done` is called when Kafka has it. */
   keep(message: RetainedMessage, done: () => void): void {
-    const { topic, payload: value, qos, kafkaTopic } = message
-    if (!this.#hasRoomFor(topic, value)) {
+    const { topic, payload: value, qos, headers, timestamp, kafkaTopic } = message
+    if (!this.#hasRoomFor(message)) {
       this.#warnOnce()
       done()
       return
     }
-    this.#set({ topic, payload: value, qos, kafkaTopic })
-    const { producer, clock, warn } = this.#options
+    this.#set({ topic, payload: value, qos, headers, timestamp, kafkaTopic })
+    const { producer, warn } = this.#options
     const key = Buffer.from(topic)
     const record = {
-      timestamp: clock.now(),
+      timestamp,
       key,
       value: value.length === 0 ? null : value,
-      headers: qos === 0 ? [QOS_0] : [],
+      headers: qos === 0 ? [...headers, QOS_0] : [...headers],
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
@@ -88,21 +104,40 @@ export class RetainedMessages {
     return new Replay(this.#messages, { filter, originOf }, this.#lastNumber)
   }
 
-  #hasRoomFor(topic: string, value: Buffer): boolean {
-    if (value.length === 0) return true
-    const old = this.#messages.get(topic)
+  #hasRoomFor(message: RetainedMessage): boolean {
+    if (message.payload.length === 0) return true
+    const old = this.#messages.get(message.topic)
     if (old === undefined && this.#messages.size >= MAX_RETAINED_MESSAGES) return false
-    return (
-      this.#bytes - sizeOf(topic, old?.message.payload) + sizeOf(topic, value) <= MAX_RETAINED_BYTES
-    )
+    return this.#bytes - sizeOf(old?.message) + sizeOf(message) <= MAX_RETAINED_BYTES
   }
 
   #set(message: RetainedMessage): void {
-    const { topic, payload: value } = message
+    const { topic, payload } = message
     const old = this.#messages.get(topic)
-    this.#bytes += sizeOf(topic, value) - sizeOf(topic, old?.message.payload)
-    if (value.length === 0) this.#messages.delete(topic)
+    this.#bytes += sizeOf(message) - sizeOf(old?.message)
+    if (payload.length === 0) this.#messages.delete(topic)
     else this.#messages.set(topic, { message, number: old?.number ?? ++this.#lastNumber })
+    if (hasExpiry(message.headers)) this.#sweepLater()
+  }
+
+  #sweepLater(): void {
+    const { clock } = this.#options
+    this.#sweep ??= clock.at(clock.monotonic() + SWEEP_MS, () => {
+      this.#sweep = null
+      const ending = {
+        payload: Buffer.alloc(0),
+        qos: 1,
+        headers: [],
+        timestamp: clock.now(),
+      } as const
+      for (const [topic, { message }] of this.#messages) {
+        if (!hasExpiry(message.headers)) continue
+        const ageMs = ending.timestamp - message.timestamp
+        if (isExpired(propertiesOf(message.headers), ageMs))
+          this.keep({ ...ending, topic }, () => undefined)
+        else this.#sweepLater()
+      }
+    })
   }
 
   #warnOnce(): void {
@@ -114,8 +149,9 @@ export class RetainedMessages {
 }
 
 /** A topic's name may be far longer than its payload. */
-function sizeOf(topic: string, payload: Buffer | undefined): number {
-  return payload === undefined || payload.length === 0 ? 0 : topic.length + payload.length
+function sizeOf(message: RetainedMessage | undefined): number {
+  if (message === undefined || message.payload.length === 0) return 0
+  return message.topic.length + message.payload.length + bytesOf(message.headers)
 }
 
 /** The retained messages that a subscription still has to get. They are looked up when the
@@ -168,9 +204,16 @@ export class Replay {
       return undefined
     }
     if (matchTopic(this.#levels, topic.split('/')) === undefined) return undefined
-    const { payload, qos, kafkaTopic } = kept.message
+    const { payload, qos, headers, timestamp, kafkaTopic } = kept.message
     const origin =
       kafkaTopic === undefined ? this.#originOf(topic) : { kafkaTopic, isForged: false }
-    return { topic, payload, qos: qos === 0 ? 0 : 1, ...origin, source: null, offset: -1 }
+    const content = {
+      topic,
+      payload,
+      properties: propertiesOf(headers),
+      timestamp,
+      isRetained: true,
+    }
+    return { ...content, qos: qos === 0 ? 0 : 1, ...origin, source: null, offset: -1 }
   }
 }

@@ -5,7 +5,7 @@
 // and what is wrong with a line of it. TOPIC and KEY may hold {1}, {2}, ... for what the wildcards
 // of the filter stand for, and {topic} for the whole MQTT topic. KEY may also be $.FIELD.
 import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
-import { invalidFilter, matchTopic, wildcardsOf } from './topic-filter.ts'
+import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './topic-filter.ts'
 
 /** A piece of a template: text, the number of a wildcard from 1, or 0 for the whole topic. */
 type Piece = string | number
@@ -15,6 +15,8 @@ export interface Route {
   /** As it was written. */
   readonly text: string
   readonly filter: string
+  /** `$share/NAME/` before the filter of a shared subscription; else empty. */
+  readonly share: string
   readonly levels: readonly string[]
   readonly topic: readonly Piece[]
   readonly key: readonly Piece[]
@@ -69,8 +71,9 @@ export function parseRoute(text: string, where: string): Route {
   if (arrow < 0) {
     return fail(text.length, "'=> TOPIC' is missing, as in 'vehicles/+/obd => obd key={1}'")
   }
-  const filter = text.slice(0, arrow).trim()
-  const wrong = filter === '' ? 'an MQTT filter is missing before =>' : invalidFilter(filter)
+  const whole = text.slice(0, arrow).trim()
+  const filter = withoutShare(whole)
+  const wrong = whole === '' ? 'an MQTT filter is missing before =>' : invalidSubscription(whole)
   if (wrong !== undefined) fail(text.length - text.trimStart().length, wrong)
   const wildcards = wildcardsOf(filter)
   const [target, ...options] = wordsOf(text, arrow + 2)
@@ -101,6 +104,7 @@ export function parseRoute(text: string, where: string): Route {
     direction: 'in',
     text: text.trim(),
     filter,
+    share: whole.slice(0, -filter.length),
     levels: filter.split('/'),
     topic,
     key: key ?? [0],

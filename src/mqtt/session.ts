@@ -3,12 +3,14 @@
 // client takes them.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
+import { aged, isExpired } from './headers.ts'
 import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
 import type { Subscriber, Subscription } from './inbox.ts'
-import { MAX_UNACKNOWLEDGED, MAX_UNSENT_BYTES } from './limits.ts'
+import { MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
-import { unusedId } from './packets.ts'
 import type { Replay } from './retained.ts'
+import { SendWindow } from './send-window.ts'
+import type { Share } from './share.ts'
 
 export interface SessionOptions {
   readonly clock: Clock
@@ -16,7 +18,7 @@ export interface SessionOptions {
   readonly fullness: (session: Session, isFull: boolean) => void
   /** It has room for records that it has left in Kafka. */
   readonly hungry: (session: Session) => void
-  /** A message was left out because the subscriber does not take them. */
+  /** A message was left out because the subscriber does not take them, or none so large. */
   readonly dropped: () => void
 }
 
@@ -31,7 +33,13 @@ export class Session implements Subscriber {
   rights: TopicRights = ALL_RIGHTS
   /** By filter. */
   readonly subscriptions = new Map<string, Subscription>()
+  /** The shared subscriptions of which it is a member. */
+  readonly shares = new Set<Share>()
   readonly inbox = new Inbox()
+  /** How long it lasts without a connection. */
+  expirySeconds = 0
+  /** When its last connection ended, by the calendar; null while it has one. */
+  leftAt: number | null = null
   /** The text in which it outlasts a restart; undefined when that may have changed. */
   stored: string | undefined
   /** Messages of QoS 2 that the device has not released yet. Those on their way to Kafka have a
@@ -39,10 +47,12 @@ export class Session implements Subscriber {
   readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
   readonly #options: SessionOptions
   #link: PacketLink | null = null
-  readonly #unacknowledged = new Map<number, Delivery>()
+  readonly #window = new SendWindow<Delivery>()
   /** Retained messages that new subscriptions still have to get, by filter. */
-  readonly #replays = new Map<string, { readonly replay: Replay; readonly qos: 0 | 1 }>()
-  #lastId = 0
+  readonly #replays = new Map<
+    string,
+    { readonly replay: Replay; readonly subscription: Subscription }
+  >()
   #isFull = false
   /** It was full for too long: until it has caught up it holds nobody up. */
   #isLate = false
@@ -69,7 +79,8 @@ export class Session implements Subscriber {
 
   /** Where its first message without an acknowledgement is, in each partition that has one. */
   owed(): Places {
-    return this.inbox.places(this.#unacknowledged.values())
+    const sent = [...this.#window.items.values()]
+    return this.inbox.places(sent.filter(({ share }) => share === undefined))
   }
 
   /** By the rights of this moment. */
@@ -83,10 +94,7 @@ export class Session implements Subscriber {
     this.rights = rights
     this.#meter = meter
     this.#count(0)
-    for (const [messageId, delivery] of this.#unacknowledged) {
-      if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
-      else this.#unacknowledged.delete(messageId)
-    }
+    this.#window.reopen(link.receiveMaximum)
     this.progress()
   }
 
@@ -94,12 +102,18 @@ export class Session implements Subscriber {
     this.#link = null
     this.#throttle?.cancel()
     this.#throttle = null
+    const shared = [...this.#window.items].filter(([, { share }]) => share !== undefined)
+    for (const [messageId, delivery] of shared.toReversed()) {
+      this.#window.remove(messageId)
+      delivery.share!.giveBack(delivery)
+    }
+    for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
     this.#look()
   }
 
   /** `replay` is sent as the client takes it, from the next call of `progress` on. */
-  replay({ filter, qos }: Subscription, replay: Replay): void {
-    this.#replays.set(filter, { replay, qos })
+  replay(subscription: Subscription, replay: Replay): void {
+    this.#replays.set(subscription.filter, { replay, subscription })
   }
 
   unsubscribe(filter: string): void {
@@ -109,19 +123,29 @@ export class Session implements Subscriber {
 
   offer(message: OutgoingMessage, matching: readonly Subscription[]): void {
     if (!this.mayGet(message)) return
-    for (const { replay, qos } of this.#replays.values()) {
+    const isOwn = message.publisher === this.clientId
+    const wanting = isOwn ? matching.filter(({ noLocal }) => !noLocal) : matching
+    if (wanting.length === 0) return
+    for (const { replay, subscription } of this.#replays.values()) {
       const older = replay.take(message.topic)
-      if (older !== undefined && this.mayGet(older)) this.#deliver(retainedDelivery(older, qos))
+      if (older !== undefined && this.mayGet(older))
+        this.#deliver(deliveryOf(older, [subscription], true))
     }
-    const qos = matching.some((subscription) => subscription.qos === 1) ? message.qos : 0
-    this.#deliver({ message, qos, retain: false })
+    const retain = message.isRetained && wanting.some((one) => one.retainAsPublished)
+    this.#deliver(deliveryOf(message, wanting, retain))
+  }
+
+  /** Whether a message with this QoS can be sent at once. */
+  hasRoom(qos: 0 | 1): boolean {
+    if (this.#link === null || this.#throttle !== null) return false
+    return this.#link.unsent() < MAX_UNSENT_BYTES && (qos === 0 || this.#window.hasRoom())
   }
 
   #deliver(delivery: Delivery): void {
     const isAtMostOnce = delivery.qos === 0
     if (isAtMostOnce && this.#link === null) return
     if (isAtMostOnce && this.#throttle === null && this.#queuedAtMostOnce === 0) {
-      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.#send(delivery, 0, false)
+      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.transmit(delivery)
       else this.#options.dropped()
     } else if (this.inbox.add(delivery)) {
       if (isAtMostOnce) this.#queuedAtMostOnce++
@@ -132,7 +156,14 @@ export class Session implements Subscriber {
   }
 
   acknowledged(messageId: number): void {
-    if (this.#unacknowledged.delete(messageId)) this.progress()
+    if (this.#settle(messageId)) this.progress()
+  }
+
+  /** False: no message has this identifier. */
+  #settle(messageId: number): boolean {
+    const delivery = this.#window.remove(messageId)
+    delivery?.share?.settled(delivery)
+    return delivery !== undefined
   }
 
   /** The client has taken something: more can be sent. */
@@ -141,21 +172,21 @@ export class Session implements Subscriber {
     this.#sendQueued()
     this.#look()
     if (this.isHungry()) this.#options.hungry(this)
+    for (const share of this.shares) share.progress()
   }
 
   #sendQueued(): void {
     if (this.#link === null) return
+    this.#window.resend((delivery, messageId) => {
+      if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
+      else this.#settle(messageId)
+    })
     const { waiting } = this.inbox
     let count = 0
-    while (
-      count < waiting.length &&
-      this.#throttle === null &&
-      this.#unacknowledged.size < MAX_UNACKNOWLEDGED &&
-      this.#link.unsent() < MAX_UNSENT_BYTES
-    ) {
+    while (count < waiting.length && this.hasRoom(waiting[count]!.qos)) {
       const delivery = waiting[count++]!
       if (delivery.qos === 0) this.#queuedAtMostOnce--
-      this.#transmit(delivery)
+      this.transmit(delivery)
     }
     if (count > 0) waiting.splice(0, count)
     if (waiting.length === 0) this.#sendRetained(this.#link)
@@ -163,33 +194,40 @@ export class Session implements Subscriber {
 
   /** Leaves room for live messages: a subscriber counts as slow for those alone. */
   #sendRetained(link: PacketLink): void {
-    for (const [filter, { replay, qos }] of this.#replays) {
+    for (const [filter, { replay, subscription }] of this.#replays) {
       while (this.#throttle === null && link.unsent() < MAX_UNSENT_BYTES / 2) {
-        if (qos === 1 && this.#unacknowledged.size >= MAX_UNACKNOWLEDGED) break
+        if (!this.hasRoom(subscription.qos)) break
         const message = replay.next()
         if (message === undefined) {
           this.#replays.delete(filter)
           break
         }
-        this.#transmit(retainedDelivery(message, qos))
+        this.transmit(deliveryOf(message, [subscription], true))
       }
     }
   }
 
-  #transmit(delivery: Delivery): void {
-    if (!this.mayGet(delivery.message)) return
-    if (delivery.qos === 0) return this.#send(delivery, 0, false)
-    this.#lastId = unusedId(this.#lastId, this.#unacknowledged)
-    this.#unacknowledged.set(this.#lastId, delivery)
-    this.#send(delivery, this.#lastId, false)
+  /** Sends a message for which there is room, unless it has expired or may not be read any more. */
+  transmit(delivery: Delivery): void {
+    const { message, qos, share } = delivery
+    const ageMs = this.#options.clock.now() - message.timestamp
+    if (!this.mayGet(message) || isExpired(message.properties, ageMs)) share?.settled(delivery)
+    else this.#send(delivery, qos === 0 ? 0 : this.#window.add(delivery), false)
   }
 
-  #send({ message, retain }: Delivery, messageId: number, dup: boolean): void {
-    const { topic, payload } = message
-    const content = { cmd: 'publish' as const, topic, payload: payload as Buffer, retain, dup }
-    if (messageId === 0) this.#link!.send({ ...content, qos: 0 })
-    else this.#link!.send({ ...content, qos: 1, messageId })
-    this.#count(topic.length + payload.length)
+  #send({ message, qos, retain, ids }: Delivery, messageId: number, dup: boolean): void {
+    const { topic, payload, timestamp } = message
+    let ofFive = aged(message.properties, this.#options.clock.now() - timestamp)
+    if (ids !== undefined) ofFive = { ...ofFive, subscriptionIds: ids }
+    const link = this.#link!
+    const before = link.unsent()
+    if (link.publish({ topic, payload, qos, retain, dup, messageId, ofFive })) {
+      this.#count(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
+    } else {
+      // As if it had been sent [MQTT-3.1.2-25].
+      this.#settle(messageId)
+      this.#options.dropped()
+    }
   }
 
   /** Counts bytes against the quota of the subscriber. */
@@ -226,6 +264,16 @@ export class Session implements Subscriber {
   }
 }
 
-function retainedDelivery(message: OutgoingMessage, granted: 0 | 1): Delivery {
-  return { message, qos: granted === 0 ? 0 : message.qos, retain: true }
+function deliveryOf(
+  message: OutgoingMessage,
+  matching: readonly Subscription[],
+  retain: boolean,
+): Delivery {
+  let qos: 0 | 1 = 0
+  let ids: number[] | undefined
+  for (const subscription of matching) {
+    if (subscription.qos === 1) qos = message.qos
+    if (subscription.id !== 0) (ids ??= []).push(subscription.id)
+  }
+  return { message, qos, retain, ids }
 }

@@ -1,18 +1,30 @@
 // All sessions of our own port, by client id: begins and ends them and their subscriptions, and has
 // those that clients ask to be kept outlast a restart. It knows nothing of connections.
 import type { Clock } from '../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { Feed } from './feed.ts'
+import type { Grant } from './grants.ts'
 import type { Places, Subscriber, Subscription } from './inbox.ts'
 import { MAX_KEPT_SESSIONS } from './limits.ts'
+import { FOR_EVER } from './properties.ts'
 import type { RetainedMessages } from './retained.ts'
 import { Session, type SessionOptions } from './session.ts'
+import { Share } from './share.ts'
 import { StateTopic, type StateTopicOptions } from './state-topic.ts'
 import { readProgress, readSession, restoredPlaces, SESSION_KEY } from './stored-sessions.ts'
-import { type StoredSession, storedPlaces, TOPIC_KEY } from './stored-sessions.ts'
+import {
+  readShare,
+  SHARE_KEY,
+  type StoredSession,
+  storedPlaces,
+  TOPIC_KEY,
+} from './stored-sessions.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
+import { isShared, withoutShare } from './topic-filter.ts'
 
 export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly clock: Clock
+  readonly deadlines: Deadlines
   readonly feed: Feed
   readonly retained: RetainedMessages
   readonly subscriptions: SubscriptionTree<Subscription>
@@ -29,6 +41,19 @@ export interface Opened {
   readonly isPresent: boolean
 }
 
+/** What a CONNECT asks of its session. */
+export interface SessionWish {
+  /** An older session is ended. */
+  readonly isClean: boolean
+  /** How long it is to last without a connection. */
+  readonly expirySeconds: number
+}
+
+export interface Will {
+  readonly delaySeconds: number
+  readonly publish: () => void
+}
+
 const NOWHERE: Places = new Map()
 
 export class Sessions {
@@ -37,6 +62,11 @@ export class Sessions {
   readonly #state: StateTopic
   /** Sessions that outlast their connections, the one that was used last at the end. */
   readonly #kept = new Map<string, Session>()
+  /** By their whole filter. */
+  readonly #shares = new Map<string, Share>()
+  readonly #expiries = new Map<Session, Deadline>()
+  /** Wills that wait for their delay, or for the end of their session. */
+  readonly #wills = new Map<Session, { readonly will: Will; readonly due: Deadline }>()
   /** New subscriptions whose topics are not read yet. A restart would read those from their
    * beginning, so they are not stored. */
   readonly #unsettled = new Set<Subscription>()
@@ -66,6 +96,10 @@ export class Sessions {
     }
     restore(TOPIC_KEY, readProgress, (topic, progress) => feed.restore(topic, progress))
     restore(SESSION_KEY, readSession, (clientId, stored) => this.#restore(clientId, stored))
+    restore(SHARE_KEY, readShare, (filter, owed) => {
+      const unread = this.#shares.get(filter)?.inbox.unread
+      for (const [source, offset] of this.#placesOf(owed)) unread?.set(source, offset)
+    })
     feed.start()
     if (texts.size > 0 || hasRetainingRoutes) void this.#state.save()
   }
@@ -80,41 +114,58 @@ export class Sessions {
     return this.#kept.get(clientId)?.user
   }
 
-  open(clientId: string, user: string, isClean: boolean): Opened {
+  /** The client id has no other connection. */
+  open(clientId: string, user: string, { isClean, expirySeconds }: SessionWish): Opened {
     const old = this.#kept.get(clientId)
+    const isPresent = old !== undefined && !isClean
+    if (old !== undefined && isClean) this.#end(old)
+    const session = isPresent ? old : new Session(clientId, user, this.#around)
+    // The client is back in time [MQTT-3.1.3-9].
+    this.#stopWaiting(session)
+    const isChanged = isPresent ? old.expirySeconds !== FOR_EVER : old !== undefined
+    session.expirySeconds = expirySeconds
+    session.leftAt = null
+    session.stored = undefined
     this.#kept.delete(clientId)
-    if (old !== undefined && !isClean) {
-      this.#kept.set(clientId, old)
-      return { session: old, isPresent: true }
-    }
-    if (old !== undefined) this.#end(old)
-    const session = new Session(clientId, user, this.#around)
-    if (!isClean) this.#keep(session)
-    if (old !== undefined || !isClean) void this.#state.save()
-    return { session, isPresent: false }
+    if (expirySeconds > 0) this.#keep(session)
+    if (isChanged || isPresent !== this.#isKept(session)) void this.#state.save()
+    return { session, isPresent }
   }
 
-  /** The connection of a session has closed. */
-  leave(session: Session): void {
-    if (this.#isKept(session)) session.disconnect()
-    else this.#end(session)
+  /** The connection of a session has ended. */
+  leave(session: Session, will: Will | undefined): void {
+    const { clock, deadlines } = this.#options
+    if (!this.#isKept(session) || session.expirySeconds === 0) {
+      this.#end(session)
+      will?.publish()
+      return
+    }
+    session.disconnect()
+    this.#awaitExpiry(session, clock.now())
+    if (will === undefined || will.delaySeconds === 0) return will?.publish()
+    const due = deadlines.set(clock.monotonic() + will.delaySeconds * 1000, () => {
+      this.#wills.delete(session)
+      will.publish()
+    })
+    this.#wills.set(session, { will, due })
   }
 
   /** Settles when nothing more is missed of what the filters match, over a restart too. */
-  async subscribe(session: Session, filters: ReadonlyMap<string, 0 | 1>): Promise<void> {
+  async subscribe(session: Session, grants: ReadonlyMap<string, Grant>): Promise<void> {
     const { feed, retained } = this.#options
     const owed = [...session.owed().keys()]
     const here = owed.length === 0 ? NOWHERE : new Map(owed.map((source) => [source, source.next]))
-    const made = Array.from(filters, ([filter, qos]) => {
+    const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
       const { since = here, isRestored = false } = old ?? {}
-      const subscription = { subscriber: session, filter, qos, since, isRestored }
+      const subscription = { ...options, subscriber: session, filter, since, isRestored }
       if (old === undefined) this.#unsettled.add(subscription)
       this.#add(session, subscription)
-      session.replay(subscription, retained.replay(filter))
+      const getsRetained = retainHandling === 0 || (retainHandling === 1 && old === undefined)
+      if (getsRetained && !isShared(filter)) session.replay(subscription, retained.replay(filter))
       return subscription
     })
-    await feed.subscribed([...filters.keys()])
+    await feed.subscribed([...grants.keys()].map(withoutShare))
     for (const subscription of made) this.#unsettled.delete(subscription)
     await this.#changed(session)
   }
@@ -137,50 +188,107 @@ export class Sessions {
   #keep(session: Session): void {
     this.#kept.set(session.clientId, session)
     if (this.#kept.size <= MAX_KEPT_SESSIONS) return
-    for (const [clientId, other] of this.#kept) {
+    for (const other of this.#kept.values()) {
       if (other.isConnected() || other === session) continue
-      this.#kept.delete(clientId)
       this.#end(other)
       return
     }
   }
 
-  #end(session: Session): void {
-    session.disconnect()
-    for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
+  #awaitExpiry(session: Session, leftAt: number): void {
+    if (session.expirySeconds === FOR_EVER) return
+    const { clock, deadlines } = this.#options
+    session.leftAt = leftAt
+    session.stored = undefined
+    const at = clock.monotonic() + leftAt + session.expirySeconds * 1000 - clock.now()
+    this.#expiries.set(
+      session,
+      deadlines.set(at, () => this.#end(session)),
+    )
   }
 
+  /** Returns the will that was waiting. */
+  #stopWaiting(session: Session): Will | undefined {
+    const waiting = this.#wills.get(session)
+    for (const deadline of [this.#expiries.get(session), waiting?.due]) {
+      if (deadline !== undefined) this.#options.deadlines.cancel(deadline)
+    }
+    this.#expiries.delete(session)
+    this.#wills.delete(session)
+    return waiting?.will
+  }
+
+  #end(session: Session): void {
+    if (this.#isKept(session)) this.#kept.delete(session.clientId)
+    session.disconnect()
+    for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
+    this.#stopWaiting(session)?.publish()
+  }
+
+  /** Replaces the subscription with the same filter. */
   #add(session: Session, subscription: Subscription): void {
-    const { filter, qos } = subscription
-    this.#remove(session, filter)
+    const { subscriptions } = this.#options
+    const { filter, qos, isRestored } = subscription
+    const old = session.subscriptions.get(filter)
     session.subscriptions.set(filter, subscription)
-    this.#options.subscriptions.add(filter, subscription, qos)
+    if (!isShared(filter)) {
+      if (old !== undefined) subscriptions.remove(filter, old)
+      subscriptions.add(filter, subscription, qos)
+      return
+    }
+    const share =
+      this.#shares.get(filter) ?? new Share(withoutShare(filter), isRestored, this.#options)
+    this.#shares.set(filter, share)
+    subscriptions.add(share.subscription.filter, share.subscription, 1)
+    share.members.set(session, subscription)
+    session.shares.add(share)
   }
 
   #remove(session: Session, filter: string): void {
+    const { subscriptions } = this.#options
     const subscription = session.subscriptions.get(filter)
     if (subscription === undefined) return
     session.unsubscribe(filter)
-    this.#options.subscriptions.remove(filter, subscription)
+    const share = this.#shares.get(filter)
+    if (share === undefined) return subscriptions.remove(filter, subscription)
+    share.members.delete(session)
+    session.shares.delete(share)
+    // What only this member was allowed to get holds up no other.
+    if (share.members.size > 0) return share.progress()
+    this.#shares.delete(filter)
+    subscriptions.remove(share.subscription.filter, share.subscription)
   }
 
-  #restore(clientId: string, { user, subscriptions, owed }: StoredSession): void {
+  #placesOf(stored: StoredSession['owed']): Places {
     const { feed } = this.#options
-    const placesOf = (stored: StoredSession['owed']): Places =>
-      stored.length === 0 ? NOWHERE : restoredPlaces(stored, (one) => feed.source(one))
+    return stored.length === 0 ? NOWHERE : restoredPlaces(stored, (one) => feed.source(one))
+  }
+
+  #restore(clientId: string, stored: StoredSession): void {
+    const now = this.#options.clock.now()
+    const { user, owed, expirySeconds = FOR_EVER, leftAt = now } = stored
+    if (leftAt + expirySeconds * 1000 <= now) return
     const session = new Session(clientId, user, this.#around)
-    for (const [source, offset] of placesOf(owed)) session.inbox.unread.set(source, offset)
-    for (const stored of subscriptions) {
-      const since = placesOf(stored.since)
-      this.#add(session, { ...stored, subscriber: session, since, isRestored: true })
+    session.expirySeconds = expirySeconds
+    for (const [source, offset] of this.#placesOf(owed)) session.inbox.unread.set(source, offset)
+    for (const one of stored.subscriptions) {
+      const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = one
+      const options = { filter, qos, noLocal, retainAsPublished, id }
+      const since = this.#placesOf(one.since)
+      this.#add(session, { ...options, subscriber: session, since, isRestored: true })
     }
     this.#kept.set(clientId, session)
+    this.#awaitExpiry(session, leftAt)
   }
 
   #snapshot(): Map<string, string> {
     const texts = new Map<string, string>()
     for (const [clientId, session] of this.#kept) {
       texts.set(SESSION_KEY + clientId, (session.stored ??= JSON.stringify(this.#stored(session))))
+    }
+    for (const [filter, share] of this.#shares) {
+      if (![...share.members.keys()].some((member) => this.#isKept(member))) continue
+      texts.set(SHARE_KEY + filter, JSON.stringify({ owed: storedPlaces(share.owed()) }))
     }
     for (const [topic, progress] of this.#options.feed.progress(texts.size > 0)) {
       texts.set(TOPIC_KEY + topic, JSON.stringify(progress))
@@ -189,9 +297,23 @@ export class Sessions {
   }
 
   #stored(session: Session): StoredSession {
+    const { user, expirySeconds, leftAt } = session
     const subscriptions = [...session.subscriptions.values()]
       .filter((subscription) => !this.#unsettled.has(subscription))
-      .map(({ filter, qos, since }) => ({ filter, qos, since: storedPlaces(since) }))
-    return { user: session.user, subscriptions, owed: storedPlaces(session.owed()) }
+      .map(({ filter, qos, noLocal, retainAsPublished, id, since }) => ({
+        filter,
+        qos,
+        since: storedPlaces(since),
+        ...(noLocal && { noLocal }),
+        ...(retainAsPublished && { retainAsPublished }),
+        ...(id !== 0 && { id }),
+      }))
+    return {
+      user,
+      subscriptions,
+      owed: storedPlaces(session.owed()),
+      ...(expirySeconds !== FOR_EVER && { expirySeconds }),
+      ...(leftAt !== null && { leftAt }),
+    }
   }
 }

@@ -2,20 +2,22 @@
 //
 //   session/CLIENT-ID   its user, its subscriptions, and `owed`: where its first message without an
 //                       acknowledgement is, in each partition that has one
+//   share/FILTER        `owed` of a shared subscription that has a member among them
 //   topic/NAME          how far the feed has offered that topic. A session has everything before,
 //                       except what it is owed
 //
 // The keys of topics sort last, so a crash between two records repeats messages and loses none.
 import type { TopicPartition } from '../client/index.ts'
 import type { Progress } from './feed.ts'
-import type { Places, Source } from './inbox.ts'
+import type { Places, Source, SubscriptionOptions } from './inbox.ts'
 
 export const SESSION_KEY = 'session/'
+export const SHARE_KEY = 'share/'
 export const TOPIC_KEY = 'topic/'
 
 export type StoredPlaces = readonly (readonly [topic: string, partition: number, offset: number])[]
 
-export interface StoredSubscription {
+export interface StoredSubscription extends Partial<SubscriptionOptions> {
   readonly filter: string
   readonly qos: 0 | 1
   readonly since: StoredPlaces
@@ -25,6 +27,10 @@ export interface StoredSession {
   readonly user: string
   readonly subscriptions: readonly StoredSubscription[]
   readonly owed: StoredPlaces
+  /** Absent: it never expires. */
+  readonly expirySeconds?: number
+  /** Absent: it was connected, or never expires. */
+  readonly leftAt?: number
 }
 
 export function storedPlaces(places: Places): StoredPlaces {
@@ -57,15 +63,22 @@ export function readProgress(text: string): Progress | undefined {
 /** undefined: somebody else has written it. */
 export function readSession(text: string): StoredSession | undefined {
   const found = fieldsOf(text)
-  const { user, subscriptions, owed } = found
+  const { user, subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
+  if (!isCount(expirySeconds) || typeof leftAt !== 'number') return undefined
   if (typeof user !== 'string' || !arePlaces(owed) || !Array.isArray(subscriptions)) {
     return undefined
   }
   const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
-    const { filter, qos, since } = one ?? {}
-    return typeof filter === 'string' && (qos === 0 || qos === 1) && arePlaces(since)
+    const { filter, qos, since, id = 0 } = one ?? {}
+    return typeof filter === 'string' && (qos === 0 || qos === 1) && arePlaces(since) && isCount(id)
   })
   return areWhole ? (found as unknown as StoredSession) : undefined
+}
+
+/** undefined: somebody else has written it. */
+export function readShare(text: string): StoredPlaces | undefined {
+  const { owed } = fieldsOf(text)
+  return arePlaces(owed) ? owed : undefined
 }
 
 function fieldsOf(text: string): Record<string, unknown> {

@@ -23,6 +23,29 @@ export function invalidFilter(filter: string): string | undefined {
   return undefined
 }
 
+const SHARE = /^\$share\/[^/+#]+\//
+
+/** Whether a filter is that of a shared subscription, $share/NAME/FILTER. */
+export function isShared(filter: string): boolean {
+  return filter.startsWith('$share/')
+}
+
+/** The filter that topics are matched with. */
+export function withoutShare(filter: string): string {
+  return filter.replace(SHARE, '')
+}
+
+/** As invalidFilter, for filters that may be shared. */
+export function invalidSubscription(filter: string): string | undefined {
+  if (isShared(filter) && !SHARE.test(filter)) return 'a shared subscription is $share/NAME/FILTER'
+  return invalidFilter(withoutShare(filter))
+}
+
+/** Receivers may close the connection for such text, and it would be sent again for ever. */
+export function hasControlCharacter(text: string): boolean {
+  return /[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(text)
+}
+
 /** Why a name cannot be published to; undefined when it can. */
 export function invalidTopicName(topic: string): string | undefined {
   if (topic === '') return 'a topic has at least one character'

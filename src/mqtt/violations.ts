@@ -1,19 +1,24 @@
-// What mqtt-packet reads although MQTT 3.1.1 forbids it to a client: the server closes the
+// What is read without an error although MQTT forbids it to a client: the server closes the
 // connection [MQTT-4.8.0-1].
-import type { IConnectPacket, Packet } from './packets.ts'
-import { invalidTopicName } from './topic-filter.ts'
+import type { ConnectPacket, ReceivedPacket } from './packets.ts'
+import type { Properties } from './properties.ts'
+import { invalidTopicName, isShared } from './topic-filter.ts'
 
 /** What is wrong with a packet of a client, of which `bytes` are the bytes; else undefined. */
-export function violationOf(packet: Packet, bytes: Buffer): string | undefined {
+export function violationOf(packet: ReceivedPacket, bytes: Buffer): string | undefined {
   switch (packet.cmd) {
     case 'connect':
-      return violationOfConnect(packet, bytes)
+      return violationOfConnect(packet)
     case 'publish':
       if (packet.qos === 0) {
         if (packet.dup) return 'a message of QoS 0 is no duplicate [MQTT-3.3.1-2]'
       } else if (packet.messageId === 0) return NO_ID
-      return invalidTopicName(packet.topic) ?? invalidText(packet.topic, bytes)
+      if (packet.ofFive.subscriptionIds) return 'a client sends no subscription identifier'
+      return violationOfMessage(packet.topic, packet.ofFive)
     case 'subscribe':
+      if (packet.subscriptions.some(({ topic, nl }) => nl === true && isShared(topic))) {
+        return 'a shared subscription does not have No Local'
+      }
       return violationOfFilters(
         packet.messageId,
         packet.subscriptions.map(({ topic }) => topic),
@@ -28,6 +33,12 @@ export function violationOf(packet: Packet, bytes: Buffer): string | undefined {
 
 const NO_ID = 'a packet identifier is not 0 [MQTT-2.3.1-1]'
 
+function violationOfMessage(topic: string, properties: Properties = {}): string | undefined {
+  const { responseTopic } = properties
+  const wrong = responseTopic === undefined ? undefined : invalidTopicName(responseTopic)
+  return wrong ?? invalidTopicName(topic)
+}
+
 function violationOfFilters(
   messageId: number | undefined,
   filters: readonly string[],
@@ -35,49 +46,29 @@ function violationOfFilters(
 ): string | undefined {
   if (messageId === 0) return NO_ID
   if (filters.length === 0) return 'a packet names at least one filter [MQTT-3.8.3-3]'
-  return firstOf(filters, (filter) => invalidText(filter, bytes))
+  return filters.map((filter) => invalidText(filter, bytes)).find((wrong) => wrong !== undefined)
 }
 
-function violationOfConnect(packet: IConnectPacket, bytes: Buffer): string | undefined {
-  const { will, username, password, clientId, protocolId = 'MQTT' } = packet
-  // MQTT 5 is refused by its own answer.
-  if (packet.protocolVersion === 5) return undefined
+function violationOfConnect(packet: ConnectPacket): string | undefined {
+  const { will, username, password, protocolVersion, protocolId, ofFive } = packet
   if (will?.qos !== undefined && (will.qos as number) === 3) {
     return 'the QoS of a will is not 3 [MQTT-3.1.2-14]'
   }
-  if (password !== undefined && username === undefined) {
+  if (protocolVersion === 5) {
+    if (protocolId !== 'MQTT') return 'the name of the protocol is MQTT [MQTT-3.1.2-1]'
+    if (ofFive?.authenticationData && ofFive.authenticationMethod === undefined) {
+      return 'authentication data need a method'
+    }
+  } else if (password !== undefined && username === undefined) {
     return 'a password needs a user name [MQTT-3.1.2-22]'
   }
-  const fields = [protocolId, clientId, will?.topic, will?.payload, username, password]
-  const sizes = fields.map((field) => (field === undefined ? 0 : 2 + Buffer.byteLength(field)))
-  // Level, flags and keep-alive stand between the first two.
-  const length = sizes.reduce((sum, size) => sum + size, 4)
-  if (length !== bytes.length - sizeOfFixedHeader(bytes)) {
-    return 'CONNECT has other fields than its flags say [MQTT-3.1.4-1]'
-  }
-  const wrong = will === undefined ? undefined : invalidTopicName(will.topic)
-  return wrong ?? firstOf([clientId, will?.topic, username], (text) => invalidText(text, bytes))
+  return will === undefined ? undefined : violationOfMessage(will.topic, packet.ofWill)
 }
 
 /** Text that was ill-formed UTF-8 is not found again among the bytes: it holds U+FFFD in place of
  * what was wrong. */
-function invalidText(text: string | undefined, bytes: Buffer): string | undefined {
-  if (text === undefined) return undefined
+function invalidText(text: string, bytes: Buffer): string | undefined {
   if (text.includes('\0')) return 'text holds no null character [MQTT-1.5.3-2]'
   if (!text.includes('\uFFFD') || bytes.includes(text)) return undefined
   return 'text is well-formed UTF-8 [MQTT-1.5.3-1]'
-}
-
-function sizeOfFixedHeader(bytes: Buffer): number {
-  let size = 2
-  while (bytes[size - 1]! >= 0x80) size++
-  return size
-}
-
-function firstOf<T>(all: readonly T[], check: (one: T) => string | undefined): string | undefined {
-  for (const one of all) {
-    const wrong = check(one)
-    if (wrong !== undefined) return wrong
-  }
-  return undefined
 }

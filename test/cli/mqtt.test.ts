@@ -12,6 +12,7 @@ test.each([
   [['--dead-letter-topic', 'mqtt-retained'], "'mqtt-retained': that holds the retained messages"],
   [['-r', 'a => mqtt-retained'], "character 6: 'mqtt-retained' holds the retained messages"],
   [['-r', 'a => __x'], "character 6: '__x' is one of Kafka's own topics"],
+  [['--mqtt-version', '4'], "--mqtt-version is '4': allowed is 3.1.1 or 5."],
   [['-b', 'a:b:c'], "--bootstrap-server is 'a:b:c'"],
 ])('%j is refused with a sentence that holds no password', async (words, text) => {
   const running = mqtt(fakeContext(), words)

@@ -75,7 +75,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** These stand in docs/mqtt.md. */
-const NOT_KEPT = '3.1.2-2 3.1.2-8 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
+const NOT_KEPT = '3.1.2-8 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
 const text = (value: string | Buffer): number[] => [
   value.length >> 8,
@@ -441,7 +441,10 @@ test('every statement is kept, is not for a server, or stands in docs/mqtt.md', 
   const notKept = NOT_KEPT.split(' ')
   const listed = [...shown, ...Object.keys(BUILT_SO), ...NOT_OURS.split(' '), ...notKept]
   expect([...new Set(listed)].toSorted()).toEqual(all.toSorted())
-  const page = readFileSync(path.resolve(import.meta.dirname, '../../docs/mqtt.md'), 'utf8')
-  const documented = [...page.matchAll(/\[MQTT-(\d+\.\d+\.\d+-\d+)\]/g)].map((match) => match[1]!)
+  const [page] = readFileSync(
+    path.resolve(import.meta.dirname, '../../docs/mqtt.md'),
+    'utf8',
+  ).split('### Where it differs from MQTT 5')
+  const documented = [...page!.matchAll(/\[MQTT-(\d+\.\d+\.\d+-\d+)\]/g)].map((match) => match[1]!)
   expect([...new Set(documented)].toSorted()).toEqual(notKept.toSorted())
 })

@@ -2,14 +2,25 @@
 // when the client comes back, as a broker does for a session that it keeps.
 import type { Clock } from '../../base/clock.ts'
 import { PacketLink } from '../../src/mqtt/packet-link.ts'
-import { loadPacketFormat, type Packet } from '../../src/mqtt/packets.ts'
+import type { Packet } from '../../src/mqtt/packets.ts'
 import { matchTopic } from '../../src/mqtt/topic-filter.ts'
 import type { Network } from '../../src/net/network.ts'
+import { format } from './test-device.ts'
 
 export class FakeMqttBroker {
   readonly received: Packet[] = []
   /** Filters of the session, which outlast its connections. */
   readonly subscribed = new Set<string>()
+  /** What it does with a CONNECT of MQTT 5. */
+  five: 'refuses' | 'closes' | 'speaks' = 'refuses'
+  /** Of its CONNACK in MQTT 5. */
+  properties = {}
+  /** The reason code for a message of the client. */
+  reasonOf = (_payload: string): number => 0
+  /** So many more connections are closed without an answer. */
+  silences = 0
+  /** The protocol level of each CONNECT. */
+  readonly levels: number[] = []
   returnCode = 0
   granted = 1
   /** What the client has published: topic and payload. */
@@ -17,7 +28,12 @@ export class FakeMqttBroker {
   /** So many more of its messages are acknowledged. */
   acknowledges = Infinity
   /** Messages without an acknowledgement, in their order. */
-  readonly waiting: { readonly messageId: number; readonly topic: string; payload: string }[] = []
+  readonly waiting: {
+    readonly messageId: number
+    readonly topic: string
+    payload: string
+    properties: object
+  }[] = []
   #link: PacketLink | null = null
   #nextId = 1
   #hasSession = false
@@ -27,7 +43,7 @@ export class FakeMqttBroker {
     await network.listen({ host: 'localhost', port }, (socket) => {
       const link = new PacketLink({
         clock,
-        format: loadPacketFormat(),
+        format,
         maxPacketBytes: 1e6,
         received: (packet) => broker.#receive(link, packet),
         closed: () => undefined,
@@ -38,11 +54,12 @@ export class FakeMqttBroker {
     return broker
   }
 
-  publish(topic: string, payload: string): void {
+  publish(topic: string, payload: string, properties = {}): void {
     const levels = topic.split('/')
-    const isWanted = (filter: string) => matchTopic(filter.split('/'), levels) !== undefined
+    const isWanted = (filter: string) =>
+      matchTopic(filter.replace(/^\$share\/\w+\//, '').split('/'), levels) !== undefined
     if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
-    const message = { messageId: this.#nextId++, topic, payload }
+    const message = { messageId: this.#nextId++, topic, payload, properties }
     this.waiting.push(message)
     if (this.#link !== null) this.#send(message, false)
   }
@@ -60,10 +77,26 @@ export class FakeMqttBroker {
   }
 
   #receive(link: PacketLink, packet: Packet): void {
+    if (packet.cmd === 'connect') {
+      this.levels.push(packet.protocolVersion!)
+      const isFive = packet.protocolVersion === 5
+      if (this.silences-- > 0 || (isFive && this.five === 'closes')) return link.destroy(null)
+      if (isFive && this.five === 'refuses') {
+        link.send({ cmd: 'connack', returnCode: 1, sessionPresent: false })
+        return link.end()
+      }
+      if (isFive) link.speakFive()
+    }
     this.received.push(packet)
     if (packet.cmd === 'connect') {
-      const { returnCode } = this
-      link.send({ cmd: 'connack', returnCode, sessionPresent: this.#hasSession })
+      const { returnCode, properties } = this
+      link.send({
+        cmd: 'connack',
+        returnCode,
+        reasonCode: returnCode,
+        properties,
+        sessionPresent: this.#hasSession,
+      })
       if (returnCode !== 0) return
       this.#link = link
       if (this.#hasSession) for (const message of this.waiting) this.#send(message, true)
@@ -71,8 +104,8 @@ export class FakeMqttBroker {
     } else if (packet.cmd === 'publish') {
       const payload = (packet.payload = String(packet.payload))
       this.published.push(`${packet.topic} ${payload}`)
-      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1)
-      if (this.subscribed.size > 0) this.publish(packet.topic, payload)
+      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1, this.reasonOf(payload))
+      if (this.subscribed.size > 0) this.publish(packet.topic, payload, packet.properties)
     } else if (packet.cmd === 'subscribe') {
       const { messageId } = packet
       for (const { topic } of packet.subscriptions) this.subscribed.add(topic)
@@ -89,7 +122,7 @@ export class FakeMqttBroker {
     }
   }
 
-  #send({ messageId, topic, payload }: (typeof this.waiting)[number], dup: boolean): void {
-    this.#link!.send({ cmd: 'publish', messageId, topic, payload, qos: 1, dup, retain: false })
+  #send(message: (typeof this.waiting)[number], dup: boolean): void {
+    this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup, retain: false })
   }
 }

@@ -1,5 +1,5 @@
 // Records of Kafka to an MQTT broker that is there already.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { committedOffsets, produce } from '../../src/client/index.ts'
 import { startBridge } from '../../src/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../src/mqtt/routes.ts'
@@ -10,7 +10,7 @@ import { mortal, recordsFrom } from './own-port.ts'
 
 const OUT = 'd/{key}/cmd <= commands'
 
-async function start(routes = [OUT]) {
+async function start(routes = [OUT], version?: 4 | 5) {
   const bench = await BrokerBench.start()
   const { clock } = bench
   const mqtt = await FakeMqttBroker.start(clock, bench.network, 1883)
@@ -25,7 +25,7 @@ async function start(routes = [OUT]) {
       routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
       say: (_level, message) => said.push(message),
-      mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge' },
+      mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge', version },
       failed: (sentence) => said.push(sentence),
     })
     return { bridge, kill, stop: () => passing(bench, bridge.stop()) }
@@ -117,4 +117,75 @@ test('what came in does not go out again under the same topic', async () => {
   run()
   await pass(2000)
   expect(mqtt.published).toEqual(['d/a/cmd 2'])
+})
+
+describe('MQTT 5', () => {
+  test.each([
+    ['speaks', 0, [5]],
+    ['refuses', 0, [5, 4]],
+    ['closes', 0, [5, 4, 5, 4]],
+    ['speaks', 1, [5, 4, 5]],
+    ['speaks', 2, [5, 4, 5]],
+  ] as const)(
+    'a broker that %s it, after %i lost connections: %j',
+    async (five, silences, levels) => {
+      const { mqtt, run, write, pass } = await start()
+      Object.assign(mqtt, { five, silences })
+      run()
+      await write(['a 1'])
+      await pass(3000)
+      expect([mqtt.levels, mqtt.published]).toEqual([levels, ['d/a/cmd 1']])
+    },
+  )
+
+  test.each([
+    ['refuses', {}, 'refuses the connection: it does not speak MQTT 5.'],
+    ['speaks', { retainAvailable: false }, 'retains no messages.'],
+    ['speaks', { maximumQoS: 0 }, 'takes no messages of QoS 1.'],
+  ] as const)('a broker that %s it with %j ends the bridge', async (five, properties, why) => {
+    const { mqtt, run, pass, said } = await start([`${OUT} retain`], 5)
+    Object.assign(mqtt, { five, properties })
+    run()
+    await pass(1000)
+    expect(said).toEqual([`The MQTT broker at localhost:1883 ${why}`])
+  })
+
+  test('properties are headers both ways, and only its own messages are left out', async () => {
+    const { bench, mqtt, run, write, pass, records } = await start([OUT, '$share/g/d/# => all'])
+    mqtt.five = 'speaks'
+    run()
+    await write(['a open'], { 'mqtt.response-topic': 'd/a/ack', trace: '7' })
+    await until(bench, () => mqtt.published.length === 1)
+    const { properties } = mqtt.received.find((packet) => packet.cmd === 'publish')!
+    expect(properties).toMatchObject({ responseTopic: 'd/a/ack', userProperties: { trace: '7' } })
+    mqtt.publish('d/a/ack', 'opened', { userProperties: properties!.userProperties })
+    mqtt.publish('d/a/cmd', 'foreign', { contentType: 'text/plain' })
+    await pass(2000)
+    expect(mqtt.subscriptions()).toEqual(['$share/g/d/#'])
+    expect(await records('all')).toEqual([
+      expect.stringContaining('d/a/ack opened mqtt.topic=d/a/ack trace=7'),
+      'd/a/cmd foreign mqtt.topic=d/a/cmd mqtt.content-type=text/plain',
+    ])
+  })
+
+  test('the limits of the broker are kept, and what it refuses is a dead letter', async () => {
+    const { mqtt, run, write, pass, records, committed } = await start()
+    mqtt.five = 'speaks'
+    mqtt.properties = { receiveMaximum: 2, maximumPacketSize: 50 }
+    mqtt.reasonOf = (payload) => (payload === 'no' ? 0x87 : 0)
+    mqtt.acknowledges = 1
+    await write(['a late'], { 'mqtt.message-expiry': '1' })
+    await write(['a no', `a ${'x'.repeat(50)}`, 'a 1', 'a 2', 'a 3'])
+    await pass(2000)
+    run()
+    await pass(2000)
+    expect([mqtt.published, await committed()]).toEqual([
+      ['d/a/cmd no', 'd/a/cmd 1', 'd/a/cmd 2'],
+      3,
+    ])
+    expect((await records('dead')).map((line) => line.split('=')[1])).toEqual([
+      'it is larger than the MQTT broker allows (commands-0 at offset 2)',
+      'the MQTT broker refuses it: not authorized (0x87) (commands-0 at offset 1)',
+    ])
+  })
 })

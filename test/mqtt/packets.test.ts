@@ -56,3 +56,36 @@ test('after a malformed packet, and a CONNECT of MQTT 5, others are read as befo
   )
   expect(format.parse(publish('t', 3))).toMatchObject({ topic: 't', payload: Buffer.from('ttt') })
 })
+
+test('a packet that ends in the middle of a field does not spoil that of the next client', () => {
+  const subscriptions = [{ topic: 'a/b', qos: 1 as const }]
+  const whole = format.generate({ cmd: 'subscribe', messageId: 7, subscriptions })
+  expect(() => format.parse(Buffer.of(0x82, 5, 0, 7, 0, 9, 0x61))).toThrow('Cannot parse topic')
+  expect(format.parse(whole)).toMatchObject({ messageId: 7, subscriptions })
+})
+
+test('damaged packets of MQTT 5 are read or called malformed, and nothing else', () => {
+  const random = seededRandom(9)
+  const properties = { userProperties: { a: 'b' }, contentType: 't', messageExpiryInterval: 5 }
+  const will = { topic: 'w', payload: 'x', properties }
+  const subscriptions = [{ topic: 'a', qos: 1 }]
+  const packets = [
+    { cmd: 'connect', clientId: 'c', protocolVersion: 5, will, properties: { receiveMaximum: 3 } },
+    { cmd: 'publish', topic: 't', payload: 'x', qos: 1, messageId: 1, properties },
+    { cmd: 'subscribe', messageId: 1, subscriptions, properties: { subscriptionIdentifier: 300 } },
+    { cmd: 'disconnect', reasonCode: 4, properties: { userProperties: { a: 'b' } } },
+  ].map((packet) => format.generate(packet as never, 5))
+  const outcomes = new Set<string>()
+  for (let round = 0; round < 2000; round++) {
+    const bytes = Buffer.from(packets[round % packets.length]!)
+    bytes[2 + below(random, bytes.length - 2)] = below(random, below(random, 2) === 0 ? 256 : 43)
+    try {
+      outcomes.add(format.parse(bytes, 5).cmd)
+    } catch (error) {
+      outcomes.add((error as Error).name)
+    }
+  }
+  expect([...outcomes].toSorted().join()).toBe(
+    'MalformedPacket,connect,disconnect,publish,subscribe',
+  )
+})

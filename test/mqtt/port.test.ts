@@ -273,16 +273,8 @@ test('a silent device is disconnected after its keep-alive, a talking one is not
   expect([silent.isClosed, talking.isClosed]).toEqual([true, false])
 })
 
-test('filters that are not legal or shared are refused, the others of the packet are not', async () => {
+test('filters that are not legal are refused, the others of the packet are not', async () => {
   const { device } = await start()
   const one = await device().connect('one')
-  expect(await one.subscribe('a/#/b', 'a/+', '$share/g/a')).toEqual([128, 1, 128])
-})
-
-test('a client of MQTT 5 is told, and so is the log', async () => {
-  const { bench, device, said } = await start()
-  const one = device()
-  one.link.send({ cmd: 'connect', clientId: 'new', clean: true, protocolVersion: 5 })
-  await until(bench, () => one.isClosed)
-  expect(said.at(-1)).toContain('speaks MQTT 5; MQTT 3.1.1 is served')
+  expect(await one.subscribe('a/#/b', 'a/+', '$share/g')).toEqual([128, 1, 128])
 })

@@ -1,15 +1,28 @@
 // An MQTT client for tests: sends packets and keeps what comes.
+import { generate, type ISubscription, parser } from 'mqtt-packet'
 import { PacketLink } from '../../src/mqtt/packet-link.ts'
-import { type IConnectPacket, loadPacketFormat, type Packet } from '../../src/mqtt/packets.ts'
+import type { IConnectPacket, Packet } from '../../src/mqtt/packets.ts'
 import type { BrokerBench } from '../support/broker-bench.ts'
 import { until } from '../support/broker-client.ts'
 
-const format = loadPacketFormat()
+/** mqtt-packet alone: Samsa's own reading and writing of packets is what is tested. */
+export const format = {
+  generate: (packet, protocolVersion = 4) => generate(packet, { protocolVersion }),
+  parse(bytes, protocolVersion = 4) {
+    let found
+    parser({ protocolVersion })
+      .on('packet', (packet) => (found = packet))
+      .parse(Buffer.from(bytes))
+    return Object.defineProperty(found, 'ofFive', { value: {} })
+  },
+}
 
 export class TestDevice {
   readonly received: Packet[] = []
   /** Payloads by topic, in their order. */
   readonly messages: string[] = []
+  /** The bytes of each packet that has come. */
+  readonly frames: Buffer[] = []
   /** Acknowledges messages of QoS 1. */
   acknowledges = true
   isClosed = false
@@ -23,7 +36,10 @@ export class TestDevice {
       clock: bench.clock,
       format,
       maxPacketBytes: 1e7,
-      received: (packet) => this.#receive(packet),
+      received: (packet, bytes) => {
+        this.frames.push(Buffer.from(bytes))
+        this.#receive(packet)
+      },
       closed: () => {
         this.isClosed = true
       },
@@ -36,15 +52,24 @@ export class TestDevice {
 
   /** Connects and waits for the answer. */
   async connect(clientId: string, more: Partial<IConnectPacket> = {}): Promise<this> {
+    if (more.protocolVersion === 5) this.link.speakFive()
     this.link.send({ cmd: 'connect', clientId, clean: true, keepalive: 0, ...more })
     await this.packet('connack')
     return this
   }
 
+  /** The same in MQTT 5. */
+  connectFive(clientId: string, properties = {}, more = {}): Promise<this> {
+    return this.connect(clientId, { protocolVersion: 5, properties, ...more })
+  }
+
+  /** The messages that have come. */
+  published() {
+    return this.received.filter((packet) => packet.cmd === 'publish')
+  }
+
   /** With QoS 1, where nothing else is said. */
-  async subscribe(
-    ...filters: (string | { readonly topic: string; readonly qos: 0 | 1 | 2 })[]
-  ): Promise<unknown> {
+  async subscribe(...filters: (string | ISubscription)[]): Promise<unknown> {
     const subscriptions = filters.map((filter) =>
       typeof filter === 'string' ? { topic: filter, qos: 1 as const } : filter,
     )
@@ -54,9 +79,15 @@ export class TestDevice {
     return (suback as { granted?: unknown }).granted
   }
 
-  publish(topic: string, payload: string, qos: 0 | 1 | 2 = 1, retain = false): number {
+  publish(
+    topic: string,
+    payload: string,
+    qos: 0 | 1 | 2 = 1,
+    retain = false,
+    properties = {},
+  ): number {
     const messageId = this.#nextId++
-    const content = { cmd: 'publish' as const, topic, payload, retain, dup: false, qos }
+    const content = { cmd: 'publish' as const, topic, payload, retain, dup: false, qos, properties }
     this.link.send(qos === 0 ? content : { ...content, messageId })
     return messageId
   }

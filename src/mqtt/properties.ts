@@ -1,0 +1,215 @@
+// The properties of MQTT 5 (section 2.2.2) to and from bytes. mqtt-packet has them too, but it
+// loses the order of user properties, and reads what a packet may not have.
+import { isUtf8 } from 'node:buffer'
+import { MalformedPacket, REASONS } from './reasons.ts'
+
+export type UserProperty = readonly [name: string, value: string]
+
+interface Values {
+  payloadFormat: number
+  messageExpirySeconds: number
+  contentType: string
+  responseTopic: string
+  correlationData: Buffer
+  subscriptionIds: number[]
+  sessionExpirySeconds: number
+  assignedClientId: string
+  serverKeepAliveSeconds: number
+  authenticationMethod: string
+  authenticationData: Buffer
+  requestProblemInformation: number
+  willDelaySeconds: number
+  requestResponseInformation: number
+  responseInformation: string
+  serverReference: string
+  reasonString: string
+  receiveMaximum: number
+  topicAliasMaximum: number
+  topicAlias: number
+  maximumQos: number
+  retainAvailable: number
+  user: UserProperty[]
+  maximumPacketBytes: number
+  wildcardsAvailable: number
+  subscriptionIdsAvailable: number
+  sharedSubscriptionsAvailable: number
+}
+
+export type Properties = { [Name in keyof Values]?: Values[Name] | undefined }
+type Value = number | string | Buffer | UserProperty
+type Kind = 'flag' | 'two bytes' | 'four bytes' | 'varint' | 'text' | 'bytes' | 'pair'
+
+const MESSAGE = 'publish will'
+const ANSWERS = 'connack puback pubrec pubrel pubcomp suback unsuback disconnect auth'
+
+/** Identifier, kind, and the packets that may have it. */
+const PROPERTIES: Readonly<Record<keyof Values, readonly [number, Kind, string]>> = {
+  payloadFormat: [0x01, 'flag', MESSAGE],
+  messageExpirySeconds: [0x02, 'four bytes', MESSAGE],
+  contentType: [0x03, 'text', MESSAGE],
+  responseTopic: [0x08, 'text', MESSAGE],
+  correlationData: [0x09, 'bytes', MESSAGE],
+  subscriptionIds: [0x0b, 'varint', 'publish subscribe'],
+  sessionExpirySeconds: [0x11, 'four bytes', 'connect connack disconnect'],
+  assignedClientId: [0x12, 'text', 'connack'],
+  serverKeepAliveSeconds: [0x13, 'two bytes', 'connack'],
+  authenticationMethod: [0x15, 'text', 'connect connack auth'],
+  authenticationData: [0x16, 'bytes', 'connect connack auth'],
+  requestProblemInformation: [0x17, 'flag', 'connect'],
+  willDelaySeconds: [0x18, 'four bytes', 'will'],
+  requestResponseInformation: [0x19, 'flag', 'connect'],
+  responseInformation: [0x1a, 'text', 'connack'],
+  serverReference: [0x1c, 'text', 'connack disconnect'],
+  reasonString: [0x1f, 'text', ANSWERS],
+  receiveMaximum: [0x21, 'two bytes', 'connect connack'],
+  topicAliasMaximum: [0x22, 'two bytes', 'connect connack'],
+  topicAlias: [0x23, 'two bytes', 'publish'],
+  maximumQos: [0x24, 'flag', 'connack'],
+  retainAvailable: [0x25, 'flag', 'connack'],
+  user: [0x26, 'pair', `${MESSAGE} ${ANSWERS} connect subscribe unsubscribe`],
+  maximumPacketBytes: [0x27, 'four bytes', 'connect connack'],
+  wildcardsAvailable: [0x28, 'flag', 'connack'],
+  subscriptionIdsAvailable: [0x29, 'flag', 'connack'],
+  sharedSubscriptionsAvailable: [0x2a, 'flag', 'connack'],
+}
+
+const BY_ID = new Map(
+  Object.entries(PROPERTIES).map(([name, [id, kind, places]]) => [
+    id,
+    { name: name as keyof Values, kind, places: new Set(places.split(' ')) },
+  ]),
+)
+const NEVER_ZERO: readonly string[] = ['subscriptionIds', 'receiveMaximum', 'maximumPacketBytes']
+
+/** The session expiry that means never. */
+export const FOR_EVER = 0xffff_ffff
+export const NO_PROPERTIES: Readonly<Properties> = Object.freeze({})
+
+/** The fields of a packet, one after the other. Each method throws MalformedPacket. */
+export class FieldReader {
+  at: number
+  readonly #bytes: Buffer
+
+  constructor(bytes: Buffer, at: number) {
+    this.#bytes = bytes
+    this.at = at
+  }
+
+  isAtEnd(): boolean {
+    return this.at >= this.#bytes.length
+  }
+
+  /** Returns where the bytes begin. */
+  skip(count: number): number {
+    if (this.at + count > this.#bytes.length) throw new MalformedPacket('a packet is too short')
+    this.at += count
+    return this.at - count
+  }
+
+  number(size: 1 | 2 | 4): number {
+    return this.#bytes.readUIntBE(this.skip(size), size)
+  }
+
+  varint(): number {
+    let value = 0
+    for (let index = 0; index < 4; index++) {
+      const byte = this.number(1)
+      value += (byte & 0x7f) * 128 ** index
+      if (byte < 0x80) return value
+    }
+    throw new MalformedPacket('a number has more than four bytes')
+  }
+
+  /** A view. */
+  bytes(): Buffer {
+    return this.#bytes.subarray(this.skip(this.number(2)), this.at)
+  }
+
+  text(): string {
+    const from = this.skip(this.number(2))
+    const text = this.#bytes.toString('utf8', from, this.at)
+    if (text.includes('\0')) throw new MalformedPacket('text holds no null character')
+    if (!text.includes('\uFFFD') || isUtf8(this.#bytes.subarray(from, this.at))) return text
+    throw new MalformedPacket('text is well-formed UTF-8')
+  }
+
+  /** `place` is the name of the packet, or `will`. Nothing in the result is a view. */
+  properties(place: string): Readonly<Properties> {
+    const length = this.varint()
+    if (length === 0) return NO_PROPERTIES
+    const reader = new FieldReader(this.#bytes.subarray(this.skip(length), this.at), 0)
+    const found: Partial<Record<keyof Values, Value | Value[]>> = {}
+    while (!reader.isAtEnd()) {
+      const id = reader.number(1)
+      const property = BY_ID.get(id)
+      if (property?.places.has(place) !== true) {
+        throw new MalformedPacket(`${place.toUpperCase()} has no property ${id}`)
+      }
+      const { name, kind } = property
+      const value = reader.#value(kind)
+      const mayRepeat = kind === 'pair' || (kind === 'varint' && place === 'publish')
+      if (name in found && !mayRepeat) throw protocolError(`the property ${id} comes twice`)
+      if (value === 0 ? NEVER_ZERO.includes(name) : kind === 'flag' && value !== 1) {
+        throw protocolError(`the property ${id} has a value that it may not have`)
+      }
+      if (kind === 'pair' || kind === 'varint') ((found[name] ??= []) as Value[]).push(value)
+      else found[name] = value
+    }
+    return found as Properties
+  }
+
+  #value(kind: Kind): Value {
+    switch (kind) {
+      case 'flag':
+        return this.number(1)
+      case 'two bytes':
+        return this.number(2)
+      case 'four bytes':
+        return this.number(4)
+      case 'varint':
+        return this.varint()
+      case 'text':
+        return this.text()
+      case 'bytes':
+        return Buffer.from(this.bytes())
+      case 'pair':
+        return [this.text(), this.text()]
+    }
+  }
+}
+
+function protocolError(message: string): MalformedPacket {
+  return new MalformedPacket(message, REASONS.PROTOCOL_ERROR)
+}
+
+/** With their length in front. */
+export function propertyBytes(properties: Readonly<Properties>): Buffer {
+  const parts: Buffer[] = []
+  for (const [name, given] of Object.entries(properties)) {
+    if (given === undefined) continue
+    const [id, kind] = PROPERTIES[name as keyof Values]
+    const values = (kind === 'pair' || kind === 'varint' ? given : [given]) as Value[]
+    for (const value of values) parts.push(Buffer.of(id), ...valueBytes(kind, value))
+  }
+  const all = Buffer.concat(parts)
+  return Buffer.concat([Buffer.from(varintOf(all.length)), all])
+}
+
+function valueBytes(kind: Kind, value: Value): Buffer[] {
+  if (typeof value === 'number') {
+    if (kind === 'varint') return [Buffer.from(varintOf(value))]
+    const bytes = Buffer.allocUnsafe(kind === 'flag' ? 1 : kind === 'two bytes' ? 2 : 4)
+    bytes.writeUIntBE(value, 0, bytes.length)
+    return [bytes]
+  }
+  const fields = typeof value === 'string' || Buffer.isBuffer(value) ? [value] : value
+  return fields.flatMap((field) => {
+    const bytes = typeof field === 'string' ? Buffer.from(field) : field
+    return [Buffer.of(bytes.length >>> 8, bytes.length & 0xff), bytes]
+  })
+}
+
+/** In as few bytes as it can be [MQTT-1.5.5-1]. */
+export function varintOf(value: number): number[] {
+  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...varintOf(value >>> 7)]
+}

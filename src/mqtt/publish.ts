@@ -1,0 +1,66 @@
+// PUBLISH to and from bytes, in both versions of MQTT: the packet that comes and goes most.
+import { FieldReader, NO_PROPERTIES, type Properties, propertyBytes } from './properties.ts'
+import { varintOf } from './properties.ts'
+import { MalformedPacket } from './reasons.ts'
+
+/** The protocol level. MQTT 3.1 counts as 4: it differs from 3.1.1 in CONNECT only. */
+export type Version = 4 | 5
+
+export interface Publish {
+  readonly cmd: 'publish'
+  topic: string
+  readonly payload: Buffer
+  readonly qos: 0 | 1 | 2
+  readonly retain: boolean
+  readonly dup: boolean
+  /** 0 with QoS 0. */
+  readonly messageId: number
+  /** Left out in MQTT 3.1.1. */
+  readonly ofFive: Readonly<Properties>
+}
+
+const PUBLISH = 0x30
+const DUP = 8
+const NO_BYTES = Buffer.alloc(0)
+const NO_PROPERTY_BYTES = Buffer.of(0)
+
+/** The payload is a view of `bytes`. Throws MalformedPacket. */
+export function readPublish(bytes: Buffer, version: Version): Publish {
+  const head = bytes[0]!
+  const qos = (head >>> 1) & 3
+  if (qos === 3) throw new MalformedPacket('there is no QoS 3')
+  const reader = new FieldReader(bytes, 1)
+  reader.varint()
+  const topic = reader.text()
+  const messageId = qos === 0 ? 0 : reader.number(2)
+  const ofFive = version === 5 ? reader.properties('publish') : NO_PROPERTIES
+  return {
+    cmd: 'publish',
+    topic,
+    payload: bytes.subarray(reader.at),
+    qos: qos as 0 | 1 | 2,
+    retain: (head & 1) !== 0,
+    dup: (head & DUP) !== 0,
+    messageId,
+    ofFive,
+  }
+}
+
+export function publishBytes(packet: Omit<Publish, 'cmd'>, version: Version): Buffer {
+  const { topic, payload, qos, retain, dup, messageId, ofFive } = packet
+  let properties: Buffer = NO_BYTES
+  if (version === 5)
+    properties = ofFive === NO_PROPERTIES ? NO_PROPERTY_BYTES : propertyBytes(ofFive)
+  const topicBytes = Buffer.byteLength(topic)
+  const length = 2 + topicBytes + (qos === 0 ? 0 : 2) + properties.length + payload.length
+  const lengthBytes = varintOf(length)
+  const bytes = Buffer.allocUnsafe(1 + lengthBytes.length + length)
+  bytes[0] = PUBLISH | (dup ? DUP : 0) | (qos << 1) | (retain ? 1 : 0)
+  bytes.set(lengthBytes, 1)
+  let at = bytes.writeUInt16BE(topicBytes, 1 + lengthBytes.length)
+  at += bytes.write(topic, at)
+  if (qos !== 0) at = bytes.writeUInt16BE(messageId, at)
+  bytes.set(properties, at)
+  bytes.set(payload, at + properties.length)
+  return bytes
+}

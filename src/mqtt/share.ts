@@ -1,0 +1,92 @@
+// A shared subscription ($share/NAME/FILTER): each message goes to one of its members, in turn
+// among those that have room. Messages wait here and not with a member, and those that a member has
+// not acknowledged when its connection ends go to another one.
+import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
+import type { Subscriber, Subscription } from './inbox.ts'
+import type { Session } from './session.ts'
+
+export interface ShareOptions {
+  /** It has room for records that it has left in Kafka. */
+  readonly hungry: (share: Share) => void
+  /** A message of QoS 0 was left out because no member takes it. */
+  readonly dropped: () => void
+}
+
+export class Share implements Subscriber {
+  readonly inbox = new Inbox()
+  /** With the subscription of each. The one whose turn was last stands at the end. */
+  readonly members = new Map<Session, Subscription>()
+  /** What stands for all members where subscriptions are matched. */
+  readonly subscription: Subscription
+  readonly #options: ShareOptions
+  /** Sent to members, and not acknowledged. */
+  readonly #handedOut = new Set<Delivery>()
+
+  constructor(filter: string, isRestored: boolean, options: ShareOptions) {
+    this.#options = options
+    const plain = { noLocal: false, retainAsPublished: false, id: 0, since: new Map() }
+    this.subscription = { ...plain, subscriber: this, filter, qos: 1, isRestored }
+  }
+
+  offer(message: OutgoingMessage): void {
+    if (!this.#isAllowed(message)) return
+    if (message.qos === 1) {
+      this.inbox.add({ message, qos: 1, retain: false })
+      this.#handOut()
+    } else if (!this.#hand(message)) this.#options.dropped()
+  }
+
+  isHungry(): boolean {
+    return this.inbox.isHungry() && [...this.members.keys()].some((one) => one.isConnected())
+  }
+
+  progress(): void {
+    this.#handOut()
+    if (this.isHungry()) this.#options.hungry(this)
+  }
+
+  owed(): Places {
+    return this.inbox.places(this.#handedOut)
+  }
+
+  /** A member has acknowledged a message, or was not to get it. */
+  settled(delivery: Delivery): void {
+    this.#handedOut.delete(delivery)
+  }
+
+  /** A member has lost its connection. The message is the next one that is handed out. */
+  giveBack(delivery: Delivery): void {
+    this.#handedOut.delete(delivery)
+    this.inbox.waiting.unshift(delivery)
+  }
+
+  #isAllowed(message: OutgoingMessage): boolean {
+    for (const member of this.members.keys()) if (member.mayGet(message)) return true
+    return false
+  }
+
+  #handOut(): void {
+    const { waiting } = this.inbox
+    const stuck = waiting.findIndex(
+      ({ message }) => !this.#hand(message) && this.#isAllowed(message),
+    )
+    waiting.splice(0, stuck < 0 ? waiting.length : stuck)
+  }
+
+  /** False: no member takes it now. */
+  #hand(message: OutgoingMessage): boolean {
+    for (const [member, subscription] of this.members) {
+      const qos = subscription.qos === 0 ? 0 : message.qos
+      if (!member.hasRoom(qos) || !member.mayGet(message)) continue
+      this.members.delete(member)
+      this.members.set(member, subscription)
+      const retain = message.isRetained && subscription.retainAsPublished
+      const ids = subscription.id === 0 ? undefined : [subscription.id]
+      const delivery: Delivery = { message, qos, retain, ids, share: this }
+      if (qos === 1) this.#handedOut.add(delivery)
+      member.transmit(delivery)
+      return true
+    }
+    return false
+  }
+}
