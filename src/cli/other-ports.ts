@@ -17,6 +17,7 @@ import type { ProxyDoor } from './start-rest-proxy.ts'
 
 export interface PortOptions extends RouteOptions {
   readonly 'mqtt-port': string | undefined
+  readonly 'mqtt-origin'?: readonly string[]
   readonly 'schema-registry-port'?: string | undefined
   readonly 'rest-port'?: string | undefined
   readonly 'control-port': string | undefined
@@ -142,7 +143,8 @@ async function takeMqtt(
 ): Promise<MqttDoor | undefined> {
   const port = options['mqtt-port']
   if (port === undefined || own === undefined) {
-    const idle = options.route.length > 0 ? '--route' : options.routes && '--routes'
+    const idleRoutes = options.route.length > 0 ? '--route' : options.routes && '--routes'
+    const idle = options['mqtt-origin']?.length ? '--mqtt-origin' : idleRoutes
     if (idle) throw usageFailure(`${idle} needs --mqtt-port, the port to which devices connect.`)
     return undefined
   }

@@ -3,7 +3,7 @@ import { descriptorShares } from '../broker/assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../mqtt/port.ts'
 import { loadPacketFormat, MissingPackage } from '../mqtt/packets.ts'
 import type { BrokerConfig } from '../config/load.ts'
-import { StartFailure } from '../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address, Network, Socket } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
 import type { TlsListening } from '../net/tls-server.ts'
@@ -33,15 +33,12 @@ export interface MqttSurroundings {
 export async function takeMqttPort(
   { context, config, log, own }: MqttSurroundings,
   port: number,
-  options: RouteOptions,
+  options: RouteOptions & { readonly 'mqtt-origin'?: readonly string[] },
 ): Promise<MqttDoor> {
-  try {
-    loadPacketFormat()
-  } catch (error) {
-    throw error instanceof MissingPackage ? new StartFailure(error.message) : error
-  }
+  requirePacketFormat()
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
+  const origins = (options['mqtt-origin'] ?? []).map(originOf)
   const listener = guardingListener(config)
   const address = { host: listener?.host ?? '', port }
   const peers = new PeerLog(context.clock, (level, line) => log[level](line))
@@ -79,6 +76,7 @@ export async function takeMqttPort(
         random: context.random,
         address,
         nodeId: own.parts()!.id,
+        origins,
         guard,
         bootstrap: [here],
         prefersBootstrap: true,
@@ -93,6 +91,26 @@ export async function takeMqttPort(
       await (running ?? { stop: () => listening.close() }).stop()
     },
   }
+}
+
+function requirePacketFormat(): void {
+  try {
+    loadPacketFormat()
+  } catch (error) {
+    throw error instanceof MissingPackage ? new StartFailure(error.message) : error
+  }
+}
+
+/** As a browser names the site. `null` is its name for files and sandboxed frames. */
+function originOf(text: string): string {
+  if (text === '*' || text === 'null') return text
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url !== undefined && url.host !== '' && !url.host.includes('*') && url.pathname.length <= 1) {
+    return `${url.protocol}//${url.host}`.toLowerCase()
+  }
+  throw usageFailure(
+    `--mqtt-origin is '${text}': allowed is a site such as https://example.com, or *.`,
+  )
 }
 
 /** Until the broker counts them, devices must not take the descriptors with which it starts. */

@@ -71,6 +71,12 @@ export const startDeclaration = {
       value: 'N',
       doc: 'Lets MQTT devices connect to this port; their messages become records.',
     },
+    'mqtt-origin': {
+      type: 'string',
+      multiple: true,
+      value: 'URL',
+      doc: 'Lets the pages of a site open WebSockets to the MQTT port, as those of localhost may.',
+    },
     ...ROUTE_OPTIONS,
     'schema-registry-port': {
       type: 'string',

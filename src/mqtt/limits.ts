@@ -3,6 +3,8 @@
 /** Of one MQTT packet from a device: Kafka's own limit for a batch, less what surrounds a
  * record. */
 export const MAX_PACKET_BYTES = 1_000_000
+/** Of the HTTP request with which a WebSocket begins. */
+export const MAX_HANDSHAKE_BYTES = 16 * 1024
 /** Payloads that Kafka does not have yet, of all connections together. Past it nothing is read. */
 export const MAX_WAITING_BYTES = 32 * 1024 * 1024
 /** Messages of one connection that Kafka does not have yet. Past it the connection is not read. */

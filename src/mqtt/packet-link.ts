@@ -22,6 +22,11 @@ export interface PacketLinkOptions {
   readonly drained?: () => void
 }
 
+/** What carries the bytes: a socket, or a WebSocket over one. */
+export interface Transport extends Pick<Socket, 'unsent' | 'pause' | 'resume' | 'end' | 'destroy'> {
+  send(parts: readonly Buffer[]): void
+}
+
 /** After end() a peer that takes nothing any more is cut off. */
 const LINGER_MS = 5000
 const PEER_ENDED = 'the other side closed the connection'
@@ -34,7 +39,7 @@ const MAX_REASON_CHARACTERS = 500
 export class PacketLink implements SocketEvents {
   readonly #options: PacketLinkOptions
   readonly #cutter: PacketCutter
-  #socket: Socket | null = null
+  #socket: Transport | null = null
   #outgoing: Buffer[] = []
   #outgoingBytes = 0
   #isFlushing = false
@@ -57,7 +62,7 @@ export class PacketLink implements SocketEvents {
     this.#cutter = new PacketCutter(options.maxPacketBytes)
   }
 
-  attach(socket: Socket): void {
+  attach(socket: Transport): void {
     this.#socket = socket
     if (this.#isClosed) socket.destroy()
     else this.#flushLater()

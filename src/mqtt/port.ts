@@ -20,12 +20,15 @@ import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
 import { type Opened, Sessions, type SessionWish } from './sessions.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
+import { Doorway } from './web-socket.ts'
 
 export interface MqttPortOptions extends KafkaSideOptions {
   readonly random: Random
   readonly address: Address
   /** Of the broker whose port it is: each node has sessions of its own. Default 1. */
   readonly nodeId?: number
+  /** The sites whose pages may open a WebSocket, besides those of this machine; `*` is any. */
+  readonly origins?: readonly string[]
   /** Who may connect; without it everybody may. */
   readonly guard?: Guard | undefined
 }
@@ -164,14 +167,15 @@ class MqttPort implements RunningMqttPort {
   }
 
   async open(): Promise<void> {
-    const { network, address, guard } = this.#options
+    const { network, address, guard, origins = [] } = this.#options
     await this.#kafka.reachable()
     await this.#retained.load()
     await this.#sessions.load()
     const serve: Serve = (socket, left) => {
       const device = new Device(socket, this.#around, left)
       this.#devices.add(device)
-      return device.link
+      const refused = (why: string): void => this.#note(device, `was refused: ${why}`)
+      return new Doorway(socket, device.link, { origins, refused })
     }
     const limits = guard?.gate?.()
     const gate = (this.#gate = limits && new Gate(limits, this.#devices, serve))

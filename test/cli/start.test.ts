@@ -123,6 +123,11 @@ test('a broker that cannot go on is stopped, and the exit code says so', async (
 
 test.each([
   [['--route', 'a => b'], '--route needs --mqtt-port, the port to which devices connect.'],
+  [['--mqtt-origin', 'https://a.example'], '--mqtt-origin needs --mqtt-port'],
+  [
+    ['--mqtt-port', '0', '--mqtt-origin', 'a.example:80'],
+    "--mqtt-origin is 'a.example:80': allowed",
+  ],
   [['--mqtt-port', 'x'], "--mqtt-port is 'x': allowed is a whole number from 0 to 65535."],
   [['--mqtt-port', '0', '--route', 'a'], "--route 'a', character 2: '=> TOPIC' is missing"],
   [['--mqtt-port', '0', '--routes', '/none'], 'Cannot read /none: there is no such file.'],

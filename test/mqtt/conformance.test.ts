@@ -53,10 +53,10 @@ const SECTIONS: Record<string, number> = {
   '7.1.2': 1,
 }
 
-/** Statements about what a client does, and about WebSockets, which are not served. */
+/** Statements about what a client does. */
 const NOT_OURS =
   '2.3.1-2 2.3.1-3 3.1.2-23 3.1.3-7 3.14.4-1 3.14.4-2 4.5.0-2 4.6.0-2 4.6.0-3 4.6.0-4 ' +
-  '6.0.0-1 6.0.0-2 6.0.0-3 6.0.0-4 7.1.2-1'
+  '6.0.0-3 7.1.2-1'
 
 /** Kept by how it is built: nothing that a client could do shows it. */
 const BUILT_SO: Record<string, string> = {
@@ -69,6 +69,9 @@ const BUILT_SO: Record<string, string> = {
   '4.1.0-2': 'only sessions without a connection are dropped over the limit',
   '4.7.3-3': 'a length of two bytes cannot say more',
   '4.8.0-2': 'what Kafka refuses for a moment is tried again; nothing else is transient',
+  '6.0.0-1': 'web-socket.test.ts: a frame of text ends the connection',
+  '6.0.0-2': 'web-socket.test.ts: packets and frames are cut anywhere',
+  '6.0.0-4': 'web-socket.test.ts: the subprotocol is mqtt',
   '7.0.0-1': 'samsa mqtt is a client of its own, tested in bridge.test.ts',
   '7.0.0-2': 'no extension is needed',
   '7.1.1-1': 'TCP',

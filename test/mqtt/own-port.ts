@@ -46,6 +46,7 @@ async function open(bench: BrokerBench, said: string[], routes: readonly string[
       network,
       clock,
       guard,
+      origins: ['https://named.example'],
       random: seededRandom(3),
       address: { host: 'localhost', port: PORT },
       bootstrap: [{ host: 'localhost', port: 9092 }],

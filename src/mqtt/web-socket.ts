@@ -1,0 +1,216 @@
+// MQTT over WebSockets (RFC 6455) on the port of all devices: the first byte of a connection says
+// which it is. Frames are passed on as their bytes come and are never collected, so the limits of
+// packets are the only ones needed. It does not know what the bytes mean.
+import type { Socket, SocketEvents } from '../net/network.ts'
+import { MAX_HANDSHAKE_BYTES, MAX_UNSENT_BYTES } from './limits.ts'
+import type { PacketLink, Transport } from './packet-link.ts'
+import { answerHandshake, refuse } from './web-handshake.ts'
+
+export interface DoorwayOptions {
+  /** The sites whose pages get in, besides those of this machine. */
+  readonly origins: readonly string[]
+  readonly refused: (why: string) => void
+}
+
+/** Of `GET`. As the first byte of MQTT it would be a PUBACK with reserved flags. */
+const G = 0x47
+const [CONTINUATION, BINARY, CLOSE, PING, PONG] = [0, 2, 8, 9, 10]
+const FINAL = 0x80
+const MASKED = 0x80
+const MAX_CONTROL_BYTES = 125
+const [NORMAL_CLOSURE, PROTOCOL_ERROR, UNSUPPORTED_DATA] = [1000, 1002, 1003]
+const NOTHING: Buffer = Buffer.alloc(0)
+
+/** The events of a device's socket, for its link or for a WebSocket before that. */
+export class Doorway implements SocketEvents {
+  readonly #socket: Socket
+  readonly #link: PacketLink
+  readonly #options: DoorwayOptions
+  #reader: Pick<SocketEvents, 'bytes'> | undefined
+
+  constructor(socket: Socket, link: PacketLink, options: DoorwayOptions) {
+    this.#socket = socket
+    this.#link = link
+    this.#options = options
+  }
+
+  bytes(chunk: Buffer): void {
+    if (chunk.length === 0) return
+    this.#reader ??=
+      chunk[0] === G ? new WebSocket(this.#socket, this.#link, this.#options) : this.#link
+    this.#reader.bytes(chunk)
+  }
+
+  drained(): void {
+    this.#link.drained()
+  }
+
+  ended(): void {
+    this.#link.ended()
+  }
+
+  closed(error: Error | null): void {
+    this.#link.closed(error)
+  }
+}
+
+/** A frame whose payload has not all come. */
+interface Frame {
+  readonly opcode: number
+  readonly mask: Buffer
+  readonly length: number
+  /** Bytes of the payload that have come. */
+  seen: number
+  /** Those of a control frame. */
+  readonly kept: Buffer[]
+}
+
+class WebSocket implements Transport {
+  readonly #socket: Socket
+  readonly #link: PacketLink
+  readonly #options: DoorwayOptions
+  /** 'closing': a frame that closes has been sent, and nothing follows it. */
+  #state: 'handshake' | 'open' | 'closing' = 'handshake'
+  /** The beginning of the request, or of the head of a frame. */
+  #rest = NOTHING
+  #frame: Frame | null = null
+  /** The last frame of data was not the final one of its message. */
+  #isFragmented = false
+
+  constructor(socket: Socket, link: PacketLink, options: DoorwayOptions) {
+    this.#socket = socket
+    this.#link = link
+    this.#options = options
+    link.attach(this)
+  }
+
+  get unsent(): number {
+    return this.#socket.unsent
+  }
+
+  send(parts: readonly Buffer[]): void {
+    this.#sendFrame(BINARY, parts)
+  }
+
+  pause(): void {
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    this.#socket.resume()
+  }
+
+  end(): void {
+    this.#close(NORMAL_CLOSURE)
+    this.#socket.end()
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+
+  bytes(chunk: Buffer): void {
+    let bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
+    this.#rest = NOTHING
+    while (bytes.length > 0 && this.#state !== 'closing' && !this.#link.isClosed()) {
+      const used = this.#state === 'handshake' ? this.#readRequest(bytes) : this.#readFrame(bytes)
+      if (used === 0) {
+        this.#rest = Buffer.from(bytes)
+        return
+      }
+      bytes = bytes.subarray(used)
+    }
+  }
+
+  /** Returns how many bytes it has used; 0 when it needs more. */
+  #readRequest(bytes: Buffer): number {
+    const end = bytes.subarray(0, MAX_HANDSHAKE_BYTES).indexOf('\r\n\r\n')
+    if (end < 0 && bytes.length < MAX_HANDSHAKE_BYTES) return 0
+    const { response, refusal } =
+      end < 0
+        ? refuse('431 Request Header Fields Too Large', 'the request is too long')
+        : answerHandshake(bytes.toString('latin1', 0, end), this.#options.origins)
+    this.#socket.send([Buffer.from(response, 'latin1')])
+    if (refusal === undefined) this.#state = 'open'
+    else {
+      this.#options.refused(refusal)
+      this.#link.end()
+    }
+    return end + 4
+  }
+
+  /** Returns how many bytes it has used; 0 when it needs more. */
+  #readFrame(bytes: Buffer): number {
+    const headBytes = this.#frame === null ? this.#readHead(bytes) : 0
+    const frame = this.#frame
+    if (frame === null) return headBytes
+    const { opcode, mask, length, seen, kept } = frame
+    const count = Math.min(length - seen, bytes.length - headBytes)
+    const payload = Buffer.allocUnsafe(count)
+    for (let index = 0; index < count; index++) {
+      payload[index] = bytes[headBytes + index]! ^ mask[(seen + index) & 3]!
+    }
+    frame.seen += count
+    if (frame.seen === length) this.#frame = null
+    if (opcode < CLOSE) this.#link.bytes(payload)
+    else {
+      kept.push(payload)
+      if (frame.seen === length) this.#control(opcode, kept)
+    }
+    return headBytes + count
+  }
+
+  /** Begins a frame. Returns the size of its head; 0 when that is not whole or is wrong. */
+  #readHead(bytes: Buffer): number {
+    if (bytes.length < 2) return 0
+    const [first, second] = [bytes[0]!, bytes[1]!]
+    const [opcode, isFinal, short] = [first & 0x7f, first >= FINAL, second & 0x7f]
+    if (second < MASKED) return this.#fail(PROTOCOL_ERROR, 'a frame of a client has a mask')
+    if (opcode === 1)
+      return this.#fail(UNSUPPORTED_DATA, 'MQTT comes in binary frames [MQTT-6.0.0-1]')
+    const isControl = opcode === CLOSE || opcode === PING || opcode === PONG
+    const isRight = isControl
+      ? isFinal && short <= MAX_CONTROL_BYTES
+      : opcode === (this.#isFragmented ? CONTINUATION : BINARY)
+    if (!isRight) return this.#fail(PROTOCOL_ERROR, 'a frame of the WebSocket is malformed')
+    const maskAt = short === 127 ? 10 : short === 126 ? 4 : 2
+    if (bytes.length < maskAt + 4) return 0
+    let length = short === 126 ? bytes.readUInt16BE(2) : short
+    if (short === 127) length = Number(bytes.readBigUInt64BE(2))
+    if (!isControl) this.#isFragmented = !isFinal
+    const mask = Buffer.from(bytes.subarray(maskAt, maskAt + 4))
+    this.#frame = { opcode, mask, length, seen: 0, kept: [] }
+    return maskAt + 4
+  }
+
+  #control(opcode: number, payload: readonly Buffer[]): void {
+    if (opcode === CLOSE) {
+      this.#close(NORMAL_CLOSURE)
+      this.#link.ended()
+    }
+    // A peer that takes nothing would make the answers pile up.
+    if (opcode === PING && this.unsent < MAX_UNSENT_BYTES) this.#sendFrame(PONG, payload)
+  }
+
+  #fail(status: number, reason: string): 0 {
+    this.#close(status)
+    this.#link.destroy(reason)
+    return 0
+  }
+
+  #close(status: number): void {
+    this.#sendFrame(CLOSE, [Buffer.of(status >>> 8, status & 0xff)])
+    this.#state = 'closing'
+  }
+
+  #sendFrame(opcode: number, parts: readonly Buffer[]): void {
+    if (this.#state !== 'open') return
+    const length = parts.reduce((sum, part) => sum + part.length, 0)
+    const head = Buffer.alloc(length < 126 ? 2 : length < 65_536 ? 4 : 10)
+    head[0] = FINAL | opcode
+    head[1] = head.length === 2 ? length : head.length === 4 ? 126 : 127
+    if (head.length === 4) head.writeUInt16BE(length, 2)
+    else if (head.length === 10) head.writeUInt32BE(length, 6)
+    this.#socket.send([head, ...parts])
+  }
+}
