@@ -58,6 +58,7 @@ function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
     return {
       mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
       mayRead: (topic) => rights.may('READ', 'TOPIC', topic),
+      maySeeStatistics: () => rights.may('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
       mayCreate: (topic) =>
         rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
     }

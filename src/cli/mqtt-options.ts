@@ -9,7 +9,7 @@ export const ROUTE_OPTIONS = {
     short: 'r',
     multiple: true,
     value: 'ROUTE',
-    doc: "Into Kafka: FILTER => TOPIC [key=KEY] [value=$.FIELD]. To devices: MQTT-TOPIC <= TOPIC [retain]. '# => mqtt' without any.",
+    doc: "Into Kafka: FILTER => TOPIC [key=KEY] [value=$.FIELD] [empty=null] [continue]. To devices: MQTT-TOPIC <= TOPIC [retain]. '# => mqtt' without any.",
   },
   routes: { type: 'string', value: 'FILE', doc: 'A file of routes, one a line.' },
   'dead-letter-topic': {

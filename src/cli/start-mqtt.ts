@@ -14,6 +14,7 @@ import { guardingListener } from './entrance.ts'
 import { mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from './mqtt-routes.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
+import { nameAndVersion } from './version.ts'
 
 export interface MqttDoor {
   readonly address: Address
@@ -76,6 +77,7 @@ export async function takeMqttPort(
         random: context.random,
         address,
         nodeId: own.parts()!.id,
+        version: nameAndVersion(),
         origins,
         guard,
         bootstrap: [here],

@@ -2,7 +2,7 @@
 // those of the routes out of its Kafka topic, and else kafka/TOPIC. Also the other way round: which
 // Kafka topics stand behind a filter.
 import type { DecodedRecord } from '../../protocol/records/index.ts'
-import { headerText, qosOf, TOPIC_HEADER } from './headers.ts'
+import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import {
   type AnyRoute,
@@ -60,11 +60,13 @@ export class Appearances {
       const { headers } = record
       const found: Appearance[] = []
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
-      if (named) found.push({ topic: named, qos: qosOf(headers), route: null })
+      const isCopy = headers.some(({ key }) => key === COPY.key)
+      if (named && !isCopy) found.push({ topic: named, qos: qosOf(headers), route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)
-        else if (found.every((one) => one.topic !== topic)) found.push({ topic, qos: 1, route })
+        else if (topic !== named && found.every((one) => one.topic !== topic))
+          found.push({ topic, qos: 1, route })
       }
       if (found.length === 0) found.push({ topic: own, qos: qosOf(headers), route: null })
       return found

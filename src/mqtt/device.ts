@@ -18,7 +18,7 @@ import {
   MAX_UNTAKEN_ANSWERS,
   MAX_WAITING_MESSAGES,
 } from './limits.ts'
-import { PacketLink } from './packet-link.ts'
+import { type LinkCounts, PacketLink } from './packet-link.ts'
 import type { ConnectPacket, PacketFormat, ReceivedPacket, SubscribePacket } from './packets.ts'
 import { FOR_EVER, NO_PROPERTIES, type Properties } from './properties.ts'
 import type { Publish } from './publish.ts'
@@ -32,6 +32,7 @@ export interface Surroundings {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly format: PacketFormat
+  readonly counts: LinkCounts
   readonly forwarder: Forwarder
   readonly sessions: Sessions
   readonly appearances: Appearances
@@ -103,6 +104,7 @@ export class Device implements Occupant {
     this.link = new PacketLink({
       clock: around.clock,
       format: around.format,
+      counts: around.counts,
       maxPacketBytes: MAX_PACKET_BYTES,
       received: (packet, bytes) => this.#received(packet, bytes),
       malformed: (error) => this.#malformed(error),
@@ -421,22 +423,29 @@ export class Device implements Occupant {
   ): 'write to' | 'create' | undefined {
     const { guard, forwarder } = this.#around
     if (guard === undefined) return undefined
-    const topic = forwarder.topicOf(message.topic)
-    if (!this.rights.mayWrite(topic)) return 'write to'
+    const topics = forwarder.topicsOf(message.topic)
+    if (!topics.every((topic) => this.rights.mayWrite(topic))) return 'write to'
+    if (!topics.every((topic) => this.#admitCreation(topic))) return 'create'
+    const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
+    this.#wait(this.#meter?.produced(bytes * topics.length))
+    return undefined
+  }
+
+  /** Counts a topic that is not there yet against the quota. False: it may not be created. */
+  #admitCreation(topic: string): boolean {
+    const { guard, forwarder } = this.#around
     // The topic of dead letters is the port's own.
     const partitions = forwarder.isOfDeadLetters(topic)
       ? 0
-      : (guard.partitionsToCreate?.(topic) ?? 0)
+      : (guard?.partitionsToCreate?.(topic) ?? 0)
     if (partitions === 0) this.#creating.delete(topic)
-    else if (!this.rights.mayCreate(topic)) return 'create'
+    else if (!this.rights.mayCreate(topic)) return false
     else if (!this.#creating.has(topic)) {
       if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
       this.#creating.add(topic)
       this.#wait(this.#meter?.created(partitions))
     }
-    const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
-    this.#wait(this.#meter?.produced(bytes))
-    return undefined
+    return true
   }
 
   /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */

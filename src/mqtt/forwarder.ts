@@ -4,7 +4,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
-import { Destinations, NO_ROUTE, readPayload } from './destinations.ts'
+import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
 import { bytesOf, QOS_0, RETAINED, TOPIC_HEADER } from './headers.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
@@ -82,9 +82,16 @@ export class Forwarder {
     return { received, delivered, refused, waiting: received - delivered - refused }
   }
 
-  /** The Kafka topic that takes the messages of an MQTT topic. */
+  /** The Kafka topic that takes the messages of an MQTT topic; of several, the first. */
   topicOf(mqttTopic: string): string {
-    return this.#destinations.of(mqttTopic).topic ?? this.#options.deadLetterTopic
+    return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
+  }
+
+  /** All Kafka topics that take them. */
+  topicsOf(mqttTopic: string): string[] {
+    return this.#destinations
+      .of(mqttTopic)
+      .map(({ topic }) => topic ?? this.#options.deadLetterTopic)
   }
 
   isOfDeadLetters(topic: string): boolean {
@@ -100,17 +107,18 @@ export class Forwarder {
     this.#whenRoom.push(run)
   }
 
-  /** `done` is called once Kafka has the message, in its topic or as a dead letter. */
+  /** `done` is called once Kafka has the message, in each of its topics or as a dead letter. */
   forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
-    this.#received++
     const payload = Buffer.from(message.payload)
     const bytes = payload.length + bytesOf(message.headers)
     this.#waitingBytes += bytes
-    let isDeadLetter = false
     const { retain } = this.#options
+    const destinations = this.#destinations.of(message.topic)
     const isKept = message.retain && retain !== undefined
-    let left = isKept ? 2 : 1
-    const finish = (): void => {
+    let left = destinations.length + (isKept ? 1 : 0)
+    let isDeadLetter = false
+    const finish = (isBuried = false): void => {
+      isDeadLetter ||= isBuried
       if (--left > 0) return
       this.#waitingBytes -= bytes
       done(isDeadLetter)
@@ -119,30 +127,37 @@ export class Forwarder {
       }
     }
     if (isKept) retain({ ...message, payload }, finish)
-    const destination = this.#destinations.of(message.topic)
+    for (const destination of destinations) this.#write(message, payload, destination, finish)
+  }
+
+  #write(
+    message: MqttMessage,
+    payload: Buffer,
+    destination: Destination,
+    finish: (isBuried: boolean) => void,
+  ): void {
+    this.#received++
     const { topic } = destination
     let { headers } = destination
     if (message.retain) headers = [...headers, RETAINED]
     if (message.qos === 0) headers = [...headers, QOS_0]
     if (message.headers.length > 0) headers = [...headers, ...message.headers]
     const record = readPayload(payload, destination)
+    const { topic: mqttTopic, mayCreate } = message
     if (topic === null || typeof record === 'string') {
       const reason = typeof record === 'string' ? record : destination.reason
-      if (reason === NO_ROUTE) this.#options.unrouted?.(message.topic)
-      isDeadLetter = true
-      this.#bury({ topic: message.topic, payload, headers }, reason, finish)
+      if (reason === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
+      this.#bury({ topic: mqttTopic, payload, headers }, reason, () => finish(true))
       return
     }
     const timestamp = this.#options.clock.now()
-    const { mayCreate } = message
     this.#options.producer.send(topic, { timestamp, ...record, headers, mayCreate }, (error) => {
       if (error === null) {
         this.#delivered++
         this.#options.written?.(topic)
-        finish()
+        finish(false)
       } else if (!isClosed(error)) {
-        isDeadLetter = true
-        this.#bury({ topic: message.topic, payload, headers }, error.message, finish)
+        this.#bury({ topic: mqttTopic, payload, headers }, error.message, () => finish(true))
       }
     })
   }

@@ -1,11 +1,12 @@
 // What a client gets of the subscriptions that it asks for, and the code that tells it so.
 import type { Appearances } from './appearances.ts'
+import type { TopicRights } from './guard.ts'
 import type { SubscriptionOptions } from './inbox.ts'
 import { MAX_SUBSCRIPTIONS } from './limits.ts'
 import type { SubscribePacket } from './packets.ts'
 import { REASONS } from './reasons.ts'
 import type { Session } from './session.ts'
-import { invalidSubscription, withoutShare } from './topic-filter.ts'
+import { invalidSubscription, isOfSystem, withoutShare } from './topic-filter.ts'
 
 export interface Grant extends SubscriptionOptions {
   /** Retained messages are sent: 0 always, 1 if the subscription is new, 2 never. */
@@ -39,15 +40,20 @@ export function grantsOf(
     if (!isKnown && session.subscriptions.size + granted.size >= MAX_SUBSCRIPTIONS) {
       return refuse(REASONS.QUOTA_EXCEEDED, `it has ${MAX_SUBSCRIPTIONS} already`)
     }
-    // With a wildcard each record is looked at when it comes.
-    const mayRead =
-      /[+#]/.test(filter) ||
-      appearances.topicsBehind(withoutShare(filter)).some((topic) => session.rights.mayRead(topic))
-    if (!mayRead) return refuse(REASONS.NOT_AUTHORIZED, 'it may not read it')
+    if (!mayRead(withoutShare(filter), session.rights, appearances)) {
+      return refuse(REASONS.NOT_AUTHORIZED, 'it may not read it')
+    }
     const qos = wanted === 0 ? 0 : 1
     const options = { noLocal: nl ?? false, retainAsPublished: rap ?? false }
     granted.set(filter, { ...options, qos, id, retainHandling: rh ?? 0 })
     return qos
   })
   return { granted, codes }
+}
+
+function mayRead(filter: string, rights: TopicRights, appearances: Appearances): boolean {
+  if (isOfSystem(filter)) return rights.maySeeStatistics?.() ?? true
+  // With a wildcard each record is looked at when it comes.
+  if (/[+#]/.test(filter)) return true
+  return appearances.topicsBehind(filter).some((topic) => rights.mayRead(topic))
 }

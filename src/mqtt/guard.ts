@@ -16,6 +16,8 @@ export interface DeviceLogin {
 export interface TopicRights {
   mayWrite(topic: string): boolean
   mayRead(topic: string): boolean
+  /** The numbers under $SYS. Without it they may be read. */
+  maySeeStatistics?(): boolean
   /** A topic that is not there, by writing to it. */
   readonly mayCreate: (topic: string) => boolean
 }

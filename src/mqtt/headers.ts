@@ -10,6 +10,8 @@ export const TOPIC_HEADER = 'mqtt.topic'
 /** Of a record that came with QoS 0: no subscriber gets it with a higher one. */
 export const QOS_0: RecordHeader = { key: 'mqtt.qos', value: Buffer.from('0') }
 export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('1') }
+/** Of the further records of a message that has several routes: subscribers get the first. */
+export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
 /** Of a record whose publisher does not want it back (No Local): its client id. */
 export const PUBLISHER_HEADER = 'mqtt.client-id'
 /** Of a retained message that a route has made: the Kafka topic whose ACLs count for it. */
@@ -27,6 +29,7 @@ const NO_PROPERTY: ReadonlySet<string> = new Set([
   TOPIC_HEADER,
   QOS_0.key,
   RETAINED.key,
+  COPY.key,
   PUBLISHER_HEADER,
   SOURCE_HEADER,
 ])

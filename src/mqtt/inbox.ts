@@ -31,12 +31,12 @@ export interface OutgoingMessage {
   readonly timestamp: number
   /** The client id of a publisher that may not want it back. */
   readonly publisher?: string | undefined
-  /** The Kafka topic whose ACLs count. */
-  readonly kafkaTopic: string
+  /** The Kafka topic whose ACLs count; null for the port's own numbers. */
+  readonly kafkaTopic: string | null
   /** Its MQTT topic is not one that leads to `kafkaTopic`. Where rights count nobody gets it: the
    * right to one Kafka topic would be enough to publish under any MQTT topic. */
   readonly isForged: boolean
-  /** Where its record is; null for a retained message. */
+  /** Where its record is; null for a retained message, and for one without a record. */
   readonly source: Source | null
   readonly offset: number
 }

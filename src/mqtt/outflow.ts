@@ -192,7 +192,7 @@ export class Outflow {
   /** The record is a message of that very MQTT topic, whose subscribers have had it. */
   #hasComeBy(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
     if (headerText(headers, TOPIC_HEADER) !== topic) return false
-    return this.#options.forwarder.topicOf(topic) === kafkaTopic
+    return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
   }
 
   #sendUnsent(): void {

@@ -12,6 +12,8 @@ export interface PacketLinkOptions {
   readonly clock: Clock
   readonly format: PacketFormat
   readonly maxPacketBytes: number
+  /** It adds to them. */
+  readonly counts?: LinkCounts
   /** A packet and its bytes; they and the payload are borrowed during the call. */
   readonly received: (packet: ReceivedPacket, bytes: Buffer) => void
   /** The peer has sent what cannot be read. Without this the connection is closed at once. */
@@ -20,6 +22,18 @@ export interface PacketLinkOptions {
   readonly closed: (reason: string | null) => void
   /** The system has taken everything that was sent: more can follow. */
   readonly drained?: () => void
+}
+
+/** What has come and gone by any number of connections. Messages are packets of PUBLISH. */
+export interface LinkCounts {
+  bytesReceived: number
+  bytesSent: number
+  packetsReceived: number
+  packetsSent: number
+  messagesReceived: number
+  messagesSent: number
+  payloadBytesReceived: number
+  payloadBytesSent: number
 }
 
 /** What carries the bytes: a socket, or a WebSocket over one. */
@@ -103,6 +117,11 @@ export class PacketLink implements SocketEvents {
     if (bytes.length > this.#maxSentBytes) return false
     this.#aliases?.sent(sent)
     this.sendBytes(bytes)
+    const { counts } = this.#options
+    if (counts !== undefined) {
+      counts.messagesSent++
+      counts.payloadBytesSent += packet.payload.length
+    }
     return true
   }
 
@@ -188,6 +207,7 @@ export class PacketLink implements SocketEvents {
           this.#aliases ??= new TopicAliases(0)
           this.#aliases.resolve(packet, packet.ofFive.topicAlias)
         }
+        if (this.#options.counts) count(this.#options.counts, packet, bytes)
         this.#options.received(packet, bytes)
         return !this.isClosed()
       })
@@ -227,10 +247,23 @@ export class PacketLink implements SocketEvents {
     this.#isFlushing = false
     if (this.#isClosed || this.#socket === null || this.#outgoing.length === 0) return
     const parts = this.#outgoing
+    const { counts } = this.#options
+    if (counts !== undefined) {
+      counts.packetsSent += parts.length
+      counts.bytesSent += this.#outgoingBytes
+    }
     this.#outgoing = []
     this.#outgoingBytes = 0
     this.#socket.send(parts)
     // The socket tells only of what had to wait.
     if (this.#socket.unsent === 0) this.drained()
   }
+}
+
+function count(counts: LinkCounts, received: ReceivedPacket, bytes: Buffer): void {
+  counts.packetsReceived++
+  counts.bytesReceived += bytes.length
+  if (received.cmd !== 'publish') return
+  counts.messagesReceived++
+  counts.payloadBytesReceived += received.payload.length
 }

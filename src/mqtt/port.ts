@@ -19,7 +19,9 @@ import { loadPacketFormat } from './packets.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
 import { type Opened, Sessions, type SessionWish } from './sessions.ts'
+import { type Census, Statistics } from './statistics.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
+import { isOfSystem } from './topic-filter.ts'
 import { Doorway } from './web-socket.ts'
 
 export interface MqttPortOptions extends KafkaSideOptions {
@@ -27,6 +29,8 @@ export interface MqttPortOptions extends KafkaSideOptions {
   readonly address: Address
   /** Of the broker whose port it is: each node has sessions of its own. Default 1. */
   readonly nodeId?: number
+  /** Name and version of the program, for $SYS. */
+  readonly version?: string
   /** The sites whose pages may open a WebSocket, besides those of this machine; `*` is any. */
   readonly origins?: readonly string[]
   /** Who may connect; without it everybody may. */
@@ -66,11 +70,11 @@ class MqttPort implements RunningMqttPort {
   readonly #around: Surroundings
   readonly #catchUp: CatchUp
   readonly #sessions: Sessions
+  readonly #statistics: Statistics
   readonly #devices = new Set<Device>()
   readonly #byClientId = new Map<string, Device>()
   #listening: Listening | null = null
   #gate: Gate | undefined
-  #droppedCount = 0
 
   constructor(options: MqttPortOptions) {
     const format = loadPacketFormat()
@@ -82,8 +86,11 @@ class MqttPort implements RunningMqttPort {
     ))
     this.#kafka = new KafkaSide({
       ...options,
-      facts: () => ({ devices: this.#devices.size, dropped: this.#droppedCount }),
-      retain: (message, done) => this.#retained.keep({ ...message, timestamp: clock.now() }, done),
+      facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
+      retain: (message, done) =>
+        isOfSystem(message.topic)
+          ? done()
+          : this.#retained.keep({ ...message, timestamp: clock.now() }, done),
       written: (topic) => this.#feed.written(topic),
     })
     const { client, producer, forwarder } = this.#kafka
@@ -99,6 +106,7 @@ class MqttPort implements RunningMqttPort {
       client: reading.fork(),
       missed: (source, from, to) => this.#missed(source, from, to),
     })
+    this.#statistics = this.#statisticsOf(audience.subscriptions)
     const deadlines = new Deadlines(clock)
     this.#sessions = new Sessions({
       ...audience,
@@ -107,17 +115,18 @@ class MqttPort implements RunningMqttPort {
       client,
       producer,
       feed,
-      retained,
+      replay: (filter) => (isOfSystem(filter) ? this.#statistics : retained).replay(filter),
       nodeId: options.nodeId ?? 1,
       hasRetainingRoutes: appearances.retainedTopics().size > 0,
       hungry: (subscriber) => this.#catchUp.feed(subscriber),
-      dropped: () => this.#droppedCount++,
+      dropped: () => this.#statistics.counts.dropped++,
       warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
     })
     this.#around = {
       clock,
       deadlines,
       format,
+      counts: this.#statistics.counts,
       forwarder,
       appearances,
       sessions: this.#sessions,
@@ -137,6 +146,16 @@ class MqttPort implements RunningMqttPort {
   #missed({ topic, partition }: Source, from: number, to: number): void {
     const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
     this.#peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
+  }
+
+  #statisticsOf(subscriptions: SubscriptionTree<Subscription>): Statistics {
+    const { clock, version = 'Samsa' } = this.#options
+    const census = (): Census => ({
+      ...this.#sessions.census(),
+      connected: this.#byClientId.size,
+      retained: this.#retained.count(),
+    })
+    return new Statistics({ clock, version, subscriptions, census })
   }
 
   #appearances(): Appearances {
@@ -174,6 +193,7 @@ class MqttPort implements RunningMqttPort {
     const serve: Serve = (socket, left) => {
       const device = new Device(socket, this.#around, left)
       this.#devices.add(device)
+      this.#statistics.counts.sockets++
       const refused = (why: string): void => this.#note(device, `was refused: ${why}`)
       return new Doorway(socket, device.link, { origins, refused })
     }
@@ -212,6 +232,7 @@ class MqttPort implements RunningMqttPort {
     await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
     for (const { link } of this.#devices) link.destroy(null)
     this.#around.deadlines.stop()
+    this.#statistics.close()
     this.#retained.close()
     this.#feed.close()
     this.#catchUp.close()
@@ -231,6 +252,7 @@ class MqttPort implements RunningMqttPort {
     device.clientId = clientId
     other?.replace()
     this.#byClientId.set(clientId, device)
+    this.#statistics.connected(this.#byClientId.size)
     return this.#sessions.open(clientId, user, wish)
   }
 }

@@ -70,6 +70,10 @@ export class RetainedMessages {
     })
   }
 
+  count(): number {
+    return this.#messages.size
+  }
+
   close(): void {
     this.#sweep?.cancel()
   }

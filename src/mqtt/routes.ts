@@ -1,6 +1,6 @@
 // Routes: which MQTT topic becomes which Kafka topic, key and value. Owns the text form,
 //
-//   FILTER => TOPIC [key=KEY] [value=$.FIELD]
+//   FILTER => TOPIC [key=KEY] [value=$.FIELD] [empty=null] [continue]
 //
 // and what is wrong with a line of it. TOPIC and KEY may hold {1}, {2}, ... for what the wildcards
 // of the filter stand for, and {topic} for the whole MQTT topic. KEY may also be $.FIELD.
@@ -25,6 +25,10 @@ export interface Route {
   /** The way to one field of a JSON payload; [] takes the payload whole and asks that it is
    * JSON; null takes it as it is. */
   readonly field: readonly string[] | null
+  /** An empty payload becomes a null value, which deletes its key in a compacted topic. */
+  readonly isEmptyNull: boolean
+  /** The next route that matches counts too. */
+  readonly continues: boolean
 }
 
 export type AnyRoute = Route | OutwardRoute
@@ -50,6 +54,9 @@ export const SESSIONS_TOPIC = '__mqtt_sessions'
 
 /** Without routes everything goes to one topic, so that a first message is found. */
 export const DEFAULT_ROUTE = '# => mqtt'
+
+const FLAGS = ['empty=null', 'continue']
+const OPTIONS = 'key=KEY, value=$.FIELD, empty=null and continue'
 
 /** A route of either direction. A filter before `=>` may hold `<=`. Throws BadRoute. */
 export function parseAnyRoute(text: string, where: string): AnyRoute {
@@ -77,7 +84,7 @@ export function parseRoute(text: string, where: string): Route {
   if (wrong !== undefined) fail(text.length - text.trimStart().length, wrong)
   const wildcards = wildcardsOf(filter)
   const [target, ...options] = wordsOf(text, arrow + 2)
-  if (target === undefined || /^(key|value)=/.test(target.word)) {
+  if (target === undefined || /^(key|value|empty)=/.test(target.word)) {
     return fail(target?.at ?? text.length, 'a Kafka topic is missing after =>')
   }
   const topic = parseTemplate(target, wildcards, fail)
@@ -91,14 +98,19 @@ export function parseRoute(text: string, where: string): Route {
   let key: readonly Piece[] | undefined
   let keyField: readonly string[] | null = null
   let field: readonly string[] | null | undefined
+  const flags = new Set<string>()
   for (const { word, at } of options) {
-    if (word.startsWith('key=') && key === undefined) {
+    if (FLAGS.includes(word) && !flags.has(word)) flags.add(word)
+    else if (word.startsWith('key=') && key === undefined) {
       const isField = word.startsWith('key=$.')
       if (isField) keyField = parseField(word.slice(4), (why) => fail(at + 4, why))
       key = isField ? [0] : parseTemplate({ word: word.slice(4), at: at + 4 }, wildcards, fail)
     } else if (word.startsWith('value=') && field === undefined) {
       field = parseField(word.slice(6), (why) => fail(at + 6, why))
-    } else fail(at, `'${word}' is not understood: allowed is key=KEY and value=$.FIELD, once each`)
+    } else fail(at, `'${word}' is not understood: allowed is ${OPTIONS}, once each`)
+  }
+  if (keyField !== null && flags.has('empty=null')) {
+    fail(text.lastIndexOf('empty=null'), 'an empty payload has no field for the key')
   }
   return {
     direction: 'in',
@@ -110,6 +122,8 @@ export function parseRoute(text: string, where: string): Route {
     key: key ?? [0],
     keyField,
     field: field ?? null,
+    isEmptyNull: flags.has('empty=null'),
+    continues: flags.has('continue'),
   }
 }
 
@@ -126,17 +140,23 @@ export function parseRouteFile(text: string, name: string): AnyRoute[] {
     })
 }
 
-/** A route and what its wildcards stand for: the first that matches. */
-export function findRoute(
-  routes: readonly Route[],
-  topic: string,
-): { readonly route: Route; readonly found: readonly string[] } | undefined {
+/** A route and what its wildcards stand for. */
+export interface RouteMatch {
+  readonly route: Route
+  readonly found: readonly string[]
+}
+
+/** The first route that matches, and behind each that continues the next one. */
+export function findRoutes(routes: readonly Route[], topic: string): RouteMatch[] {
   const levels = topic.split('/')
+  const matches: RouteMatch[] = []
   for (const route of routes) {
     const found = matchTopic(route.levels, levels)
-    if (found !== undefined) return { route, found }
+    if (found === undefined) continue
+    matches.push({ route, found })
+    if (!route.continues) break
   }
-  return undefined
+  return matches
 }
 
 export function fillTemplate(

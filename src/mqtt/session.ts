@@ -51,7 +51,7 @@ export class Session implements Subscriber {
   /** Retained messages that new subscriptions still have to get, by filter. */
   readonly #replays = new Map<
     string,
-    { readonly replay: Replay; readonly subscription: Subscription }
+    { readonly replay: Pick<Replay, 'next' | 'take'>; readonly subscription: Subscription }
   >()
   #isFull = false
   /** It was full for too long: until it has caught up it holds nobody up. */
@@ -85,6 +85,7 @@ export class Session implements Subscriber {
 
   /** By the rights of this moment. */
   mayGet({ kafkaTopic, isForged }: OutgoingMessage): boolean {
+    if (kafkaTopic === null) return this.rights.maySeeStatistics?.() ?? true
     return this.rights === ALL_RIGHTS || (!isForged && this.rights.mayRead(kafkaTopic))
   }
 
@@ -112,7 +113,7 @@ export class Session implements Subscriber {
   }
 
   /** `replay` is sent as the client takes it, from the next call of `progress` on. */
-  replay(subscription: Subscription, replay: Replay): void {
+  replay(subscription: Subscription, replay: Pick<Replay, 'next' | 'take'>): void {
     this.#replays.set(subscription.filter, { replay, subscription })
   }
 

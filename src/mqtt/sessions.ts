@@ -7,10 +7,10 @@ import type { Grant } from './grants.ts'
 import type { Places, Subscriber, Subscription } from './inbox.ts'
 import { MAX_KEPT_SESSIONS } from './limits.ts'
 import { FOR_EVER } from './properties.ts'
-import type { RetainedMessages } from './retained.ts'
 import { Session, type SessionOptions } from './session.ts'
 import { Share } from './share.ts'
 import { StateTopic, type StateTopicOptions } from './state-topic.ts'
+import type { Census } from './statistics.ts'
 import { readProgress, readSession, restoredPlaces, SESSION_KEY } from './stored-sessions.ts'
 import {
   readShare,
@@ -26,7 +26,8 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly feed: Feed
-  readonly retained: RetainedMessages
+  /** The retained messages that a new subscription gets. */
+  readonly replay: (filter: string) => Parameters<Session['replay']>[1]
   readonly subscriptions: SubscriptionTree<Subscription>
   /** Records are retained whether a session is kept or not. */
   readonly hasRetainingRoutes: boolean
@@ -67,6 +68,7 @@ export class Sessions {
   readonly #expiries = new Map<Session, Deadline>()
   /** Wills that wait for their delay, or for the end of their session. */
   readonly #wills = new Map<Session, { readonly will: Will; readonly due: Deadline }>()
+  readonly #counts = { expired: 0, subscriptions: 0, sharedSubscriptions: 0 }
   /** New subscriptions whose topics are not read yet. A restart would read those from their
    * beginning, so they are not stored. */
   readonly #unsettled = new Set<Subscription>()
@@ -107,6 +109,12 @@ export class Sessions {
   /** Settles when Kafka has the sessions as they are now, or after `patienceMs`. */
   close(patienceMs: number): Promise<void> {
     return this.#state.close(patienceMs)
+  }
+
+  census(): Omit<Census, 'connected' | 'retained'> {
+    let disconnected = 0
+    for (const session of this.#kept.values()) if (!session.isConnected()) disconnected++
+    return { ...this.#counts, disconnected }
   }
 
   /** Whose session is kept under a client id. */
@@ -152,7 +160,7 @@ export class Sessions {
 
   /** Settles when nothing more is missed of what the filters match, over a restart too. */
   async subscribe(session: Session, grants: ReadonlyMap<string, Grant>): Promise<void> {
-    const { feed, retained } = this.#options
+    const { feed, replay } = this.#options
     const owed = [...session.owed().keys()]
     const here = owed.length === 0 ? NOWHERE : new Map(owed.map((source) => [source, source.next]))
     const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
@@ -162,7 +170,7 @@ export class Sessions {
       if (old === undefined) this.#unsettled.add(subscription)
       this.#add(session, subscription)
       const getsRetained = retainHandling === 0 || (retainHandling === 1 && old === undefined)
-      if (getsRetained && !isShared(filter)) session.replay(subscription, retained.replay(filter))
+      if (getsRetained && !isShared(filter)) session.replay(subscription, replay(filter))
       return subscription
     })
     await feed.subscribed([...grants.keys()].map(withoutShare))
@@ -203,7 +211,10 @@ export class Sessions {
     const at = clock.monotonic() + leftAt + session.expirySeconds * 1000 - clock.now()
     this.#expiries.set(
       session,
-      deadlines.set(at, () => this.#end(session)),
+      deadlines.set(at, () => {
+        this.#counts.expired++
+        this.#end(session)
+      }),
     )
   }
 
@@ -231,6 +242,7 @@ export class Sessions {
     const { filter, qos, isRestored } = subscription
     const old = session.subscriptions.get(filter)
     session.subscriptions.set(filter, subscription)
+    if (old === undefined) this.#count(filter, 1)
     if (!isShared(filter)) {
       if (old !== undefined) subscriptions.remove(filter, old)
       subscriptions.add(filter, subscription, qos)
@@ -249,6 +261,7 @@ export class Sessions {
     const subscription = session.subscriptions.get(filter)
     if (subscription === undefined) return
     session.unsubscribe(filter)
+    this.#count(filter, -1)
     const share = this.#shares.get(filter)
     if (share === undefined) return subscriptions.remove(filter, subscription)
     share.members.delete(session)
@@ -257,6 +270,10 @@ export class Sessions {
     if (share.members.size > 0) return share.progress()
     this.#shares.delete(filter)
     subscriptions.remove(share.subscription.filter, share.subscription)
+  }
+
+  #count(filter: string, change: 1 | -1): void {
+    this.#counts[isShared(filter) ? 'sharedSubscriptions' : 'subscriptions'] += change
   }
 
   #placesOf(stored: StoredSession['owed']): Places {

@@ -79,8 +79,19 @@ export function matchTopic(
   return filter.length === topic.length ? found : undefined
 }
 
+/** Whether a topic or filter is about the broker's own numbers. */
+export function isOfSystem(name: string): boolean {
+  return name.startsWith('$SYS/')
+}
+
+/** Wildcards in front do not match $SYS and its like [MQTT-4.7.2-1]. */
+function passesOver(wide: string, other: string): boolean {
+  return other.startsWith('$') && /^[+#]/.test(wide)
+}
+
 /** Whether some topic matches both filters. */
 export function overlap(one: string, other: string): boolean {
+  if (passesOver(one, other) || passesOver(other, one)) return false
   const [left, right] = [one.split('/'), other.split('/')]
   for (let index = 0; ; index++) {
     const [a, b] = [left[index], right[index]]
@@ -92,6 +103,7 @@ export function overlap(one: string, other: string): boolean {
 
 /** Whether every topic that matches `inner` matches `outer` too. */
 export function covers(outer: string, inner: string): boolean {
+  if (passesOver(outer, inner)) return false
   const [wide, narrow] = [outer.split('/'), inner.split('/')]
   for (let index = 0; ; index++) {
     const [a, b] = [wide[index], narrow[index]]

@@ -65,7 +65,9 @@ async function start(more: string[] = [], messageMs = 0) {
     random: seededRandom(3),
     address: { host: 'localhost', port: 1883 },
     bootstrap: [{ host: 'localhost', port: 9092 }],
-    routes: [parseRoute('kafka/# => a1', ''), parseRoute('+/# => {1}', '')],
+    routes: ['kafka/# => a1', 'both => a1 continue', 'both => b1', '+/# => {1}'].map((route) =>
+      parseRoute(route, ''),
+    ),
     deadLetterTopic: 'dead',
     say: (_level, message) => said.push(message),
   })
@@ -211,7 +213,25 @@ test('request_percentage slows the devices of a user, and no others', async () =
   expect(await timeToPublish(await device('bob'), 4)).toBeLessThan(1000)
 })
 
+test('a message for several topics needs the right to each of them', async () => {
+  const { bench, port, device } = await start()
+  const alice = await device('alice')
+  alice.publish('both', 'x')
+  await until(bench, () => alice.isClosed)
+  expect(port.traffic().received).toBe(0)
+})
+
 describe('subscribers', () => {
+  test('get $SYS with DESCRIBE on the cluster', async () => {
+    const { bench, allow, device } = await start()
+    const alice = await device('alice')
+    expect(await alice.subscribe('$SYS/#', '$share/g/$SYS/#')).toEqual([0x80, 0x80])
+    allow(8, 4, 'kafka-cluster', 3)
+    expect(await alice.subscribe('$SYS/broker/clients/connected')).toEqual([1])
+    await until(bench, () => alice.messages.length > 0)
+    expect(alice.messages).toEqual(['$SYS/broker/clients/connected 1'])
+  })
+
   test('get nothing under an MQTT topic whose Kafka topic its writer may not write to', async () => {
     const { bench, device, timeUntil } = await start()
     const [alice, bob] = [await device('alice'), await device('bob')]

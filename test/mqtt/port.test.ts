@@ -278,3 +278,36 @@ test('filters that are not legal are refused, the others of the packet are not',
   const one = await device().connect('one')
   expect(await one.subscribe('a/#/b', 'a/+', '$share/g')).toEqual([128, 1, 128])
 })
+
+test('an empty payload is a null value where the route says so', async () => {
+  const { bench, device, values } = await start([
+    'n/+ => nulls value=$.x empty=null',
+    'e/+ => empties',
+  ])
+  const one = await device().connect('one')
+  await one.subscribe('n/#')
+  one.publish('n/a', '{"x":1}')
+  for (const topic of ['n/a', 'e/a']) one.publish(topic, '')
+  await until(bench, () => one.acknowledged().length === 3 && one.messages.length === 2)
+  expect([await values('nulls'), await values('empties')]).toEqual([['1', 'null'], ['']])
+  expect(one.messages).toEqual(['n/a 1', 'n/a '])
+})
+
+test('a route that continues gives a message to the next one too, and to subscribers once', async () => {
+  const routes = [
+    'cars/# => raw continue',
+    'other => no',
+    'cars/+ => speeds value=$.v',
+    '# => rest',
+  ]
+  const { bench, device, values, pass } = await start(routes)
+  const one = await device().connect('one')
+  await one.subscribe('cars/#')
+  for (const payload of ['{"v":90}', 'text']) one.publish('cars/a', payload)
+  await until(bench, () => one.acknowledged().length === 2)
+  const found = [await values('raw'), await values('speeds'), await values('dead')]
+  expect(found).toEqual([['{"v":90}', 'text'], ['90'], ['text']])
+  await expect(values('rest')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
+  await pass(1500)
+  expect(one.messages).toEqual(['cars/a {"v":90}', 'cars/a text'])
+})

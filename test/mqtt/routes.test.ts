@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { topicOfRecord } from '../../src/mqtt/outward-routes.ts'
 import {
   fillTemplate,
-  findRoute,
+  findRoutes,
   outward,
   parseAnyRoute,
   parseRoute,
@@ -41,6 +41,8 @@ test.each([
   ['a/b', 'a/c', false, false],
   ['+', 'a/b', false, false],
   ['a/+', 'a/b', true, true],
+  ['#', '$SYS/#', false, false],
+  ['$SYS/#', '+/a', false, false],
 ])('%s and %s: overlap %s, the first covers the second %s', (one, other, both, wider) => {
   expect(overlap(one, other)).toBe(both)
   expect(covers(one, other)).toBe(wider)
@@ -53,7 +55,7 @@ test('a route says filter, topic, key and value; without a key it is the MQTT to
     parseRoute('#=>rest', '--route'),
   ]
   const fill = (topic: string) => {
-    const { route, found } = findRoute(routes, topic)!
+    const { route, found } = findRoutes(routes, topic)[0]!
     return [fillTemplate(route.topic, topic, found), fillTemplate(route.key, topic, found)]
   }
   expect(fill('vehicles/v7/obd')).toEqual(['obd', 'v7'])
@@ -80,6 +82,8 @@ test.each([
   ['a => b key=$.x.', 12, "'$.x.' is no field of a JSON payload"],
   ['a => b value=$..x', 14, "'$..x' is no field of a JSON payload"],
   ['a => b kye=x', 8, "'kye=x' is not understood"],
+  ['a => b key=$.id empty=null', 17, 'an empty payload has no field for the key'],
+  ['a => b continue continue', 17, "'continue' is not understood"],
   [' <= b', 2, 'an MQTT topic is missing before <='],
   ['a <=', 5, 'a Kafka topic is missing after <='],
   ['a/+/c <= b', 3, 'before <= stands {key} in place of a wildcard'],
