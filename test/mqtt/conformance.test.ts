@@ -1,14 +1,10 @@
 // The normative statements of MQTT 3.1.1, each by its number: how Samsa's own port keeps it, and a test
 // where that can be seen from outside. Those that it does not keep stand in docs/mqtt.md with the reason.
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
 import { expect, test } from 'vitest'
 import { until } from '../support/broker-client.ts'
 import { start } from './own-port.ts'
+import { documented, type On, packet, type Show, statementsOf, text } from './statements.ts'
 import type { TestDevice } from './test-device.ts'
-
-type On = Awaited<ReturnType<typeof start>>
-type Show = (on: On) => Promise<unknown>
 
 /** How many statements each section has. */
 const SECTIONS: Record<string, number> = {
@@ -80,12 +76,6 @@ const BUILT_SO: Record<string, string> = {
 /** These stand in docs/mqtt.md. */
 const NOT_KEPT = '3.1.2-8 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
-const text = (value: string | Buffer): number[] => [
-  value.length >> 8,
-  value.length & 255,
-  ...Buffer.from(value),
-]
-const packet = (head: number, ...body: number[]): Buffer => Buffer.of(head, body.length, ...body)
 /** A CONNECT with these flags, and the fields behind the client id as they are. */
 const connect = (flags: number, ...rest: number[]): Buffer =>
   packet(0x10, ...text('MQTT'), 4, flags, 0, 0, ...text('c'), ...rest)
@@ -437,17 +427,9 @@ for (const [statements, what, show] of SHOWN) {
 }
 
 test('every statement is kept, is not for a server, or stands in docs/mqtt.md', () => {
-  const all = Object.entries(SECTIONS).flatMap(([section, count]) =>
-    Array.from({ length: count }, (_, i) => `${section}-${i + 1}`),
-  )
   const shown = SHOWN.flatMap(([statements]) => statements.split(' '))
   const notKept = NOT_KEPT.split(' ')
   const listed = [...shown, ...Object.keys(BUILT_SO), ...NOT_OURS.split(' '), ...notKept]
-  expect([...new Set(listed)].toSorted()).toEqual(all.toSorted())
-  const [page] = readFileSync(
-    path.resolve(import.meta.dirname, '../../docs/mqtt.md'),
-    'utf8',
-  ).split('### Where it differs from MQTT 5')
-  const documented = [...page!.matchAll(/\[MQTT-(\d+\.\d+\.\d+-\d+)\]/g)].map((match) => match[1]!)
-  expect([...new Set(documented)].toSorted()).toEqual(notKept.toSorted())
+  expect([...new Set(listed)].toSorted()).toEqual(statementsOf(SECTIONS))
+  expect(documented('3.1.1')).toEqual(notKept.toSorted())
 })
