@@ -198,7 +198,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'mqtt',
     command: 'npm run interop -- mqtt',
-    covers: 'src/mqtt: 100,000 messages of devices, while all that carries them is killed',
+    covers: 'src/mqtt: real clients; 100,000 messages and commands, while all is killed',
     touchedBy: ['src/mqtt/', 'src/cli/mqtt'],
   },
   {

@@ -2,7 +2,7 @@
 // [--scenario=TEXT] [--write] [--kills=FROM-TO] [--minutes=N] [--seed=N]`: real clients and tools against a broker of
 // this checkout, one check per file. `--prepare` only fetches what is needed. The brokers run as Apache Kafka would
 // (samsa.profile=kafka) unless `--development` is given. `--client` and `--scenario` say which part of the matrix
-// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, limits, cut-off or hand-over; `--write`
+// runs, `--scenario` which hand-overs of directories, which logins of security and which part of groups, mqtt, limits, cut-off or hand-over; `--write`
 // writes the files of the matrix anew; `--kills` are those of the crash check; `--minutes` is how long cluster, limits,
 // full-load, share-kills and exactly-once play; `--seed` is the first one of logs and cleaners, and the faults of cluster.
 // `--secure` lets the nodes of cluster and full-load ask for TLS and a login on each listener.
@@ -31,7 +31,7 @@ import { cleaners } from './log-files/cleaners.ts'
 import { logs } from './log-files/check.ts'
 import { matrix } from './matrix/matrix.ts'
 import { mirror } from './mirror.ts'
-import { mqtt } from './mqtt.ts'
+import { mqtt } from './mqtt/check.ts'
 import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
 import { security } from './security/check.ts'
