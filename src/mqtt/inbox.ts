@@ -99,7 +99,8 @@ export class Inbox {
   add(delivery: Delivery): boolean {
     const { source, offset } = delivery.message
     const isOwed = delivery.qos === 1 && source !== null
-    if (isOwed && this.unread.has(source)) return true
+    // Behind a log that has lost its end, new records have lower offsets.
+    if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
     if (!this.isFull()) this.waiting.push(delivery)
     else if (isOwed) this.unread.set(source, offset)
     else return false

@@ -46,7 +46,8 @@ export function restoredPlaces(
   const places = new Map<Source, number>()
   for (const [topic, partition, offset] of stored) {
     const source = sourceOf({ topic, partition })
-    if (source !== undefined) places.set(source, offset)
+    // An offset ahead of the feed is one of an earlier topic of that name.
+    if (source !== undefined) places.set(source, Math.min(offset, source.next))
   }
   return places
 }

@@ -153,6 +153,21 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', '2', '3', '4', '5'])
   })
 
+  test('is owed nothing by the offsets of a topic that was deleted while it slept', async () => {
+    const { bench, client, write, wake, pass, port, restart } = await startAsleep()
+    await write('commands', ['b 1', 'b 2', 'b 3', 'a deleted'])
+    await pass(1500)
+    await passing(bench, deleteTopics(client, ['commands']))
+    await passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }]))
+    client.forget('commands')
+    await pass(2500)
+    await restart(port, 'kill', () => write('commands', ['a 1', 'a 2']))
+    await pass(1500)
+    const a = await wake()
+    await pass(1500)
+    expect(payloads(a)).toEqual(['1', '2'])
+  })
+
   test('goes on behind what retention has deleted, and the log says so', async () => {
     const { bench, write, wake, pass, port, restart, said } = await startAsleep()
     await write('commands', ['a 1', 'a 2', 'a 3'])
