@@ -33,7 +33,9 @@ let failed = 0
 for (const step of STEPS) {
   const [theirs, ours] = await Promise.all(clusters.map((cluster) => run(step, cluster)))
   const text = 'tool' in step ? `${step.tool} ${step.words.join(' ')}` : JSON.stringify(step)
-  if (theirs === ours) process.stdout.write(`same     ${text}\n`)
+  const isOwn = 'ownWay' in step
+  if (isOwn && step.ownWay.test(ours)) process.stdout.write(`own way  ${text}\n`)
+  else if (!isOwn && theirs === ours) process.stdout.write(`same     ${text}\n`)
   else {
     failed++
     process.stdout.write(`differs  ${text}\n--- Apache\n${theirs}\n--- Samsa\n${ours}\n---\n`)

@@ -5,6 +5,8 @@ export type Step =
   | { readonly tool: Tool; readonly words: readonly string[]; readonly input?: string }
   /** Repeated until it prints that; then the last output is compared. */
   | { readonly tool: Tool; readonly words: readonly string[]; readonly until: RegExp }
+  /** A row of docs/differences.md: Samsa has to print that, whatever Apache Kafka does. */
+  | { readonly tool: Tool; readonly words: readonly string[]; readonly ownWay: RegExp }
   | { readonly stop: number }
   | { readonly kill: number }
   | { readonly start: number }
@@ -106,7 +108,8 @@ export const STEPS: readonly Step[] = [
   { replaceDisk: 3 },
   { start: 3 },
   until('topics', '--describe --topic lines', /Isr: (?=\S*1)(?=\S*2)\S*3/),
-  step('topics', '--describe --topic two'),
+  { ...step('topics', '--describe --topic two'), ownWay: /Leader: none\s+Replicas: 2,3\s+Isr: \s/ },
+  step('topics', '--delete --topic two'),
   step('topics', '--create --topic alone --replica-assignment 3'),
   { kill: 3 },
   until('topics', '--describe --topic alone', /Leader: none/),
