@@ -68,15 +68,13 @@ const FOR_PAGES = {
 }
 
 /** The lab lies on other people's servers. A script that a browser refuses cannot say so itself, and
- * the page would stay white. */
+ * the page would stay white. A style sheet of the wrong type is ignored without an error event, so
+ * one of its variables is looked for. */
 const WHY_NOT = `<script>
-addEventListener('error', function (event) {
-  var address = event.target.src || event.target.href || ''
-  var file = /page\\.(js|css)$/.exec(address)
-  if (file === null) return
+function explain(file) {
   var why = location.protocol === 'file:'
     ? 'The lab needs a web server: a browser does not run it from the disk. Put this folder on one, or type: npx samsa learn'
-    : 'The lab cannot start: the browser did not get ' + file[0] + ', or refused it. The web server has to send .js files as text/javascript and .css files as text/css.'
+    : 'The lab cannot start: the browser did not get ' + file + ', or refused it. The web server has to send .js files as text/javascript and .css files as text/css.'
   function show() {
     var text = document.createElement('p')
     text.setAttribute('role', 'alert')
@@ -86,7 +84,13 @@ addEventListener('error', function (event) {
   }
   if (document.readyState === 'loading') addEventListener('DOMContentLoaded', show)
   else show()
+}
+addEventListener('error', function (event) {
+  if (/page\\.js$/.test(event.target.src || '')) explain('page.js')
 }, true)
+addEventListener('load', function () {
+  if (!getComputedStyle(document.documentElement).getPropertyValue('--ground')) explain('page.css')
+})
 </script>
 `
 
