@@ -2,7 +2,6 @@
 // narrow, light and dark, to be looked at. Needs `npm run build:pages` and Chromium; writes to
 // logs/lab.
 import { mkdirSync, readFileSync } from 'node:fs'
-import type { Browser, Page } from 'playwright-core'
 import type { Done } from '../../src/lab/acts.ts'
 import { writePlace } from '../../src/lab/address.ts'
 import type { LabEvent } from '../../src/lab/events.ts'
@@ -132,12 +131,11 @@ const wanted = process.argv.slice(2)
 mkdirSync(FOLDER, { recursive: true })
 const server = await servePage(PAGE, new Map())
 const browser = await startBrowser()
+const isWanted = (name: string) => wanted.length === 0 || wanted.includes(name)
 for (const [name, moment] of Object.entries(MOMENTS)) {
-  if (wanted.length > 0 && !wanted.includes(name)) continue
-  const place = await placeOf(moment)
-  for (const look of LOOKS) await take(browser, { name, moment, place, look })
-  process.stdout.write(`${FOLDER}/${name}\n`)
+  if (isWanted(name)) await take(name, `#run=${await placeOf(moment)}`, moment.clicks)
 }
+if (isWanted('handout')) await take('handout', '&lesson=14&handout')
 await browser.close()
 server.close()
 
@@ -161,25 +159,27 @@ async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
   return writePlace({ version, lesson, step, acts, time: lab.now })
 }
 
-interface Wanted {
-  readonly name: string
-  readonly moment: Moment
-  readonly place: string
-  readonly look: (typeof LOOKS)[number]
-}
-
-async function take(browser: Browser, { name, moment, place, look }: Wanted): Promise<void> {
-  const { width, height, colorScheme } = look
-  const page: Page = await browser.newPage({ viewport: { width, height }, colorScheme })
-  await page.goto(`${server.address}?lang=${look.name.endsWith('-de') ? 'de' : 'en'}#run=${place}`)
-  await page.locator('.node').first().waitFor()
-  await page.locator('.caption progress').waitFor({ state: 'detached', timeout: 300_000 })
-  await page.waitForTimeout(100)
-  for (const query of moment.clicks ?? []) {
-    // A message has no size of its own, so Playwright would wait for it.
-    await page.locator(query).first().dispatchEvent('click')
-    await page.waitForTimeout(200)
+/** The run is played once for each language; the looks only change the window around it. */
+async function take(name: string, query: string, clicks: readonly string[] = []): Promise<void> {
+  for (const language of ['en', 'de']) {
+    const page = await browser.newPage()
+    await page.goto(`${server.address}?lang=${language}${query}`)
+    await page.locator('.node, .handout').first().waitFor()
+    await page.locator('.caption progress').waitFor({ state: 'detached', timeout: 300_000 })
+    await page.waitForTimeout(100)
+    for (const control of clicks) {
+      // A message has no size of its own, so Playwright would wait for it.
+      await page.locator(control).first().dispatchEvent('click')
+      await page.waitForTimeout(200)
+    }
+    for (const { name: look, width, height, colorScheme } of LOOKS) {
+      if (look.endsWith('-de') !== (language === 'de')) continue
+      await page.setViewportSize({ width, height })
+      await page.emulateMedia({ colorScheme })
+      await page.waitForTimeout(200)
+      await page.screenshot({ path: `${FOLDER}/${name}-${look}.png` })
+    }
+    await page.close()
   }
-  await page.screenshot({ path: `${FOLDER}/${name}-${look.name}.png` })
-  await page.close()
+  process.stdout.write(`${FOLDER}/${name}\n`)
 }

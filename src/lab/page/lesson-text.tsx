@@ -10,12 +10,24 @@ export function Paragraph({ text }: { readonly text: string }) {
     return (
       <pre class="program">
         {lines.map((line, i) => (
-          <span key={i}>{line}</span>
+          <span key={i}>{inWholeWords(line)}</span>
         ))}
       </pre>
     )
   }
   return <p>{inline(text)}</p>
+}
+
+function inWholeWords(code: string): ComponentChildren[] {
+  return code.split(/( +)/).map((word, i) =>
+    word.includes('-') ? (
+      <span key={i} class="hyphenated">
+        {word}
+      </span>
+    ) : (
+      word
+    ),
+  )
 }
 
 /** A word of the glossary, explained in the language of the page. */
@@ -42,7 +54,7 @@ const MARKED = /(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/
 export function inline(text: string): ComponentChildren[] {
   return text.split(MARKED).map((part, i) => {
     if (i % 2 === 0) return part
-    if (part.startsWith('`')) return <code key={i}>{part.slice(1, -1)}</code>
+    if (part.startsWith('`')) return <code key={i}>{inWholeWords(part.slice(1, -1))}</code>
     if (part.startsWith('*')) return <em key={i}>{part.slice(1, -1)}</em>
     const term = termOf(part)
     return term === undefined ? part : <Word key={i} {...term} />
