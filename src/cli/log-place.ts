@@ -3,6 +3,7 @@
 import { join, nameOf, parentOf } from '../../storage/fs/path.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
+import { META_PROPERTIES } from '../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../storage/directory/removal.ts'
 import { isRefusal } from '../../storage/inspect/finding.ts'
 import { isDataDirectory } from '../../storage/inspect/verify.ts'
@@ -31,6 +32,7 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
   try {
     const found = fs.stat(path)
     if (found === undefined) throw usageFailure(`There is no ${path}.`)
+    if (found.kind === 'directory') refuseWithoutLogs(fs, path)
     const isData = found.kind === 'directory' && isDataDirectory(fs, path)
     if (isChosen && !isData) {
       throw usageFailure(`--topic and --partition choose from a data directory; ${path} is none.`)
@@ -45,6 +47,33 @@ export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
     const code = codeOf(error)
     if (!isRefusal(code)) throw error
     throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'no permission' : code}.`)
+  }
+}
+
+/** Such a folder would count as sound. Names tell little: `disk-1` is one of a partition too. */
+function refuseWithoutLogs(fs: FileSystem, path: string): void {
+  const names = fs.readdir(path)
+  if (names.includes(META_PROPERTIES)) return
+  const inside = names
+    .map((name) => join(path, name))
+    .filter((each) => hasMetaProperties(fs, each))
+    .toSorted()
+  if (inside.length > 0) {
+    throw usageFailure(`${path} has no logs itself: name one of ${inside.join(', ')}.`)
+  }
+  const isPartition = topicOf(path) !== undefined || names.some((name) => OF_A_LOG.test(name))
+  if (isPartition || isDataDirectory(fs, path)) return
+  throw usageFailure(`${path} is neither a data directory nor a partition: it has no logs.`)
+}
+
+const OF_A_LOG = /^\d{20}[.-]|^partition\.metadata$/
+
+function hasMetaProperties(fs: FileSystem, path: string): boolean {
+  try {
+    return fs.stat(path)?.kind === 'directory' && fs.readdir(path).includes(META_PROPERTIES)
+  } catch (error) {
+    if (!isRefusal(codeOf(error))) throw error
+    return false
   }
 }
 

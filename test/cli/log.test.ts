@@ -46,6 +46,28 @@ describe('verify', () => {
     expect([code, error]).toEqual([0, ''])
   })
 
+  test('of a folder without logs is refused, with the log directories that are in it', async () => {
+    const plant = ({ kit: { memory } }: Planted): void => {
+      for (const path of ['/disks/disk-1', '/disks/disk-2']) {
+        memory.mkdir(path)
+        writeMetaProperties(memory, path, { clusterId: 'c', nodeId: 1, directoryId: undefined })
+      }
+      memory.mkdir('/other/empty')
+    }
+    for (const action of ['verify', 'dump', 'repair']) {
+      expect(await run(`${action} /disks`, plant)).toMatchObject({
+        code: 2,
+        out: '',
+        error: 'samsa: /disks has no logs itself: name one of /disks/disk-1, /disks/disk-2.\n',
+      })
+    }
+    expect((await run('verify /', plant)).error).toContain('name one of /logs.')
+    expect(await run('verify /other', plant)).toMatchObject({
+      code: 2,
+      error: 'samsa: /other is neither a data directory nor a partition: it has no logs.\n',
+    })
+  })
+
   test('names file, byte and what to do, and exits with 1', async () => {
     const { code, out } = await run('verify /logs', (planted) => {
       planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
