@@ -3,7 +3,11 @@ import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { cluster } from '../../src/cli/cluster.ts'
 import { javaReason } from '../../src/cli/cluster/apache-process.ts'
-import { heapBytes, installationIn } from '../../src/cli/cluster/hand-over/apache-folder.ts'
+import {
+  heapBytes,
+  installationIn,
+  writeApacheFiles,
+} from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import {
   apacheSettings,
   settingsIn,
@@ -78,6 +82,20 @@ describe('settings for Apache Kafka', () => {
     ['num.io.threads=3', /^note: Apache Kafka obeys num.io.threads/],
   ])('%s is told', (setting, sentence) => {
     expect(texts(of(setting).findings)).toMatch(sentence)
+  })
+
+  test('Java is allowed the token servers, unless KAFKA_OPTS says otherwise', () => {
+    const { fs } = fakeContext()
+    fs.mkdir('/c')
+    const settings = of(
+      'listener.name.plaintext.oauthbearer.sasl.oauthbearer.jwks.endpoint.url=file:/keys.json',
+      'sasl.oauthbearer.token.endpoint.url=https://id.example/token',
+    )
+    const apache = { java: 'java', options: ['-Dmine'], folder: '/k', release: '4.4.0' }
+    writeApacheFiles({ fs, directory: '/c' }, 1, apache, settings)
+    expect(String(readFile(fs, '/c/node1.apache.sh'))).toContain(
+      'java -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:/keys.json,https://id.example/token -Dmine',
+    )
   })
 
   test('the file is ASCII, since Java reads it as Latin-1', () => {

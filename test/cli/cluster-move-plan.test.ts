@@ -104,6 +104,18 @@ test('the scripts are shell, also with spaces and quotes in paths', () => {
   expect([checked.status, checked.stderr]).toEqual([0, ''])
 })
 
+test('a new node is allowed its token server and told of its JAAS file', () => {
+  const move = scene().move()
+  const url = new Map([['sasl.oauthbearer.jwks.endpoint.url', 'https://id.example/keys?a&b']])
+  const settings = { ...move.settings, settings: url, jaasFile: '/my jaas' }
+  const script = moveFiles({ ...move, settings }).get('2-node101.sh')!
+  const input = `KAFKA_OPTS=-Dmine; ${/KAFKA_OPTS=.*(?= \\)/.exec(script)![0]}; echo "$KAFKA_OPTS"`
+  expect(spawnSync('sh', { input, encoding: 'utf8' }).stdout).toBe(
+    '-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=https://id.example/keys?a&b -Dmine ' +
+      '-Djava.security.auth.login.config=/my jaas\n',
+  )
+})
+
 test('a node stops before it loses its vote, unless the majority needs it', () => {
   const order = (wishes) =>
     moveFiles(scene(wishes).move())

@@ -10,7 +10,7 @@ import { usageFailure } from '../../../config/start-failure.ts'
 import { shellWord } from '../../hints.ts'
 import { javaReason } from '../apache-process.ts'
 import { type ApacheKafka, apacheScript, apacheSettingsFile } from '../plan.ts'
-import { type ApacheSettings, settingsText } from './apache-settings.ts'
+import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
 import { type Finding, listed, note, obstacle } from './findings.ts'
 
 /** What the checks need of the machine. */
@@ -172,7 +172,13 @@ export function writeApacheFiles(
   replaceFile(fs, apacheSettingsFile(directory, id), settingsText(settings, heading))
   const { jaasFile } = settings
   const lines = [
-    [java, ...options, '-XX:+ExitOnOutOfMemoryError', '-Djava.awt.headless=true'],
+    [
+      java,
+      ...allowedUrls(settings),
+      ...options,
+      '-XX:+ExitOnOutOfMemoryError',
+      '-Djava.awt.headless=true',
+    ],
     jaasFile === undefined ? [] : [`-Djava.security.auth.login.config=${jaasFile}`],
     [`-Dlog4j2.configurationFile=${logging}`],
     ['-cp', path.join(folder, 'libs', '*')],

@@ -56,6 +56,16 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   }
 }
 
+const TOKEN_SERVER = /(^|\.)sasl\.oauthbearer\.(jwks|token)\.endpoint\.url$/
+
+/** Options of Java. Apache Kafka 4 does not start with a token server that they do not allow. They
+ * go before the user's own, which win. */
+export function allowedUrls({ settings }: Pick<ApacheSettings, 'settings'>): string[] {
+  const urls = [...settings].flatMap(([name, url]) => (TOKEN_SERVER.test(name) ? url.trim() : []))
+  const allowed = [...new Set(urls)].filter((url) => url !== '').join(',')
+  return allowed === '' ? [] : [`-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${allowed}`]
+}
+
 /** Of a properties file; the last of a name counts. */
 export function settingsIn(text: string): Map<string, string> {
   return new Map(parseProperties(text).map(({ name, value }) => [name, value]))

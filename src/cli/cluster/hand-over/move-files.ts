@@ -5,7 +5,7 @@ import type { Address } from '../../../net/network.ts'
 import { shellWord } from '../../hints.ts'
 import { size } from '../../log-print.ts'
 import { addressText } from '../plan.ts'
-import { type ApacheSettings, settingsText } from './apache-settings.ts'
+import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
 import type { ReassignmentStep } from './reassignments.ts'
 import { nodesNamed } from './survey.ts'
 
@@ -219,10 +219,12 @@ function nodeScript(
 ): string {
   const file = `node${id}.properties`
   const { jaasFile } = settings
-  const login =
-    jaasFile === undefined
-      ? ''
-      : `KAFKA_OPTS="\${KAFKA_OPTS-} "${shellWord(`-Djava.security.auth.login.config=${jaasFile}`)} \\\n    `
+  const options = [
+    ...allowedUrls(settings).map(shellWord),
+    '"${KAFKA_OPTS-}"',
+    ...(jaasFile === undefined ? [] : [shellWord(`-Djava.security.auth.login.config=${jaasFile}`)]),
+  ]
+  const login = options.length === 1 ? '' : `KAFKA_OPTS=${options.join("' '")} \\\n    `
   const own = shellWord(addressText(address))
   const start = `has_joined() { tool cluster list-endpoints | grep -Eq '^${id}[[:space:]]'; }
 
