@@ -30,6 +30,7 @@ export function startBroker(
       clock,
       random: systemRandom(),
       fs,
+      workingDirectory: process.cwd(),
       network,
       configFiles: nodeFileSystem(),
       fetchText,

@@ -53,6 +53,7 @@ export class Instruments {
         clock,
         random: systemRandom(),
         fs,
+        workingDirectory: process.cwd(),
         network: network.outer,
         configFiles: nodeFileSystem(),
         fetchText,

@@ -17,6 +17,11 @@ export function plainPath(path: string): string {
   return path.startsWith('/') ? `/${names.join('/')}` : names.join('/') || '.'
 }
 
+/** As Java's getAbsolutePath, and plain. A path of Windows may begin with a drive. */
+export function absolutePath(path: string, workingDirectory: string): string {
+  return plainPath(/^([/\\]|[a-z]:)/i.test(path) ? path : join(workingDirectory, path))
+}
+
 /** As far as their spelling tells. */
 export function isSamePath(one: string, other: string): boolean {
   return plainPath(one) === plainPath(other)

@@ -29,6 +29,8 @@ export interface Seams {
   readonly random: Random
   readonly fs: FileSystem
   readonly network: Network
+  /** What relative paths of `fs` begin at; by default the root, as in memory. */
+  readonly workingDirectory?: string
   /** Where key stores, certificates and JAAS files lie; by default with the data. */
   readonly configFiles?: FileSystem
   /** What listeners with TLS or a login need. Most brokers never load it. */

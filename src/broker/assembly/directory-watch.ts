@@ -99,6 +99,9 @@ function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
     image: () => metadata.image(),
     brokerEpoch: () => metadata.brokerEpoch(),
     directoryOf(topic, { topicId, index, leader, leaderRecoveryState }) {
+      // With that directory the replica leads again, and not before.
+      const source = partitions.directories.movedFrom({ topic, index })
+      if (source !== undefined) return source
       // An unclean election takes a broker without a replica at last, and it would lead for good.
       const isElected = leader === nodeId && leaderRecoveryState === RECOVERING
       if (isElected && partitions.directories.isLost({ topic, index })) return LOST

@@ -5,7 +5,6 @@ import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { hasFutureName } from '../../../storage/directory/removal.ts'
-import { isSamePath } from '../../../storage/fs/path.ts'
 import { handle, type RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
 import { mayOnCluster } from './rights.ts'
@@ -52,7 +51,8 @@ function move(node: Node, asked: string, topic: string, index: number): number {
   const { partitions } = node
   const { directories } = partitions
   if (!hasFutureName(topic, index)) return errors.INVALID_TOPIC_EXCEPTION
-  const path = directories.paths.find((each) => isSamePath(each, asked))
+  const wanted = directories.absolute(asked)
+  const path = directories.paths.find((each) => directories.absolute(each) === wanted)
   if (path === undefined) return errors.LOG_DIR_NOT_FOUND
   const target = directories.online().find((each) => each.path === path)
   if (target === undefined) return errors.KAFKA_STORAGE_ERROR

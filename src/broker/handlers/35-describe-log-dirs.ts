@@ -7,7 +7,6 @@ import { writer } from '../../../protocol/schema/codec.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { EncodedItems } from '../../../protocol/wire/part.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
-import { plainPath } from '../../../storage/fs/path.ts'
 import { cordonsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
 import { handle, type Later, type RequestContext } from './handler.ts'
@@ -44,8 +43,7 @@ function* describe(context: Context, request: Request, results: Result[]): Gener
   const { node } = context
   const { directories } = node.partitions
   for (const path of directories.paths) {
-    // Tools compare it with what their user wrote, who knows Apache Kafka's spelling.
-    const logDir = path.startsWith('/') ? plainPath(path) : path
+    const logDir = directories.absolute(path)
     const directory = directories.online().find((each) => each.path === path)
     const topics = directory === undefined ? [] : yield* sizes(context, request, directory)
     const space = directory && node.partitions.spaceOf(directory)

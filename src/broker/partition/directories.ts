@@ -9,7 +9,7 @@ import type { Uuid } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
-import { syncFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, removeFile, syncFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import {
   ignoresCase,
   readPartitionMetadata,
@@ -43,6 +43,9 @@ export type AssignedPlace = (
   topic: string,
   index: number,
 ) => { readonly topicId: Uuid; readonly where: 'here' | 'beside' | 'gone' } | undefined
+
+/** In a copy that may lag: the id of the log directory from which the partition moves. */
+export const MOVING_FROM = 'samsa.moving.from'
 
 export class PartitionDirectories {
   readonly #options: DirectoriesOptions
@@ -159,11 +162,12 @@ export class PartitionDirectories {
   }
 
   /** A directory for a copy of the partition, which is durable: it says that a move has begun. */
-  makeFuture(topic: string, index: number, topicId: Uuid): string {
+  makeFuture(topic: string, index: number, topicId: Uuid, from: Uuid): string {
     const { fs, random, directory } = this.#options
     const path = join(directory, futureName(topic, index, uniqueId(random)))
     fs.mkdir(path)
     try {
+      writeFile(fs, join(path, MOVING_FROM), Buffer.from(from), true)
       syncFile(fs, writePartitionMetadata(fs, path, topicId))
       fs.syncDirectory(path)
       fs.syncDirectory(directory)
@@ -174,6 +178,20 @@ export class PartitionDirectories {
     return path
   }
 
+  /** The id of the log directory that may have more than this copy. undefined for a copy that was
+   * whole, and for one that Apache Kafka made. */
+  sourceOf(future: string): Uuid | undefined {
+    const id = readFile(this.#options.fs, join(future, MOVING_FROM))?.toString()
+    // A crash may have torn it, before anything was copied.
+    return id !== undefined && /^[\w-]{22}$/.test(id) ? id : undefined
+  }
+
+  /** The copy has all records, durably: a start may take it. */
+  markWhole(future: string): void {
+    const { fs } = this.#options
+    if (removeFile(fs, join(future, MOVING_FROM))) fs.syncDirectory(future)
+  }
+
   /** The copy becomes the partition's directory, durably. */
   promote(future: string, topic: string, index: number): void {
     const { fs, directory } = this.#options
@@ -182,6 +200,7 @@ export class PartitionDirectories {
     if (there !== undefined && this.#leaving.delete(there)) this.#rename(there)
     const path = this.pathOf(topic, index)
     if (fs.stat(path) !== undefined) this.#putAside(path, `${name} is moved here`)
+    this.markWhole(future)
     fs.rename(future, path)
     this.#names().set(this.#keyOf(name), name)
     this.#forgetFuture(future)

@@ -74,9 +74,10 @@ export class DirectoryMoves {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
     if (running !== undefined) this.#giveUp(running)
-    if (this.#options.directories.of(partition) === target) return
+    const from = this.#options.directories.of(partition)!
+    if (from === target) return
     const { topic, index, topicId } = partition
-    const path = target.names.makeFuture(topic, index, topicId)
+    const path = target.names.makeFuture(topic, index, topicId, from.id)
     const future = new FutureReplica(this.#options.openFuture(partition, path))
     this.#moves.set(partition, { partition, target, future, step: 'copying' })
     this.#goOn(0)
@@ -228,6 +229,7 @@ export class DirectoryMoves {
     if (!target.checkpoints.expect(topic, index, ends)) {
       throw new Error('its offset checkpoints cannot be written')
     }
+    target.names.markWhole(future.log.directory)
     this.#moves.delete(partition)
     source.abandon()
     let blamed = from

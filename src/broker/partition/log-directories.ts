@@ -4,11 +4,12 @@
 import type { Uuid } from '../../../base/uuid.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { join } from '../../../storage/fs/path.ts'
+import { absolutePath, join } from '../../../storage/fs/path.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { isReservedDirectory } from '../controller/brokers.ts'
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
 import { directoryIn } from '../controller/replica-directories.ts'
+import { MOVING_FROM } from './directories.ts'
 import { LogDirectory, type LogDirectoryOptions, type UsableDirectory } from './log-directory.ts'
 import type { Partition } from './partition.ts'
 
@@ -22,6 +23,8 @@ export interface LogDirectoriesOptions extends Omit<LogDirectoryOptions, 'topicI
   /** That of the metadata log, which may be none of them. */
   readonly directory: string
   readonly logDirectories: readonly ConfiguredDirectory[]
+  /** What relative paths begin at; by default the root. */
+  readonly workingDirectory?: string
   /** cordoned.log.dirs */
   isCordoned?(path: string): boolean
   topicIds(of: LogDirectory): Iterable<readonly [string, Uuid]>
@@ -42,8 +45,9 @@ export class LogDirectories {
   readonly #options: LogDirectoriesOptions
   readonly #only: LogDirectory | undefined
   readonly #places = new Map<string, LogDirectory>()
-  /** Partitions whose records may be where they cannot be read. They stay offline. */
-  readonly #lost = new Set<string>()
+  /** Partitions whose records may be where they cannot be read. They stay offline. With the id of
+   * that directory, where the metadata has to be told of it. */
+  readonly #lost = new Map<string, Uuid | undefined>()
   /** Ids of directories that the metadata names and log.dirs does not, each told of once. */
   readonly #missed = new Set<Uuid>()
   readonly #wishes = new Map<string, LogDirectory>()
@@ -76,6 +80,11 @@ export class LogDirectories {
     return this.online().length < this.paths.length
   }
 
+  /** How clients are told of a directory, and may name it. */
+  absolute(path: string): string {
+    return absolutePath(path, this.#options.workingDirectory ?? '/')
+  }
+
   isCordoned(path: string): boolean {
     return this.#options.isCordoned?.(path) === true
   }
@@ -88,6 +97,11 @@ export class LogDirectories {
   /** Its records may be where they cannot be read, and it has no place. */
   isLost({ topic, index }: Place): boolean {
     return this.#lost.has(`${topic}-${index}`)
+  }
+
+  /** Of a lost partition: the id of the missing directory from which it was moving. */
+  movedFrom({ topic, index }: Place): Uuid | undefined {
+    return this.#lost.get(`${topic}-${index}`)
   }
 
   /** Those whose logs are open; may be gone through over several turns. */
@@ -112,7 +126,7 @@ export class LogDirectories {
     if (known !== undefined || this.#lost.has(name)) return known
     const chosen = this.#find(topic, partition, isStarting)
     this.#wishes.delete(name)
-    if (chosen === undefined) this.#lost.add(name)
+    if (chosen === undefined) this.#lost.set(name, this.#lost.get(name))
     else this.set({ topic: topic.name, index: partition.index }, chosen)
     return chosen
   }
@@ -223,8 +237,27 @@ export class LogDirectories {
       const mayBeThere = isUnknown ? isStarting && mayLead : assigned === undefined
       if (mayBeThere || arriving !== undefined) return undefined
     }
+    const isNamed = arriving !== undefined && (isUnknown || arriving === assigned)
+    if (isNamed && mayLead && this.#holdsBack(arriving, topic, partition.index)) return undefined
     if (!isUnknown && assigned === undefined) this.#tellMissed(assignedId, name)
     return arriving ?? assigned ?? this.#emptiest(name)
+  }
+
+  /** The metadata names the target of a move before the last records are copied. Without the
+   * directory that has those, the copy must not lead. */
+  #holdsBack({ names }: LogDirectory, topic: TopicImage, index: number): boolean {
+    const future = names.futureOf(topic.name, index, topic.id)!
+    const sourceId = names.sourceOf(future)
+    if (sourceId === undefined || this.online().some(({ id }) => id === sourceId)) return false
+    const name = `${topic.name}-${index}`
+    this.#lost.set(name, sourceId)
+    this.#options.note(
+      'error',
+      `${name} is offline: it was moving from the log directory with the id ${sourceId}, which ` +
+        'is not among log.dirs, and its copy may lack records. Start with that directory, or ' +
+        `remove ${join(future, MOVING_FROM)}, start again and hold an unclean election`,
+    )
+    return true
   }
 
   /** A disk that is not mounted looks like a new one. */

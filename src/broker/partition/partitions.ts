@@ -31,6 +31,7 @@ export interface PartitionsOptions extends LogOpenerOptions {
   /** That of the metadata log. */
   readonly directory: string
   readonly logDirectories: readonly ConfiguredDirectory[]
+  readonly workingDirectory?: string
   /** Without them nothing is moved between log directories. */
   readonly moves?: () => MoveRules
   /** cordoned.log.dirs */

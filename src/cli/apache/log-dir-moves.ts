@@ -3,7 +3,7 @@
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { isSamePath } from '../../../storage/fs/path.ts'
+import { isSamePath, plainPath } from '../../../storage/fs/path.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
@@ -114,11 +114,11 @@ function lineOf(move: DirectoryMove, current?: string, future?: string): string 
     return `${which} is not found in any live log dir on broker ${broker}. ${guess}`
   }
   if (future !== undefined) {
-    if (isSamePath(future, path))
+    if (isNamedBy(future, path))
       return `Reassignment of replica ${nameOf(move)} is still in progress.`
     return `${which} on broker ${broker} is being moved to log dir ${future} instead of ${path}.`
   }
-  return isSamePath(current, path)
+  return isNamedBy(current, path)
     ? `Reassignment of replica ${nameOf(move)} completed successfully.`
     : `${which} on broker ${broker} is not being moved from log dir ${current} to ${path}.`
 }
@@ -132,4 +132,9 @@ function inOrder(moves: readonly DirectoryMove[]): DirectoryMove[] {
   return moves.toSorted(
     (a, b) => a.broker - b.broker || byTopic(a.topic, b.topic) || a.partition - b.partition,
   )
+}
+
+/** Brokers describe absolute paths; Samsa also moves partitions to a relative one. */
+function isNamedBy(described: string, path: string): boolean {
+  return isSamePath(described, path) || described.endsWith(`/${plainPath(path)}`)
 }

@@ -6,6 +6,7 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -138,6 +139,16 @@ describe('placing', () => {
     expect([move(bench, '/c'), move(bench, '/b')]).toEqual(['INVALID_REPLICA_ASSIGNMENT', 'NONE'])
     bench.advance(1000)
     expect(layout(bench)).toEqual({ '/data': [], '/b': ['t-0'], '/c': [] })
+  })
+
+  test('relative directories are described by their absolute paths, and known by both', async () => {
+    const bench = await start(['log.dirs=./data,b,c/'])
+    createTopic(bench.link(), 't', { partitions: 2 })
+    expect([move(bench, '/c'), move(bench, './c', 't', 1)]).toEqual(['NONE', 'NONE'])
+    bench.advance(1000)
+    expect(layout(bench)).toEqual({ '/data': [], '/b': [], '/c': ['t-0', 't-1'] })
+    configure(bench, 'cordoned.log.dirs', 'b')
+    expect(move(bench, '/b')).toBe('INVALID_REPLICA_ASSIGNMENT')
   })
 
   test.each(['/x/./data', '/x', '/x/data/meta-1'])(
@@ -348,6 +359,58 @@ describe('a move', () => {
       'NONE',
     ])
     expect(bench.failures).toEqual([])
+  })
+
+  /** The metadata names /c for t-1, whose copy there lacks the last record. /b is not mounted. */
+  async function withoutSource(end: string, starts: number) {
+    const bench = await filled()
+    move(bench, '/c', 't', 1)
+    while (assigned(bench, 1) !== '/c') bench.advance(1)
+    append(bench.link(), 't', ['last'], 1)
+    if (end === 'crash') bench.crash()
+    else await bench.stop()
+    for (let count = 0; count < starts; count++) {
+      if (count > 0) await bench.stop()
+      await bench.start(['log.dirs=/data,/empty,/c'])
+      bench.advance(1000)
+      expect(leaders(bench)).toEqual([1, -1, 1])
+    }
+    return bench
+  }
+
+  test.each([
+    ['crash', 1],
+    ['crash', 2],
+    ['stop', 1],
+  ])('a copy that may lag waits for its former disk: %s, %i starts', async (end, starts) => {
+    const bench = await withoutSource(end, starts)
+    await bench.stop()
+    await bench.start()
+    bench.advance(1000)
+    expect(leaders(bench)).toEqual([1, 1, 1])
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1', 'last'])
+  })
+
+  test('a copy that may lag leads after the steps that the log names', async () => {
+    const bench = await withoutSource('crash', 1)
+    await bench.stop()
+    bench.memory.unlink(/t-1 is offline: .* remove (\S+),/.exec(bench.lines.join('\n'))![1]!)
+    await bench.start(['log.dirs=/data,/empty,/c'])
+    const topicPartitions = [{ topic: 't', partitions: [1] }]
+    bench.link().ask(ElectLeaders, 2, { electionType: 1, topicPartitions, timeoutMs: 1000 })
+    bench.advance(1000)
+    expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
+  })
+
+  test('of a partition without files goes on after a crash', async () => {
+    const bench = await start()
+    createTopic(bench.link(), 't')
+    move(bench, '/b')
+    while (assigned(bench) !== '/b') bench.advance(1)
+    bench.crash()
+    await bench.start()
+    bench.advance(1000)
+    expect([write(bench, 0), layout(bench)['/b']]).toEqual(['NONE', ['t-0']])
   })
 
   test('takes a partition from a full disk, and it serves again', async () => {
