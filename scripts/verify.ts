@@ -242,6 +242,13 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/streams/', 'src/client/'],
   },
   {
+    name: 'streams-state',
+    command:
+      'npm run interop -- streams-state streams-kills streams-upgrade --state=disk --seed=$SEED && npm run interop -- streams-cluster --state=disk --protocol=streams --seed=$SEED --minutes=${MINUTES:-1}',
+    covers: 'src/streams: 1 GB on disk, standbys and the streams protocol, under kills',
+    touchedBy: ['src/streams/state/', 'src/streams/runtime/', 'src/client/streams-group-member.ts'],
+  },
+  {
     name: 'operators',
     command: 'npx tsx test/apache/streams/seeds.ts --seed $SEED',
     covers: "src/streams: windows and joins beside Java's TopologyTestDriver, 200 seeds",

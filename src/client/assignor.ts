@@ -28,6 +28,10 @@ export interface Assignor {
     members: readonly Subscriber[],
     counts: ReadonlyMap<string, number>,
   ): Promise<ReadonlyMap<string, Assignment>>
+  /** After `assign`: what the leader tells a member besides its partitions. Default: no bytes. */
+  userDataFor?(memberId: string): Uint8Array
+  /** Gets what the leader has told this member, before its join ends. */
+  assigned?(userData: Uint8Array | null): void
 }
 
 /** Of each topic, neighbouring partitions go to one member. */
@@ -64,13 +68,23 @@ export function subscriberOf(memberId: string, bytes: Uint8Array): Subscriber {
   return { memberId, topics, userData }
 }
 
-export function assignmentBytes({ version }: Assignor, assignment: Assignment): Buffer {
+export function assignmentBytes(
+  { version }: Assignor,
+  assignment: Assignment,
+  userData: Uint8Array = new Uint8Array(0),
+): Buffer {
   const assignedPartitions = Array.from(assignment, ([topic, partitions]) => ({
     topic,
     partitions,
   }))
-  const draft = { assignedPartitions, userData: new Uint8Array(0) }
+  const draft = { assignedPartitions, userData }
   return encodePrefixed(ConsumerProtocolAssignment, { prefix: version, version: 0 }, draft)
+}
+
+/** Throws MalformedFrame. */
+export function userDataOf(assignment: Uint8Array): Uint8Array | null {
+  if (assignment.length === 0) return null
+  return decodeFirstVersion(ConsumerProtocolAssignment, assignment).userData
 }
 
 /** Throws MalformedFrame. */

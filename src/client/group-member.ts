@@ -17,6 +17,7 @@ import {
   RANGE,
   subscriberOf,
   subscriptionBytes,
+  userDataOf,
 } from './assignor.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
@@ -134,7 +135,9 @@ export class GroupMember {
       assignments: leads ? await this.#share(joined.members) : [],
     }
     const reply = await this.#send((to) => this.#client.send(SyncGroup, draft, { to }))
-    return this.#hasToRejoin(reply.errorCode) ? undefined : assignmentOf(reply.assignment)
+    if (this.#hasToRejoin(reply.errorCode)) return undefined
+    this.#assignor.assigned?.(userDataOf(reply.assignment))
+    return assignmentOf(reply.assignment)
   }
 
   async #share(
@@ -146,7 +149,8 @@ export class GroupMember {
     this.#shared = { topics, counts }
     const shares = await this.#assignor.assign(members, counts)
     return Array.from(shares, ([memberId, share]) => {
-      return { memberId, assignment: assignmentBytes(this.#assignor, share) }
+      const userData = this.#assignor.userDataFor?.(memberId)
+      return { memberId, assignment: assignmentBytes(this.#assignor, share, userData) }
     })
   }
 

@@ -1,4 +1,4 @@
-// Keeps a consumer in its group, in either protocol: sends heartbeats, watches the topics, and
+// Keeps a consumer in its group, in any protocol: sends heartbeats, watches the topics, and
 // joins when the consumer has given up its partitions. It runs beside the consumer's caller, on a
 // connection of its own. Knows nothing of records and offsets.
 import { errors } from '../../protocol/errors.ts'
@@ -10,6 +10,7 @@ import { ConsumerProtocolMember } from './consumer-protocol-member.ts'
 import { asError, isPassing, KafkaError } from './errors.ts'
 import { GroupMember } from './group-member.ts'
 import type { Committer } from './group-offsets.ts'
+import { StreamsGroupMember, type StreamsProtocolOptions } from './streams-group-member.ts'
 
 /** Names, or a test for all topics of the cluster. */
 export type Topics = readonly string[] | ((name: string, isInternal: boolean) => boolean)
@@ -29,6 +30,7 @@ export type GroupProtocol =
       /** `uniform` or `range`; default: the first of the broker. */
       readonly assignor?: string | undefined
     }
+  | ({ readonly name: 'streams' } & StreamsProtocolOptions)
 
 export interface MembershipOptions {
   /** Default: classic. */
@@ -68,7 +70,7 @@ export class Membership {
   /** JoinGroup waits for the other members, and holds up what is behind it. */
   readonly #own: Client
   readonly #options: MembershipOptions
-  readonly #member: GroupMember | ConsumerProtocolMember
+  readonly #member: GroupMember | ConsumerProtocolMember | StreamsGroupMember
   readonly #changed: () => void
   readonly #bell: Bell
   readonly #backoff: Backoff
@@ -103,7 +105,9 @@ export class Membership {
     this.#member =
       timed.name === 'classic'
         ? new GroupMember(this.#own, wish.groupId, [], timed)
-        : new ConsumerProtocolMember(this.#own, wish.groupId, timed)
+        : timed.name === 'consumer'
+          ? new ConsumerProtocolMember(this.#own, wish.groupId, timed)
+          : new StreamsGroupMember(this.#own, wish.groupId, timed)
     void this.#live()
   }
 
@@ -212,7 +216,8 @@ export class Membership {
 
   async #join(): Promise<void> {
     const names = await this.#findNames()
-    if (names.join() !== this.#names.join()) this.#member.subscribe(names)
+    const isNew = names.join() !== this.#names.join()
+    if (isNew && 'subscribe' in this.#member) this.#member.subscribe(names)
     this.#names = names
     const sentAt = this.#client.clock.monotonic()
     const given = await this.#member.join(this.#keeps)
@@ -241,7 +246,7 @@ export class Membership {
     const leader = this.#member instanceof GroupMember ? this.#member : undefined
     if (now < this.#lookAt && leader?.missesTopics() !== true) return false
     this.#lookAt = now + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
-    if (await leader?.isOutdated()) return true
+    if ('isOutdated' in this.#member && (await this.#member.isOutdated())) return true
     if (typeof this.#topics !== 'function') return false
     if ((await this.#findNames()).join() === this.#names.join()) return false
     this.#givesUpAll = true

@@ -13,6 +13,8 @@ export type StreamsErrorCode =
   | 'PROCESSING_FAILED'
   | 'BUFFER_FULL'
   | 'CHANGELOG'
+  /** The state directory cannot be used. */
+  | 'STATE'
   | 'CLOSED'
 
 /** An error in a topology, in the cluster it runs on, or in a record. */

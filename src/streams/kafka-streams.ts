@@ -3,6 +3,7 @@
 // what came.
 import { type Clock, staysAwake, systemClock } from '../../base/clock.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import {
   Client,
   Consumer,
@@ -16,14 +17,17 @@ import { tcpNetwork } from '../net/tcp-network.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { DropReason } from './processor.ts'
-import { taskAssignor } from './runtime/assignor.ts'
 import { needsAssignment, persist } from './runtime/failures.ts'
+import { dismiss, type Group, groupOf } from './runtime/group.ts'
 import { adviseLogin, wayTo } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
 import { Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
 import { preparation, type Prepare } from './runtime/preparation.ts'
+import { extentOf, Replicas } from './runtime/replicas.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
+import { Standbys } from './runtime/standbys.ts'
+import { StateDirectory } from './runtime/state-directory.ts'
 import { subscriptionOf } from './runtime/topics.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
@@ -34,6 +38,7 @@ import type { StateStore } from './state/state-store.ts'
 import type { ReadOnlyWindowStore } from './state/window-store.ts'
 import type { ErrorPolicy } from './task.ts'
 import { Topology } from './topology.ts'
+import { notNegative } from './windows.ts'
 
 /** Options of KafkaStreams. */
 export interface KafkaStreamsOptions {
@@ -50,6 +55,14 @@ export interface KafkaStreamsOptions {
   /** 'exactly_once_v2' writes results, changelogs and offsets in one transaction: after a crash
    * nothing is counted twice. Default: 'at_least_once', as in Kafka Streams. */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
+  /** A directory for the stores, which may then be larger than memory. A restart goes on from what
+   * is there. Default: none; stores are in memory, and are read from their changelogs. */
+  readonly stateDir?: string
+  /** Other instances that keep a copy of each store, to take over at once. Default: 0. */
+  readonly standbyReplicas?: number
+  /** 'streams' lets the broker hand out the tasks. It takes no patterns, and standbys and the
+   * session timeout are then settings of the group. Default: 'classic'. */
+  readonly groupProtocol?: 'classic' | 'streams'
   /** Time after which the group drops an instance that does not answer. Default: 30,000. */
   readonly sessionTimeoutMs?: number
   /** Time within which new partitions, and new topics of a pattern, are found. Default: 300,000. */
@@ -80,7 +93,6 @@ const RETRY_MS = 500
 /** How long a start tries what a cluster refuses. */
 const START_MS = 30_000
 const CLOSE_MS = 30_000
-const SESSION_TIMEOUT_MS = 30_000
 const REBALANCE_TIMEOUT_MS = 60_000
 /** The default of socket.connection.setup.timeout.ms in Java's clients. */
 const SETUP_MS = 10_000
@@ -94,6 +106,8 @@ interface Running {
   readonly consumer: Consumer
   readonly producer: Producer
   readonly worker: Worker
+  readonly standbys: Standbys
+  readonly group: Group
 }
 
 /** One running instance of a streams application. */
@@ -106,6 +120,8 @@ export class KafkaStreams {
   readonly #globalStores = new Map<string, StateStore>()
   #state: KafkaStreamsState = 'CREATED'
   #client: Client | null = null
+  #directory: StateDirectory | null = null
+  #replicas: Replicas | null = null
   #running: Running | null = null
   /** Ends the poll under way. */
   #interrupt = new AbortController()
@@ -161,6 +177,8 @@ export class KafkaStreams {
       await this.#leaveInTime()
     } finally {
       await this.#cut()
+      this.#replicas?.close()
+      this.#directory?.close()
       this.#running = null
       this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
       this.#started?.()
@@ -171,6 +189,8 @@ export class KafkaStreams {
     const timeoutMs = this.#options.closeTimeoutMs ?? CLOSE_MS
     const leave = async () => {
       await this.#loop
+      // The next instance to start here goes on from it.
+      this.#replicas?.save()
       await this.#running?.consumer.close()
     }
     return new Promise((resolve, reject) => {
@@ -190,9 +210,9 @@ export class KafkaStreams {
   /** Ends all connections. Whatever waits for the cluster rejects. */
   async #cut(): Promise<void> {
     const closed = this.#client?.close()
-    const { producer, worker, consumer } = this.#running ?? {}
+    const { producer, worker, consumer, standbys } = this.#running ?? {}
     producer?.close()
-    await Promise.all([closed, worker?.close(), consumer?.close()])
+    await Promise.all([closed, worker?.close(), consumer?.close(), standbys?.close()])
   }
 
   /** Read access to the keys of a store that this instance processes. */
@@ -218,6 +238,13 @@ export class KafkaStreams {
     const tasks = this.#running?.worker.tasks() ?? []
     const stores = [...tasks.map(({ task }) => task.stores.get(name)), this.#globalStores.get(name)]
     return stores.filter((store) => store !== undefined)
+  }
+
+  /** The tasks of this instance, as '<sub-topology>_<partition>'. A standby's `lag` is the number
+   * of offsets of its changelogs that it has still to read, or null while that is not known. */
+  tasks(): { active: string[]; standby: { id: string; lag: number | null }[] } {
+    const { worker, standbys } = this.#running ?? {}
+    return { active: worker?.owned() ?? [], standby: standbys?.lags() ?? [] }
   }
 
   /** Number of dropped records by reason, in the current tasks of this instance. */
@@ -248,10 +275,11 @@ export class KafkaStreams {
     const names = new Names(topology, applicationId)
     const planning = () => Planner.open({ client, topology, names }).catch(adviseLogin)
     const planner = await this.#soon(planning)
+    const replicas = await this.#openState(client)
     // A connection answers in order: fetches that wait for records would hold up the rest.
-    await this.#followGlobalTables(client.fork())
+    await this.#followGlobalTables(client.fork(), replicas)
     this.#stopped.signal.throwIfAborted()
-    const running = this.#assemble(client, names, planner)
+    const running = this.#assemble(client, names, planner, replicas)
     this.#running = running
     const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
     const wanted = topology.hasPatterns() ? subscriptionOf(topology, names) : [...topics]
@@ -261,23 +289,44 @@ export class KafkaStreams {
         if (this.#state === 'RUNNING') this.#state = 'REBALANCING'
       },
       // The tasks are opened before the consumer fetches: they know where to go on.
-      assigned: () => this.#interrupt.abort(),
+      assigned: () => {
+        const { memberId } = running.consumer.committer()
+        this.#directory?.noteMember({ protocol: running.group.protocol.name, memberId })
+        this.#interrupt.abort()
+      },
     })
     this.#loop = staysAwake(() => this.#run(running))
   }
 
-  #assemble(client: Client, names: Names, planner: Planner): Running {
-    const { applicationId: group, sessionTimeoutMs = SESSION_TIMEOUT_MS } = this.#options
+  async #openState(client: Client): Promise<Replicas> {
+    const { stateDir, applicationId } = this.#options
+    const [clock, warn] = [this.#clock, this.#warn.bind(this)]
+    if (stateDir !== undefined) {
+      const directory = await StateDirectory.open(nodeFileSystem(), stateDir, applicationId)
+      if (this.#stopped.signal.aborted) directory.close()
+      this.#stopped.signal.throwIfAborted()
+      this.#directory = directory
+      await dismiss(client, applicationId, directory.lastMember()).catch((error: unknown) =>
+        warn('the group waits for the session of the last instance that ran here', error),
+      )
+    }
+    this.#stopped.signal.throwIfAborted()
+    return (this.#replicas = new Replicas({ directory: this.#directory, clock, warn }))
+  }
+
+  #assemble(client: Client, names: Names, planner: Planner, replicas: Replicas): Running {
+    const { applicationId } = this.#options
+    const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
-    const assignor = taskAssignor(
-      () => planner.refresh(),
-      () => worker.owned(),
-    )
+    const owned = () => worker.owned()
+    const group = groupOf(this.#options, { topology, names, planner, replicas, owned, warn })
+    const fail = this.#fail.bind(this)
+    const standbys = new Standbys({ client, codecs, names, replicas, warn, fail })
     const consumer: Consumer = new Consumer({
       client,
-      groupId: group,
-      codecs: this.#codecs,
-      protocol: { name: 'classic', assignor, sessionTimeoutMs },
+      groupId: applicationId,
+      codecs,
+      protocol: group.protocol,
       heartbeatIntervalMs: HEARTBEAT_MS,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       // Restoring a store takes as long as it takes.
@@ -291,25 +340,28 @@ export class KafkaStreams {
     const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
     const producer = new Producer({ ...producing, client: client.fork() })
     const worker: Worker = new Worker({
-      topology: this.#topology,
+      topology,
       planner,
       names,
       client,
       consumer,
-      codecs: this.#codecs,
+      codecs,
+      replicas,
+      standbys,
+      standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,
       unreadable: this.#options.unreadableRecords ?? 'fail',
       failed: this.#options.failedRecords ?? 'fail',
       openOutlet:
         this.#options.processingGuarantee === 'exactly_once_v2'
-          ? exactlyOnce(producing, consumer, group)
+          ? exactlyOnce(producing, consumer, applicationId)
           : atLeastOnce(producer, consumer),
       prepare: this.#prepare(),
       persist: (work) => this.#persist('producing', work),
-      warn: (message, error) => this.#warn(message, error),
+      warn,
     })
-    return { consumer, producer, worker }
+    return { consumer, producer, worker, standbys, group }
   }
 
   /** Until the application stops. Never rejects. */
@@ -389,19 +441,19 @@ export class KafkaStreams {
     return new Promise((resolve) => this.#clock.at(this.#clock.monotonic() + RETRY_MS, resolve))
   }
 
-  async #followGlobalTables(client: Client): Promise<void> {
-    for (const { source, store } of this.#topology.globalTables) {
-      const context = { log: () => undefined, timestamp: () => this.#clock.now() }
-      const kept = store.build(context)
-      this.#globalStores.set(store.name, kept)
+  async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {
+    for (const { source, store: builder } of this.#topology.globalTables) {
+      const extent = await this.#soon(() => extentOf(client, source.topics[0]!, null))
+      const replica = replicas.take(builder.name, null, extent)
+      const store = replica.build(builder)
+      this.#globalStores.set(store.name, store)
       const updates: GlobalUpdates = {
         codecs: this.#codecs,
         signal: this.#stopped.signal,
         metadataMaxAgeMs: this.#metadataMaxAgeMs(),
-        prepare: (records) => this.#prepare()(source, records),
-        apply: (key, value, timestamp) => {
-          if (key !== null) kept.restore(key, value, timestamp)
-        },
+        kept: { store, replica },
+        prepare: this.#prepare(),
+        fail: (error) => this.#fail(error),
         warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
       }
       await this.#soon(() => follow(client, source.topics[0]!, updates))
@@ -445,11 +497,28 @@ function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
     throw invalid(`closeTimeoutMs is a number of milliseconds, not ${kindOf(closeTimeoutMs)}`)
   }
   requirePolicies(options)
+  checkStateOptions(topology, options)
   const guarantee = options.processingGuarantee ?? 'at_least_once'
   if (!['at_least_once', 'exactly_once_v2'].includes(guarantee)) {
     const allowed = "'at_least_once' or 'exactly_once_v2'"
     throw invalid(`processingGuarantee is ${allowed}, not ${kindOf(guarantee)}`)
   }
+}
+
+function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): void {
+  const { stateDir = '.', standbyReplicas = 0, groupProtocol = 'classic' } = options
+  if (typeof stateDir !== 'string' || stateDir === '') {
+    throw invalid(`stateDir is the path of a directory, not ${kindOf(stateDir)}`)
+  }
+  notNegative('standbyReplicas', standbyReplicas)
+  if (groupProtocol === 'classic') return
+  if (groupProtocol !== 'streams') {
+    throw invalid(`groupProtocol is 'classic' or 'streams', not ${kindOf(groupProtocol)}`)
+  }
+  if (topology.hasPatterns()) throw invalid("groupProtocol 'streams' takes no patterns of topics")
+  if (standbyReplicas === 0) return
+  const setting = "the group's setting streams.num.standby.replicas"
+  throw invalid(`with groupProtocol 'streams', ${setting} takes the place of standbyReplicas`)
 }
 
 function addressOf(text: string): { host: string; port: number } {

@@ -3,7 +3,7 @@
 // What it sends is collected by its output. Only `release` waits, for asynchronous functions.
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
-import { StreamsError } from './errors.ts'
+import { StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { Cancellable, DropReason, ObservedTime, OperatorContext } from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
@@ -34,6 +34,7 @@ export interface TaskOptions {
   readonly after: (ms: number, run: () => void) => Cancellable
   readonly send: (record: OutgoingRecord) => void
   readonly log: StoreContext['log']
+  readonly entries?: StoreContext['entries']
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly unreadable: ErrorPolicy
   readonly failed: ErrorPolicy
@@ -75,11 +76,11 @@ export class Task {
   #streamTime = -1
 
   constructor(options: TaskOptions) {
-    const { part, partition, log } = options
+    const { part, partition, log, entries } = options
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
-    const context = { log, timestamp: () => this.#timestamp() }
+    const context = { log, timestamp: () => this.#timestamp(), ...(entries && { entries }) }
     for (const store of part.stores) this.stores.set(store.name, store.build(context))
     for (const topic of part.topics) this.queueOf(topic)
   }
@@ -313,8 +314,10 @@ export class Task {
 }
 
 /** No policy for single records makes up for these. */
+const FINAL: readonly StreamsErrorCode[] = ['INVALID_TOPOLOGY', 'BUFFER_FULL', 'STATE', 'CLOSED']
+
 function isFinal(error: unknown): boolean {
-  return error instanceof StreamsError && ['INVALID_TOPOLOGY', 'BUFFER_FULL'].includes(error.code)
+  return error instanceof StreamsError && FINAL.includes(error.code)
 }
 
 /** The headers of Kafka Streams' dead letter queues (KIP-1034). */

@@ -38,7 +38,7 @@ import { security } from './security/check.ts'
 import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
 import { streamsCluster } from './streams-cluster.ts'
-import { streamsCost, streamsKills, streamsUpgrade } from './streams-instances.ts'
+import { streamsCost, streamsKills, streamsState, streamsUpgrade } from './streams-instances.ts'
 import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
 import { Trial, type Check } from './trial.ts'
@@ -75,6 +75,7 @@ const checks: readonly Check[] = [
   streamsUpgrade,
   streamsKills,
   streamsCost,
+  streamsState,
   handOver,
   mirror,
   packed,

@@ -13,6 +13,7 @@ import {
   PARTITIONS,
   sendNumbers,
   startInstance,
+  stateOptions,
   topicsOf,
 } from './streams-numbers.ts'
 import { HEAL_MS, ThreeNodes } from './three-nodes.ts'
@@ -27,7 +28,10 @@ export const streamsCluster: Check = {
     const bootstrap = [nodes.bootstrap]
     const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
     trial.after(() => client.close())
-    const instances = [...NAMES, ...NAMES].map((name) => startInstance(trial, nodes.brokers, name))
+    const options = stateOptions(trial)
+    const instances = [...NAMES, ...NAMES].map((name) =>
+      startInstance(trial, nodes.brokers, name, options),
+    )
     for (const instance of instances) await instance.first('started', HEAL_MS)
     const stopSending = sendNumbers(client, NAMES)
     await disturb(trial, nodes, client)

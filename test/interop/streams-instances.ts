@@ -1,5 +1,6 @@
 // Instances of samsa/streams come and go on one broker: those of an earlier release beside today's, and
 // some that are killed or stand still. `--brokers=HOST:PORT` takes a fresh cluster of any make instead.
+import path from 'node:path'
 import { systemClock } from '../../base/clock.ts'
 import { below, seededRandom } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
@@ -12,7 +13,7 @@ import {
   produce,
 } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import type { Child } from './child.ts'
+import { Child } from './child.ts'
 import { RELEASE, releasedStreams } from './released-streams.ts'
 import {
   expectAlive,
@@ -21,6 +22,7 @@ import {
   PARTITIONS,
   sendNumbers,
   startInstance,
+  stateOptions,
   topicsOf,
 } from './streams-numbers.ts'
 import { HEAL_MS } from './three-nodes.ts'
@@ -36,6 +38,7 @@ export const streamsUpgrade: Check = {
   about: `samsa/streams of ${RELEASE} and of today in one group, restarted in turn`,
   async run(trial) {
     const old = { library: await releasedStreams(trial) }
+    const today = stateOptions(trial)
     const { brokers, client } = await open(trial, NAMES)
     const start = async (options: object): Promise<Child[]> => {
       const pair = NAMES.map((name) => startInstance(trial, brokers, name, options))
@@ -45,7 +48,7 @@ export const streamsUpgrade: Check = {
     const stopSending = sendNumbers(client, NAMES)
     const seats = [await start(old), await start(old)]
     // The member that stays leads the group: old leads new, new leads old, new leads new.
-    for (const [turn, options] of [{}, old, {}, {}].entries()) {
+    for (const [turn, options] of [today, old, today, today].entries()) {
       const leaving = seats[turn % 2]!
       expectAlive(trial, leaving)
       const codes = await Promise.all(leaving.map((instance) => instance.signal('SIGTERM')))
@@ -67,7 +70,8 @@ export const streamsKills: Check = {
   async run(trial) {
     const { brokers, client } = await open(trial, ['exact'])
     const random = seededRandom(Number(trial.settings.get('seed') ?? 1))
-    const start = (): Child => startInstance(trial, brokers, 'exact', SESSION)
+    const options = { ...SESSION, ...stateOptions(trial) }
+    const start = (): Child => startInstance(trial, brokers, 'exact', options)
     const instances = [start(), start()]
     const stopSending = sendNumbers(client, ['exact'])
     const kills = Number(trial.settings.get('kills') ?? 6)
@@ -127,6 +131,64 @@ export const streamsCost: Check = {
       trial.figure(`${name}: seconds of CPU, median of ${COST_ROUNDS}`, medians)
       trial.bound(`${name}: no more CPU than ${RELEASE}`, now! <= before!)
     }
+  },
+}
+
+export const streamsState: Check = {
+  name: 'streams-state',
+  about: 'samsa/streams with 1 GB of state on disk (--keys=N of 1 KB): kills, restarts and memory',
+  async run(trial) {
+    const { brokers, client } = await open(trial, ['large'])
+    const keys = Number(trial.settings.get('keys') ?? 1_000_000)
+    const words = [path.resolve('test/interop/node/large-state.mjs'), brokers, trial.directory()]
+    const start = () => new Child(trial, 'large', process.execPath, words)
+    let instance = start()
+    const reach = (count: number) =>
+      until(`${count} keys`, 20 * HEAL_MS, () => {
+        if (instance.of('failed').length > 0) throw new Error(JSON.stringify(instance.of('failed')))
+        return Number(instance.of('state').at(-1)?.keys) >= count
+      })
+    const send = async (from: number, before: number) => {
+      for (let first = from; first < before; first += 10_000) {
+        const records = Array.from({ length: Math.min(10_000, before - first) }, (_, i) => {
+          // In no order: rising keys would be the easy case.
+          return { key: Buffer.from(`${Math.imul(first + i, 2654435761)}`), value: Buffer.of() }
+        })
+        await produce(client, 'large-in', records)
+      }
+    }
+    const megabytes: number[] = []
+    await send(0, keys)
+    for (const quarter of [1, 2, 3, 4]) {
+      await reach((quarter * keys) / 4)
+      megabytes.push(
+        Math.round(Math.max(...instance.of('state').map(({ rss }) => Number(rss))) / 1e6),
+      )
+      if (quarter === 4 || quarter === 1) continue
+      await instance.kill()
+      instance = start()
+    }
+    trial.figure('MB of memory at most, in each quarter of the keys', megabytes.join(', '))
+    trial.bound('memory does not grow with the state', megabytes[3]! < 1.5 * megabytes[0]!)
+    // Second records for some keys: these changes are not on disk yet when the process is killed.
+    await send(0, 10_000)
+    await send(keys, keys + 100)
+    await reach(keys + 100)
+    for (const how of ['kill -9', 'SIGTERM']) {
+      await sleep(2000)
+      await (how === 'SIGTERM' ? instance.signal('SIGTERM') : instance.kill())
+      const began = performance.now()
+      instance = start()
+      const started = await instance.first('started', HEAL_MS)
+      const ms = Math.round(performance.now() - began)
+      trial.figure(`ms from the start of the process to its running, after ${how}`, ms)
+      trial.bound(`it runs within 2 s after ${how}`, ms <= 2000)
+      trial.equal(`keys after ${how}`, started.keys, keys + 100)
+    }
+    instance.say('count')
+    const { counts } = await instance.first('counts', HEAL_MS)
+    trial.equal('keys by their count', counts, { 1: keys + 100 - 10_000, 2: 10_000 })
+    expectAlive(trial, [instance])
   },
 }
 

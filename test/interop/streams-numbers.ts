@@ -27,6 +27,15 @@ export function startInstance(trial: Trial, brokers: string, name: Name, options
   return new Child(trial, name, process.execPath, words)
 }
 
+/** With `--state=disk` instances have a state directory and a standby; `--protocol=streams` chooses
+ * the protocol of their group, whose standbys are the broker's affair. */
+export function stateOptions(trial: Trial): object {
+  const groupProtocol = trial.settings.get('protocol') ?? 'classic'
+  if (trial.settings.get('state') !== 'disk') return { groupProtocol }
+  const standbyReplicas = groupProtocol === 'classic' ? 1 : 0
+  return { groupProtocol, stateDir: trial.directory(), standbyReplicas }
+}
+
 export function expectAlive(trial: Trial, instances: readonly Child[]): void {
   const ended = instances.filter((one) => one.hasEnded() || one.of('failed').length > 0)
   const reasons = ended.map((one) => [one.name, one.of('failed'), one.complaints()])

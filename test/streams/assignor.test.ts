@@ -2,7 +2,7 @@ import { array, assert, integer, nat, property, record } from 'fast-check'
 import kafkajs from 'kafkajs'
 import { expect, test } from 'vitest'
 import { assignmentBytes, subscriberOf, subscriptionBytes } from '../../src/client/assignor.ts'
-import { assignTasks, taskAssignor } from '../../src/streams/runtime/assignor.ts'
+import { assignStandbys, assignTasks, taskAssignor } from '../../src/streams/runtime/assignor.ts'
 
 test('one more member takes its share of every sub-topology, the others keep the rest', () => {
   const tasks = ['0_0', '0_1', '1_0', '1_1']
@@ -56,7 +56,9 @@ test('each task has one member, and no two members differ by more than one in a 
 test('members speak in the bytes of earlier releases, which kafkajs wrote', async () => {
   const { MemberAssignment, MemberMetadata } = kafkajs.AssignerProtocol
   const topics = ['left', 'right']
-  const tasks = new Map([0, 1].map((partition) => [`0_${partition}`, { topics, partition }]))
+  const tasks = new Map(
+    [0, 1].map((partition) => [`0_${partition}`, { topics, partition, part: { stores: [{}] } }]),
+  )
   const assignor = taskAssignor(
     async () => ({ tasks }) as never,
     () => ['0_0'],
@@ -70,4 +72,35 @@ test('members speak in the bytes of earlier releases, which kafkajs wrote', asyn
   expect(assignmentBytes(assignor, shares.get('a')!)).toEqual(
     MemberAssignment.encode({ version: 1, assignment, userData: Buffer.alloc(0) }),
   )
+})
+
+test('the task of a member that has gone goes to its standby, and gets another', () => {
+  const tasks = ['0_0', '0_1', '0_2']
+  const members = [
+    { id: 'b', has: ['0_1'], warm: ['0_2'], standbys: 1 },
+    { id: 'c', has: ['0_2'], warm: ['0_0'], standbys: 1 },
+  ]
+  const active = assignTasks(tasks, members)
+  expect(Object.fromEntries(active)).toEqual({ b: ['0_1'], c: ['0_2', '0_0'] })
+  const standbys = assignStandbys(tasks, members, active)
+  expect(Object.fromEntries(standbys)).toEqual({ b: ['0_0', '0_2'], c: ['0_1'] })
+})
+
+test('a member of an earlier release is told nothing of standbys', async () => {
+  const part = { stores: [{}] }
+  const tasks = new Map(
+    [0, 1].map((partition) => [`0_${partition}`, { topics: ['in'], partition, part }]),
+  )
+  const copies = { standbys: 1, warm: () => ['0_1'], assigned: () => {} }
+  const assignor = taskAssignor(
+    async () => ({ tasks }) as never,
+    () => ['0_0'],
+    copies,
+  )
+  const old = { memberId: 'old', topics: ['in'], userData: Buffer.from('["0_1"]') }
+  await assignor.assign(
+    [old, { ...old, memberId: 'new', userData: assignor.userData() }],
+    new Map(),
+  )
+  expect(['old', 'new'].map((id) => String(assignor.userDataFor!(id)))).toEqual(['', '["0_1"]'])
 })

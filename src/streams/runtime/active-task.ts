@@ -16,6 +16,7 @@ import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
+import type { Replica } from './replicas.ts'
 import { type Changelog, endOf, restore } from './restore.ts'
 
 /** Its place in one partition. */
@@ -41,6 +42,8 @@ export interface ActiveTaskOptions {
   readonly codecs: Codecs
   readonly consumer: Consumer
   readonly prepare: Prepare
+  /** By store. */
+  readonly replicas: ReadonlyMap<string, Replica>
 }
 
 /** Brokers refuse more than offset.metadata.max.bytes, 4,096 unless it is set. */
@@ -70,7 +73,10 @@ export class ActiveTask {
     const { planned, names, client, task } = this.#options
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
-      this.#changelogEnds.set(changelog.topic, await restore(this.#options, changelog, store))
+      const replica = this.#options.replicas.get(name)!
+      replica.serve(store)
+      const end = await restore(this.#options, changelog, { store, replica })
+      this.#changelogEnds.set(changelog.topic, end)
     }
     const committed = await this.#committedOffsets()
     const { partition } = this
@@ -139,6 +145,18 @@ export class ActiveTask {
   /** Notes how far this instance wrote a changelog. */
   wrote(topic: string, end: number): void {
     if (this.#changelogEnds.has(topic)) this.#changelogEnds.set(topic, end)
+  }
+
+  /** The stores have no change that is not in their changelogs. */
+  settle(): void {
+    for (const [name, replica] of this.#options.replicas) {
+      replica.advance(this.partition, this.#changelogEnds.get(this.#changelog(name).topic)!)
+    }
+  }
+
+  /** Resolves when the disk can take more. */
+  async drained(): Promise<void> {
+    for (const replica of this.#options.replicas.values()) await replica.drained()
   }
 
   /** Lets the serdes of the topic fetch what they need for these records. */

@@ -1,14 +1,28 @@
 // Which member of the group runs which task. All partitions of a task go to one member, every
 // member gets nearly as many tasks as the others, and keeps those it has: moving one means reading
-// its state anew.
+// its state anew. A task without a member goes to one that has a copy of its state, if it can.
 import type { Assignor } from '../../client/index.ts'
 import type { Plan } from './plan.ts'
 
 export interface Member {
   readonly id: string
-  /** Tasks whose state it has. */
+  /** Tasks that it runs. */
   readonly has: readonly string[]
+  /** Tasks of whose state it has a copy, as a standby or on its disk. */
+  readonly warm?: readonly string[]
+  /** How many copies of each state it wants in the group. With none it keeps none itself. */
+  readonly standbys?: number
 }
+
+/** The copies of state that an instance has, and is to have. */
+export interface Copies {
+  readonly standbys: number
+  warm(): readonly string[]
+  assigned(standbyTasks: readonly string[]): void
+}
+
+const WARM = 'warm '
+const STANDBYS = 'standbys '
 
 /** Tasks by member. Each sub-topology is shared evenly for itself: some are more work than others.
  * */
@@ -24,7 +38,13 @@ export function assignTasks(
   }
   for (const part of parts.values()) {
     const load = (id: string) => given.get(id)!.length
-    const order = members.toSorted((a, b) => load(a.id) - load(b.id) || (a.id < b.id ? -1 : 1))
+    const orphans = part.filter((task) => !members.some(({ has }) => has.includes(task)))
+    const claims = ({ has, warm = [] }: Member) =>
+      has.filter((task) => part.includes(task)).length +
+      warm.filter((task) => orphans.includes(task)).length
+    const order = members.toSorted(
+      (a, b) => load(a.id) - load(b.id) || claims(b) - claims(a) || (a.id < b.id ? -1 : 1),
+    )
     for (const [id, mine] of share(part, order)) given.get(id)!.push(...mine)
   }
   return given
@@ -36,35 +56,72 @@ function share(tasks: readonly string[], order: readonly Member[]): Map<string, 
   const least = Math.floor(tasks.length / order.length)
   const withMore = tasks.length % order.length
   const left = new Set(tasks)
-  const shares = new Map<string, string[]>()
-  for (const [index, { id, has }] of order.entries()) {
-    const kept = has.filter((task) => left.has(task)).slice(0, least + (index < withMore ? 1 : 0))
-    for (const task of kept) left.delete(task)
-    shares.set(id, kept)
-  }
-  const rest = left.values()
-  for (const [index, { id }] of order.entries()) {
-    const mine = shares.get(id)!
-    while (mine.length < least + (index < withMore ? 1 : 0)) mine.push(rest.next().value!)
+  const shares = new Map(order.map(({ id }) => [id, [] as string[]]))
+  const choices = [({ has }: Member) => has, ({ warm = [] }: Member) => warm, () => tasks]
+  for (const choice of choices) {
+    for (const [index, member] of order.entries()) {
+      const mine = shares.get(member.id)!
+      for (const task of choice(member)) {
+        if (mine.length < least + (index < withMore ? 1 : 0) && left.delete(task)) mine.push(task)
+      }
+    }
   }
   return shares
 }
 
-/** `plan` is asked by the member that assigns; `owned` names the tasks whose state is here. Name,
- * version and bytes are those of all releases, whose instances share a group during an upgrade. */
-export function taskAssignor(plan: () => Promise<Plan>, owned: () => readonly string[]): Assignor {
+/** By member: the tasks whose state it keeps ready. `tasks` are those with stores. */
+export function assignStandbys(
+  tasks: readonly string[],
+  members: readonly Member[],
+  active: ReadonlyMap<string, readonly string[]>,
+): Map<string, string[]> {
+  const willing = members.filter(({ standbys = 0 }) => standbys > 0)
+  const copies = Math.max(0, ...willing.map(({ standbys }) => standbys!))
+  const given = new Map(willing.map(({ id }) => [id, [] as string[]]))
+  const most = Math.ceil((tasks.length * copies) / willing.length)
+  for (const task of tasks) {
+    const load = ({ id }: Member) => given.get(id)!.length
+    const keeps = (member: Member) =>
+      Number(load(member) < most && [...member.has, ...(member.warm ?? [])].includes(task))
+    const others = willing.filter(({ id }) => !active.get(id)!.includes(task))
+    others.sort((a, b) => keeps(b) - keeps(a) || load(a) - load(b) || (a.id < b.id ? -1 : 1))
+    for (const { id } of others.slice(0, copies)) given.get(id)!.push(task)
+  }
+  return given
+}
+
+/** `plan` is asked by the member that assigns; `owned` names the tasks that run here. Name, version
+ * and bytes are those of all releases, whose instances share a group during an upgrade: a member
+ * tells the leader a list of words, and earlier releases pass over those that name no task. */
+export function taskAssignor(
+  plan: () => Promise<Plan>,
+  owned: () => readonly string[],
+  copies?: Copies,
+): Assignor {
+  let standbys = new Map<string, string[]>()
   return {
     name: 'samsa-streams',
     version: 1,
-    userData: () => Buffer.from(JSON.stringify(owned())),
+    userData() {
+      const warm = copies?.warm().map((task) => WARM + task) ?? []
+      const wish = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
+      return Buffer.from(JSON.stringify([...owned(), ...warm, ...wish]))
+    },
+    userDataFor: (memberId) =>
+      Buffer.from(standbys.has(memberId) ? JSON.stringify(standbys.get(memberId)) : ''),
+    assigned: (userData) => copies?.assigned(wordsOf(userData)),
     async assign(members) {
       const { tasks } = await plan()
-      const all = members.map(({ memberId, userData }) => ({
-        id: memberId,
-        has: readOwned(userData),
-      }))
+      const all = members.map(({ memberId, userData }) => memberOf(memberId, wordsOf(userData)))
+      const active = assignTasks([...tasks.keys()], all)
+      const stateful = [...tasks].filter(([, task]) => task.part.stores.length > 0)
+      standbys = assignStandbys(
+        stateful.map(([id]) => id),
+        all,
+        active,
+      )
       return new Map(
-        Array.from(assignTasks([...tasks.keys()], all), ([memberId, mine]) => {
+        Array.from(active, ([memberId, mine]) => {
           const assignment = new Map<string, number[]>()
           for (const { topics, partition } of mine.map((id) => tasks.get(id)!)) {
             for (const topic of topics) {
@@ -78,7 +135,13 @@ export function taskAssignor(plan: () => Promise<Plan>, owned: () => readonly st
   }
 }
 
-function readOwned(data: Uint8Array | null): string[] {
+function memberOf(id: string, words: readonly string[]): Member {
+  const after = (start: string) =>
+    words.filter((word) => word.startsWith(start)).map((word) => word.slice(start.length))
+  return { id, has: words, warm: after(WARM), standbys: Number(after(STANDBYS)[0] ?? 0) }
+}
+
+function wordsOf(data: Uint8Array | null): string[] {
   if (data === null || data.length === 0) return []
   return JSON.parse(Buffer.from(data).toString()) as string[]
 }

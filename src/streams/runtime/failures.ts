@@ -15,10 +15,12 @@ const OF_A_LOST_TRANSACTION: readonly number[] = [
   errors.UNKNOWN_PRODUCER_ID,
 ]
 
+const OF_AN_OLD_EPOCH: readonly number[] = [errors.STALE_MEMBER_EPOCH, errors.FENCED_MEMBER_EPOCH]
+
 /** Only the next assignment of the group says how it goes on: opening the task before it would
  * fence its new owner. */
 export function needsAssignment(error: unknown): boolean {
-  return hasCode(error, ...OF_A_REBALANCE, ...OF_A_LOST_TRANSACTION)
+  return hasCode(error, ...OF_A_REBALANCE, ...OF_AN_OLD_EPOCH, ...OF_A_LOST_TRANSACTION)
 }
 
 /** Does it until it fails for another reason than the cluster. `again` is told why, and waits.

@@ -1,32 +1,70 @@
 // Reads changelogs into stores, and keeps the tables that every instance has whole.
 import type { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../client/index.ts'
+import { StreamsError } from '../errors.ts'
 import type { Serialized, StateStore } from '../state/state-store.ts'
 import type { Prepare } from './preparation.ts'
+import type { Replica } from './replicas.ts'
 
 const RETRY_MS = 500
+const PREPARED_ENTRIES = 1000
 
 export interface Changelog {
   readonly topic: string
   readonly partition: number
 }
 
-/** Applies the changelog to the store, from its beginning to its end. Returns the end. */
+/** A store, and where its entries are. */
+export interface Kept {
+  readonly store: StateStore
+  readonly replica: Replica
+}
+
+/** Applies the changelog to the store, from where its replica is to the end. Returns the end. */
 export async function restore(
   { client, codecs, prepare }: { client: Client; codecs: Codecs; prepare: Prepare },
   { topic, partition }: Changelog,
-  store: StateStore,
+  kept: Kept,
 ): Promise<number> {
+  const { store, replica } = kept
+  await prepareKept(prepare, store)
   let end = await endOf(client, { topic, partition })
-  const options = { codecs, partitions: [partition], committed: true }
+  const from = replica.offsets.has(partition) ? new Map(replica.offsets) : 'earliest'
+  const reset = () => 'earliest' as const
+  const options = { codecs, partitions: [partition], committed: true, from, reset } as const
   for await (const records of consume(client, topic, options)) {
     await prepare(store.serdes, records)
-    for (const { key, value, timestamp, offset } of records) {
-      if (key !== null) store.restore(key, value, timestamp)
-      end = Math.max(end, offset + 1)
-    }
+    if (records.length === 0) continue
+    const next = records.at(-1)!.offset + 1
+    end = Math.max(end, next)
+    await apply(kept, records, partition, next)
   }
+  replica.advance(partition, Math.max(end, replica.offsets.get(partition) ?? 0))
   return end
+}
+
+/** Applies the records before `next` at once. Resolves when the disk can take more. */
+export function apply(
+  { store, replica }: Kept,
+  records: readonly (Serialized & { readonly timestamp: number })[],
+  partition: number,
+  next: number,
+): Promise<void> {
+  for (const { key, value, timestamp } of records) {
+    if (key !== null) store.restore(key, value, timestamp)
+  }
+  replica.advance(partition, next)
+  return replica.drained()
+}
+
+/** Serdes that fetch schemas have not seen the entries that were on disk or in a standby. */
+async function prepareKept(prepare: Prepare, store: StateStore): Promise<void> {
+  if (store.serdes?.key.prepare === undefined && store.serdes?.value.prepare === undefined) return
+  const entries: Serialized[] = []
+  for (const entry of store.serialized?.() ?? []) {
+    if (entries.push(entry) === PREPARED_ENTRIES) await prepare(store.serdes, entries.splice(0))
+  }
+  await prepare(store.serdes, entries)
 }
 
 export async function endOf(client: Client, { topic, partition }: Changelog): Promise<number> {
@@ -38,24 +76,30 @@ export interface GlobalUpdates {
   readonly signal: AbortSignal
   /** New partitions are found within this time. */
   readonly metadataMaxAgeMs: number
-  prepare(records: readonly Serialized[]): Promise<void> | undefined
-  apply(key: Uint8Array | null, value: Uint8Array | null, timestamp: number): void
+  readonly kept: Kept
+  readonly prepare: Prepare
+  /** Told of a failure of the state, which ends the following. */
+  fail(error: unknown): void
   warn(error: unknown): void
 }
 
 /** Applies the whole topic, then what follows, until aborted. Resolves when the first part is done.
  * */
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
-  const positions = new Map<number, number>()
+  const { store, replica } = to.kept
+  const positions = new Map(replica.offsets)
+  await prepareKept(to.prepare, store)
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
     const reset = () => 'earliest' as const
     const options = { codecs: to.codecs, signal, follow, from, reset, committed: true }
     for await (const records of consume(client, topic, options)) {
-      await to.prepare(records)
-      for (const { key, value, timestamp, partition, offset } of records) {
-        to.apply(key, value, timestamp)
-        positions.set(partition, offset + 1)
+      await to.prepare(store.serdes, records)
+      for (const partition of new Set(records.map((record) => record.partition))) {
+        if (to.signal.aborted) return
+        const own = records.filter((record) => record.partition === partition)
+        positions.set(partition, own.at(-1)!.offset + 1)
+        await apply(to.kept, own, partition, positions.get(partition)!)
       }
     }
   }
@@ -72,6 +116,7 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
         await addNew(client, topic, positions)
       } catch (error) {
         if (to.signal.aborted) return
+        if (error instanceof StreamsError) return to.fail(error)
         to.warn(error)
         await client.sleep(RETRY_MS)
       } finally {

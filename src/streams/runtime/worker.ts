@@ -10,6 +10,7 @@ import {
   type Polled,
   type TopicPartition,
 } from '../../client/index.ts'
+import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { type ErrorPolicy, Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
@@ -20,6 +21,8 @@ import type { OpenOutlet, Outlet } from './outlets.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
+import { extentOf, type Replica, type Replicas } from './replicas.ts'
+import type { Standbys } from './standbys.ts'
 import { purge } from './topics.ts'
 
 export interface WorkerOptions {
@@ -35,6 +38,10 @@ export interface WorkerOptions {
   readonly failed: ErrorPolicy
   readonly openOutlet: OpenOutlet
   readonly prepare: Prepare
+  readonly replicas: Replicas
+  readonly standbys: Standbys
+  /** The tasks whose state the group wants this instance to keep ready. */
+  readonly standbyTasks: () => readonly string[]
   /** Tries again while it is the cluster that fails. */
   readonly persist: <T>(work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
@@ -75,7 +82,7 @@ export class Worker {
     this.#purgedAt = options.clock.monotonic()
   }
 
-  /** Tasks whose state is here. */
+  /** Tasks that are open. */
   owned(): string[] {
     return [...this.#tasks.keys()]
   }
@@ -114,7 +121,7 @@ export class Worker {
   }
 
   async #takeAssignment(): Promise<PlannedTask[]> {
-    const { planner, consumer } = this.#options
+    const { planner, consumer, replicas, standbys, standbyTasks } = this.#options
     // Another member may have seen new partitions first.
     const { tasks } = await planner.refresh()
     const mine = new Set(
@@ -129,6 +136,11 @@ export class Worker {
     for (const id of this.#tasks.keys()) {
       if (!assigned.some((task) => task.id === id)) await this.#drop(id)
     }
+    const spare = standbyTasks()
+      .flatMap((id) => tasks.get(id) ?? [])
+      .filter((task) => !assigned.includes(task))
+    standbys.follow(spare)
+    replicas.keepOnly([...assigned, ...spare])
     return assigned
   }
 
@@ -258,6 +270,9 @@ export class Worker {
       throw error
     }
     for (const { topic, offset } of offsets) active.committed(topic, offset)
+    // A timer of the user's may have written to a store meanwhile.
+    if (outbox.bytes === 0 && this.#tasks.get(active.id) === task) active.settle()
+    await active.drained()
   }
 
   /** Creates the topic where the cluster does that for producers. Nothing is sent before it exists:
@@ -270,29 +285,19 @@ export class Worker {
 
   async #open(planned: PlannedTask): Promise<Running> {
     await this.#drop(planned.id)
-    const { topology, clock, names, client, consumer, codecs, globalStores, prepare } =
-      this.#options
-    const { part, partition } = planned
+    const { names, client, consumer, codecs, prepare } = this.#options
     const outbox = new Outbox()
-    const task = new Task({
-      topology,
-      part,
-      partition,
-      now: () => clock.now(),
-      after: (ms, run) => clock.at(clock.monotonic() + ms, run),
-      send: (record) => outbox.add(names.topic(record.topic), record),
-      log: (store, key, value, timestamp) => {
-        const topic = names.changelog(store)
-        outbox.change({ topic, partition, key, value, timestamp, headers: [] })
-      },
-      globalStores,
-      unreadable: this.#options.unreadable,
-      failed: this.#options.failed,
-    })
     // Whoever had the task before can write no more when its state is read.
     const outlet = await this.#options.openOutlet(planned.id)
-    const active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare })
+    let active: ActiveTask
     try {
+      const replicas = new Map<string, Replica>()
+      for (const { name } of planned.part.stores) {
+        const extent = await extentOf(client, names.changelog(name), planned.partition)
+        replicas.set(name, this.#options.replicas.take(name, planned.partition, extent))
+      }
+      const task = this.#newTask(planned, outbox, replicas)
+      active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare, replicas })
       await active.open()
     } catch (error) {
       await outlet.close()
@@ -303,11 +308,35 @@ export class Worker {
     return running
   }
 
-  /** What was processed of the application's own topics is deleted now and then. */
+  #newTask(planned: PlannedTask, outbox: Outbox, replicas: ReadonlyMap<string, Replica>): Task {
+    const { topology, clock, names, globalStores, unreadable, failed } = this.#options
+    const { part, partition } = planned
+    return new Task({
+      topology,
+      part,
+      partition,
+      now: () => clock.now(),
+      after: (ms, run) => clock.at(clock.monotonic() + ms, run),
+      send: (record) => outbox.add(names.topic(record.topic), record),
+      log: (store, key, value, timestamp) => {
+        replicas.get(store)?.change()
+        const topic = names.changelog(store)
+        outbox.change({ topic, partition, key, value, timestamp, headers: [] })
+      },
+      entries: (store) => replicas.get(store)?.entries ?? new MemoryEntries(),
+      globalStores,
+      unreadable,
+      failed,
+    })
+  }
+
+  /** What was processed of the application's own topics is deleted now and then, and so is state
+   * that has moved away. */
   async #purge(): Promise<void> {
     const { client, clock, names, topology, warn } = this.#options
     if (clock.monotonic() - this.#purgedAt < PURGE_MS) return
     this.#purgedAt = clock.monotonic()
+    this.#options.replicas.removeUnused()
     const own = new Set([...topology.repartitionTopics.keys()].map((name) => names.topic(name)))
     for (const { places, partition } of this.tasks()) {
       for (const [topic, { committed }] of places) {
