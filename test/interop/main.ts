@@ -95,7 +95,18 @@ const unknown = [
   ...names.filter((name) => !checks.some((check) => check.name === name)),
   ...[...options].filter((option) => !known.includes(option)),
   ...[...settings.keys()].filter(
-    (name) => !['brokers', 'client', 'kills', 'minutes', 'scenario', 'seed'].includes(name),
+    (name) =>
+      ![
+        'brokers',
+        'client',
+        'keys',
+        'kills',
+        'minutes',
+        'protocol',
+        'scenario',
+        'seed',
+        'state',
+      ].includes(name),
   ),
 ]
 const profile = options.has('--development') ? 'development' : 'kafka'
