@@ -82,7 +82,9 @@ export class Appearances {
     ]
     const own = `${KAFKA_PREFIX}${kafkaTopic}`.split('/')
     for (const filter of filters) {
-      if (matchTopic(filter.split('/'), own) !== undefined) return true
+      // A start asks this for every topic and the filters of all kept sessions.
+      const mayBeOwn = /^(kafka|\+|#)/.test(filter)
+      if (mayBeOwn && matchTopic(filter.split('/'), own) !== undefined) return true
       if (routed.some((other) => overlap(other, filter))) return true
     }
     return false
