@@ -77,10 +77,12 @@ export class CatchUp {
     this.#sweeps.delete(source)
   }
 
-  /** null: the leader has nothing yet. Rejects with KafkaError, PeerError, ClientError. */
+  /** null: there is nothing yet. Rejects with KafkaError, PeerError, ClientError. */
   async #read(source: Source, from: number): Promise<Stretch | null> {
     const { client, missed } = this.#options
     const { partition } = source
+    // The feed does not know yet whether it is still the topic of the last run.
+    if (!source.isGone && source.liveFrom === Infinity) return null
     if (source.isGone || from >= source.next) return { from, to: Infinity, records: [] }
     const topic = await client.topicInService(source.topic)
     const [leader] = byLeader(topic, [partition]).keys()
@@ -123,7 +125,7 @@ function placesOf(source: Source, hungry: Set<Subscriber>): Map<Subscriber, numb
   const places = new Map<Subscriber, number>()
   for (const subscriber of hungry) {
     const offset = subscriber.inbox.unread.get(source)
-    if (offset !== undefined && subscriber.isHungry()) places.set(subscriber, offset)
+    if (offset !== undefined && subscriber.inbox.isHungry()) places.set(subscriber, offset)
     else hungry.delete(subscriber)
   }
   return places

@@ -75,8 +75,6 @@ export interface Subscriber {
   readonly inbox: Inbox
   /** Takes a message that these subscriptions of it match. */
   offer(message: OutgoingMessage, matching: readonly Subscription[]): void
-  /** Whether records should be read again for it now. */
-  isHungry(): boolean
   /** Sends what can be sent. */
   progress(): void
 }
@@ -91,6 +89,8 @@ export class Inbox {
     return this.waiting.length >= MAX_QUEUED_MESSAGES
   }
 
+  /** Whether records should be read again for it now. Also without a connection: else each device
+   * that wakes up after a restart would need a reading of its own. */
   isHungry(): boolean {
     return this.unread.size > 0 && this.waiting.length <= MAX_QUEUED_MESSAGES / 2
   }

@@ -73,10 +73,6 @@ export class Session implements Subscriber {
     return this.#link !== null
   }
 
-  isHungry(): boolean {
-    return this.#link !== null && this.inbox.isHungry()
-  }
-
   /** Where its first message without an acknowledgement is, in each partition that has one. */
   owed(): Places {
     const sent = [...this.#window.items.values()]
@@ -172,7 +168,7 @@ export class Session implements Subscriber {
     this.stored = undefined
     this.#sendQueued()
     this.#look()
-    if (this.isHungry()) this.#options.hungry(this)
+    if (this.inbox.isHungry()) this.#options.hungry(this)
     for (const share of this.shares) share.progress()
   }
 

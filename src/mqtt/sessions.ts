@@ -103,6 +103,8 @@ export class Sessions {
       for (const [source, offset] of this.#placesOf(owed)) unread?.set(source, offset)
     })
     feed.start()
+    for (const subscriber of [...this.#kept.values(), ...this.#shares.values()])
+      subscriber.progress()
     if (texts.size > 0 || hasRetainingRoutes) void this.#state.save()
   }
 
@@ -232,6 +234,7 @@ export class Sessions {
   #end(session: Session): void {
     if (this.#isKept(session)) this.#kept.delete(session.clientId)
     session.disconnect()
+    session.inbox.unread.clear()
     for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
     this.#stopWaiting(session)?.publish()
   }
@@ -269,6 +272,7 @@ export class Sessions {
     // What only this member was allowed to get holds up no other.
     if (share.members.size > 0) return share.progress()
     this.#shares.delete(filter)
+    share.inbox.unread.clear()
     subscriptions.remove(share.subscription.filter, share.subscription)
   }
 

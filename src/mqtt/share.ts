@@ -36,13 +36,9 @@ export class Share implements Subscriber {
     } else if (!this.#hand(message)) this.#options.dropped()
   }
 
-  isHungry(): boolean {
-    return this.inbox.isHungry() && [...this.members.keys()].some((one) => one.isConnected())
-  }
-
   progress(): void {
     this.#handOut()
-    if (this.isHungry()) this.#options.hungry(this)
+    if (this.inbox.isHungry()) this.#options.hungry(this)
   }
 
   owed(): Places {

@@ -168,13 +168,26 @@ describe('a device that sleeps', () => {
     expect(payloads(a)).toEqual(['1', '2'])
   })
 
+  test('needs no reading of its own after a restart: one at the start serves all', async () => {
+    const { bench, write, wake, pass, port, restart } = await startAsleep()
+    await write('commands', ['a 1', 'a 2'])
+    await pass(500)
+    await restart(port)
+    await pass(1000)
+    await bench.stop()
+    const a = await wake()
+    await pass(100)
+    expect(payloads(a)).toEqual(['1', '2'])
+  })
+
   test('goes on behind what retention has deleted, and the log says so', async () => {
     const { bench, write, wake, pass, port, restart, said } = await startAsleep()
     await write('commands', ['a 1', 'a 2', 'a 3'])
     await pass(500)
-    await restart(port)
     const topics = [{ name: 'commands', partitions: [{ partitionIndex: 0, offset: 3 }] }]
-    bench.link().ask(DeleteRecords, 2, { topics, timeoutMs: 1000 })
+    await restart(port, 'stop', async () =>
+      bench.link().ask(DeleteRecords, 2, { topics, timeoutMs: 1000 }),
+    )
     const a = await wake()
     await pass(1500)
     expect(payloads(a)).toEqual(['3'])
