@@ -1,8 +1,8 @@
-// Service 4: writes reviews and statistics to PostgreSQL. A row replaces that of the same key, so a batch that
+// Service 4: writes reviews and statistics to PostgreSQL. A row replaces that of the same key, so a record that
 // comes twice changes nothing.
-import kafkajs from 'kafkajs'
 import { Pool } from 'pg'
-import { Serdes } from 'samsa/streams'
+import { Serdes, StreamsBuilder } from 'samsa/streams'
+import { runTopology } from '../lib/application.js'
 import { reviewsOf, TOPICS } from './review.js'
 
 const REVIEW = ['id', 'course', 'account', 'stars', 'body', 'written_at']
@@ -22,35 +22,15 @@ const TABLES = {
 }
 
 const database = new Pool()
-const brokers = [process.env.KAFKA ?? 'localhost:9092']
-const retry = { maxRetryTime: 1000, restartOnFailure: async () => true }
-const kafka = new kafkajs.Kafka({ brokers, retry, logLevel: kafkajs.logLevel.NOTHING })
-const consumer = kafka.consumer({ groupId: 'postgresql-sink', sessionTimeout: 6000, maxWaitTimeInMs: 200, retry })
-await consumer.connect()
-await consumer.subscribe({ topics: Object.keys(TABLES), fromBeginning: true })
-await consumer.run({
-  eachBatch: async ({ batch, heartbeat }) => {
-    const { table, columns, row: toRow, serde = Serdes.json() } = TABLES[batch.topic]
-    // One statement cannot change a row twice: the last record of a key counts.
-    const rows = new Map()
-    for (const { key, value } of batch.messages) {
-      // Fetches the record's schema if it is a new one.
-      await serde.prepare?.(value)
-      const cells = toRow(serde.deserialize(value), key.toString())
-      rows.set(cells[0], cells)
-    }
-    const all = [...rows.values()]
-    for (let at = 0; at < all.length; at += 1000) {
-      const part = all.slice(at, at + 1000)
-      const marks = part.map((_row, i) => columns.map((_column, j) => `$${i * columns.length + j + 1}`))
-      const changes = columns.slice(1).map((column) => `${column} = excluded.${column}`)
-      await database.query(
-        `insert into ${table} (${columns.join()}) values ${marks.map((each) => `(${each.join()})`).join()}
-          on conflict (${columns[0]}) do update set ${changes.join()}`,
-        part.flat(),
-      )
-      await heartbeat()
-    }
-  },
-})
-console.log('the sink runs')
+const builder = new StreamsBuilder()
+for (const [topic, { table, columns, row: toRow, serde = Serdes.json() }] of Object.entries(TABLES)) {
+  const marks = columns.map((_column, i) => `$${i + 1}`)
+  const changes = columns.slice(1).map((column) => `${column} = excluded.${column}`)
+  const upsert = `insert into ${table} (${columns.join()}) values (${marks.join()})
+    on conflict (${columns[0]}) do update set ${changes.join()}`
+  builder
+    .stream(topic, { key: Serdes.string, value: serde })
+    .foreachAsync((course, value) => database.query(upsert, toRow(value, course)))
+}
+
+await runTopology(builder.build(), 'postgresql-sink', { processingGuarantee: 'at_least_once' })

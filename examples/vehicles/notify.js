@@ -1,8 +1,10 @@
-// Tells the driver of each alert, on the MQTT topic that the driver's phone has subscribed to.
+// Tells the driver of each alert, on the MQTT topic that the driver's phone has subscribed to. A driver's alerts keep
+// their order, and none waits for those of another driver.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import kafkajs from 'kafkajs'
-import { TOPICS } from './obd.js'
+import { Serdes, StreamsBuilder } from 'samsa/streams'
+import { runTopology } from '../lib/application.js'
+import { car, TOPICS } from './obd.js'
 
 const TEXTS = {
   speeding: ({ speed }) => `You drive ${speed} km/h where 50 are allowed.`,
@@ -13,17 +15,10 @@ const TEXTS = {
 const publish = promisify(execFile)
 const mqtt = ['-h', '127.0.0.1', '-p', process.env.MQTT_PORT ?? '1883', '-q', '1']
 
-const brokers = [process.env.KAFKA ?? 'localhost:9092']
-const retry = { maxRetryTime: 1000, restartOnFailure: async () => true }
-const kafka = new kafkajs.Kafka({ brokers, retry, logLevel: kafkajs.logLevel.NOTHING })
-const consumer = kafka.consumer({ groupId: 'notifications', maxWaitTimeInMs: 200, retry })
-await consumer.connect()
-await consumer.subscribe({ topics: [TOPICS.alerts], fromBeginning: true })
-await consumer.run({
-  eachMessage: async ({ message: { key, value } }) => {
-    const alert = JSON.parse(value.toString())
-    const text = JSON.stringify({ time: alert.time, kind: alert.kind, text: TEXTS[alert.kind](alert) })
-    await publish('mosquitto_pub', [...mqtt, '-t', `drivers/${key.toString()}`, '-m', text])
-  },
+const builder = new StreamsBuilder()
+builder.stream(TOPICS.alerts, { key: car, value: Serdes.json() }).foreachAsync((driver, alert, { signal }) => {
+  const text = JSON.stringify({ time: alert.time, kind: alert.kind, text: TEXTS[alert.kind](alert) })
+  return publish('mosquitto_pub', [...mqtt, '-t', `drivers/${driver}`, '-m', text], { signal })
 })
-console.log('notifications run')
+
+await runTopology(builder.build(), 'notifications', { processingGuarantee: 'at_least_once' })
