@@ -20,6 +20,8 @@ export interface GroupsOptions {
   readonly selection: Selection
   /** What local consumers have committed before this run does not count. */
   readonly overwrites: boolean
+  /** Rejects where that cluster is not the source. */
+  readonly confirm: (clusterId: string) => Promise<void>
   readonly warnOnce: (line: string) => void
 }
 
@@ -42,7 +44,7 @@ export class MirroredGroups {
 
   /** Rejects as requests to the source do, also while a coordinator moves. */
   async read(): Promise<GroupsReading> {
-    const { source, selection, warnOnce } = this.#options
+    const { source, selection, confirm, warnOnce } = this.#options
     const listed = await source.groups()
     for (const pattern of selection.unmatched(listed.map(({ groupId }) => groupId))) {
       warnOnce(`No group of the source fits '${pattern}'`)
@@ -64,6 +66,8 @@ export class MirroredGroups {
         warnOnce(`The group ${groupId} is not copied: the source answers ${errorName(errorCode)}`)
       }
     }
+    // Groups that another cluster lacks would be deleted from the copy.
+    await confirm(await source.clusterId('any'))
     return reading
   }
 

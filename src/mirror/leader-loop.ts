@@ -16,6 +16,8 @@ export interface LeaderLoopOptions {
   readonly leaderId: number
   /** Infinity: no limit. */
   readonly maxAgeMs: number
+  /** Rejects where that cluster is not the source. */
+  readonly confirm: (clusterId: string) => Promise<void>
   /** The copies that it is to work on now; none when the mirror stops. */
   readonly copies: () => readonly PartitionCopy[]
   /** Ends early when the mirror stops. */
@@ -78,7 +80,7 @@ export class LeaderLoop {
 
   async #place(copies: readonly PartitionCopy[]): Promise<void> {
     if (copies.length === 0) return
-    const { clock, source, leaderId, maxAgeMs } = this.#options
+    const { clock, source, leaderId, maxAgeMs, confirm } = this.#options
     const ask = (of: readonly PartitionCopy[], timestamp: number) => {
       return source.offsets(
         leaderId,
@@ -91,6 +93,8 @@ export class LeaderLoop {
     const starts = await ask(copies, EARLIEST)
     const aging = maxAgeMs < Infinity ? copies.filter(({ topic }) => topic.isLimited) : []
     const young = await ask(aging, Math.max(0, clock.now() - maxAgeMs))
+    // These requests name topics, and the offsets of another cluster would cut the copy.
+    await confirm(await source.clusterId(leaderId))
     await withLogs(copies, async (copy, log) => {
       const [end, start] = [ends.get(copy.name), starts.get(copy.name)]
       const first = young.get(copy.name) ?? start

@@ -93,7 +93,11 @@ export class Mirror {
     this.#options = options
     this.#bell = new Bell(options.clock)
     this.#sleeper = new Bell(options.clock)
-    const shared = { ...options, warnOnce: (line: string) => this.#warnOnce(line) }
+    const shared = {
+      ...options,
+      confirm: (clusterId: string) => this.#confirm(clusterId),
+      warnOnce: (line: string) => this.#warnOnce(line),
+    }
     const topics = new MirroredTopics({
       ...shared,
       selection: options.topics,
@@ -206,11 +210,23 @@ export class Mirror {
 
   async #metadata(): Promise<ClusterMetadata> {
     const metadata = await this.#options.source.metadata(null)
-    const { clusterId } = this.#options.memory
-    if ((metadata.clusterId ?? '') === clusterId) return metadata
+    await this.#confirm(metadata.clusterId ?? '')
+    return metadata
+  }
+
+  /** Rejects with StartFailure unless it is the id of the source. */
+  async #confirm(found: string): Promise<void> {
+    const { memory, local } = this.#options
+    if (found === memory.clusterId) return
+    if (found === (await local.metadata([])).clusterId) {
+      throw new StartFailure(
+        'The source sends its clients to the address at which this mirror listens: choose ' +
+          'another --port, and check advertised.listeners of the source.',
+      )
+    }
     throw new StartFailure(
-      `The cluster ${metadata.clusterId} answers in the place of the source, ${clusterId}. ` +
-        'If the source has given its port to the mirror, choose another with --port.',
+      `The cluster ${found} answers in the place of the source, ${memory.clusterId}. The copy ` +
+        'stays as it is; one of the new cluster needs another --data-dir.',
     )
   }
 
@@ -256,6 +272,7 @@ export class Mirror {
         source,
         leaderId,
         maxAgeMs,
+        confirm: (clusterId) => this.#confirm(clusterId),
         copies: () => this.#unfinished().filter((copy) => copy.leaderId === leaderId),
         sleep: (ms) => this.#sleep(ms),
         answered: (isRefused) => {

@@ -4,6 +4,7 @@
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
+import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -70,6 +71,12 @@ export class Source {
   /** Of these topics; null: of all. */
   metadata(topics: readonly string[] | null): Promise<ClusterMetadata> {
     return this.#client.metadata(topics, false)
+  }
+
+  /** Of whoever answers at the address of that broker. */
+  async clusterId(to: number | 'any'): Promise<string> {
+    const draft = { topics: [], allowAutoTopicCreation: false }
+    return (await this.#client.send(Metadata, draft, { to })).clusterId ?? ''
   }
 
   async settings(topics: readonly string[]): Promise<Map<string, Described>> {

@@ -19,7 +19,7 @@ import { fakeContext } from '../cli/fake-context.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { RawLink } from '../support/raw-link.ts'
 
-const SMALL = [
+export const SMALL = [
   'offsets.topic.num.partitions=1',
   'transaction.state.log.num.partitions=1',
   'log.index.size.max.bytes=4096',

@@ -9,7 +9,7 @@ import { errors } from '../../protocol/errors.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import type { RawLink } from '../support/raw-link.ts'
 import { append, createTopic, deleteTopic, readAll } from '../support/requests.ts'
-import { commit, committed, MirrorBench } from './mirror-bench.ts'
+import { commit, committed, MirrorBench, SMALL } from './mirror-bench.ts'
 
 /** As `name/partitions`. */
 function topicsOf(link: RawLink, withInternal = false): string[] {
@@ -277,3 +277,32 @@ test('a directory of another cluster or of a broker, and wrong options, are refu
     /^\/second is a copy of the cluster \S+, and localhost:9092 is of \S+: choose another/,
   )
 })
+
+test.each([
+  ['records', '1h', 'ListGroups'],
+  ['groups', '1s', 'ListOffsets'],
+])(
+  'another cluster at the address of the source takes no %s from the copy',
+  async (_, refresh, slow) => {
+    const { bench, source, there, hooks } = await MirrorBench.withSource()
+    createTopic(there, 't')
+    append(there, 't', ['a', 'b'])
+    commit(there, 'g', 't', 1)
+    const run = await bench.follow('--refresh', refresh)
+    await bench.settled(source.broker().stop())
+    // The question for all topics, by which the mirror would notice, is the last to be answered.
+    hooks.intervene = ({ api, request }) => {
+      const isOfAll = api.name === 'Metadata' && (request as { topics: unknown }).topics === null
+      return isOfAll || api.name === slow ? { refuse: 'hang' } : null
+    }
+    await source.start([...SMALL, 'log.dirs=/other'])
+    createTopic(source.link(), 't')
+    await bench.pass(4000)
+    await run.stop()
+    const kept = await bench.served((here) => [readAll(here, 't'), committed(here, 'g')])
+    expect(kept).toEqual([['a', 'b'], ['t 1 at t']])
+    expect(run.outcome).toMatch(
+      /^The cluster \S+ answers in the place of the source, \S+ The copy stays/,
+    )
+  },
+)
