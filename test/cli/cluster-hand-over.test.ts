@@ -2,10 +2,12 @@
 // what differs is how the launcher starts, finds and stops a node.
 import { afterEach, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
+import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { installationIn } from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import { toApache, toSamsa } from '../../src/cli/cluster/hand-over/goals.ts'
+import { reassignmentSteps } from '../../src/cli/cluster/hand-over/reassignments.ts'
 import { clusterFindings, roll } from '../../src/cli/cluster/hand-over/rolling.ts'
-import { standingOf } from '../../src/cli/cluster/hand-over/survey.ts'
+import { standingOf, surveyOf } from '../../src/cli/cluster/hand-over/survey.ts'
 import { Launcher, type LauncherStatus } from '../../src/cli/cluster/launcher.ts'
 import { planFor, readPlan, writePlan } from '../../src/cli/cluster/plan.ts'
 import { drawn } from '../../src/cli/cluster/view.ts'
@@ -257,4 +259,20 @@ test('topics that clients would miss are named before any node stops', async () 
   expect(await done(clusterFindings(on, goal, [2]))).toEqual([
     { kind: 'risk', text: expect.stringContaining('offline while their node moves: alone.') },
   ])
+})
+
+test('a plan counts the replicas that a running reassignment leaves, and keeps its goal', async () => {
+  const { on, status } = await scene()
+  await bench.createTopic('moving', [1, 2])
+  await done(on.send({ name: 'kill', node: 3 }))
+  const topics = [{ name: 'moving', partitions: [{ partitionIndex: 0, replicas: [3, 2] }] }]
+  const asked = bench.link(1).send(AlterPartitionReassignments, 1, { timeoutMs: 30_000, topics })
+  await bench.until(() => asked.reply !== undefined)
+  await bench.pass(100)
+  const { partitions } = await done(surveyOf(on, await status()))
+  const moving = partitions.filter(({ topic }) => topic === 'moving')
+  const goalsOn = (...ids) =>
+    reassignmentSteps(moving, ids).map((step) => step.partitions[0]!.replicas)
+  expect(goalsOn(101, 102, 103)).toEqual([[101, 102]])
+  expect(goalsOn(2, 3)).toEqual([[3, 2]])
 })

@@ -71,8 +71,8 @@ export function absenceFindings(
   nodeCount: number,
 ): Finding[] {
   if (nodeCount === 1) return [note('The only node stops for a moment: clients wait meanwhile.')]
-  const concerned = survey.partitions.filter(({ replicas }) =>
-    replicas.some((id) => moving.includes(id)),
+  const concerned = survey.partitions.filter(({ replicas, leaving = [] }) =>
+    [...replicas, ...leaving].some((id) => moving.includes(id)),
   )
   const alone = concerned.filter(({ replicas }) => replicas.length === 1)
   const tight = concerned.filter(

@@ -89,7 +89,7 @@ export function moveFindings(
     findings.push(
       obstacle(
         `Partitions have ${copies} replicas, and --plan names ${newNodes.length} for them: name ` +
-          'more machines, or wait until no partition moves.',
+          'more machines.',
       ),
     )
   }

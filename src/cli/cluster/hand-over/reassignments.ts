@@ -15,8 +15,9 @@ export const MOST_STEP_PARTITIONS = 50
 /** A larger partition has a step of its own. */
 export const MOST_STEP_BYTES = 1024 * 1024 * 1024
 
-/** Each partition keeps its number of replicas. Those that are on `brokers` already stay. No
- * partition may have more replicas than there are brokers. */
+/** Each partition keeps its number of replicas. Those that are on `brokers` already stay, and
+ * those on their way there keep their goal, for which their step waits. No partition may have more
+ * replicas than there are brokers. */
 export function reassignmentSteps(
   all: readonly PartitionFacts[],
   brokers: readonly number[],
@@ -29,9 +30,12 @@ export function reassignmentSteps(
       a.index - b.index,
   )
   const steps: { bytes: number; partitions: ReassignmentStep['partitions'][number][] }[] = []
-  for (const [place, { topic, index, replicas: before, bytes }] of ordered.entries()) {
-    if (before.every((id) => brokers.includes(id))) continue
-    const replicas = before.map((_, i) => brokers[(place + i) % brokers.length]!)
+  for (const [place, { topic, index, replicas: before, leaving, bytes }] of ordered.entries()) {
+    const isPlaced = before.every((id) => brokers.includes(id))
+    if (isPlaced && leaving === undefined) continue
+    const replicas = isPlaced
+      ? before
+      : before.map((_, i) => brokers[(place + i) % brokers.length]!)
     const last = steps.at(-1)
     const hasRoom =
       last !== undefined &&

@@ -5,10 +5,12 @@ import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../../../protocol/api/35-describe-log-dirs.ts'
+import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { RESOURCE_TOPIC } from '../../../broker/controller/image.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
+import { nameOf } from '../../../client/topic-partition.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
 import type { Network } from '../../../net/network.ts'
 import { PeerError } from '../../../net/peer.ts'
@@ -124,7 +126,10 @@ export interface PartitionFacts {
   readonly topic: string
   readonly index: number
   readonly isInternal: boolean
+  /** During a reassignment: those that it will have. */
   readonly replicas: readonly number[]
+  /** Only during a reassignment: those that it will lose. */
+  readonly leaving?: readonly number[]
   readonly minInsyncReplicas: number
   /** Of its largest replica. */
   readonly bytes: number
@@ -147,14 +152,18 @@ export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Su
       const { finalizedFeatures } = await client.send(ApiVersions, software)
       const { quorum } = await quorumOf(client)
       const sizes = await sizesOf(client, status)
+      // A reassignment that ends or begins meanwhile is in one of the two answers.
+      const earlier = await reassignmentsOf(client)
       const { topics } = await client.metadata(null)
+      const moves = new Map([...earlier, ...(await reassignmentsOf(client))])
       const names = topics.map(({ name }) => name!)
       const minimums = await minimumsOf(client, names)
       const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
         all.map(({ partitionIndex: index, replicaNodes: replicas }) => {
           const bytes = sizes.get(name!)?.get(index) ?? 0
           const minInsyncReplicas = minimums.get(name!) ?? 1
-          return { topic: name!, index, isInternal, replicas, minInsyncReplicas, bytes }
+          const move = moves.get(nameOf({ topic: name!, partition: index }))
+          return { topic: name!, index, isInternal, replicas, minInsyncReplicas, bytes, ...move }
         }),
       )
       const described = new Set(names)
@@ -174,6 +183,21 @@ export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Su
       error,
     )
   }
+}
+
+/** By the names of the partitions. Metadata lists their old and new replicas as one. */
+async function reassignmentsOf(client: Client) {
+  const draft = { timeoutMs: PATIENCE_MS, topics: null }
+  const { errorCode, topics } = await client.send(ListPartitionReassignments, draft)
+  if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'ListPartitionReassignments')
+  return new Map(
+    topics.flatMap(({ name: topic, partitions }) =>
+      partitions.map(({ partitionIndex: partition, replicas: all, removingReplicas: leaving }) => {
+        const replicas = all.filter((id) => !leaving.includes(id))
+        return [nameOf({ topic, partition }), { replicas, leaving }] as const
+      }),
+    ),
+  )
 }
 
 /** By topic and partition. */
