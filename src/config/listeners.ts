@@ -4,7 +4,13 @@ import { usageFailure } from './start-failure.ts'
 
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
 
-const PROTOCOLS: readonly string[] = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
+/** In the order of their ids in metadata records. */
+export const SECURITY_PROTOCOLS: readonly string[] = [
+  'PLAINTEXT',
+  'SSL',
+  'SASL_PLAINTEXT',
+  'SASL_SSL',
+]
 
 export interface Endpoint {
   readonly host: string
@@ -165,10 +171,10 @@ export function listenerProtocols(
     if (pair.trim() === '') continue
     const match = /^\s*([^:\s]+)\s*:\s*(\S+)\s*$/.exec(pair)
     const protocol = match?.[2]?.toUpperCase()
-    if (match === null || protocol === undefined || !PROTOCOLS.includes(protocol)) {
+    if (match === null || protocol === undefined || !SECURITY_PROTOCOLS.includes(protocol)) {
       throw usageFailure(
         `listener.security.protocol.map has the entry '${pair.trim()}': allowed is ` +
-          `NAME:PROTOCOL with ${PROTOCOLS.join(', ')}.`,
+          `NAME:PROTOCOL with ${SECURITY_PROTOCOLS.join(', ')}.`,
       )
     }
     map.set(match[1]!.toUpperCase(), protocol as SecurityProtocol)

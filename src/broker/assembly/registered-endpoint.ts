@@ -1,9 +1,7 @@
 // What the metadata says of a listener: where clients of other nodes reach it.
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
-import { isWildcard } from '../../config/listeners.ts'
+import { isWildcard, SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { EndpointImage } from '../controller/image.ts'
-
-const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
 /** `boundPort` stands in for port 0, `ownHost` for a listener on every address: on other machines
  * 127.0.0.1 would lead a follower to itself. */

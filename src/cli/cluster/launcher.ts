@@ -135,7 +135,14 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const before = readPlan(fs, directory)
   let plan = planFor(before, options, random)
   if (before === undefined && alone !== undefined) plan = { ...plan, ...alone }
-  for (const warning of [...checkPlan(plan, directory), ...warningsOf(plan, options)]) {
+  const warnings = [...checkPlan(plan, directory), ...warningsOf(plan, options)]
+  // A hand-over has judged these already.
+  if (before === undefined && alone !== undefined && options.whenReady === undefined) {
+    const { formerFindings } = await import('./former-settings.ts')
+    const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
+    warnings.push(...lost.map(({ text }) => text))
+  }
+  for (const warning of warnings) {
     context.error(`samsa: ${asTyped(warning, program)}\n`)
   }
   for (const id of nodeIds(plan).filter((each) => hasOtherSettings(fs, directory, plan, each))) {

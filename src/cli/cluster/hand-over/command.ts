@@ -10,6 +10,7 @@ import type { CommandContext } from '../../context.ts'
 import { asTyped, shellWord } from '../../hints.ts'
 import { runningApache } from '../apache-process.ts'
 import { type Command, sendCommand } from '../control.ts'
+import { formerFindings } from '../former-settings.ts'
 import { launch, type LauncherStatus, type LaunchOptions, obeyed } from '../launcher.ts'
 import {
   apacheScript,
@@ -127,6 +128,8 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
   else if (isAlone) findings.push(...goal.checkLevels(levelsOnDisk(on)))
+  const ofFormer = () => (isAlone ? formerFindings(context, on.directory, plan) : [])
+  findings.push(...ofFormer())
   judge(run, findings)
   if (options['dry-run']) {
     const rest = isUp || isAlone ? '' : ' Levels and topics are checked when the cluster runs.'
@@ -139,7 +142,14 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     await finish(run, hasLauncher)
   }
   if (hasLauncher) return work().then(() => 0)
-  if (isAlone) await untilStopped(run)
+  if (isAlone) {
+    await untilStopped(run)
+    // The metadata log of a running broker may have been unreadable, and may have grown since.
+    judge(
+      run,
+      ofFormer().filter(({ text }) => !findings.some((told) => told.text === text)),
+    )
+  }
   if (goal.takesEnded) takeEnded(run, moving)
   const whenReady = options.back
     ? () => work().catch((error: unknown) => keepNodes(run, error))

@@ -1,0 +1,117 @@
+// A broker that ran alone leaves its settings behind when it becomes a node: they were in a file,
+// in variables or on its command line. Compares what its metadata log tells with the node's own.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { type Environment, environmentEntries } from '../../config/environment.ts'
+import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
+import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
+import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import { type Finding, listed, note, obstacle, risk } from './hand-over/findings.ts'
+import { addressText, clientAddress, type ClusterPlan, settingsFile, settingsOf } from './plan.ts'
+
+/** The broker at its last start. */
+interface Former {
+  /** Of the listeners for clients. */
+  readonly protocols: readonly string[]
+  readonly directories: number
+  readonly hasAcls: boolean
+}
+
+/** `directory` is still that of the broker. Throws StartFailure. */
+export function formerFindings(
+  { fs, environment }: { readonly fs: FileSystem; readonly environment: Environment },
+  directory: string,
+  plan: ClusterPlan,
+): Finding[] {
+  const former = formerIn(fs, directory, plan.first)
+  const text = settingsOf(plan, directory, plan.first)
+  const config = loadConfig({ file: { name: settingsFile(directory, plan.first), text } })
+  const findings = [
+    ...listenerFindings(former, config, plan),
+    ...authorizerFindings(former, config),
+    ...variableFindings(environment, config),
+  ]
+  if (former.directories > config.logDirectories.length) {
+    findings.push(
+      obstacle(
+        `The broker had ${former.directories} log directories: name all in --set log.dirs=, ` +
+          `this one as ${config.logDirectories[0]}.`,
+      ),
+    )
+  }
+  const address = addressText(clientAddress(plan, plan.first))
+  return [
+    ...findings,
+    note(
+      `The node listens at ${address} and has only the settings of --set. Repeat there what the ` +
+        'broker had from a file or from variables, such as log.retention.ms.',
+    ),
+  ]
+}
+
+function formerIn(fs: FileSystem, directory: string, id: number): Former {
+  const acls = new Set<string>()
+  let last = { protocols: [] as string[], directories: 1 }
+  for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
+    if (record.name === 'AccessControlEntryRecord') acls.add(record.value.id)
+    else if (record.name === 'RemoveAccessControlEntryRecord') acls.delete(record.value.id)
+    else if (record.name === 'RegisterBrokerRecord' && record.value.brokerId === id) {
+      const { endPoints, logDirs } = record.value
+      const protocols = endPoints.flatMap((one) => SECURITY_PROTOCOLS[one.securityProtocol] ?? [])
+      last = { protocols: [...new Set(protocols)], directories: logDirs.length }
+    }
+  }
+  return { ...last, hasAcls: acls.size > 0 }
+}
+
+function listenerFindings(
+  { protocols: before }: Former,
+  config: BrokerConfig,
+  { set }: ClusterPlan,
+): Finding[] {
+  const now: string[] = config.listeners.flatMap((one) => (one.isController ? [] : one.protocol))
+  const lost = before.filter((protocol) => protocol !== 'PLAINTEXT' && !now.includes(protocol))
+  const [first] = lost
+  if (first === undefined) {
+    const isSaid = [...config.explicit.keys()].some((name) => name.endsWith('ssl.client.auth'))
+    if (!before.includes('SSL') || isSaid) return []
+    return [
+      risk(
+        'The node asks clients for no certificate, which the broker may have done: say ' +
+          '--set ssl.client.auth=required, or none.',
+      ),
+    ]
+  }
+  const advice =
+    `The broker listened with ${listed(lost)}, and the node would not. Give it --set ` +
+    `listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first} and the broker's ` +
+    'keys for TLS and logins'
+  const isChosen = set.some((setting) => /^\s*listeners\s*=/.test(setting))
+  if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
+  return [obstacle(`${advice}, or name other listeners with --set listeners=.`)]
+}
+
+const AUTHORIZER = 'authorizer.class.name'
+
+/** An empty value that was given says that none is wanted. */
+function authorizerFindings({ hasAcls, protocols }: Former, config: BrokerConfig): Finding[] {
+  if (config.explicit.has(AUTHORIZER)) return []
+  const advice =
+    `the node has no authorizer, so every client may do everything. Give it ${AUTHORIZER} and ` +
+    `super.users with --set; --set ${AUTHORIZER}= goes on without one.`
+  if (hasAcls) return [obstacle(`The broker has ACLs, and ${advice}`)]
+  // One without ACLs lets in its super users alone, and leaves no trace.
+  const knewAll = protocols.length > 0 && !protocols.includes('PLAINTEXT')
+  return knewAll ? [risk(`The broker may have had super users, and ${advice}`)] : []
+}
+
+/** The broker may have been started in a shell like this one. */
+function variableFindings(environment: Environment, config: BrokerConfig): Finding[] {
+  const unheard = environmentEntries(environment).filter(({ name }) => {
+    const isKey = brokerKey(withoutListenerPrefix(name)) !== undefined
+    return isKey && !name.startsWith('samsa.') && !config.explicit.has(name)
+  })
+  if (unheard.length === 0) return []
+  const [variables, names] = [unheard.map((one) => one.variable), unheard.map((one) => one.name)]
+  return [risk(`The node does not read ${listed(variables)}: --set gives it ${listed(names)}.`)]
+}
