@@ -21,3 +21,10 @@ for (const name of Object.keys(topologies)) {
     expect(transcriptFor(name, expected)).toEqual(expected)
   })
 }
+
+test('no sliding window opens behind a record that came too late for its own', () => {
+  const records = ['0\t-\tk', '19\t-\tk', '27\t-\tx', '26\t-\tk', '45\t-\tk']
+  const input = records.map((record) => `> a\t${record}`)
+  const lines = transcriptFor('sliding-count', input)
+  expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t45\tk@20..45\t2'])
+})

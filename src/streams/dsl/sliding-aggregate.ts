@@ -82,7 +82,8 @@ function slide(moves: Moves): void {
   for (const start of around.toReversed()) moves.add(start, start)
   // An earlier record with this timestamp has made all windows.
   if ((latest.get(own) ?? -1) >= timestamp) return
-  const neighbour = starts.findLast((start) => start <= own)
+  // Kafka Streams asks a window that has ended first, though a late record may be missing in it.
+  const neighbour = starts.findLast((start) => start < own) ?? (latest.has(own) ? own : undefined)
   const previous = neighbour === undefined ? -Infinity : latest.get(neighbour)!
   if (previous + 1 >= own && !latest.has(previous + 1)) moves.add(previous + 1, null)
   if (!latest.has(own)) moves.add(own, previous >= own ? neighbour! : null)
