@@ -12,7 +12,7 @@ import {
   type Route,
   SESSIONS_TOPIC,
 } from './routes.ts'
-import { matchTopic, overlap } from './topic-filter.ts'
+import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-filter.ts'
 
 export interface AppearancesOptions {
   readonly routes: readonly AnyRoute[]
@@ -61,7 +61,8 @@ export class Appearances {
       const found: Appearance[] = []
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
       const isCopy = headers.some(({ key }) => key === COPY.key)
-      if (named && !isCopy) found.push({ topic: named, qos: qosOf(headers), route: null })
+      if (named && !isCopy && isSendable(named))
+        found.push({ topic: named, qos: qosOf(headers), route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)
@@ -108,6 +109,11 @@ export class Appearances {
     if (kafkaTopic === this.#options.deadLetterTopic) return []
     return this.#writers.filter(({ topic }) => topic.test(kafkaTopic)).map(({ filter }) => filter)
   }
+}
+
+/** Any client of Kafka can write the header. */
+function isSendable(topic: string): boolean {
+  return invalidTopicName(topic) === undefined && Buffer.byteLength(topic) <= MAX_TEXT_BYTES
 }
 
 /** The Kafka topics that a route can write to. */

@@ -6,15 +6,19 @@ import { type Client, consume, KafkaError } from '../client/index.ts'
 
 const READ_AGAIN_MS = 200
 
-/** False: it was there. Rejects with KafkaError, PeerError, ClientError. */
+/** False: it was there. Without `replicationFactor` the cluster's default counts.
+ * Rejects with KafkaError, PeerError, ClientError. */
 export async function createCompacted(
   client: Client,
   name: string,
   settings: Readonly<Record<string, string>> = {},
+  replicationFactor = -1,
 ): Promise<boolean> {
   const all = Object.entries({ 'cleanup.policy': 'compact', ...settings })
   const configs = all.map(([name, value]) => ({ name, value }))
-  const [made] = await createTopics(client, [{ name, numPartitions: 1, configs }])
+  const [made] = await createTopics(client, [
+    { name, numPartitions: 1, replicationFactor, configs },
+  ])
   const errorCode = made?.errorCode ?? errors.UNKNOWN_SERVER_ERROR
   if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) {
     return errorCode === errors.NONE

@@ -23,6 +23,7 @@ import type { ConnectPacket, PacketFormat, ReceivedPacket, SubscribePacket } fro
 import { FOR_EVER, NO_PROPERTIES, type Properties } from './properties.ts'
 import type { Publish } from './publish.ts'
 import { isFailure, type MalformedPacket, REASONS } from './reasons.ts'
+import type { RetainedMessages } from './retained.ts'
 import type { Session } from './session.ts'
 import type { Opened, Sessions, SessionWish, Will } from './sessions.ts'
 import { violationOf } from './violations.ts'
@@ -36,6 +37,7 @@ export interface Surroundings {
   readonly forwarder: Forwarder
   readonly sessions: Sessions
   readonly appearances: Appearances
+  readonly retained: RetainedMessages
   /** undefined: everybody may connect. */
   readonly guard: Guard | undefined
   /** The session of a client, which any other connection with its id loses. undefined: the id
@@ -69,6 +71,7 @@ const LIMITS = {
 
 export class Device implements Occupant {
   readonly remote: string
+  readonly host: string
   clientId: string | null = null
   session: Session | null = null
   /** Who has logged in. */
@@ -101,6 +104,7 @@ export class Device implements Occupant {
     this.#around = around
     this.#socket = socket
     this.remote = `${socket.remote.host}:${socket.remote.port}`
+    this.host = socket.remote.host
     this.link = new PacketLink({
       clock: around.clock,
       format: around.format,
@@ -418,13 +422,15 @@ export class Device implements Occupant {
 
   /** Counts a message against the quotas, or returns the right that is missing for it. */
   #admit(
-    message: Pick<MqttMessage, 'topic' | 'payload'>,
+    message: Pick<MqttMessage, 'topic' | 'payload' | 'retain'>,
     properties: Properties,
   ): 'write to' | 'create' | undefined {
-    const { guard, forwarder } = this.#around
+    const { guard, forwarder, retained } = this.#around
     if (guard === undefined) return undefined
     const topics = forwarder.topicsOf(message.topic)
     if (!topics.every((topic) => this.rights.mayWrite(topic))) return 'write to'
+    const replaced = message.retain ? retained.sourceOf(message.topic) : undefined
+    if (replaced !== undefined && !this.rights.mayWrite(replaced)) return 'write to'
     if (!topics.every((topic) => this.#admitCreation(topic))) return 'create'
     const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
     this.#wait(this.#meter?.produced(bytes * topics.length))

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
 import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
-import { bytesOf, QOS_0, RETAINED, TOPIC_HEADER } from './headers.ts'
+import { QOS_0, RETAINED, TOPIC_HEADER, weightOf } from './headers.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
 
@@ -110,7 +110,7 @@ export class Forwarder {
   /** `done` is called once Kafka has the message, in each of its topics or as a dead letter. */
   forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
     const payload = Buffer.from(message.payload)
-    const bytes = payload.length + bytesOf(message.headers)
+    const bytes = payload.length + weightOf(message.headers)
     this.#waitingBytes += bytes
     const { retain } = this.#options
     const destinations = this.#destinations.of(message.topic)

@@ -33,6 +33,8 @@ const NO_PROPERTY: ReadonlySet<string> = new Set([
   PUBLISHER_HEADER,
   SOURCE_HEADER,
 ])
+/** Bytes of memory that a header or user property takes besides its name and value. */
+export const HEADER_WEIGHT = 200
 const MAX_EXPIRY_SECONDS = 0xffff_ffff
 const NO_HEADERS: readonly RecordHeader[] = []
 
@@ -51,6 +53,11 @@ export function bytesOf(headers: readonly RecordHeader[]): number {
   let bytes = 0
   for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0)
   return bytes
+}
+
+/** What they take in memory, roughly: empty ones take some too. */
+export function weightOf(headers: readonly RecordHeader[]): number {
+  return bytesOf(headers) + headers.length * HEADER_WEIGHT
 }
 
 export function headersOf(properties: Readonly<Properties>): readonly RecordHeader[] {

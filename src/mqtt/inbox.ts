@@ -1,7 +1,8 @@
 // The messages that wait for one subscriber. The first ones are in memory; of the rest only the
 // offsets are kept at which they begin, and they are read from Kafka again when there is room.
 import type { TopicPartition } from '../client/index.ts'
-import { MAX_QUEUED_MESSAGES } from './limits.ts'
+import { HEADER_WEIGHT } from './headers.ts'
+import { MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import type { Properties } from './properties.ts'
 import type { Share } from './share.ts'
 
@@ -80,19 +81,25 @@ export interface Subscriber {
 }
 
 export class Inbox {
-  /** In their order. */
-  readonly waiting: Delivery[] = []
+  readonly #waiting: Delivery[] = []
+  #bytes = 0
   /** From these offsets on no message of QoS 1 has been put into `waiting`. */
   readonly unread = new Map<Source, number>()
 
+  /** In their order. */
+  get waiting(): readonly Delivery[] {
+    return this.#waiting
+  }
+
   isFull(): boolean {
-    return this.waiting.length >= MAX_QUEUED_MESSAGES
+    return this.waiting.length >= MAX_QUEUED_MESSAGES || this.#bytes >= MAX_QUEUED_BYTES
   }
 
   /** Whether records should be read again for it now. Also without a connection: else each device
    * that wakes up after a restart would need a reading of its own. */
   isHungry(): boolean {
-    return this.unread.size > 0 && this.waiting.length <= MAX_QUEUED_MESSAGES / 2
+    if (this.unread.size === 0) return false
+    return this.waiting.length <= MAX_QUEUED_MESSAGES / 2 && this.#bytes <= MAX_QUEUED_BYTES / 2
   }
 
   /** False: there is no room, and it is not read again either. */
@@ -101,10 +108,23 @@ export class Inbox {
     const isOwed = delivery.qos === 1 && source !== null
     // Behind a log that has lost its end, new records have lower offsets.
     if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
-    if (!this.isFull()) this.waiting.push(delivery)
-    else if (isOwed) this.unread.set(source, offset)
+    if (!this.isFull()) {
+      this.#waiting.push(delivery)
+      this.#bytes += sizeOf(delivery)
+    } else if (isOwed) this.unread.set(source, offset)
     else return false
     return true
+  }
+
+  /** It is the first one again, whether there is room or not. */
+  putBack(delivery: Delivery): void {
+    this.#waiting.unshift(delivery)
+    this.#bytes += sizeOf(delivery)
+  }
+
+  removeFirst(count: number): void {
+    if (count === 0) return
+    for (const delivery of this.#waiting.splice(0, count)) this.#bytes -= sizeOf(delivery)
   }
 
   /** The first offset that is not acknowledged, in each partition that has one. */
@@ -117,4 +137,13 @@ export class Inbox {
     }
     return places
   }
+}
+
+/** In memory, roughly. */
+function sizeOf({ message: { topic, payload, properties } }: Delivery): number {
+  const { contentType = '', responseTopic = '', correlationData = '', user } = properties
+  let bytes = topic.length + payload.length
+  bytes += contentType.length + responseTopic.length + correlationData.length
+  for (const [name, value] of user ?? []) bytes += name.length + value.length + HEADER_WEIGHT
+  return bytes
 }

@@ -18,10 +18,14 @@ export const MAX_KEPT_SESSIONS = 10_000
 export const MAX_SUBSCRIPTIONS = 1000
 /** Topic aliases of a connection, in each direction. */
 export const MAX_TOPIC_ALIASES = 64
+/** Of a message or will of a device. Each costs far more memory than its five bytes. */
+export const MAX_USER_PROPERTIES = 1000
 /** Messages on their way to a subscriber without its acknowledgement. */
 export const MAX_UNACKNOWLEDGED = 100
 /** Messages that wait in memory for a subscriber, or for the MQTT broker of the bridge. */
 export const MAX_QUEUED_MESSAGES = 1000
+/** Of the messages that wait in memory for one subscriber. */
+export const MAX_QUEUED_BYTES = 8 * 1024 * 1024
 /** Values of the records that wait in memory for the MQTT broker of the bridge. */
 export const MAX_OUTFLOW_BYTES = 8 * 1024 * 1024
 /** Bytes that a subscriber has not taken from its socket. */

@@ -1,6 +1,7 @@
 // From Kafka to an MQTT broker that is there already: reads the topics of the routes with `<=` and
 // publishes their committed records with QoS 1, in their order. An offset is committed when the
 // broker has acknowledged everything before it. It does not know how a connection is made.
+import type { Alarm } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { Bell } from '../client/bell.ts'
@@ -8,6 +9,7 @@ import { asError } from '../client/errors.ts'
 import { type Client, type ConsumedRecord, Consumer, type Polled } from '../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../client/index.ts'
 import { nameOf } from '../client/topic-partition.ts'
+import { Breaks, QUIET_MS } from './breaks.ts'
 import type { Forwarder } from './forwarder.ts'
 import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
 import type { Say } from './kafka-side.ts'
@@ -60,6 +62,10 @@ export class Outflow {
   readonly #reached = new Map<string, TopicPartitionOffset>()
   #committed = { text: '[]', at: 0 }
   #link: PacketLink | null = null
+  readonly #breaks = new Breaks<Outgoing>()
+  /** Set while a new connection has to last without messages. */
+  #quiet: Alarm | undefined
+  #sentAt = 0
   #trouble: string | null = null
   #isStopping = false
 
@@ -79,12 +85,24 @@ export class Outflow {
 
   /** What had no acknowledgement is sent again, before anything else [MQTT-4.4.0-1]. */
   connect(link: PacketLink): void {
-    this.#link = link
-    this.#window.reopen(link.receiveMaximum)
-    this.#sendUnsent()
+    const { clock } = this.#options.client
+    const use = (windowSize: number): void => {
+      this.#link = link
+      this.#window.reopen(windowSize)
+      this.#sendUnsent()
+    }
+    if (this.#breaks.isOnTrial()) this.#quiet = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
+    else use(link.receiveMaximum)
   }
 
   disconnect(): void {
+    this.#quiet?.cancel()
+    const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
+    const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
+    if (oldest !== undefined && this.#breaks.isCausedBy(oldest[1], ageMs)) {
+      this.#window.remove(oldest[0])
+      this.#bury(oldest[1], 'the MQTT broker closes the connection for it')
+    }
     this.#link = null
     this.#bell.ring()
   }
@@ -97,6 +115,10 @@ export class Outflow {
     } else {
       this.sentCount++
       this.#finish(outgoing)
+    }
+    if (this.#link !== null && this.#window.items.size === 0) {
+      this.#breaks.endTrial()
+      this.#window.reopen(this.#link.receiveMaximum)
     }
     this.#sendUnsent()
   }
@@ -221,6 +243,7 @@ export class Outflow {
     const mark = markOf(topic)
     if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
     const { retain } = route
+    this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)
     this.#bury(outgoing, 'it is larger than the MQTT broker allows')

@@ -6,12 +6,13 @@ import { Client } from '../client/index.ts'
 import { Gate, type Serve } from '../net/gate.ts'
 import type { Address, Listening } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
+import { ANONYMOUS } from '../net/session.ts'
 import { Appearances, KAFKA_PREFIX } from './appearances.ts'
 import { CatchUp } from './catch-up.ts'
 import { Device, type Surroundings } from './device.ts'
 import { Feed } from './feed.ts'
 import type { Traffic } from './forwarder.ts'
-import type { Guard } from './guard.ts'
+import { ALL_RIGHTS, type Guard } from './guard.ts'
 import type { Source, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
 import { MAX_CONNECTIONS } from './limits.ts'
@@ -118,6 +119,7 @@ class MqttPort implements RunningMqttPort {
       replay: (filter) => (isOfSystem(filter) ? this.#statistics : retained).replay(filter),
       nodeId: options.nodeId ?? 1,
       hasRetainingRoutes: appearances.retainedTopics().size > 0,
+      rightsOf: (name, host) => options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_RIGHTS,
       hungry: (subscriber) => this.#catchUp.feed(subscriber),
       dropped: () => this.#statistics.counts.dropped++,
       warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
@@ -129,6 +131,7 @@ class MqttPort implements RunningMqttPort {
       counts: this.#statistics.counts,
       forwarder,
       appearances,
+      retained,
       sessions: this.#sessions,
       guard: options.guard,
       open: (device, clientId, wish) => this.#open(device, clientId, wish),
@@ -138,8 +141,7 @@ class MqttPort implements RunningMqttPort {
     }
   }
 
-  #note({ clientId, remote }: Device, line: string): void {
-    const host = remote.slice(0, remote.lastIndexOf(':'))
+  #note({ clientId, remote, host }: Device, line: string): void {
     this.#peers.line('info', host, `${clientId ?? ''} (${remote}) ${line}`)
   }
 
@@ -236,7 +238,7 @@ class MqttPort implements RunningMqttPort {
     this.#retained.close()
     this.#feed.close()
     this.#catchUp.close()
-    await this.#sessions.close(STOP_PATIENCE_MS)
+    await this.#sessions.close()
     await this.#kafka.close()
     await this.#reading.close()
   }
@@ -248,11 +250,13 @@ class MqttPort implements RunningMqttPort {
     const other = this.#byClientId.get(clientId)
     // Neither the connection nor the messages that wait are this one's.
     const owner = other?.principal.name ?? this.#sessions.userOf(clientId)
-    if (owner !== undefined && owner !== user) return undefined
+    // A session from the time before logins would lock its own device out for ever.
+    const isOfNobody = other === undefined && owner === ANONYMOUS.name
+    if (owner !== undefined && owner !== user && !isOfNobody) return undefined
     device.clientId = clientId
     other?.replace()
     this.#byClientId.set(clientId, device)
     this.#statistics.connected(this.#byClientId.size)
-    return this.#sessions.open(clientId, user, wish)
+    return this.#sessions.open(clientId, { user, host: device.host }, wish)
   }
 }

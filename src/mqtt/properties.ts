@@ -37,14 +37,15 @@ interface Values {
 
 export type Properties = { [Name in keyof Values]?: Values[Name] | undefined }
 type Value = number | string | Buffer | UserProperty
-type Kind = 'flag' | 'two bytes' | 'four bytes' | 'varint' | 'text' | 'bytes' | 'pair'
+type Kind = 'flag' | 'byte' | 'two bytes' | 'four bytes' | 'varint' | 'text' | 'bytes' | 'pair'
 
 const MESSAGE = 'publish will'
 const ANSWERS = 'connack puback pubrec pubrel pubcomp suback unsuback disconnect auth'
 
 /** Identifier, kind, and the packets that may have it. */
 const PROPERTIES: Readonly<Record<keyof Values, readonly [number, Kind, string]>> = {
-  payloadFormat: [0x01, 'flag', MESSAGE],
+  // Mosquitto passes any value on, and would send it again for each connection that we close.
+  payloadFormat: [0x01, 'byte', MESSAGE],
   messageExpirySeconds: [0x02, 'four bytes', MESSAGE],
   contentType: [0x03, 'text', MESSAGE],
   responseTopic: [0x08, 'text', MESSAGE],
@@ -161,6 +162,7 @@ export class FieldReader {
   #value(kind: Kind): Value {
     switch (kind) {
       case 'flag':
+      case 'byte':
         return this.number(1)
       case 'two bytes':
         return this.number(2)
@@ -198,7 +200,7 @@ export function propertyBytes(properties: Readonly<Properties>): Buffer {
 function valueBytes(kind: Kind, value: Value): Buffer[] {
   if (typeof value === 'number') {
     if (kind === 'varint') return [Buffer.from(varintOf(value))]
-    const bytes = Buffer.allocUnsafe(kind === 'flag' ? 1 : kind === 'two bytes' ? 2 : 4)
+    const bytes = Buffer.allocUnsafe(kind === 'four bytes' ? 4 : kind === 'two bytes' ? 2 : 1)
     bytes.writeUIntBE(value, 0, bytes.length)
     return [bytes]
   }

@@ -4,8 +4,8 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 import type { RecordHeader } from '../../protocol/records/index.ts'
 import type { Client, Producer } from '../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
-import { bytesOf, headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
-import { hasExpiry, QOS_0, qosOf, SOURCE_HEADER } from './headers.ts'
+import { headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
+import { hasExpiry, QOS_0, qosOf, SOURCE_HEADER, weightOf } from './headers.ts'
 import type { OutgoingMessage } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { RETAINED_TOPIC } from './routes.ts'
@@ -72,6 +72,11 @@ export class RetainedMessages {
 
   count(): number {
     return this.#messages.size
+  }
+
+  /** The Kafka topic from which a route has made the retained message of an MQTT topic. */
+  sourceOf(topic: string): string | undefined {
+    return this.#messages.get(topic)?.message.kafkaTopic
   }
 
   close(): void {
@@ -155,7 +160,7 @@ export class RetainedMessages {
 /** A topic's name may be far longer than its payload. */
 function sizeOf(message: RetainedMessage | undefined): number {
   if (message === undefined || message.payload.length === 0) return 0
-  return message.topic.length + message.payload.length + bytesOf(message.headers)
+  return message.topic.length + message.payload.length + weightOf(message.headers)
 }
 
 /** The retained messages that a subscription still has to get. They are looked up when the

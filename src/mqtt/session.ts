@@ -31,6 +31,8 @@ export class Session implements Subscriber {
   readonly user: string
   /** Of the connection that it had last. */
   rights: TopicRights = ALL_RIGHTS
+  /** From where that connection came: ACLs may ask for it. */
+  host: string | undefined
   /** By filter. */
   readonly subscriptions = new Map<string, Subscription>()
   /** The shared subscriptions of which it is a member. */
@@ -185,7 +187,7 @@ export class Session implements Subscriber {
       if (delivery.qos === 0) this.#queuedAtMostOnce--
       this.transmit(delivery)
     }
-    if (count > 0) waiting.splice(0, count)
+    this.inbox.removeFirst(count)
     if (waiting.length === 0) this.#sendRetained(this.#link)
   }
 

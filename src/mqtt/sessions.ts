@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import type { Feed } from './feed.ts'
 import type { Grant } from './grants.ts'
+import type { TopicRights } from './guard.ts'
 import type { Places, Subscriber, Subscription } from './inbox.ts'
 import { MAX_KEPT_SESSIONS } from './limits.ts'
 import { FOR_EVER } from './properties.ts'
@@ -31,6 +32,8 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly subscriptions: SubscriptionTree<Subscription>
   /** Records are retained whether a session is kept or not. */
   readonly hasRetainingRoutes: boolean
+  /** Of a session that has had no connection since the start. */
+  readonly rightsOf: (user: string, host: string) => TopicRights
   readonly hungry: (subscriber: Subscriber) => void
   /** A message of QoS 0 was left out because its subscriber does not take them. */
   readonly dropped: () => void
@@ -108,9 +111,9 @@ export class Sessions {
     if (texts.size > 0 || hasRetainingRoutes) void this.#state.save()
   }
 
-  /** Settles when Kafka has the sessions as they are now, or after `patienceMs`. */
-  close(patienceMs: number): Promise<void> {
-    return this.#state.close(patienceMs)
+  /** Settles when Kafka has the sessions as they are now, or takes too long. */
+  close(): Promise<void> {
+    return this.#state.close()
   }
 
   census(): Omit<Census, 'connected' | 'retained'> {
@@ -124,16 +127,21 @@ export class Sessions {
     return this.#kept.get(clientId)?.user
   }
 
-  /** The client id has no other connection. */
-  open(clientId: string, user: string, { isClean, expirySeconds }: SessionWish): Opened {
+  /** The client id has no other connection. A session of another user is ended. */
+  open(
+    clientId: string,
+    { user, host }: { user: string; host: string },
+    { isClean, expirySeconds }: SessionWish,
+  ): Opened {
     const old = this.#kept.get(clientId)
-    const isPresent = old !== undefined && !isClean
-    if (old !== undefined && isClean) this.#end(old)
+    const isPresent = old?.user === user && !isClean
+    if (old !== undefined && !isPresent) this.#end(old)
     const session = isPresent ? old : new Session(clientId, user, this.#around)
     // The client is back in time [MQTT-3.1.3-9].
     this.#stopWaiting(session)
     const isChanged = isPresent ? old.expirySeconds !== FOR_EVER : old !== undefined
     session.expirySeconds = expirySeconds
+    session.host = host
     session.leftAt = null
     session.stored = undefined
     this.#kept.delete(clientId)
@@ -287,10 +295,12 @@ export class Sessions {
 
   #restore(clientId: string, stored: StoredSession): void {
     const now = this.#options.clock.now()
-    const { user, owed, expirySeconds = FOR_EVER, leftAt = now } = stored
+    const { user, host, owed, expirySeconds = FOR_EVER, leftAt = now } = stored
     if (leftAt + expirySeconds * 1000 <= now) return
     const session = new Session(clientId, user, this.#around)
     session.expirySeconds = expirySeconds
+    session.host = host
+    if (host !== undefined) session.rights = this.#options.rightsOf(user, host)
     for (const [source, offset] of this.#placesOf(owed)) session.inbox.unread.set(source, offset)
     for (const one of stored.subscriptions) {
       const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = one
@@ -318,7 +328,7 @@ export class Sessions {
   }
 
   #stored(session: Session): StoredSession {
-    const { user, expirySeconds, leftAt } = session
+    const { user, host, expirySeconds, leftAt } = session
     const subscriptions = [...session.subscriptions.values()]
       .filter((subscription) => !this.#unsettled.has(subscription))
       .map(({ filter, qos, noLocal, retainAsPublished, id, since }) => ({
@@ -331,6 +341,7 @@ export class Sessions {
       }))
     return {
       user,
+      host,
       subscriptions,
       owed: storedPlaces(session.owed()),
       ...(expirySeconds !== FOR_EVER && { expirySeconds }),

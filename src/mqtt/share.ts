@@ -53,7 +53,7 @@ export class Share implements Subscriber {
   /** A member has lost its connection. The message is the next one that is handed out. */
   giveBack(delivery: Delivery): void {
     this.#handedOut.delete(delivery)
-    this.inbox.waiting.unshift(delivery)
+    this.inbox.putBack(delivery)
   }
 
   #isAllowed(message: OutgoingMessage): boolean {
@@ -66,7 +66,7 @@ export class Share implements Subscriber {
     const stuck = waiting.findIndex(
       ({ message }) => !this.#hand(message) && this.#isAllowed(message),
     )
-    waiting.splice(0, stuck < 0 ? waiting.length : stuck)
+    this.inbox.removeFirst(stuck < 0 ? waiting.length : stuck)
   }
 
   /** False: no member takes it now. */

@@ -2,7 +2,6 @@
 // The topic is made when there is something to remember. It does not know what the texts mean.
 import type { Alarm } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
-import { Bell } from '../client/bell.ts'
 import { asError } from '../client/errors.ts'
 import { type Client, hasCode, isOfOneRecord, type Producer } from '../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
@@ -22,6 +21,10 @@ export interface StateTopicOptions {
 
 /** After a crash subscribers get again what they have acknowledged within this time. */
 const SAVE_MS = 1000
+/** How long a device waits for a save. The leader of the topic may be gone for hours. */
+const PATIENCE_MS = 5000
+/** Where there are so many brokers: no port starts while the topic has no leader. */
+const REPLICAS = 3
 /** The active segment is not compacted, and a start reads all of it. */
 const SEGMENT_BYTES = 16 * 1024 * 1024
 
@@ -59,24 +62,33 @@ export class StateTopic {
     return this.#saved
   }
 
-  /** Settles when Kafka has the state of this moment, or has refused it. Later changes are saved
-   * every second. Never rejects. */
+  /** Settles when Kafka has the state of this moment, has refused it, or takes too long. Later
+   * changes are saved every second. Never rejects. */
   save(): Promise<void> {
-    this.#next ??= this.#saving = this.#saving.then(() => {
+    if (this.#next !== null) return this.#next
+    const { client, warn } = this.#options
+    const { clock } = client
+    const saving = (this.#saving = this.#saving.then(() => {
       this.#next = null
       return this.#saveOnce()
+    }))
+    this.#next = new Promise((resolve) => {
+      const late = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+        if (!this.#isClosed)
+          warn(`Changes of sessions wait in memory until ${SESSIONS_TOPIC} takes them`)
+        resolve()
+      })
+      void saving.then(() => {
+        late.cancel()
+        return resolve()
+      })
     })
     return this.#next
   }
 
   /** Saves a last time, unless nothing was ever saved: the state may not have been loaded. */
-  async close(patienceMs: number): Promise<void> {
-    const { clock } = this.#options.client
-    const late = new Bell(clock)
-    if (this.#alarm !== null) {
-      await Promise.race([this.save(), late.wait(clock.monotonic() + patienceMs)])
-    }
-    late.ring()
+  async close(): Promise<void> {
+    if (this.#alarm !== null) await this.save()
     this.#isClosed = true
     this.#alarm?.cancel()
   }
@@ -93,7 +105,10 @@ export class StateTopic {
     if (changed.length === 0) return
     try {
       if (!this.#isThere) {
-        await createCompacted(client, SESSIONS_TOPIC, { 'segment.bytes': String(SEGMENT_BYTES) })
+        const { brokers } = await client.metadata([])
+        const settings = { 'segment.bytes': String(SEGMENT_BYTES) }
+        const replicas = brokers.length >= REPLICAS ? REPLICAS : undefined
+        await createCompacted(client, SESSIONS_TOPIC, settings, replicas)
         this.#isThere = true
       }
       await Promise.all(changed.toSorted().map((key) => this.#write(key, now.get(key))))

@@ -1,7 +1,7 @@
 // The texts in which sessions outlast a restart. No message is among them, only offsets:
 //
-//   session/CLIENT-ID   its user, its subscriptions, and `owed`: where its first message without an
-//                       acknowledgement is, in each partition that has one
+//   session/CLIENT-ID   its user and host, its subscriptions, and `owed`: where its first message
+//                       without an acknowledgement is, in each partition that has one
 //   share/FILTER        `owed` of a shared subscription that has a member among them
 //   topic/NAME          how far the feed has offered that topic. A session has everything before,
 //                       except what it is owed
@@ -25,6 +25,8 @@ export interface StoredSubscription extends Partial<SubscriptionOptions> {
 
 export interface StoredSession {
   readonly user: string
+  /** Of its last connection. */
+  readonly host?: string | undefined
   readonly subscriptions: readonly StoredSubscription[]
   readonly owed: StoredPlaces
   /** Absent: it never expires. */
@@ -64,8 +66,9 @@ export function readProgress(text: string): Progress | undefined {
 /** undefined: somebody else has written it. */
 export function readSession(text: string): StoredSession | undefined {
   const found = fieldsOf(text)
-  const { user, subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
-  if (!isCount(expirySeconds) || typeof leftAt !== 'number') return undefined
+  const { user, host = '', subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
+  if (!isCount(expirySeconds) || typeof leftAt !== 'number' || typeof host !== 'string')
+    return undefined
   if (typeof user !== 'string' || !arePlaces(owed) || !Array.isArray(subscriptions)) {
     return undefined
   }

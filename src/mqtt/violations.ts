@@ -1,5 +1,6 @@
 // What is read without an error although MQTT forbids it to a client: the server closes the
 // connection [MQTT-4.8.0-1].
+import { MAX_USER_PROPERTIES } from './limits.ts'
 import type { ConnectPacket, ReceivedPacket } from './packets.ts'
 import type { Properties } from './properties.ts'
 import { invalidTopicName, isShared } from './topic-filter.ts'
@@ -34,7 +35,11 @@ export function violationOf(packet: ReceivedPacket, bytes: Buffer): string | und
 const NO_ID = 'a packet identifier is not 0 [MQTT-2.3.1-1]'
 
 function violationOfMessage(topic: string, properties: Properties = {}): string | undefined {
-  const { responseTopic } = properties
+  const { responseTopic, payloadFormat = 0, user = [] } = properties
+  if (payloadFormat > 1) return 'the payload format is 0 or 1'
+  if (user.length > MAX_USER_PROPERTIES) {
+    return `a message has at most ${MAX_USER_PROPERTIES} user properties`
+  }
   const wrong = responseTopic === undefined ? undefined : invalidTopicName(responseTopic)
   return wrong ?? invalidTopicName(topic)
 }

@@ -80,6 +80,54 @@ test('the port waits for the leader of the retained messages', async () => {
   expect(bench.valuesOnDisk(3, 'mqtt-retained-0')).toEqual(['a/x'])
 })
 
+test('a kept session subscribes while the topic of sessions has no leader', async () => {
+  const bench = await ClusterBench.start({ nodes: 3, voters: 1 })
+  await bench.createTopic('mqtt-retained', [2])
+  await bench.createTopic('__mqtt_sessions', [3])
+  const port = await take(bench)
+  await port.serve()
+  await bench.kill(3)
+  const alice = await port.device().connect('a', { ...as('alice'), clean: false })
+  alice.link.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'a/#', qos: 1 }] })
+  await bench.until(() => alice.received.some(({ cmd }) => cmd === 'suback'), 6000)
+})
+
+test('sessions are on three nodes where there are three', async () => {
+  const bench = await ClusterBench.start({
+    nodes: 3,
+    voters: 1,
+    setOf: () => ['default.replication.factor=1'],
+  })
+  const port = await take(bench)
+  await port.serve()
+  await port.device().connect('a', { ...as('alice'), clean: false })
+  const copies = () => [1, 2, 3].map((node) => bench.valuesOnDisk(node, '__mqtt_sessions-0').length)
+  await bench.pass(1500)
+  expect(copies()).toEqual([1, 1, 1])
+})
+
+test('a node without the rights for the topic of sessions serves kept sessions', async () => {
+  const bench = await ClusterBench.start({
+    security: () => Promise.resolve(listenerSecurity),
+    nodes: 2,
+    voters: 1,
+    setOf: () => [
+      'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'allow.everyone.if.no.acl.found=true',
+    ],
+  })
+  await bench.createTopic('__mqtt_sessions', [1])
+  const resource = { resourceType: 2, resourceName: '__mqtt_sessions', resourcePatternType: 3 }
+  const describe = { principal: 'User:ANONYMOUS', host: '*', operation: 8, permissionType: 3 }
+  const sent = bench.link(2).send(CreateAcls, 3, { creations: [{ ...resource, ...describe }] })
+  await bench.until(() => sent.reply !== undefined)
+  await bench.pass(500)
+  const port = await take(bench)
+  await port.serve()
+  const alice = await port.device().connect('a', { ...as('alice'), clean: false })
+  expect(await alice.subscribe('a/#')).toEqual([1])
+})
+
 test('a controller that alone has an authorizer decides which device creates a topic', async () => {
   const controller = [
     'process.roles=controller',

@@ -4,6 +4,7 @@ import { below, seededRandom } from '../../base/random.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { createTopics, deleteTopics, growTopics } from '../../src/client/admin.ts'
 import { produce, TransactionalProducer } from '../../src/client/index.ts'
+import { MAX_QUEUED_BYTES } from '../../src/mqtt/limits.ts'
 import { passing, until } from '../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
 
@@ -50,8 +51,22 @@ test('a topic that is routed both ways gives a message once', async () => {
   expect(a.messages).toEqual(['d/a/cmd 1', 'app/a/cmd 2', 'd/a/cmd 2'])
 })
 
+test('a header that is no MQTT topic is not sent as one', async () => {
+  const { device, write, pass } = await start(['# => all'])
+  await write('all', ['k before'])
+  const wide = await device().connect('wide')
+  await wide.subscribe('#')
+  for (const name of ['a/+', 'a\0', 'x'.repeat(70_000), 'fine']) {
+    await write('all', ['k v'], { 'mqtt.topic': name })
+  }
+  await pass(1000)
+  expect(wide.messages).toEqual(['kafka/all v', 'kafka/all v', 'kafka/all v', 'fine v'])
+})
+
 test('a command of a transaction comes with its commit, or never', async () => {
-  const { bench, client, wake, pass, port, restart } = await startAsleep()
+  const { bench, client, device, wake, pass, port, restart } = await startAsleep()
+  const awake = await device().connect('awake')
+  await awake.subscribe('d/a/cmd')
   const producer = await passing(
     bench,
     TransactionalProducer.open({ client, transactionalId: 'shop' }),
@@ -62,9 +77,11 @@ test('a command of a transaction comes with its commit, or never', async () => {
       bench,
       new Promise((resolve) => producer.send('commands', { ...record!, timestamp: 1 }, resolve)),
     )
+    await pass(300)
     await passing(bench, value === 'aborted' ? producer.abort() : producer.commit())
   }
   await pass(1000)
+  expect(payloads(awake)).toEqual(['first', 'committed'])
   await restart(port)
   const a = await wake()
   await pass(1000)
@@ -117,6 +134,18 @@ describe('a device that sleeps', () => {
     await write('commands', commands(1500))
     await until(bench, () => a.messages.length >= 3000)
     expect(payloads(a).map(Number)).toEqual(numbers(3000))
+  })
+
+  test('has large commands wait in Kafka, not in memory', async () => {
+    const { bench, client, write, wake, pass } = await startAsleep()
+    for (const number of numbers(12)) await write('commands', [`a ${number}`.padEnd(900_000, '.')])
+    await pass(500)
+    // What is in memory is all that it can get then.
+    const topics = [{ name: 'commands', partitions: [{ partitionIndex: 0, offset: 13 }] }]
+    await passing(bench, client.send(DeleteRecords, { topics, timeoutMs: 1000 }))
+    const a = await wake()
+    await pass(1000)
+    expect(a.messages).toHaveLength(Math.ceil(MAX_QUEUED_BYTES / 900_000))
   })
 
   test('gets nothing old for a filter that it adds while it catches up', async () => {

@@ -17,6 +17,8 @@ export class FakeMqttBroker {
   properties = {}
   /** The reason code for a message of the client. */
   reasonOf = (_payload: string): number => 0
+  /** It closes the connection for a message, and says nothing. */
+  hangsUpAt = (_payload: string): boolean => false
   /** So many more connections are closed without an answer. */
   silences = 0
   /** The protocol level of each CONNECT. */
@@ -64,6 +66,11 @@ export class FakeMqttBroker {
     if (this.#link !== null) this.#send(message, false)
   }
 
+  /** Sends what mqtt-packet does not make. */
+  sendBytes(bytes: Buffer): void {
+    this.#link!.sendBytes(bytes)
+  }
+
   /** Breaks the connection. */
   cut(): void {
     this.#link?.destroy(null)
@@ -103,6 +110,7 @@ export class FakeMqttBroker {
       this.#hasSession = true
     } else if (packet.cmd === 'publish') {
       const payload = (packet.payload = String(packet.payload))
+      if (this.hangsUpAt(payload)) return this.cut()
       this.published.push(`${packet.topic} ${payload}`)
       if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1, this.reasonOf(payload))
       if (this.subscribed.size > 0) this.publish(packet.topic, payload, packet.properties)

@@ -1,5 +1,6 @@
 // MQTT 5 on our own port, where it meets Kafka: headers, restarts, rights, shared subscriptions.
 import { describe, expect, test } from 'vitest'
+import { MAX_USER_PROPERTIES } from '../../src/mqtt/limits.ts'
 import { produce } from '../../src/client/index.ts'
 import { passing, recordsOf, until } from '../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -203,4 +204,26 @@ describe('a shared subscription', () => {
     await pass(1500)
     expect([payloads(bob), payloads(ann)]).toEqual([[], ['1', '2']])
   })
+})
+
+test('user properties are limited, also empty ones and those of a will', async () => {
+  const { device, pass } = await start()
+  const empty = (count) => ({ userProperties: { '': Array.from({ length: count }, () => '') } })
+  const one = await device().connectFive('one')
+  one.publish('cars/a/obd', 'x', 1, false, empty(MAX_USER_PROPERTIES))
+  await one.packet('puback')
+  one.publish('cars/a/obd', 'x', 1, false, empty(MAX_USER_PROPERTIES + 1))
+  const will = { topic: 'a', payload: 'x', properties: empty(MAX_USER_PROPERTIES + 1) }
+  const other = device()
+  const connecting = other.connectFive('other', {}, { will }).catch(() => undefined)
+  await pass(500)
+  await connecting
+  expect([one.isClosed, other.isClosed]).toEqual([true, true])
+})
+
+test('a payload format that does not exist ends the connection', async () => {
+  const { device } = await start()
+  const one = await device().connectFive('one')
+  one.link.sendBytes(Buffer.of(0x30, 7, 0, 1, 0x61, 2, 1, 2, 0x78))
+  expect(await one.packet('disconnect')).toMatchObject({ reasonCode: 0x82 })
 })

@@ -105,3 +105,47 @@ describe('rights on Kafka topics', () => {
     expect(bob.messages.filter((message) => message.startsWith('cars'))).toEqual([])
   })
 })
+
+describe('after a restart', () => {
+  test('a sleeping member holds up no shared subscription by what it may not read', async () => {
+    const { device, write, pass, port, restart } = await startGuarded()
+    const kept = { clean: false, ...login('bob') }
+    for (const id of ['asleep', 'awake']) {
+      await (await device().connect(id, kept)).subscribe('$share/g/#')
+    }
+    await restart(port)
+    const awake = await device().connect('awake', kept)
+    for (const topic of ['obd', 'phones']) {
+      await write(topic, ['k v'])
+      await pass(1500)
+    }
+    expect(awake.messages).toEqual(['kafka/phones v'])
+  })
+
+  test('the session of nobody locks out no device that logs in now', async () => {
+    const identify = ({ username }) => ({ type: 'User', name: username ?? 'ANONYMOUS' })
+    const { device, port, restart } = await start(ROUTES, undefined, { ...guard, identify })
+    await (await device().connect('phone', { clean: false })).subscribe('cars/#')
+    await restart(port)
+    const ann = await device().connect('phone', { clean: false, ...login('ann') })
+    expect(ann.received[0]).toMatchObject({ returnCode: 0, sessionPresent: false })
+  })
+})
+
+test('what a route has retained is replaced only with WRITE on its Kafka topic', async () => {
+  const routes = ['phones/{key}/config <= configs retain', ...ROUTES]
+  const { device, write, pass } = await start(routes, undefined, guard)
+  await write('configs', ['a right', 'b right'])
+  await pass(1500)
+  const [ann, bob] = [
+    await device().connectFive('ann', {}, login('ann')),
+    await device().connectFive('bob', {}, login('bob')),
+  ]
+  bob.publish('phones/a/config', '', 1, true)
+  ann.publish('phones/b/config', '', 1, true)
+  expect(await bob.packet('puback')).toMatchObject({ reasonCode: 0x87 })
+  await pass(500)
+  await ann.subscribe('phones/+/config')
+  await pass(500)
+  expect(ann.messages).toEqual(['phones/a/config right'])
+})

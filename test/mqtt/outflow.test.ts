@@ -189,3 +189,48 @@ describe('MQTT 5', () => {
     ])
   })
 })
+
+test('a payload format that the broker has not checked stops nothing', async () => {
+  const { mqtt, run, pass, records } = await start(['# => all'])
+  mqtt.five = 'speaks'
+  run()
+  await pass(500)
+  // The topic a, QoS 0, the payload format 2 and the payload x.
+  mqtt.sendBytes(Buffer.of(0x30, 7, 0, 1, 0x61, 2, 1, 2, 0x78))
+  await pass(500)
+  expect(mqtt.levels).toEqual([5])
+  expect(await records('all')).toEqual(['a x mqtt.topic=a mqtt.qos=0 mqtt.payload-format=2'])
+})
+
+describe('connections that end without an acknowledgement', () => {
+  test('a record for which the broker hangs up is a dead letter, and no other', async () => {
+    const { mqtt, run, write, pass, records, committed } = await start()
+    mqtt.hangsUpAt = (payload) => payload === 'bad'
+    await write(['a 1', 'a 2', 'a bad', 'a 3', 'a 4'])
+    run()
+    await pass(8000)
+    expect([...new Set(mqtt.published)].map((line) => line.at(-1)).join('')).toBe('1234')
+    expect([await records('dead'), await committed()]).toEqual([
+      ['a bad mqtt.error=the MQTT broker closes the connection for it (commands-0 at offset 2)'],
+      5,
+    ])
+    mqtt.acknowledges = 0
+    await write(['a 5', 'a 6'])
+    await pass(500)
+    expect(mqtt.published.slice(-2)).toEqual(['d/a/cmd 5', 'd/a/cmd 6'])
+  })
+
+  test('make no dead letter where they end whatever is sent', async () => {
+    const { mqtt, run, write, pass, committed } = await start()
+    mqtt.acknowledges = 0
+    await write(['a 1'])
+    const { bridge } = run()
+    for (let count = 0; count < 12; count++) {
+      await pass(400)
+      mqtt.cut()
+    }
+    mqtt.acknowledges = Infinity
+    await pass(2000)
+    expect([bridge.traffic().refused, await committed()]).toEqual([0, 1])
+  })
+})
