@@ -26,6 +26,18 @@ export async function createCompacted(
   throw new KafkaError(errorCode, `create ${name}`)
 }
 
+/** In a cluster a node hears of a new topic a moment after the controller has made it. Rejects
+ * with KafkaError, PeerError, ClientError. */
+export async function untilKnown(client: Client, name: string): Promise<void> {
+  const { clock } = client
+  const deadline = clock.monotonic() + client.requestTimeoutMs
+  while (clock.monotonic() < deadline) {
+    const { topics } = await client.metadata([name])
+    if (topics[0]!.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) return
+    await client.sleep(READ_AGAIN_MS)
+  }
+}
+
 /** After a failure it begins again, so `take` may see a record twice. Rejects with KafkaError,
  * PeerError, ClientError. */
 export async function readCompacted(

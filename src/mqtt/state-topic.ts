@@ -4,7 +4,7 @@ import type { Alarm } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { asError } from '../client/errors.ts'
 import { type Client, hasCode, isOfOneRecord, type Producer } from '../client/index.ts'
-import { createCompacted, readCompacted } from './compacted-topic.ts'
+import { createCompacted, readCompacted, untilKnown } from './compacted-topic.ts'
 import { SESSIONS_TOPIC } from './routes.ts'
 import { textOf } from './topic-filter.ts'
 
@@ -109,6 +109,7 @@ export class StateTopic {
         const settings = { 'segment.bytes': String(SEGMENT_BYTES) }
         const replicas = brokers.length >= REPLICAS ? REPLICAS : undefined
         await createCompacted(client, SESSIONS_TOPIC, settings, replicas)
+        await untilKnown(client, SESSIONS_TOPIC)
         this.#isThere = true
       }
       await Promise.all(changed.toSorted().map((key) => this.#write(key, now.get(key))))
