@@ -1,10 +1,10 @@
 // Entries in memory and on disk beside a Map, while processes die and the power fails.
 import assert from 'node:assert'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { below, seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { DiskEntries } from '../../src/streams/state/disk/disk-entries.ts'
-import { PageCache } from '../../src/streams/state/disk/page.ts'
+import { Page, PageCache } from '../../src/streams/state/disk/page.ts'
 import { type Entries, MemoryEntries } from '../../src/streams/state/entries.ts'
 import { TimedEntries } from '../../src/streams/state/timed-entries.ts'
 import { FaultyFileSystem } from '../../storage/fs/faulty-fs.ts'
@@ -163,4 +163,22 @@ test('old windows are deleted, and keys that begin alike stay apart', () => {
   expect(entries.size).toBeLessThan(2 * ids.length * 14)
   expect(Array.from(timed.ofKey('a', -Infinity, 991.5), ([{ time }]) => time)).toEqual([990, 991])
   expect([...new Set(Array.from(timed.byKey(), ([{ id }]) => id))]).toEqual(ids)
+})
+
+test('entries that are taken from the front are not passed over again and again', () => {
+  const entries = machine().open()
+  const keys = Array.from({ length: 100 }, (_, i) => `${1000 + i}`)
+  for (const key of keys) entries.set(key, entry(1))
+  entries.save(placeAt(1))
+  const looks = vi.spyOn(Page.prototype, 'key')
+  onTestFinished(() => looks.mockRestore())
+  const take = () => {
+    const [first] = entries.range('', null)
+    entries.set(first![0], null)
+    return first![0]
+  }
+  expect(keys.slice(1).map(take)).toEqual(keys.slice(0, -1))
+  expect(looks.mock.calls.length).toBeLessThan(10 * keys.length)
+  entries.set('0', entry(1))
+  expect([take(), take()]).toEqual(['0', '1099'])
 })

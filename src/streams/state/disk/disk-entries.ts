@@ -57,6 +57,9 @@ export class DiskEntries implements Entries {
   #changes = new MemoryEntries()
   #unsavedBytes = 0
   #size = 0
+  /** All keys below this one are deleted. A store that is emptied from the front would pass over
+   * their marks in each iteration, until a merge with the oldest run drops them. */
+  #floor = ''
   #saved: Omit<Checkpoint, 'runs'> = { place: null, size: 0 }
   /** The newest first. Replaced, never changed: iterations notice it by that. */
   #runs: readonly Run[] = []
@@ -113,26 +116,32 @@ export class DiskEntries implements Entries {
     const changed = this.#changes.get(key)
     const saved = changed === null || stored === null ? this.#findSaved(key) : null
     const before = changed ?? saved
+    if (stored !== null && key < this.#floor) this.#floor = key
     this.#size += Number(stored !== null) - Number(before !== null && before !== DELETED)
     this.#changes.set(key, stored ?? (saved === null || saved === DELETED ? null : DELETED))
     this.#unsavedBytes += key.length + (stored?.value.length ?? 0) + ENTRY_BYTES
   }
 
   *range(from: string, before: string | null): IterableIterator<[string, Stored]> {
-    if (this.#size === 0) return
-    for (let next = from; ;) {
+    if (this.#size === 0 && this.#end === null) return
+    let isAtFloor = from <= this.#floor
+    for (let next = isAtFloor ? this.#floor : from; ;) {
       if (this.#end !== null) throw this.#end
       const runs = this.#runs
       const changed = keysOf(this.#changes.range(next, before))
       const all = merged([...runs.map((run) => run.from(next)), changed])
       while (runs === this.#runs) {
         const step = this.#guarded(() => all.next())
-        if (step.done === true || (before !== null && step.value[0] >= before)) return
+        if (step.done === true) return
         const [key, found] = step.value
+        if (before !== null && key >= before) return
+        if (isAtFloor) this.#floor = key
         next = `${key}\0`
         // The caller may have changed the entry since the iteration began.
         const stored = this.#changes.get(key) ?? found
-        if (stored !== DELETED) yield [key, stored]
+        if (stored === DELETED) continue
+        isAtFloor = false
+        yield [key, stored]
       }
     }
   }
