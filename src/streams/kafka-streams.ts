@@ -221,17 +221,23 @@ export class KafkaStreams {
     key: Serde<K>,
     value: Serde<V>,
   ): ReadOnlyKeyValueStore<K, V> {
-    return mergedKeyValueReader(() => this.#stores(name), { key, value })
+    return mergedKeyValueReader(this.#partsOf(name), { key, value })
   }
 
   /** Read access to the windows of a store that this instance processes. */
   getWindowStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlyWindowStore<K, V> {
-    return mergedWindowReader(() => this.#stores(name), { key, value })
+    return mergedWindowReader(this.#partsOf(name), { key, value })
   }
 
   /** Read access to the sessions of a store that this instance processes. */
   getSessionStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlySessionStore<K, V> {
-    return mergedSessionReader(() => this.#stores(name), { key, value })
+    return mergedSessionReader(this.#partsOf(name), { key, value })
+  }
+
+  /** The partitions of a store for one reader, which keeps those that it saw last after `close`. */
+  #partsOf(name: string): () => StateStore[] {
+    let parts = this.#stores(name)
+    return () => (this.#stopped.signal.aborted ? parts : (parts = this.#stores(name)))
   }
 
   #stores(name: string): StateStore[] {

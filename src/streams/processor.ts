@@ -64,9 +64,13 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   /** Processors of a task that give the same name share it. */
   observedTime(name: string): ObservedTime
   /** For a node that waits: forwards the record when it and all before it are there. A rejection
-   * is a failure of the current record. The task takes no records while `most` are under way.
-   * Resolves when the record has gone on, or its failure was accepted. */
-  forwardLater(record: Promise<StreamRecord<KOut, VOut>>, most: number): Promise<void>
+   * is a failure of the current record. Resolves when the record has gone on, or its failure was
+   * accepted. `isFull` gets the number of the task's calls that have not gone on; while that of the
+   * latest says so, the task takes no records. */
+  forwardLater(
+    record: Promise<StreamRecord<KOut, VOut>>,
+    isFull: (calls: number) => boolean,
+  ): Promise<void>
   /** Runs once after this time, outside of any record's turn. */
   after(ms: number, run: () => void): Cancellable
   /** Aborted when the task is given up. */

@@ -8,6 +8,7 @@ import type { Cancellable, DropReason, ObservedTime, OperatorContext } from './p
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
 import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
+import { lent } from './state/entries.ts'
 import type { StateStore, StoreBuilder, StoreContext } from './state/state-store.ts'
 import type { ProcessorNode, SinkNode, SubTopology, Topology } from './topology.ts'
 import { depthsOf, WaitingLines } from './waiting-lines.ts'
@@ -80,7 +81,15 @@ export class Task {
     this.id = `${part.id}_${partition}`
     this.#options = options
     this.#depths = depthsOf(options.topology, part)
-    const context = { log, timestamp: () => this.#timestamp(), ...(entries && { entries }) }
+    // Timers of the user's outlive the task, and the entries may belong to the next one by then.
+    const { closed } = this.#lines
+    const context: StoreContext = {
+      log(store, key, value, timestamp) {
+        if (!closed.aborted) log(store, key, value, timestamp)
+      },
+      timestamp: () => this.#timestamp(),
+      ...(entries && { entries: (store) => lent(entries(store), closed) }),
+    }
     for (const store of part.stores) this.stores.set(store.name, store.build(context))
     for (const topic of part.topics) this.queueOf(topic)
   }
@@ -158,7 +167,7 @@ export class Task {
     return this.#lines.release((turn, go) => this.#run(turn, go))
   }
 
-  /** Gives up the calls of asynchronous functions. */
+  /** Gives up the calls of asynchronous functions. Its stores take no more changes. */
   close(): void {
     this.#lines.close()
   }
@@ -226,14 +235,14 @@ export class Task {
       partition: this.#options.partition,
       after,
       closed: this.#lines.closed,
-      forwardLater: (later, most) => {
+      forwardLater: (later, isFull) => {
         const answer = later.then(
           (record) => () => forward(record),
           (error: unknown) => () => {
             throw error
           },
         )
-        return this.#lines.hold(depth, this.#turn!, answer, most)
+        return this.#lines.hold(depth, this.#turn!, answer, isFull)
       },
       observedTime: (name) => {
         if (!this.observedTimes.has(name)) this.observedTimes.set(name, { ms: 0 })

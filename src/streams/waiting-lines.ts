@@ -18,7 +18,8 @@ interface Waiting<Turn> {
 interface Line<Turn> {
   readonly waiting: Waiting<Turn>[]
   calls: number
-  mostCalls: number
+  /** Of the latest call. */
+  isFull: (calls: number) => boolean
 }
 
 /** Of one line, with the records that only wait behind a call. */
@@ -41,7 +42,8 @@ export class WaitingLines<Turn> {
   /** The task should take no further record now. */
   isFull(): boolean {
     return this.#lines.some(
-      ({ waiting, calls, mostCalls }) => calls >= mostCalls || waiting.length >= MOST_WAITING,
+      ({ waiting, calls, isFull }) =>
+        (calls > 0 && isFull(calls)) || waiting.length >= MOST_WAITING,
     )
   }
 
@@ -58,11 +60,16 @@ export class WaitingLines<Turn> {
 
   /** Keeps a place for a call. `answer` never rejects, and says how the record goes on. Resolves
    * when it has gone on. */
-  hold(depth: number, turn: Turn, answer: Promise<() => void>, mostCalls: number): Promise<void> {
-    while (this.#lines.length <= depth) this.#lines.push({ waiting: [], calls: 0, mostCalls: 1 })
+  hold(
+    depth: number,
+    turn: Turn,
+    answer: Promise<() => void>,
+    isFull: (calls: number) => boolean,
+  ): Promise<void> {
+    while (this.#lines.length <= depth) this.#lines.push({ waiting: [], calls: 0, isFull })
     const line = this.#lines[depth]!
     line.calls++
-    line.mostCalls = Math.max(line.mostCalls, mostCalls)
+    line.isFull = isFull
     return new Promise((passed) => {
       const held: Waiting<Turn> = { turn, isCall: true, go: null, passed }
       line.waiting.push(held)

@@ -226,3 +226,31 @@ test('a task takes a few records ahead, and commits between slow calls', async (
   }
   await kafka.waitForNoLag('app', PATIENT)
 })
+
+test.each([
+  ['one key', 1, () => 'a', 4],
+  ['many tasks', 4, String, 4 * 4 + 3],
+])('slow calls do not pile up before a commit: %s', async (_name, partitions, keyOf, most) => {
+  const { kafka, run } = await stage({ in: partitions })
+  const records = Array.from({ length: 100 }, (_, i) => ({
+    key: keyOf(i),
+    value: `${i}`,
+    partition: i % partitions,
+  }))
+  await kafka.produce('in', ...records)
+  let open = () => {}
+  const isOpen = new Promise<void>((resolve) => (open = resolve))
+  const builder = new StreamsBuilder()
+  const taken = vi.fn()
+  builder
+    .stream('in', text)
+    .peek(() => void taken())
+    .foreachAsync(() => isOpen, { concurrency: 4 })
+  await run(builder)
+  await vi.waitFor(() => expect(taken).toHaveBeenCalled(), 60_000)
+  const early = taken.mock.calls.length
+  open()
+  expect(early).toBeLessThanOrEqual(most)
+  await kafka.waitForNoLag('app', PATIENT)
+  expect(taken).toHaveBeenCalledTimes(100)
+})

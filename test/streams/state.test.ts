@@ -1,5 +1,5 @@
 // State that outlives a task: on disk and in standbys, in both protocols of groups.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -157,6 +157,73 @@ test("a store of the user's gets its whole changelog at each start", async () =>
   await first.close()
   await run(builder, { stateDir })
   expect(restore).toHaveBeenCalledTimes(2)
+})
+
+function countingIn(store: typeof COUNTS) {
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).process(
+    (context) => {
+      const counts = context.getStateStore(store)
+      return ({ key }) => counts.put(key, (counts.get(key) ?? 0) + 1)
+    },
+    { stores: [store] },
+  )
+  return builder
+}
+
+const COUNTS = keyValueStoreBuilder('counts', { key: Serdes.string, value: Serdes.long })
+
+test('a store that the user builds from one of Samsa gets its whole changelog', async () => {
+  const { kafka, run } = await stage({ in: 2 })
+  const stateDir = directory()
+  const bare = { ...COUNTS, build: ({ log, timestamp }) => COUNTS.build({ log, timestamp }) }
+  for (const [i, store] of [COUNTS, bare, bare, COUNTS].entries()) {
+    const streams = await run(countingIn(store), { stateDir })
+    await count(kafka, 'a')
+    expect(countsOf(streams)).toEqual({ a: i + 1 })
+    await streams.close()
+  }
+})
+
+test('what a timer writes after its task was closed reaches no store', async () => {
+  const { kafka, run } = await stage({ in: 1 })
+  const options = { stateDir: directory(), processingGuarantee: 'exactly_once_v2' } as const
+  const builder = new StreamsBuilder()
+  const opened = vi.fn()
+  builder.stream('in', text).process(
+    (context) => {
+      const counts = context.getStateStore(COUNTS)
+      opened(counts)
+      return ({ key }) => void (key === 'skip' || counts.put(key, 1))
+    },
+    { stores: [COUNTS] },
+  )
+  const first = await run(builder, options)
+  // The task is opened anew, on a store that has no uncommitted change.
+  kafka.faults.add({ api: 'TxnOffsetCommit', then: { error: 'TRANSACTION_ABORTABLE' }, times: 1 })
+  await kafka.produce('in', { key: 'skip', value: '' })
+  await kafka.waitForNoLag('app', PATIENT)
+  expect(opened).toHaveBeenCalledTimes(2)
+  opened.mock.calls[0]![0].put('late', 1)
+  await count(kafka, 'b')
+  await first.close()
+  expect(countsOf(await run(builder, options))).toEqual({ b: 1 })
+})
+
+test('a reader of a store in memory answers after close', async () => {
+  const { kafka, run } = await stage({ in: 2, out: 1 })
+  const streams = await run(counting())
+  const counts = streams.getKeyValueStore('counts', Serdes.string, Serdes.long)
+  await count(kafka, 'aab')
+  await streams.close()
+  expect(Object.fromEntries(counts.all())).toEqual({ a: 2, b: 1 })
+})
+
+test('a file of the state directory that cannot be used fails with STATE', async () => {
+  const { run } = await stage({ in: 1 })
+  const stateDir = directory()
+  mkdirSync(path.join(stateDir, 'app/0/member'), { recursive: true })
+  await expect(run(counting(), { stateDir })).rejects.toMatchObject({ code: 'STATE' })
 })
 
 test.each(PROTOCOLS)(

@@ -21,10 +21,22 @@ export interface AsyncCall {
   readonly signal: AbortSignal
 }
 
+/** The calls of one key that have not ended. */
+interface Row {
+  calls: number
+  /** When the next one may begin. */
+  free: Promise<unknown> | null
+}
+
 const CONCURRENCY = 16
 const TIMEOUT_MS = 30_000
 /** A task looks so far ahead for records of other keys. It waits for all before a commit. */
 const RECORDS_PER_CALL = 4
+/** Calls that have to follow each other hold up the commit, `close` and the group. So many may
+ * wait as take this long, or RECORDS_PER_CALL if that is more. */
+const BACKLOG_MS = 1000
+/** How much of a slow call's time is remembered at the next call. */
+const FADING = 0.9
 
 export function asyncCalls<K, V, VR>(
   operator: string,
@@ -36,22 +48,44 @@ export function asyncCalls<K, V, VR>(
   positive(`timeoutMs of ${operator}`, timeoutMs)
   const limited = limiter(positive(`concurrency of ${operator}`, concurrency))
   const idOf = (key: K) => (keys === null ? textOf(key) : keyOf(keys.serialize(key)))
+  /** Of the recent calls; null before the first has ended. */
+  let slowestMs: number | null = null
+  const tasks = new Set<{ unanswered: number }>()
+  const rounds = () => [...tasks].reduce((sum, each) => sum + each.unanswered, 0) / concurrency
+  const mostInARow = () => Math.max(RECORDS_PER_CALL, BACKLOG_MS / (slowestMs ?? Infinity))
   return (context) => {
     const timed = timer(context, timeoutMs, `${operator} got no answer within ${timeoutMs} ms`)
-    /** By key: when its next call may begin. */
-    const free = new Map<string, Promise<unknown>>()
+    const measured = (key: K, value: V) => {
+      const began = context.currentSystemTimeMs()
+      return timed((signal) => work(value, key, { signal })).finally(() => {
+        slowestMs = Math.max(context.currentSystemTimeMs() - began, FADING * (slowestMs ?? 0))
+      })
+    }
+    const rows = new Map<string, Row>()
+    const own = { unanswered: 0 }
+    tasks.add(own)
+    context.closed.addEventListener('abort', () => tasks.delete(own))
     return (record) => {
       const { key, value } = record
       const id = key === null || key === undefined ? null : idOf(key)
-      const call = () => limited(() => timed((signal) => work(value, key, { signal })))
-      const result = (id === null ? undefined : free.get(id))?.then(call) ?? call()
+      const row: Row = (id === null ? undefined : rows.get(id)) ?? { calls: 0, free: null }
+      const call = () => limited(() => measured(key, value))
+      own.unanswered++
+      row.calls++
+      const result = row.free?.then(call) ?? call()
+      const answered = () => own.unanswered--
+      void result.then(answered, answered)
       const next = result.then((mapped) => ({ ...record, value: mapped }))
-      const passed = context.forwardLater(next, RECORDS_PER_CALL * concurrency)
+      const passed = context.forwardLater(
+        next,
+        (calls) =>
+          calls >= RECORDS_PER_CALL * concurrency || Math.max(row.calls, rounds()) >= mostInARow(),
+      )
       if (id === null) return
       // After a failure the key waits for the policy, which may stop the application.
-      const done = result.catch(() => passed)
-      free.set(id, done)
-      void done.then(() => free.get(id) === done && free.delete(id))
+      row.free = result.catch(() => passed)
+      rows.set(id, row)
+      void row.free.then(() => --row.calls === 0 && rows.delete(id))
     }
   }
 }

@@ -4,7 +4,7 @@ import { invalid, kindOf } from '../arguments.ts'
 import { StreamsError } from '../errors.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'
-import type { StoreBuilder } from '../state/state-store.ts'
+import { resumable, type StoreBuilder } from '../state/state-store.ts'
 import { SuppressBuffer } from '../state/suppress-buffer.ts'
 import { notNegative, positive } from '../windows.ts'
 import type { KTable } from './k-table.ts'
@@ -63,11 +63,11 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   const name = given ?? graph.newName('KTABLE-SUPPRESS-')
   const storeName = given === undefined ? graph.newStoreName('KTABLE-SUPPRESS-') : `${given}-store`
   const serdes = { key: keySerde(stage, undefined), value: valueSerde(stage, undefined) }
-  const store: StoreBuilder<SuppressBuffer<K, V>> = {
+  const store = resumable({
     name: storeName,
     retentionMs: null,
     build: (context) => new SuppressBuffer(storeName, serdes, context),
-  }
+  })
   view.sendOldValues(true)
   graph.process(name, holdBack(store, how, waitMs), [stage.name], [store])
   return graph.factories.table({ ...stage, name }, viewOf(view, store))

@@ -74,7 +74,6 @@ export class ActiveTask {
     for (const [name, store] of task.stores) {
       const changelog = this.#changelog(name)
       const replica = this.#options.replicas.get(name)!
-      replica.serve(store)
       const end = await restore(this.#options, changelog, { store, replica })
       this.#changelogEnds.set(changelog.topic, end)
     }

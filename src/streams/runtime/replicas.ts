@@ -9,7 +9,7 @@ import { StreamsError } from '../errors.ts'
 import { type Disk, DiskEntries, removeEntries } from '../state/disk/disk-entries.ts'
 import { PageCache } from '../state/disk/page.ts'
 import { type Entries, MemoryEntries } from '../state/entries.ts'
-import type { StateStore, StoreBuilder } from '../state/state-store.ts'
+import { isResumable, type StateStore, type StoreBuilder } from '../state/state-store.ts'
 import type { PlannedTask } from './plan.ts'
 import type { StateDirectory } from './state-directory.ts'
 
@@ -43,9 +43,9 @@ export async function extentOf(
 }
 
 export class Replica {
-  readonly entries: Entries
   /** By partition: the next offset to read. Empty for new entries. */
   readonly offsets: Map<number, number>
+  readonly #entries: Entries
   readonly #disk: DiskEntries | null
   readonly #clock: Clock
   readonly #topicId: string
@@ -57,7 +57,7 @@ export class Replica {
   #readAt: number
 
   constructor(disk: DiskEntries | null, topicId: string, clock: Clock) {
-    this.entries = disk ?? new MemoryEntries()
+    this.#entries = disk ?? new MemoryEntries()
     this.offsets = new Map(disk?.place?.offsets)
     this.#disk = disk
     this.#clock = clock
@@ -73,13 +73,19 @@ export class Replica {
   /** A store on these entries that only a changelog writes to. */
   build(builder: StoreBuilder): StateStore {
     const timestamp = () => this.#clock.now()
-    const store = builder.build({ log: () => undefined, timestamp, entries: () => this.entries })
-    this.serve(store)
-    return store
+    this.serve(builder)
+    return builder.build({ log: () => undefined, timestamp, entries: () => this.entries() })
   }
 
-  serve(store: StateStore): void {
-    if (store.serialized === undefined) this.#state = 'foreign'
+  /** Called before the store is built. */
+  serve(builder: StoreBuilder): void {
+    if (isResumable(builder)) return
+    this.#state = 'foreign'
+    this.offsets.clear()
+  }
+
+  entries(): Entries {
+    return this.#state === 'foreign' ? new MemoryEntries() : this.#entries
   }
 
   /** Why the changelog cannot be read on from here, or null. */

@@ -38,8 +38,7 @@ export class StateDirectory {
       }
       throw new Error(`${MOST_INSTANCES} instances use it`)
     } catch (error) {
-      const what = `stateDir ${root} cannot be used: ${(error as Error).message}`
-      throw new StreamsError('STATE', what, error)
+      throw unusable(root, error)
     }
   }
 
@@ -60,7 +59,7 @@ export class StateDirectory {
 
   /** Of the instance that had this directory before. It does not run any more: it had the lock. */
   lastMember(): Membership | null {
-    const text = readFile(this.fs, join(this.#path, MEMBER))?.toString() ?? ''
+    const text = this.#guarded(() => readFile(this.fs, join(this.#path, MEMBER)))?.toString() ?? ''
     const found = /^(\w+) (.+)\n$/.exec(text)
     return found && { protocol: found[1]!, memberId: found[2]! }
   }
@@ -68,7 +67,7 @@ export class StateDirectory {
   noteMember({ protocol, memberId }: Membership): void {
     const text = `${protocol} ${memberId}\n`
     if (text === this.#member || this.#lock === null) return
-    writeFile(this.fs, join(this.#path, MEMBER), Buffer.from(text))
+    this.#guarded(() => writeFile(this.fs, join(this.#path, MEMBER), Buffer.from(text)))
     this.#member = text
   }
 
@@ -76,4 +75,17 @@ export class StateDirectory {
     this.#lock?.release()
     this.#lock = null
   }
+
+  #guarded<T>(work: () => T): T {
+    try {
+      return work()
+    } catch (error) {
+      throw unusable(this.#path, error)
+    }
+  }
+}
+
+function unusable(path: string, error: unknown): StreamsError {
+  const what = `stateDir ${path} cannot be used: ${(error as Error).message}`
+  return new StreamsError('STATE', what, error)
 }

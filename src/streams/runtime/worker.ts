@@ -292,9 +292,12 @@ export class Worker {
     let active: ActiveTask
     try {
       const replicas = new Map<string, Replica>()
-      for (const { name } of planned.part.stores) {
+      for (const builder of planned.part.stores) {
+        const { name } = builder
         const extent = await extentOf(client, names.changelog(name), planned.partition)
-        replicas.set(name, this.#options.replicas.take(name, planned.partition, extent))
+        const replica = this.#options.replicas.take(name, planned.partition, extent)
+        replica.serve(builder)
+        replicas.set(name, replica)
       }
       const task = this.#newTask(planned, outbox, replicas)
       active = new ActiveTask({ planned, task, names, client, consumer, codecs, prepare, replicas })
@@ -323,7 +326,7 @@ export class Worker {
         const topic = names.changelog(store)
         outbox.change({ topic, partition, key, value, timestamp, headers: [] })
       },
-      entries: (store) => replicas.get(store)?.entries ?? new MemoryEntries(),
+      entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),
       globalStores,
       unreadable,
       failed,

@@ -13,6 +13,20 @@ export interface Entries {
   range(from: string, before: string | null): IterableIterator<[string, Stored]>
 }
 
+/** The same entries, for someone whose changes count only until the signal is aborted. */
+export function lent(entries: Entries, until: AbortSignal): Entries {
+  return {
+    get size() {
+      return entries.size
+    },
+    get: (key) => entries.get(key),
+    set(key, stored) {
+      if (!until.aborted) entries.set(key, stored)
+    },
+    range: (from, before) => entries.range(from, before),
+  }
+}
+
 const CHUNK_KEYS = 128
 
 export class MemoryEntries implements Entries {

@@ -3,6 +3,7 @@ import { type Entries, MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -115,9 +116,9 @@ export function keyValueStoreBuilder<K, V>(
   name: string,
   serdes: StoreSerdes<K, V>,
 ): StoreBuilder<KeyValueStore<K, V>> {
-  return {
+  return resumable({
     name,
     retentionMs: null,
     build: (context) => new KeyValueStore(name, serdes, context),
-  }
+  })
 }

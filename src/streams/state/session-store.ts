@@ -6,6 +6,7 @@ import { MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -97,9 +98,9 @@ export function sessionStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   retentionMs: number,
 ): StoreBuilder<SessionStore<K, V>> {
-  return {
+  return resumable({
     name,
     retentionMs,
     build: (context) => new SessionStore(name, serdes, retentionMs, context),
-  }
+  })
 }

@@ -10,7 +10,7 @@ export interface StateStore {
   readonly serdes?: Readonly<Record<'key' | 'value', Pick<Serde<unknown>, 'prepare'>>>
   /** Applies a record of the changelog. */
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void
-  /** Of a store that has entries from its context: what its serdes have to prepare for. */
+  /** Of a resumable store: what its serdes have to prepare for. */
   serialized?(): Iterable<Serialized>
 }
 
@@ -34,6 +34,21 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   /** Retention of the changelog topic. null: records are kept until their key is deleted. */
   readonly retentionMs: number | null
   build(context: StoreContext): S
+}
+
+const RESUMABLE = new WeakSet<StoreBuilder['build']>()
+
+/** Marks a builder whose store keeps all in the entries of its context, and logs each change. */
+export function resumable<S extends StateStore>(builder: StoreBuilder<S>): StoreBuilder<S> {
+  // oxlint-disable-next-line typescript/unbound-method -- it is compared, not called
+  RESUMABLE.add(builder.build)
+  return builder
+}
+
+/** False for a builder of the user's, also for one that wraps a resumable one. */
+export function isResumable(builder: StoreBuilder): boolean {
+  // oxlint-disable-next-line typescript/unbound-method -- it is compared, not called
+  return RESUMABLE.has(builder.build)
 }
 
 export interface StoreSerdes<K, V> {

@@ -1,7 +1,13 @@
 // The records of a left or outer join that have no partner yet, in the order of their timestamps.
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { KeyValueStore } from './key-value-store.ts'
-import type { Serialized, StateStore, StoreBuilder, StoreContext } from './state-store.ts'
+import {
+  resumable,
+  type Serialized,
+  type StateStore,
+  type StoreBuilder,
+  type StoreContext,
+} from './state-store.ts'
 
 export interface Sides<T> {
   readonly left: T
@@ -102,5 +108,5 @@ export function unmatchedStoreBuilder<K>(
   values: Sides<Serde<unknown>>,
 ): StoreBuilder<UnmatchedStore<K>> {
   const build = (context: StoreContext) => new UnmatchedStore(name, key, values, context)
-  return { name, retentionMs: null, build }
+  return resumable({ name, retentionMs: null, build })
 }

@@ -6,6 +6,7 @@ import { MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  resumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -143,9 +144,9 @@ export function windowStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   options: WindowStoreOptions,
 ): StoreBuilder<WindowStore<K, V>> {
-  return {
+  return resumable({
     name,
     retentionMs: options.retentionMs,
     build: (context) => new WindowStore(name, serdes, options, context),
-  }
+  })
 }
