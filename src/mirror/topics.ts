@@ -139,7 +139,8 @@ export class MirroredTopics {
     const here = target.topic(name)
     const isUsed = here !== undefined && this.#hasLocalRecords(name, here)
     if (isUsed && !overwrites) {
-      throw new TopicRefusal('local producers have written to it; --overwrite drops their records')
+      const advice = 'samsa mirror --overwrite drops their records'
+      throw new TopicRefusal(`local producers have written to it; ${advice}`)
     }
     target.guarded.add(name)
     const known = memory.topics.get(name)

@@ -38,7 +38,8 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
   const stranger = strangerIn(headers, origins)
   if (stranger !== undefined) {
     const site = stranger.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^!-~]/g, '?')
-    return refuse('403 Forbidden', `pages of ${site} get in with --mqtt-origin only`)
+    const advice = 'samsa start --mqtt-origin names other sites'
+    return refuse('403 Forbidden', `pages of ${site} do not get in; ${advice}`)
   }
   const subprotocol = SUBPROTOCOLS.find((name) => listOf('sec-websocket-protocol').includes(name))
   if (subprotocol === undefined) {

@@ -126,7 +126,7 @@ test('records that local producers wrote between two runs stay, unless --overwri
   expect((await bench.once()).outcome).toBe('2 topics are not copied.')
   const run = await bench.follow()
   expect(run.printed()).toContain(
-    'used is not copied: local producers have written to it; --overwrite drops their records',
+    'used is not copied: local producers have written to it; samsa mirror --overwrite drops their records',
   )
   append(bench.link(), 'used', ['still mine'])
   expect(contents(bench.link())).toEqual(['one,mine,still mine', 'one,mine', 'one,two', 'mine'])

@@ -147,7 +147,9 @@ test('pages of this machine and named ones get in, and programs', async () => {
   expect(await statuses(['https://broker.example:1883', 'https://other.example'])).toEqual([
     101, 403,
   ])
-  expect(on.said.join()).toContain('pages of https://other.example get in with --mqtt-origin only')
+  expect(on.said.join()).toContain(
+    'pages of https://other.example do not get in; samsa start --mqtt-origin',
+  )
 })
 
 test('what follows a refused request is not served', async () => {
