@@ -45,6 +45,13 @@ describe('settings for Apache Kafka', () => {
       (name) => FILES[name] && Buffer.from(FILES[name]),
     )
 
+  test('a listener PLAINTEXT that asks for more is named as that between brokers', () => {
+    const named = (...set) => of(...set).settings.get('inter.broker.listener.name')
+    const map = 'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT'
+    expect(named(map, 'ssl.keystore.location=/p12')).toBe('PLAINTEXT')
+    expect(named()).toBeUndefined()
+  })
+
   test('the profile is written out, and no key of Samsa’s', () => {
     const { settings, findings } = of('samsa.log.level=debug', 'group.min.session.timeout.ms=2000')
     expect(settings.get('group.min.session.timeout.ms')).toBe('2000')

@@ -3,6 +3,7 @@
 // a key store. Samsa's own keys are left out.
 import path from 'node:path'
 import { textOf } from '../../../config/file-text.ts'
+import { interBrokerListener } from '../../../config/inter-broker.ts'
 import { brokerKey, withoutListenerPrefix } from '../../../config/keys/index.ts'
 import { type BrokerConfig, loadConfig } from '../../../config/load.ts'
 import { parseProperties, propertyValue } from '../../../config/properties.ts'
@@ -45,6 +46,7 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
   if (config.get('authorizer.class.name') !== '') {
     settings.set('authorizer.class.name', STANDARD_AUTHORIZER)
   }
+  nameInterBrokerListener(config, settings)
   findings.push(...nameStores(settings, read), ...loginFindings(settings))
   const profile = profileOf(config, settings)
   const jaasFile = config.get('samsa.jaas.file')
@@ -54,6 +56,17 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
     jaasFile: jaasFile === null ? undefined : path.resolve(jaasFile),
     findings,
   }
+}
+
+/** Samsa speaks to other brokers what their listener speaks. Apache Kafka does so only when it is
+ * named: a listener PLAINTEXT that asks for TLS would be spoken to without. Changes `settings`. */
+function nameInterBrokerListener(config: BrokerConfig, settings: Map<string, string>): void {
+  const name = interBrokerListener(config)
+  const protocol = config.listeners.find((listener) => listener.name === name)?.protocol
+  if (protocol === undefined || protocol === name) return
+  // Apache Kafka refuses the two together.
+  settings.delete('security.inter.broker.protocol')
+  settings.set('inter.broker.listener.name', name)
 }
 
 const TOKEN_SERVER = /(^|\.)sasl\.oauthbearer\.(jwks|token)\.endpoint\.url$/
