@@ -260,7 +260,7 @@ export class Faults {
         return release()
       }
       // Whoever elects any replica wants all of them to be there: an empty one is the last choice.
-      if (isServing && !isLed && nodes.every((id) => !this.#hit.has(id))) {
+      if (isServing && !isLed && nodes.every((id) => this.#isWhole(id))) {
         for (const id of nodes) this.#hit.add(id)
         electAny()
         clock.at(clock.monotonic() + RESCUE_MS, () => {
@@ -269,6 +269,13 @@ export class Faults {
       }
       this.#rescue()
     })
+  }
+
+  /** No fault has it, and the controller knows that none of its log directories is offline. */
+  #isWhole(id: number): boolean {
+    const { cluster, secondDirectory } = this.#options
+    const directories = cluster.metadata?.brokers.get(id)?.directories.length
+    return !this.#hit.has(id) && (secondDirectory === undefined || directories === 2)
   }
 
   #replaceDisk(place: Place): void {
