@@ -1,10 +1,18 @@
 #!/usr/bin/env bash
-# Runs every demo with --verify; names those that fail. Taxi is one of the checks of `npm run interop`.
+# Runs every demo with --verify; names those that fail, and those that cannot run on this machine. Taxi is one of the
+# checks of `npm run interop`.
 cd "$(dirname "$0")" || exit 1
 failed=()
+left_out=()
 for demo in */run.sh; do
   [ "$demo" != taxi/run.sh ] || continue
   echo "${demo%/run.sh}:"
-  "./$demo" --verify || failed+=("${demo%/run.sh}")
+  "./$demo" --verify
+  case $? in
+  0) ;;
+  77) left_out+=("${demo%/run.sh}") ;;
+  *) failed+=("${demo%/run.sh}") ;;
+  esac
 done
+[ ${#left_out[@]} -eq 0 ] || echo "LEFT OUT: ${left_out[*]}"
 [ ${#failed[@]} -eq 0 ] || { echo "FAILED: ${failed[*]}"; exit 1; }
