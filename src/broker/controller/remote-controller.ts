@@ -81,7 +81,10 @@ export class RemoteController {
       return
     }
     const link = this.#linkTo(leaderId, 'heartbeats')
-    link.call({ api: BrokerHeartbeat, draft: () => request, isKept: true }, (result) => {
+    // A controller older than Apache Kafka 4.3 knows no cordons, and its version has no such field.
+    const draft = (version: number): typeof request =>
+      version < 2 ? { ...request, cordonedLogDirs: null } : request
+    link.call({ api: BrokerHeartbeat, draft, isKept: true }, (result) => {
       if ('reply' in result) answer(result.reply)
       else answer({ refused: errors.NOT_CONTROLLER })
     })
