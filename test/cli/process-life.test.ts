@@ -106,9 +106,11 @@ test.runIf(process.platform === 'linux')(
     process.kill(group, 'SIGHUP')
     told = ''
     for await (const text of closed.turns) {
+      const wasSignalled = told.length >= 1000
       told += String(text)
-      // A turn takes a millisecond or more: by now the shell has been missed several times.
-      if (told.length >= 1000) process.kill(group, 'SIGTERM')
+      // A turn takes a millisecond or more: by now the shell has been missed several times. Once
+      // only, because a second SIGTERM ends the process at once.
+      if (told.length >= 1000 && !wasSignalled) process.kill(group, 'SIGTERM')
     }
     expect(told).toMatch(/SIGTERM$/)
   },
