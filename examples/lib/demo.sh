@@ -23,7 +23,11 @@ needs() { # PACKAGE COMMAND...: the Debian package is missing when the command f
 stop_if_missing() { # the one line to paste
   local line=()
   [ ${#packages[@]} -eq 0 ] || line+=("apt-get install -y ${packages[*]}")
-  [ -e "$root/dist/streams.js" ] && [ -d "$root/node_modules/kafkajs" ] || line+=("npm --prefix '$root' ci")
+  if [ -d "$root/src" ]; then
+    [ -e "$root/dist/streams.js" ] && [ -d "$root/node_modules/kafkajs" ] || line+=("npm --prefix '$root' ci")
+  elif [ ${#line[@]} -eq 0 ]; then
+    fetch_libraries
+  fi
   # A checkout whose source is newer than what was built of it, as after a pull.
   if [ ${#line[@]} -eq 0 ] && [ -d "$root/src" ] &&
     [ -n "$(cd "$root" && find src base protocol storage -newer dist/streams.js -print -quit)" ]; then
@@ -33,13 +37,30 @@ stop_if_missing() { # the one line to paste
   printf '%s: something is missing. This brings it:\n  %s\n' "$name" "${line[0]}${line[1]:+ && ${line[1]}}" >&2
   exit 1
 }
+# The installed package lacks the libraries that only the demos use. They go into its folder of examples, so the
+# project that has installed Samsa stays as it is.
+libraries=(kafkajs pg mqtt-packet)
+fetch_libraries() {
+  local folder=$root/examples wanted
+  export NODE_PATH=$folder/node_modules${NODE_PATH:+:$NODE_PATH} # where `samsa mqtt` finds mqtt-packet
+  wanted=$(node -p 'const [file, ...names] = process.argv.slice(1)
+    names.map((name) => `${name}@${require(file).devDependencies[name]}`).join(" ")' "$root/package.json" "${libraries[@]}")
+  [ "$(cat "$folder/node_modules/.fetched" 2>/dev/null)" != "$wanted" ] || return 0
+  if [ ! -w "$folder" ]; then
+    echo "$name: $folder cannot be written. Install Samsa in a folder of your own, and start the example there." >&2
+    exit 1
+  fi
+  echo "$name: fetching ${libraries[*]} with npm, about 3 MB. This happens once." >&2
+  npm install --prefix "$folder" --no-save --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel error $wanted >&2
+  echo "$wanted" >"$folder/node_modules/.fetched"
+}
 
 work=$(mktemp -d)
 chmod 711 "$work"
 pids=()
 finish() {
   local pid
-  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null || true; done
+  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null && kill -CONT "$pid" 2>/dev/null || true; done
   wait 2>/dev/null || true
   rm -rf "$work"
 }
@@ -95,6 +116,17 @@ says() { # PROGRAM TEXT: whether it has printed that
 start_broker() {
   start broker node "$root/bin/samsa" start --port "$KAFKA_PORT" --data-dir "$work/data" "$@"
   wait_for 'the broker' 20 says broker 'KafkaServer id=[0-9]*\] started'
+}
+samsa() { # COMMAND...: of bin/samsa, for the broker of this run
+  node "$root/bin/samsa" "$@" --bootstrap-server "localhost:$KAFKA_PORT"
+}
+create_topics() { # TOPIC... OPTION...: as `samsa topics create` takes them
+  samsa topics create "$@" >>"$work/topics.log"
+}
+start_services() { # NAME...: the programs NAME.js of the demo; each prints "... runs" when it is ready
+  local service
+  for service in "$@"; do start "$service" node "$here/$service.js"; done
+  for service in "$@"; do wait_for "$service.js" 60 says "$service" 'runs$'; done
 }
 total() { # MINIMUM FILE...: adds the summaries of several checks up; fails when one failed or too few passed
   awk -v least="$1" '/passed, /{ p += $1; f += $3 } END { printf "%d passed, %d failed\n", p, f; exit f > 0 || p < least }' "${@:2}"
