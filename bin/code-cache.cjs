@@ -5,9 +5,12 @@
 const { isAscii } = require('node:buffer')
 const { createHash } = require('node:crypto')
 const {
+  closeSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
   statSync,
@@ -27,6 +30,8 @@ const HEAD_BYTES = DIGEST_BYTES + COMPILED_BYTES
 /** A run that has compiled so much more than the one whose code was kept has seen more of the
  * program, as a first start after kill -9 does: what it kept is worth more. */
 const WORTH_KEEPING = 1.05
+const OPENING = '(function (exports, require, module, __filename, __dirname) { '
+const CLOSING = '\n})'
 
 /**
  * Runs `file` and returns its exports, and `keep`, which writes its compiled code into `directory` unless it
@@ -39,7 +44,7 @@ function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
   const name = `${path.basename(file)}-${size}-${Math.round(mtimeMs)}-${process.version}-${process.arch}`
   const kept = path.join(directory, name)
   const found = readIntact(kept)
-  const script = new vm.Script(wrapped(textOf(file)), {
+  const script = new vm.Script(wrappedText(file, size), {
     filename: file,
     cachedData: found?.code,
     importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
@@ -72,14 +77,21 @@ function bytecodeOfProcess() {
   return getHeapCodeStatistics().bytecode_and_metadata_size
 }
 
-/** As the bundle is ASCII nothing has to be decoded. */
-function textOf(file) {
-  const bytes = readFileSync(file)
-  return isAscii(bytes) ? bytes.latin1Slice() : bytes.utf8Slice()
-}
-
-function wrapped(source) {
-  return `(function (exports, require, module, __filename, __dirname) { ${source}\n})`
+/** The file as a function of a module. It is wrapped as bytes: joined as text, V8 would copy its megabytes
+ * to the heap. As the bundle is ASCII nothing has to be decoded. */
+function wrappedText(file, size) {
+  const bytes = Buffer.allocUnsafe(OPENING.length + size + CLOSING.length)
+  let end = bytes.write(OPENING)
+  const descriptor = openSync(file, 'r')
+  try {
+    for (let got = 1; got > 0; end += got) {
+      got = readSync(descriptor, bytes, end, OPENING.length + size - end, null)
+    }
+  } finally {
+    closeSync(descriptor)
+  }
+  const whole = bytes.subarray(0, end + bytes.write(CLOSING, end))
+  return isAscii(whole) ? whole.latin1Slice() : whole.utf8Slice()
 }
 
 /** A SHA-256, and what it is of: V8 does not notice a byte that changed, it runs it. */
