@@ -9,6 +9,7 @@
 //   --connections C  1
 //   --in-flight F    1; requests that a connection has open at once
 //   --bytes B        100; the value of the one record in each request
+//   --rate R         0; requests a second on each connection, whether answered or not; 0: as fast as they are
 //   --timeout S      30; without any answer for so long the program ends with 1
 //
 // Speaks Produce 9 or 7. `bytes` in the output counts record batches with their headers as they travel.
@@ -28,7 +29,7 @@ static struct {
   const char *host;
   int port, version, connections, inFlight;
   bool isFlexible;
-  int64_t requests, bytes, timeoutSeconds;
+  int64_t requests, bytes, rate, timeoutSeconds;
   Topic topic;
 } options = {.host = "127.0.0.1",
              .connections = 1,
@@ -68,7 +69,7 @@ static void readOptions(int count, char **arguments) {
       {"host", 1, 0, 'h'},        {"port", 1, 0, 'p'},      {"topic", 1, 0, 't'},
       {"partitions", 1, 0, 'P'},  {"requests", 1, 0, 'n'},  {"connections", 1, 0, 'c'},
       {"in-flight", 1, 0, 'f'},   {"bytes", 1, 0, 'b'},     {"timeout", 1, 0, 'T'},
-      {0, 0, 0, 0}};
+      {"rate", 1, 0, 'r'},        {0, 0, 0, 0}};
   if (count < 2 || strcmp(arguments[1], "produce") != 0) fail("usage: frames produce [options]");
   for (int letter, i = 0; (letter = getopt_long(count - 1, arguments + 1, "", known, &i)) != -1;) {
     const char *name = known[i].name;
@@ -81,6 +82,7 @@ static void readOptions(int count, char **arguments) {
       case 'c': options.connections = (int)numberOf(name, optarg, 1); break;
       case 'f': options.inFlight = (int)numberOf(name, optarg, 1); break;
       case 'b': options.bytes = numberOf(name, optarg, 0); break;
+      case 'r': options.rate = numberOf(name, optarg, 0); break;
       case 'T': options.timeoutSeconds = numberOf(name, optarg, 1); break;
       default: fail("the options stand at the head of bench/load/frames.c");
     }
@@ -171,8 +173,9 @@ static void writeOut(Connection *connection) {
 
 /** Makes and writes what may leave now. */
 static void pump(Connection *connection, uint64_t now) {
-  while (connection->made < connection->due &&
-         connection->made - connection->answered < options.inFlight) {
+  int64_t due = connection->due, paced = 1 + (int64_t)((double)(now - firstNs) / 1e9 * (double)options.rate);
+  if (options.rate > 0 && paced < due) due = paced;
+  while (connection->made < due && connection->made - connection->answered < options.inFlight) {
     makeRequest(connection, now);
   }
   writeOut(connection);
@@ -259,7 +262,7 @@ static void run(void) {
   for (int i = 0; i < options.connections; i++) pump(&connections[i], firstNs);
   struct epoll_event happened[MOST_EVENTS];
   while (living > 0) {
-    int count = epoll_wait(events, happened, MOST_EVENTS, 1000);
+    int count = epoll_wait(events, happened, MOST_EVENTS, options.rate > 0 ? 1 : 1000);
     if (count < 0 && errno != EINTR) fail("cannot wait for events: %s", strerror(errno));
     if (count == 0 && monotonicNs() - lastNs > (uint64_t)options.timeoutSeconds * 1000000000u) {
       fail("no answer for %lld s, %d connections wait", (long long)options.timeoutSeconds, living);
@@ -268,6 +271,9 @@ static void run(void) {
       Connection *connection = happened[i].data.ptr;
       if ((happened[i].events & ~(uint32_t)EPOLLOUT) != 0) readIn(connection);
       pump(connection, lastNs);
+    }
+    for (int i = 0; count == 0 && options.rate > 0 && i < options.connections; i++) {
+      pump(&connections[i], monotonicNs());
     }
   }
 }

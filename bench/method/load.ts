@@ -1,6 +1,7 @@
 // Runs a compiled load program to its end and counts what the server used meanwhile. A load that meets an
 // error is a failed run, never a figure.
 import { spawn } from 'node:child_process'
+import { constants, setPriority } from 'node:os'
 import type { Cluster } from '../../test/apache/cluster.ts'
 import { compiled } from '../compile.ts'
 import { recyclePages } from './pages.ts'
@@ -12,6 +13,8 @@ export interface Load {
   readonly options: Readonly<Record<string, string | number>>
   /** Properties of librdkafka, for `clients`. */
   readonly properties?: Readonly<Record<string, string>>
+  /** It gets the CPU that the others leave, as if it ran on another machine. */
+  readonly givesWay?: boolean
 }
 
 export interface LoadResult {
@@ -39,6 +42,7 @@ export function runLoad(
   const what = `${load.program} ${args.join(' ')}`
   return new Promise((resolve, reject) => {
     const child = spawn(compiled(load.program), args, { stdio: ['ignore', 'pipe', 'pipe'] })
+    if (load.givesWay === true) setPriority(child.pid!, constants.priority.PRIORITY_LOW)
     const stop = () => child.kill('SIGKILL')
     process.once('exit', stop)
     let printed = ''

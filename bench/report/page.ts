@@ -42,6 +42,7 @@ const SECTIONS: readonly Section[] = [
     ],
     pictures: ['cpu-per-gb'],
   },
+  { title: 'Beside old records', workloads: ['old-cached', 'old-on-disk'], pictures: [] },
   { title: 'Three nodes', workloads: ['replicated-50', 'replicated'], pictures: [] },
 ]
 

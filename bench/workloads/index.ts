@@ -4,6 +4,7 @@ import type { Workload } from '../workload.ts'
 import { consume, consumeBy16, consumeBy4 } from './consume.ts'
 import { groupIdle, groupLeave } from './groups.ts'
 import { memory } from './memory.ts'
+import { oldCached, oldOnDisk } from './old-records.ts'
 import { produce, produceFirst, produceLz4 } from './produce.ts'
 import { replicated, replicatedSteady } from './replicated.ts'
 import { single, small } from './requests.ts'
@@ -31,6 +32,8 @@ export const WORKLOADS: readonly Workload[] = [
   consume,
   consumeBy4,
   consumeBy16,
+  oldCached,
+  oldOnDisk,
   produceTls,
   consumeTls,
   replicatedSteady,

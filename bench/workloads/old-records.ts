@@ -1,0 +1,97 @@
+// What a small producer waits while consumers catch up: each of them reads a topic of its own from the start,
+// again and again. The producer keeps its pace whether it is answered or not, so that a pause counts for
+// every request that it holds up.
+import path from 'node:path'
+import { runProgram } from '../../test/apache/program.ts'
+import { runLoad } from '../method/load.ts'
+import { evictPages, recyclePages } from '../method/pages.ts'
+import { createTopics, removeTopics } from '../method/raw.ts'
+import { TOPIC_SETTINGS } from '../servers/settings.ts'
+import type { PeerName, Row, Size, Target, Workload } from '../workload.ts'
+import { unknownSteal } from './shapes.ts'
+
+const CONSUMERS = 16
+const RECORD_BYTES = 1000
+const REQUESTS_PER_SECOND = 500
+
+/** The topics of each peer: the producer's, then one for each consumer. */
+const topicsOf = new Map<PeerName, readonly string[]>()
+
+function besideOldRecords(name: string, from: 'the page cache' | 'the disk'): Workload {
+  const what = `16 consumers read 2 GB from ${from}`
+  const latency = (figure: string, part: string): Row => ({
+    figure,
+    what: `${what}: ${part} of a small producer`,
+    unit: 'us',
+    better: 'less',
+    digits: 0,
+  })
+  const measure = (target: Target, size: Size) => run(target, size, from === 'the disk')
+  return {
+    name,
+    answers: `How long does a small producer wait while ${what}?`,
+    path: 'consume',
+    peers: ['samsa', 'apache'],
+    rows: [
+      latency('p50Us', 'p50'),
+      { ...latency('p99Us', 'p99'), goal: { ratioAtMost: 1 } },
+      { figure: 'mbPerSecond', what: `${what}: sum`, unit: 'MB/s', better: 'more', digits: 0 },
+    ],
+    full: { rounds: 5, otherRounds: 0, size: { records: 125_000, seconds: 4 }, seconds: 100 },
+    prepare,
+    finish: (target) => removeTopics(target.warm, topicsOf.get(target.peer)!),
+    async warmUp(target, size, seconds) {
+      return (await measure(target, { ...size, seconds })).bytes
+    },
+    async measure(target, size) {
+      return { figures: await measure(target, size), steal: unknownSteal }
+    },
+  }
+}
+
+export const oldCached = besideOldRecords('old-cached', 'the page cache')
+export const oldOnDisk = besideOldRecords('old-on-disk', 'the disk')
+
+async function prepare(target: Target, size: Size): Promise<void> {
+  const topics = Array.from({ length: 1 + CONSUMERS }, () => target.topic())
+  await createTopics(target.warm.bootstrap, topics, { partitions: 1, settings: TOPIC_SETTINGS })
+  const records = size['records']!
+  recyclePages(CONSUMERS * records * RECORD_BYTES)
+  for (const topic of topics.slice(1)) {
+    const options = { topic, records, bytes: RECORD_BYTES }
+    await runLoad(target.warm, { program: 'clients', mode: 'produce', options })
+  }
+  runProgram('sync', [])
+  topicsOf.set(target.peer, topics)
+}
+
+async function run({ peer, warm }: Target, size: Size, isOnDisk: boolean) {
+  const [own, ...old] = topicsOf.get(peer)!
+  const producer = { isDone: false }
+  let bytes = 0
+  async function read(topic: string): Promise<void> {
+    const options = { topic, records: size['records']! }
+    do {
+      if (isOnDisk) await evictPages(path.join(warm.dataDir, `${topic}-0`))
+      const pass = await runLoad(warm, {
+        program: 'clients',
+        mode: 'consume',
+        options,
+        givesWay: true,
+      })
+      bytes += pass.bytes
+    } while (!producer.isDone)
+  }
+  async function produce() {
+    const requests = Math.ceil(size['seconds']! * REQUESTS_PER_SECOND)
+    const options = { topic: own!, requests, rate: REQUESTS_PER_SECOND, 'in-flight': requests }
+    try {
+      return await runLoad(warm, { program: 'frames', mode: 'produce', options })
+    } finally {
+      producer.isDone = true
+    }
+  }
+  const from = performance.now()
+  const [{ p50Us, p99Us }] = await Promise.all([produce(), ...old.map(read)])
+  return { p50Us, p99Us, bytes, mbPerSecond: bytes / 1000 / (performance.now() - from) }
+}
