@@ -7,6 +7,7 @@ import { errorName, errors } from '../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import type { VersionRange } from '../../protocol/schema/versions.ts'
+import { Unencodable } from '../../protocol/wire/writer.ts'
 import { versionsCall } from '../net/negotiation.ts'
 import { Peer, PeerError, type PeerOptions, type Replied } from '../net/peer.ts'
 
@@ -17,8 +18,10 @@ export class UnsupportedApi extends Error {
 
 export interface LinkCall<Q extends Shape, R extends Shape> {
   readonly api: Api<Q, R>
-  /** Built for the version that is used: a field that it lacks may need another value. */
-  draft(version: number): DraftOf<Q>
+  /** Built for the version that is used: a field that it lacks may need another value. `theirs` are
+   * the versions of the other side by API key, for a request inside of this one; where writing that
+   * throws Unencodable, the call fails with it. */
+  draft(version: number, theirs: ReadonlyMap<number, VersionRange>): DraftOf<Q>
   /** The newest version that the draft fits; all by default. */
   readonly newest?: number | undefined
   readonly timeoutMs?: number
@@ -81,7 +84,14 @@ export class Link {
       this.#options.clock.endOfTurn(() => done(error))
       return
     }
-    const draft = call.draft(version)
+    let draft
+    try {
+      draft = call.draft(version, this.#ranges!)
+    } catch (error) {
+      if (!(error instanceof Unencodable)) throw error
+      this.#options.clock.endOfTurn(() => done(error))
+      return
+    }
     const { timeoutMs, isKept = false } = call
     peer.call({ api, version, draft, isKept, ...(timeoutMs !== undefined && { timeoutMs }) }, done)
   }

@@ -20,5 +20,12 @@ export const CLUSTER_REFUSED: Refusal = {
   errorMessage: 'Cluster authorization failed.',
 }
 
+/** The request uses a field that the release of the active controller does not know. */
+export const TOO_NEW: Refusal = {
+  errorCode: errors.UNSUPPORTED_VERSION,
+  errorMessage:
+    'The active controller is of an older release, which lacks a field of this request.',
+}
+
 /** The controller took the request from no broker, which is a fault of the configuration. */
 export const FAILED: Refusal = { errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }

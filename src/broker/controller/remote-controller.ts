@@ -8,6 +8,7 @@ import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+import { Unencodable } from '../../../protocol/wire/writer.ts'
 import type { Link, LinkCall } from '../../link/link.ts'
 import type { Served } from './call.ts'
 import { LEADER_CALLS, type LeaderKind, type ReplyTo, type RequestTo } from './calls.ts'
@@ -53,7 +54,8 @@ export class RemoteController {
     this.#options = options
   }
 
-  /** `answer` is called once: with the reply, NOT_CONTROLLER when none was found in time, or
+  /** `answer` is called once: with the reply, NOT_CONTROLLER when none was found in time,
+   * UNSUPPORTED_VERSION where the request needs a later release than the controller's, or
    * UNKNOWN_SERVER_ERROR where a controller takes no requests of clients from this node. */
   call<Kind extends LeaderKind>(
     kind: Kind,
@@ -156,11 +158,17 @@ export class RemoteController {
         (typeof Envelope)['response']['fields']
       > = {
         api: Envelope,
-        draft: () => enclose(enclosed, client),
+        draft(_, theirs) {
+          // Apache Kafka's brokers offer clients only the controller's versions. We step down here
+          // instead, which also serves those who connected under another controller.
+          enclosed.version = Math.min(enclosed.version, theirs.get(api.key)?.max ?? Infinity)
+          return enclose(enclosed, client)
+        },
         timeoutMs,
         isKept: true,
       }
       link.call(call, (result) => {
+        if (result instanceof Unencodable) return answer({ refused: errors.UNSUPPORTED_VERSION })
         if (!('reply' in result)) return again()
         const { errorCode, responseData } = result.reply
         if (errorCode === errors.NOT_CONTROLLER) return again()

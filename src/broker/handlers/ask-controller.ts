@@ -21,6 +21,7 @@ import {
   NO_ROOM,
   type Refusal,
   TIMED_OUT,
+  TOO_NEW,
 } from '../controller/refusals.ts'
 import { ALL_RIGHTS, type Asker } from '../controller/active-controller.ts'
 import { HOST_PROGRAM } from '../../net/session.ts'
@@ -52,6 +53,7 @@ export function askController<Kind extends CallKind, Reply>(
     if (typeof reply !== 'object' || !('refused' in reply)) later.answer(finish(reply) as Reply)
     else if (reply.refused === errors.KAFKA_STORAGE_ERROR) refuse(NO_ROOM)
     else if (reply.refused === errors.UNKNOWN_SERVER_ERROR) refuse(FAILED)
+    else if (reply.refused === errors.UNSUPPORTED_VERSION) refuse(TOO_NEW)
     else if (isFromBroker) later.close('this node is not the active controller')
     else refuse(TIMED_OUT)
   }

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { QUORUM_CALLS, type RequestTo } from '../controller/calls.ts'
 import { askerOf, mayCall } from './ask-controller.ts'
 import { handle, type Handler, type Later, type RequestContext } from './handler.ts'
-import { CLUSTER_REFUSED, TIMED_OUT } from '../controller/refusals.ts'
+import { CLUSTER_REFUSED, TIMED_OUT, TOO_NEW } from '../controller/refusals.ts'
 
 type Kind = 'addRaftVoter' | 'removeRaftVoter'
 
@@ -32,6 +32,7 @@ function changeVoters<Reply>(
   else {
     metadata.changeVoters(kind, request, askerOf(context), (reply) => {
       if (!('refused' in reply)) tell(reply)
+      else if (reply.refused === errors.UNSUPPORTED_VERSION) tell(TOO_NEW)
       else tell({ ...TIMED_OUT, errorCode: errors.REQUEST_TIMED_OUT })
     })
   }

@@ -13,7 +13,7 @@ test('markers that come while a broker is writing others go together in the next
   const calls = []
   const requests = new MarkerRequests({
     call: ({ brokerId }, { draft }, done) => {
-      const { markers } = draft(1) as unknown as { markers: { producerId: number }[] }
+      const { markers } = draft(1, new Map()) as unknown as { markers: { producerId: number }[] }
       const producers = markers.map(({ producerId }) => producerId)
       calls.push({ brokerId, producers, done })
     },

@@ -1,23 +1,103 @@
+// A controller of an older release lacks the newest versions of requests. Ours plays one: it is
+// reached over a link, and names lower ranges.
 import { expect, test } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
+import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
+import { apiByKey } from '../../../protocol/api/index.ts'
+import { errors } from '../../../protocol/errors.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
+import { readRequestHeader, responseHeaderVersion } from '../../../protocol/wire/header.ts'
+import { openRequest } from '../../../src/broker/controller/envelope.ts'
 import { RemoteController } from '../../../src/broker/controller/remote-controller.ts'
-import type { RemoteControllerOptions } from '../../../src/broker/controller/remote-controller.ts'
+import { Link } from '../../../src/link/link.ts'
+import { BufferPool } from '../../../src/net/buffer-pool.ts'
+import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { heartbeat } from './harness.ts'
 
 const DIRECTORY = 'AAAAAAAAAAAAAAAAAAABAA'
+const ADDRESS = { host: 'localhost', port: 9093 }
+const CLIENT = { principal: { type: 'User', name: 'ada' }, host: '/127.0.0.1', clientId: null }
+
+function replyTo({ apiKey, apiVersion, correlationId }, draft) {
+  const head = Buffer.alloc(4 + responseHeaderVersion(apiKey, apiVersion))
+  head.writeInt32BE(correlationId)
+  return Buffer.concat([head, encode(apiByKey(apiKey)!.response, apiVersion, draft)])
+}
+
+/** `heard` gets the version and the body of each request, that of an Envelope opened. */
+async function olderController(api, maxVersion) {
+  const clock = new VirtualClock()
+  const deadlines = new Deadlines(clock)
+  const network = memoryNetwork(clock)
+  const heard = []
+  const apiKeys = [
+    { apiKey: api.key, minVersion: 0, maxVersion },
+    { apiKey: Envelope.key, minVersion: 0, maxVersion: 0 },
+  ]
+  function answer(head, request) {
+    if (head.apiKey === ApiVersions.key) return { errorCode: errors.NONE, apiKeys }
+    if (head.apiKey === Envelope.key) {
+      const opened = openRequest(request)!
+      const responseData = replyTo(opened.head, answer(opened.head, opened.body()))
+      return { errorCode: errors.NONE, responseData }
+    }
+    heard.push([head.apiVersion, request])
+    const beat = { isCaughtUp: true, isFenced: false, shouldShutDown: false }
+    return { throttleTimeMs: 0, errorCode: errors.NONE, errorMessage: null, responses: [], ...beat }
+  }
+  await network.listen(ADDRESS, (socket) => ({
+    bytes(frame) {
+      const head = readRequestHeader(frame, 4, frame.length)
+      const request = decode(apiByKey(head.apiKey)!.request, head.apiVersion, frame, head.bodyStart)
+      const reply = replyTo(head, answer(head, request))
+      const length = Buffer.alloc(4)
+      length.writeInt32BE(reply.length)
+      socket.send([length, reply])
+    },
+    drained: () => undefined,
+    closed: () => undefined,
+  }))
+  const limits = { requestTimeoutMs: 1000, maxFrameBytes: 10_000, maxInFlight: 2 }
+  const around = { clock, deadlines, network, pool: new BufferPool(), clientId: null, ...limits }
+  const controller = new RemoteController({
+    clock,
+    deadlines,
+    leaderId: () => 1,
+    connect: () => new Link({ ...around, address: ADDRESS }),
+    heartbeatsLost: () => undefined,
+    retryBackoffMs: 100,
+    timeoutMs: 1000,
+    maxOpenRequests: 10,
+  })
+  return { clock, controller, heard }
+}
 
 test.each([
   [1, null],
   [2, [DIRECTORY]],
-])('a controller whose heartbeat has version %i hears of cordons: %j', (version, cordons) => {
-  const heard: unknown[] = []
-  const call = ({ draft }: { draft(version: number): never }) => {
-    const { request } = BrokerHeartbeat
-    heard.push(decode(request, version, encode(request, version, draft(version))))
-  }
-  const options = { leaderId: () => 1, connect: () => ({ call }) }
-  const controller = new RemoteController(options as unknown as RemoteControllerOptions)
+])('a controller whose heartbeat has version %i hears of cordons: %j', async (version, cordons) => {
+  const { clock, controller, heard } = await olderController(BrokerHeartbeat, version)
   controller.heartbeat({ ...heartbeat(2, 7, 9), cordonedLogDirs: [DIRECTORY] }, () => undefined)
-  expect(heard).toMatchObject([{ brokerId: 2, brokerEpoch: 7, cordonedLogDirs: cordons }])
+  clock.advance(100)
+  expect(heard).toMatchObject([[version, { brokerId: 2, cordonedLogDirs: cordons }]])
+})
+
+test.each([
+  ['goes on in its own version', 1, 1, true, [1], { errorCode: errors.NONE }],
+  ['keeps an older version', 0, 1, true, [0], { errorCode: errors.NONE }],
+  ["goes on in the controller's newest version", 1, 0, true, [0], { errorCode: errors.NONE }],
+  ['is refused where that lacks a field', 1, 0, false, [], { refused: errors.UNSUPPORTED_VERSION }],
+])("a client's request %s", async (_, version, newest, mayChange, versions, reply) => {
+  const { clock, controller, heard } = await olderController(AlterPartitionReassignments, newest)
+  const request = { timeoutMs: 1000, allowReplicationFactorChange: mayChange, topics: [] }
+  const replies = []
+  const origin = { version, client: CLIENT }
+  controller.call('alterPartitionReassignments', request, (one) => replies.push(one), origin)
+  clock.advance(100)
+  expect(heard.map(([used]) => used)).toEqual(versions)
+  expect(replies).toMatchObject([reply])
 })
