@@ -125,7 +125,7 @@ function useColumns() {
   const [usual, setUsual] = useState(8)
   const [dense, setDense] = useState(8)
   useEffect(() => {
-    const observer = new ResizeObserver(() => {
+    const measure = (): void => {
       const records = field.current?.querySelector('.records') ?? null
       if (records === null) return
       // The styles say how wide a record is.
@@ -136,9 +136,19 @@ function useColumns() {
       const fitting = (width: number): number => Math.max(3, Math.floor(room / (width + GAP_PX)))
       setUsual(fitting(cell))
       setDense(fitting(Number.parseFloat(getComputedStyle(records).getPropertyValue('--dense'))))
+    }
+    // In the next frame: other columns change the size of the stage, and a browser reports it as an
+    // error when that happens while it tells of sizes.
+    let frame = 0
+    const observer = new ResizeObserver(() => {
+      cancelAnimationFrame(frame)
+      frame = requestAnimationFrame(measure)
     })
     observer.observe(field.current!)
-    return () => observer.disconnect()
+    return () => {
+      observer.disconnect()
+      cancelAnimationFrame(frame)
+    }
   }, [])
   return [field, useMemo(() => ({ usual, dense }), [usual, dense])] as const
 }
