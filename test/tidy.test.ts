@@ -16,7 +16,7 @@ const LAYERS: Record<string, readonly string[]> = {
   'src/broker/machine': ['base', 'protocol', 'storage'],
   'src/config': ['base', 'protocol', 'storage'],
   'src/telemetry': ['base', 'protocol', 'storage', 'src/net'],
-  'src/security': ['base', 'protocol', 'storage', 'src/net', 'src/config'],
+  'src/security': ['base', 'protocol', 'storage', 'src/net', 'src/config', 'src/rest/call.ts'],
   'src/broker/controller': ['LOW'],
   'src/broker/coordinator': ['LOW', 'src/broker/controller'],
   'src/broker/quotas': ['LOW', 'src/broker/controller'],

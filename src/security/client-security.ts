@@ -4,6 +4,7 @@ import type { ClientTls } from '../net/tls-network.ts'
 import { parseJaasConfig } from './jaas.ts'
 import { clientTls, type ReadFile, stampOf, type StoreValue } from './configured-stores.ts'
 import { StoreError } from './stores.ts'
+import type { TokenSource } from './token-source.ts'
 
 export interface ClientLogin {
   readonly mechanism: string
@@ -11,8 +12,9 @@ export interface ClientLogin {
   readonly user: string
   readonly password: string
   readonly isToken: boolean
-  /** For OAUTHBEARER. */
+  /** For OAUTHBEARER. Without it, and without a source, the client writes an unsecured token. */
   readonly token?: string
+  readonly tokenSource?: TokenSource
 }
 
 export interface ClientSecurity {
@@ -26,6 +28,8 @@ export type ClientProperties = ReadonlyMap<string, string>
 
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
+const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url'
+const TOKEN_HANDLER = '.OAuthBearerLoginCallbackHandler'
 
 /** `latest` gives the properties as they are later, for the stores of new connections. Throws
  * StoreError or JaasError with a sentence for people, without secrets. */
@@ -40,7 +44,7 @@ export async function clientSecurity(
   }
   return {
     tls: protocol.endsWith('SSL') ? renewedTls(latest, read) : undefined,
-    login: protocol.startsWith('SASL') ? clientLogin(properties) : undefined,
+    login: protocol.startsWith('SASL') ? await clientLogin(properties, read) : undefined,
   }
 }
 
@@ -68,7 +72,7 @@ function valuesOf(properties: ClientProperties): StoreValue {
   return (name) => properties.get(name) ?? null
 }
 
-function clientLogin(properties: ClientProperties): ClientLogin {
+async function clientLogin(properties: ClientProperties, read: ReadFile): Promise<ClientLogin> {
   const mechanism = properties.get('sasl.mechanism')?.trim() ?? 'GSSAPI'
   if (!MECHANISMS.includes(mechanism)) {
     throw new StoreError(`sasl.mechanism is ${mechanism}: allowed are ${MECHANISMS.join(', ')}.`)
@@ -78,7 +82,18 @@ function clientLogin(properties: ClientProperties): ClientLogin {
     throw new StoreError('sasl.jaas.config is not set: it names user and password.')
   }
   const { options } = parseJaasConfig(text)
-  return loginOf(mechanism, options)
+  const login = loginOf(mechanism, options)
+  if (mechanism !== 'OAUTHBEARER') return login
+  const hasHandler = properties.get('sasl.login.callback.handler.class')?.includes(TOKEN_HANDLER)
+  if (login.user !== '' && !(hasHandler && properties.has(TOKEN_URL))) return login
+  if (!properties.has(TOKEN_URL)) {
+    throw new StoreError(
+      `OAUTHBEARER needs ${TOKEN_URL}, or for an unsecured token the option ` +
+        'unsecuredLoginStringClaim_sub in sasl.jaas.config.',
+    )
+  }
+  const { tokenSource } = await import('./token-source.ts')
+  return { ...login, tokenSource: tokenSource(properties, options, read) }
 }
 
 /** The options of a login module, as a client means them. */

@@ -44,7 +44,11 @@ export class Jwks {
   async #load(): Promise<void> {
     const { clock, load } = this.#options
     this.#triedAt = clock.monotonic()
-    this.#keys = parseJwks(await load())
-    this.#loadedAt = clock.monotonic()
+    try {
+      this.#keys = parseJwks(await load())
+      this.#loadedAt = clock.monotonic()
+    } catch (error) {
+      if (this.#keys.length === 0) throw error
+    }
   }
 }

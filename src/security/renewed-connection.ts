@@ -3,7 +3,7 @@
 // meanwhile; replies to earlier ones still arrive.
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from '../net/network.ts'
-import { LoginRefused } from '../net/session.ts'
+import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 import type { ClientLogin } from './client-security.ts'
 import {
   LOGIN_CORRELATION_ID,
@@ -12,6 +12,13 @@ import {
   type LoginSurroundings,
   MOST_REPLY_BYTES,
 } from './login-exchange.ts'
+
+export interface LoginMeans {
+  readonly login: ClientLogin
+  readonly around: LoginSurroundings
+  /** Where tokens come from a token server or a file: the one for the next login. */
+  readonly nextToken?: (() => Promise<string>) | undefined
+}
 
 interface Held {
   readonly parts: readonly Part[]
@@ -27,13 +34,12 @@ const LATEST = 0.95
 export class RenewedConnection implements Socket, SocketEvents {
   readonly #socket: Socket
   readonly #events: SocketEvents
-  readonly #login: ClientLogin
-  readonly #around: LoginSurroundings
+  readonly #by: LoginMeans
   /** Monotonic. */
   #renewAt: number
-  /** While the login is being renewed. */
+  /** While the login is being renewed, once its token is there. */
   #exchange: LoginExchange | undefined
-  /** What the owner sends in that time; it bounds its open requests itself. */
+  /** The owner's requests during a renewal, which the first one begins. The owner bounds them. */
   #held: Held[] = []
   /** destroyed: by its owner, who has not heard that it is closed. */
   #state: 'open' | 'destroyed' | 'closed' = 'open'
@@ -44,16 +50,10 @@ export class RenewedConnection implements Socket, SocketEvents {
   /** Of a reply to the renewal; undefined while the reply is the owner's. */
   #own: Buffer[] | undefined
 
-  constructor(
-    socket: Socket,
-    events: SocketEvents,
-    by: { readonly login: ClientLogin; readonly around: LoginSurroundings },
-    lifetimeMs: number,
-  ) {
+  constructor(socket: Socket, events: SocketEvents, by: LoginMeans, lifetimeMs: number) {
     this.#socket = socket
     this.#events = events
-    this.#login = by.login
-    this.#around = by.around
+    this.#by = by
     this.#renewAt = this.#renewalOf(lifetimeMs)
   }
 
@@ -74,12 +74,11 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   send(parts: readonly Part[], sent?: () => void): void {
-    if (this.#exchange === undefined) {
-      if (this.#around.clock.monotonic() < this.#renewAt) return this.#socket.send(parts, sent)
-      this.#exchange = new LoginExchange(this.#login, this.#around)
-      this.#socket.send(this.#exchange.begin())
-    }
+    const isRenewing = this.#held.length > 0
+    const isDue = this.#state === 'open' && this.#by.around.clock.monotonic() >= this.#renewAt
+    if (!isRenewing && !isDue) return this.#socket.send(parts, sent)
     this.#held.push({ parts, sent })
+    if (!isRenewing) this.#renew()
   }
 
   pause(): void {
@@ -148,6 +147,21 @@ export class RenewedConnection implements Socket, SocketEvents {
     this.#events.closed(error)
   }
 
+  #renew(): void {
+    const { login, around, nextToken } = this.#by
+    const logIn = (as: ClientLogin): void => {
+      if (this.#state !== 'open') return
+      this.#exchange = new LoginExchange(as, around)
+      this.#socket.send(this.#exchange.begin())
+    }
+    if (nextToken === undefined) return logIn(login)
+    nextToken().then(
+      (token) => logIn({ ...login, token }),
+      (error: Error) =>
+        this.#refuse(error.message, error instanceof LoginUnanswered ? LoginUnanswered : undefined),
+    )
+  }
+
   /** The head of a reply is there. */
   #begin(): void {
     this.#headLength = 0
@@ -184,15 +198,15 @@ export class RenewedConnection implements Socket, SocketEvents {
 
   #renewalOf(lifetimeMs: number): number {
     if (lifetimeMs === 0) return Infinity
-    const { clock, random } = this.#around
+    const { clock, random } = this.#by.around
     const share = EARLIEST + random.float() * (LATEST - EARLIEST)
     return clock.monotonic() + lifetimeMs * share
   }
 
-  #refuse(why: string): void {
+  #refuse(why: string, Failure = LoginRefused): void {
     if (this.#state !== 'open') return
     this.#socket.destroy()
-    this.closed(new LoginRefused(`the login could not be renewed: ${why}`))
+    this.closed(new Failure(`the login could not be renewed: ${why}`))
   }
 
   /** What was held will never be sent. */

@@ -10,7 +10,7 @@ import {
   type LoginSurroundings,
   MOST_REPLY_BYTES,
 } from './login-exchange.ts'
-import { RenewedConnection } from './renewed-connection.ts'
+import { type LoginMeans, RenewedConnection } from './renewed-connection.ts'
 
 const PATIENCE_MS = 30_000
 /** Node's codes for a failed handshake. UNSPECIFIED stands for OpenSSL's newer verdicts, such as a
@@ -25,14 +25,20 @@ export function securedNetwork(
   around: LoginSurroundings,
 ): Network {
   if (tls === undefined && login === undefined) return inner
+  const source = login?.tokenSource
+  const nextToken = source && (() => source({ network: inner, clock: around.clock }))
   return {
     ...(inner.hostName !== undefined && { hostName: inner.hostName }),
     listen: (address, accept, listening) => inner.listen(address, accept, listening),
     connect(address: Address, events: SocketEvents, connected: Connected) {
       const told = (result: Socket | Error): void => connected(asRefusal(result))
       if (login === undefined) return inner.connect(address, events, told, tls?.())
-      const attempt = new Login(login, around, events, told)
-      inner.connect(address, attempt, (result) => attempt.begin(result), tls?.())
+      const logIn = (as: ClientLogin): void => {
+        const attempt = new Login({ login: as, around, nextToken }, events, told)
+        inner.connect(address, attempt, (result) => attempt.begin(result), tls?.())
+      }
+      if (nextToken === undefined) return logIn(login)
+      nextToken().then((token) => logIn({ ...login, token }), told)
     },
   }
 }
@@ -54,8 +60,7 @@ type Connected = (result: Socket | Error) => void
 
 /** Receives what the broker sends until the login is over, and hands on everything behind it. */
 class Login implements SocketEvents {
-  readonly #login: ClientLogin
-  readonly #around: LoginSurroundings
+  readonly #by: LoginMeans
   readonly #exchange: LoginExchange
   /** The owner's; those of a session that has an end know how to renew it. */
   #events: SocketEvents
@@ -65,15 +70,9 @@ class Login implements SocketEvents {
   #state: 'logging in' | 'open' | 'failed' = 'logging in'
   #received = Buffer.alloc(0)
 
-  constructor(
-    login: ClientLogin,
-    around: LoginSurroundings,
-    events: SocketEvents,
-    connected: Connected,
-  ) {
-    this.#login = login
-    this.#around = around
-    this.#exchange = new LoginExchange(login, around)
+  constructor(by: LoginMeans, events: SocketEvents, connected: Connected) {
+    this.#by = by
+    this.#exchange = new LoginExchange(by.login, by.around)
     this.#events = events
     this.#connected = connected
   }
@@ -84,7 +83,7 @@ class Login implements SocketEvents {
       return this.#connected(result)
     }
     this.#socket = result
-    const { clock } = this.#around
+    const { clock } = this.#by.around
     this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => {
       this.#fail('the broker did not answer its login in time', LoginUnanswered)
     })
@@ -134,8 +133,7 @@ class Login implements SocketEvents {
     this.#patience?.cancel()
     let socket = this.#socket!
     if (lifetimeMs > 0) {
-      const by = { login: this.#login, around: this.#around }
-      const renewed = new RenewedConnection(socket, this.#events, by, lifetimeMs)
+      const renewed = new RenewedConnection(socket, this.#events, this.#by, lifetimeMs)
       this.#events = renewed
       socket = renewed
     }

@@ -1,0 +1,170 @@
+// Where a client gets its OAUTHBEARER tokens: from a token server, with its id and secret
+// (RFC 6749, 4.4), or from a file that another program renews. Keys are those of Java's clients.
+import type { Clock } from '../../base/clock.ts'
+import type { Network } from '../net/network.ts'
+import { LoginRefused, LoginUnanswered } from '../net/session.ts'
+import type { ClientTls } from '../net/tls-network.ts'
+import { callRest } from '../rest/call.ts'
+import { clientTls, type ReadFile } from './configured-stores.ts'
+import { InvalidToken, parseJwt } from './jwt.ts'
+import { StoreError } from './stores.ts'
+
+interface Way {
+  readonly network: Network
+  readonly clock: Clock
+}
+
+/** Asked before each login. Rejects with LoginRefused; with LoginUnanswered if it may pass. */
+export type TokenSource = (way: Way) => Promise<string>
+
+type Settings = ReadonlyMap<string, string>
+
+interface TokenRequest {
+  readonly url: URL
+  readonly tls: ClientTls | undefined
+  readonly authorization: string
+  readonly body: string
+}
+
+/** Times are wall time, in milliseconds. */
+interface HeldToken {
+  readonly text: string
+  readonly renewAt: number
+  readonly expiresAt: number
+}
+
+const PREFIX = 'sasl.oauthbearer.'
+const PATIENCE_MS = 10_000
+/** Java's default of sasl.login.refresh.window.factor. A connection renews its login later than
+ * that, so it finds a new token. */
+const RENEWAL_SHARE = 0.8
+
+/** `options` are those of the login module. Throws StoreError with a sentence for people. */
+export function tokenSource(properties: Settings, options: Settings, read: ReadFile): TokenSource {
+  const text = properties.get(`${PREFIX}token.endpoint.url`)?.trim() ?? ''
+  if (!/^(https?|file):/i.test(text) || !URL.canParse(text)) {
+    throw new StoreError(`${PREFIX}token.endpoint.url begins with http:, https: or file:.`)
+  }
+  const url = new URL(text)
+  if (url.protocol === 'file:') return async () => tokenInFile(url, read)
+  const tls =
+    url.protocol === 'https:' ? clientTls((name) => options.get(name) ?? null, read) : undefined
+  return sharedTokens({ url, tls, ...credentialsOf(properties, options) })
+}
+
+function tokenInFile(url: URL, read: ReadFile): string {
+  let path = url.pathname
+  let why = 'is not there, or is empty'
+  try {
+    path = decodeURIComponent(path)
+    const token = read(path)?.toString('utf8').trim()
+    if (token) return token
+  } catch (error) {
+    why = `cannot be read: ${(error as Error).message}`
+  }
+  // The program that renews the file may be writing it.
+  throw new LoginUnanswered(`the token file ${path} ${why}`)
+}
+
+function credentialsOf(
+  properties: Settings,
+  options: Settings,
+): Pick<TokenRequest, 'authorization' | 'body'> {
+  const value = (key: string, option: string): string =>
+    properties.get(PREFIX + key)?.trim() || options.get(option)?.trim() || ''
+  const assertion = ['assertion.file', 'assertion.claim.iss'].find((key) =>
+    properties.has(PREFIX + key),
+  )
+  if (assertion !== undefined) {
+    throw new StoreError(`${PREFIX}${assertion} is set: Samsa sends no assertions, but a secret.`)
+  }
+  const isEncoded = properties.get(`${PREFIX}header.urlencode`)?.trim().toLowerCase() === 'true'
+  const required = (key: string, option: string): string => {
+    const found = value(key, option)
+    if (found === '') throw new StoreError(`${PREFIX}${key} is not set: the token server needs it.`)
+    return isEncoded ? new URLSearchParams({ '': found }).toString().slice(1) : found
+  }
+  const id = required('client.credentials.client.id', 'clientId')
+  const secret = required('client.credentials.client.secret', 'clientSecret')
+  const scope = value('scope', 'scope')
+  const form = { grant_type: 'client_credentials', ...(scope !== '' && { scope }) }
+  return {
+    authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`,
+    body: new URLSearchParams(form).toString(),
+  }
+}
+
+/** All connections of a client use one token, and wait for the same request. */
+function sharedTokens(request: TokenRequest): TokenSource {
+  let held: HeldToken | undefined
+  let asking: Promise<HeldToken> | undefined
+  return async (way) => {
+    if (held !== undefined && way.clock.now() < held.renewAt) return held.text
+    asking ??= ask(request, way).finally(() => {
+      asking = undefined
+    })
+    try {
+      held = await asking
+    } catch (error) {
+      if (held === undefined || way.clock.now() >= held.expiresAt) throw error
+    }
+    return held.text
+  }
+}
+
+async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): Promise<HeldToken> {
+  const server = `the token server at ${url.origin}`
+  const askedAt = way.clock.now()
+  const reply = await callRest(way, {
+    to: {
+      host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+      port: Number(url.port || (tls === undefined ? 80 : 443)),
+    },
+    tls,
+    method: 'POST',
+    target: url.pathname + url.search,
+    headers: {
+      host: url.host,
+      accept: 'application/json',
+      authorization,
+      'content-type': 'application/x-www-form-urlencoded',
+    },
+    body,
+    timeoutMs: PATIENCE_MS,
+  }).catch((error: Error) => {
+    throw new LoginUnanswered(`${server} does not answer: ${error.message}`, { cause: error })
+  })
+  const { access_token: access, id_token: id, expires_in: seconds, error } = fieldsOf(reply.body)
+  if (reply.status < 200 || reply.status >= 300) {
+    // Only the error's code is shown: other parts of an answer may repeat the secret.
+    const code = typeof error === 'string' && /^\w{1,60}$/.test(error) ? `: ${error}` : ''
+    const mayPass = reply.status >= 500 || reply.status === 408 || reply.status === 429
+    throw new (mayPass ? LoginUnanswered : LoginRefused)(`${server} answers ${reply.status}${code}`)
+  }
+  const given = access ?? id
+  const text = typeof given === 'string' ? given.trim() : ''
+  if (text === '') throw new LoginRefused(`${server} answers without a token`)
+  const lifetimeMs = typeof seconds === 'number' ? seconds * 1000 : 0
+  const expiresAt = expiryOf(text) ?? askedAt + lifetimeMs
+  return { text, expiresAt, renewAt: askedAt + (expiresAt - askedAt) * RENEWAL_SHARE }
+}
+
+function fieldsOf(body: string): Readonly<Record<string, unknown>> {
+  try {
+    return Object(JSON.parse(body)) as Record<string, unknown>
+  } catch {
+    // The status says what went wrong, or the missing token does.
+    return {}
+  }
+}
+
+/** undefined for a token that is no JWT: other brokers may know how to check it. */
+function expiryOf(token: string): number | undefined {
+  try {
+    const { exp } = parseJwt(token).claims
+    return typeof exp === 'number' ? exp * 1000 : undefined
+  } catch (error) {
+    if (error instanceof InvalidToken) return undefined
+    throw error
+  }
+}

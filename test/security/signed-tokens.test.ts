@@ -1,0 +1,255 @@
+// OAUTHBEARER with a token server: our clients get their tokens there, and a broker checks them.
+import { generateKeyPairSync, sign } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, expect, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
+import { VirtualClock } from '../../base/virtual-clock.ts'
+import { connectClient, isPassing } from '../../src/client/index.ts'
+import { clientSecurity } from '../../src/security/client-security.ts'
+import { Jwks } from '../../src/security/jwks.ts'
+import { securedNetwork } from '../../src/security/secured-network.ts'
+import { writeFile } from '../../storage/fs/whole-file.ts'
+import { BrokerBench } from '../support/broker-bench.ts'
+
+const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
+const MODULE = `${OAUTH}LoginModule required`
+const URL_KEY = 'sasl.oauthbearer.token.endpoint.url'
+const CLIENT = {
+  'security.protocol': 'SASL_PLAINTEXT',
+  'sasl.mechanism': 'OAUTHBEARER',
+  'sasl.login.callback.handler.class': `${OAUTH}LoginCallbackHandler`,
+  'sasl.jaas.config': `${MODULE};`,
+  [URL_KEY]: 'http://localhost:8443/realm/token?v=2',
+  'sasl.oauthbearer.client.credentials.client.id': 'rules',
+  'sasl.oauthbearer.client.credentials.client.secret': 's3cr+t',
+}
+
+const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+const KEYS = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'k' }] })
+
+function signed(now, seconds = 100) {
+  const iat = Math.floor(now / 1000)
+  const text = [
+    { alg: 'ES256', kid: 'k' },
+    { sub: 'rules', iss: 'login', aud: 'kafka', iat, exp: iat + seconds },
+  ]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.')
+  const signature = sign('sha256', Buffer.from(text), {
+    key: privateKey,
+    dsaEncoding: 'ieee-p1363',
+  })
+  return `${text}.${signature.toString('base64url')}`
+}
+
+let bench
+
+afterEach(async () => {
+  await bench?.stop()
+  bench = undefined
+})
+
+/** A broker, and a token server that keeps its requests and answers with `server.answer()`. */
+async function start() {
+  bench = await BrokerBench.start({
+    prepare: (files) => writeFile(files, '/keys.json', Buffer.from(KEYS)),
+    set: [
+      'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
+      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms=OAUTHBEARER',
+      'connections.max.reauth.ms=3600000',
+      'sasl.oauthbearer.jwks.endpoint.url=file:/keys.json',
+      'sasl.oauthbearer.expected.issuer=login',
+      'sasl.oauthbearer.expected.audience=kafka',
+      `listener.name.clients.oauthbearer.sasl.jaas.config=${MODULE};`,
+      `listener.name.clients.oauthbearer.sasl.server.callback.handler.class=${OAUTH}ValidatorCallbackHandler`,
+    ],
+  })
+  const server = {
+    requests: [],
+    answer: () => [200, JSON.stringify({ access_token: signed(bench.clock.now()) })],
+  }
+  await bench.network.listen({ host: 'localhost', port: 8443 }, (socket) => {
+    let request = ''
+    const bytes = (chunk) => {
+      request += String(chunk)
+      if (!request.includes('grant_type')) return
+      server.requests.push(request)
+      const [status, body] = server.answer()
+      const head = `HTTP/1.1 ${status} X\r\ncontent-length: ${String(body).length}\r\n\r\n`
+      socket.send([Buffer.from(head + body)])
+    }
+    return { bytes, drained: () => undefined, closed: () => undefined }
+  })
+  return server
+}
+
+/** As bench.settled, with turns of the event loop, which node:http needs. */
+async function settled(promise) {
+  const state = { isDone: false }
+  const finish = () => (state.isDone = true)
+  promise.then(finish, finish)
+  for (let turn = 0; !state.isDone && turn < 1000; turn++) {
+    bench.advance(1)
+    await setImmediate()
+  }
+  return promise
+}
+
+async function wayWith(properties, read = (_path) => undefined) {
+  const security = await clientSecurity(propertiesOf(properties), read)
+  const { clock } = bench
+  const way = { connections: 0, connect: undefined }
+  const counted = {
+    ...bench.network,
+    connect: (address, ...rest) => {
+      if (address.port === 9094) way.connections++
+      bench.network.connect(address, ...rest)
+    },
+  }
+  const network = securedNetwork(counted, security, { clock, random: seededRandom(5) })
+  const bootstrap = [{ host: 'localhost', port: 9094 }]
+  way.connect = () => connectClient({ network, clock, bootstrap })
+  return way
+}
+
+function propertiesOf(changes) {
+  const all = Object.entries({ ...CLIENT, ...changes })
+  return new Map(all.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])))
+}
+
+const basic = (text) => `authorization: Basic ${Buffer.from(text).toString('base64')}\r\n`
+
+test('connections share one token, which is asked for with id and secret', async () => {
+  const server = await start()
+  const way = await wayWith({ 'sasl.oauthbearer.scope': 'read write' })
+  const clients = await settled(Promise.all([way.connect(), way.connect()]))
+  clients.push(await settled(way.connect()))
+  expect(server.requests).toHaveLength(1)
+  const [request] = server.requests
+  expect(request).toMatch(/^POST \/realm\/token\?v=2 HTTP/)
+  expect(request).toContain(basic('rules:s3cr+t'))
+  expect(request).toMatch(/\r\n\r\ngrant_type=client_credentials&scope=read\+write$/)
+  for (const client of clients) await client.close()
+})
+
+test('id, secret and scope may be options of the login module, and be encoded', async () => {
+  const server = await start()
+  const way = await wayWith({
+    'sasl.jaas.config': `${MODULE} clientId="a:b" clientSecret="c+d" scope="e";`,
+    'sasl.oauthbearer.client.credentials.client.id': undefined,
+    'sasl.oauthbearer.client.credentials.client.secret': undefined,
+    'sasl.oauthbearer.header.urlencode': 'true',
+  })
+  await (await settled(way.connect())).close()
+  expect(server.requests[0]).toContain(basic('a%3Ab:c%2Bd'))
+  expect(server.requests[0]).toMatch(/&scope=e$/)
+})
+
+test('a connection outlives its tokens', async () => {
+  const server = await start()
+  const way = await wayWith({})
+  const client = await settled(way.connect())
+  for (let round = 0; round < 3; round++) {
+    bench.advance(97_000)
+    await settled(Promise.all([client.metadata([]), client.metadata([])]))
+  }
+  expect([way.connections, server.requests.length]).toEqual([1, 4])
+  await client.close()
+})
+
+test('while the token server fails, a token is used to its end', async () => {
+  const server = await start()
+  const way = await wayWith({})
+  await (await settled(way.connect())).close()
+  const { answer } = server
+  server.answer = () => [503, 'later']
+  bench.advance(90_000)
+  await (await settled(way.connect())).close()
+  bench.advance(20_000)
+  const error = await settled(way.connect()).catch((failure) => failure)
+  expect(error.message).toContain('the token server at http://localhost:8443 answers 503')
+  expect(isPassing(error)).toBe(true)
+  server.answer = answer
+  await (await settled(way.connect())).close()
+})
+
+test('a renewal without a token ends the connection, and the next one logs in', async () => {
+  const server = await start()
+  const way = await wayWith({})
+  const client = await settled(way.connect())
+  const { answer } = server
+  server.answer = () => [503, 'later']
+  bench.advance(101_000)
+  expect(isPassing(await settled(client.metadata([])).catch((error) => error))).toBe(true)
+  server.answer = answer
+  expect((await settled(client.metadata([]))).brokers).toHaveLength(1)
+  await client.close()
+})
+
+test.each([
+  [401, '{"error":"invalid_client"}', 'answers 401: invalid_client'],
+  [400, 'no JSON, and s3cr+t in it', 'answers 400'],
+  [200, '{"access_token":7}', 'answers without a token'],
+  [200, 'null', 'answers without a token'],
+])('the answer %i %s is a refusal', async (status, body, words) => {
+  const server = await start()
+  server.answer = () => [status, body]
+  const error = await settled((await wayWith({})).connect()).catch((failure) => failure)
+  expect(error.code).toBe('LOGIN_REFUSED')
+  expect(error.message.endsWith(words)).toBe(true)
+  expect(isPassing(error)).toBe(false)
+})
+
+test('a token in a file is read for each login', async () => {
+  await start()
+  const files = new Map([['/a token', Buffer.from(`${signed(bench.clock.now())}\n`)]])
+  const way = await wayWith({ [URL_KEY]: 'file:///a%20token' }, (path) => files.get(path))
+  await (await settled(way.connect())).close()
+  bench.advance(200_000)
+  await expect(settled(way.connect())).rejects.toThrow('invalid_token')
+  files.set('/a token', Buffer.from(signed(bench.clock.now())))
+  await (await settled(way.connect())).close()
+  files.clear()
+  await expect(settled(way.connect())).rejects.toThrow('/a token is not there')
+})
+
+test.each([
+  [{ [URL_KEY]: undefined }, `OAUTHBEARER needs ${URL_KEY}`],
+  [{ [URL_KEY]: 'localhost:8443' }, 'begins with http:, https: or file:'],
+  [{ 'sasl.oauthbearer.client.credentials.client.secret': ' ' }, 'client.secret is not set'],
+  [{ 'sasl.oauthbearer.assertion.file': '/a' }, 'Samsa sends no assertions'],
+])('the properties %j are refused', async (changes, words) => {
+  await expect(clientSecurity(propertiesOf(changes), () => undefined)).rejects.toThrow(words)
+})
+
+test('an unsecured token stays one beside the address of a token server', async () => {
+  const properties = propertiesOf({
+    'sasl.login.callback.handler.class': undefined,
+    'sasl.jaas.config': `${MODULE} unsecuredLoginStringClaim_sub="ann";`,
+  })
+  const { login } = await clientSecurity(properties, () => undefined)
+  expect(login).toEqual({ mechanism: 'OAUTHBEARER', user: 'ann', password: '', isToken: false })
+})
+
+test('a broker keeps checking with its keys while it cannot load them anew', async () => {
+  const clock = new VirtualClock()
+  let isAway = true
+  const load = () => (isAway ? Promise.reject(new Error('it is away')) : Promise.resolve(KEYS))
+  const jwks = new Jwks({ clock, load, refreshMs: 1000, retryMs: 100 })
+  const rules = {
+    principalClaim: 'sub',
+    scopeClaim: 'scope',
+    issuer: null,
+    audiences: [],
+    clockSkewMs: 0,
+  }
+  const check = () => jwks.check(signed(clock.now()), rules)
+  await expect(check()).rejects.toThrow('it is away')
+  isAway = false
+  clock.advance(100)
+  expect((await check()).name).toBe('rules')
+  isAway = true
+  clock.advance(2000)
+  expect((await check()).name).toBe('rules')
+})
