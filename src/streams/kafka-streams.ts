@@ -282,8 +282,7 @@ export class KafkaStreams {
     const planning = () => Planner.open({ client, topology, names }).catch(adviseLogin)
     const planner = await this.#soon(planning)
     const replicas = await this.#openState(client)
-    // A connection answers in order: fetches that wait for records would hold up the rest.
-    await this.#followGlobalTables(client.fork(), replicas)
+    await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
     const running = this.#assemble(client, names, planner, replicas)
     this.#running = running
@@ -462,7 +461,9 @@ export class KafkaStreams {
         fail: (error) => this.#fail(error),
         warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
       }
-      await this.#soon(() => follow(client, source.topics[0]!, updates))
+      // A connection answers in order: fetches that wait for records would hold up the rest.
+      const own = client.fork()
+      await this.#soon(() => follow(own, source.topics[0]!, updates))
     }
   }
 

@@ -92,3 +92,20 @@ test('a global table goes on when the log has been deleted beyond its last recor
   await vi.waitUntil(() => store.get('key') === 'new' || isStuck(), PATIENT.timeoutMs)
   expect(store.get('key')).toBe('new')
 })
+
+test('a global table does not wait for the fetches of another', async () => {
+  const { kafka, run } = await start()
+  const builder = new StreamsBuilder()
+  builder.globalTable('in', text)
+  builder.globalTable('table', { ...text, as: 'all' })
+  const streams = await run(builder)
+  const fault = kafka.faults.add({ api: 'Fetch', topic: 'in', then: 'hang' })
+  await vi.waitUntil(() => fault.fired > 0, PATIENT.timeoutMs)
+  const store = streams.getKeyValueStore('all', Serdes.string, Serdes.string)
+  for (const value of ['one', 'two']) {
+    await kafka.produce('table', { key: 'key', value })
+    // The fetch that hangs is sent again when it has timed out.
+    await vi.waitUntil(() => store.get('key') === value || fault.fired > 1, PATIENT.timeoutMs)
+  }
+  expect([store.get('key'), fault.fired]).toEqual(['two', 1])
+})
