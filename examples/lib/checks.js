@@ -6,16 +6,16 @@ let passed = 0
 let failed = 0
 
 /** `expected` is a value, or a function that says whether what `look` found is right. */
-export async function check(what, look, expected) {
+export async function check(what, look, expected, patienceMs = 60_000) {
   const isRight = typeof expected === 'function' ? expected : (found) => isDeepStrictEqual(found, expected)
-  const deadline = Date.now() + 60_000
+  const deadline = Date.now() + patienceMs
   for (;;) {
     const found = await look()
     if (isRight(found)) {
       passed++
       return found
     }
-    if (Date.now() > deadline) {
+    if (Date.now() >= deadline) {
       failed++
       console.log(`FAILED: ${what}: ${difference(found, expected)}`)
       return found

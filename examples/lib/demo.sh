@@ -39,7 +39,7 @@ stop_if_missing() { # the one line to paste
 }
 # The installed package lacks the libraries that only the demos use. They go into its folder of examples, so the
 # project that has installed Samsa stays as it is.
-libraries=(kafkajs pg mqtt-packet)
+libraries=(kafkajs pg mqtt-packet jose)
 fetch_libraries() {
   local folder=$root/examples wanted
   export NODE_PATH=$folder/node_modules${NODE_PATH:+:$NODE_PATH} # where `samsa mqtt` finds mqtt-packet
@@ -73,7 +73,10 @@ port() { # VARIABLE DEFAULT
   local found
   if [ -n "${!1:-}" ]; then echo "${!1}"; return; fi
   if [ -z "$verify" ] && listen "$2" 2>/dev/null; then return; fi
+  # A port that was handed out is free until its server starts, and must not be handed out again.
   found=$(listen 0)
+  while grep -qsx "$found" "$work/ports"; do found=$(listen 0); done
+  echo "$found" >>"$work/ports"
   [ -n "$verify" ] || echo "$name: port $2 is taken, so $1 is $found" >&2
   echo "$found"
 }
