@@ -39,6 +39,8 @@ export interface FetcherOptions {
 
 /** What a poll has read of one partition. */
 export interface Polled extends TopicPartition {
+  /** A topic that was made anew has another one. */
+  readonly topicId: string
   /** Empty where the position has only moved past markers or aborted records, or was reset. */
   readonly records: readonly ConsumedRecord[]
   /** The position before and behind them. */
@@ -187,6 +189,7 @@ export class Fetcher {
       reading.hasJumped = false
       polled.push({
         topic,
+        topicId: reading.leader!.topicId,
         partition,
         records,
         fromOffset,

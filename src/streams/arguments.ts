@@ -86,7 +86,8 @@ export function kindOf(value: unknown): string {
     case 'string':
       return `'${value}'`
     case 'object':
-      return value === null ? 'null' : (value.constructor?.name ?? 'an object')
+      // The bundle puts an underscore before the names of some classes.
+      return value === null ? 'null' : (value.constructor?.name.replace(/^_/, '') ?? 'an object')
     case 'undefined':
       return 'undefined'
     default:

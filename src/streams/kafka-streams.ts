@@ -1,7 +1,7 @@
 // KafkaStreams: runs a topology on a cluster. Instances with the same application id form a
 // consumer group and share the partitions. One loop polls the consumer and has the worker process
 // what came.
-import { type Clock, staysAwake, systemClock } from '../../base/clock.ts'
+import { type Alarm, type Clock, staysAwake, systemClock } from '../../base/clock.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import {
@@ -28,6 +28,7 @@ import { extentOf, Replicas } from './runtime/replicas.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
 import { Standbys } from './runtime/standbys.ts'
 import { StateDirectory } from './runtime/state-directory.ts'
+import { TopicWatch } from './runtime/topic-watch.ts'
 import { subscriptionOf } from './runtime/topics.ts'
 import { Worker } from './runtime/worker.ts'
 import type { Serde } from './serdes.ts'
@@ -78,6 +79,24 @@ export interface KafkaStreamsOptions {
   readonly clock?: Clock
 }
 
+const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
+  applicationId: true,
+  bootstrapServers: true,
+  security: true,
+  unreadableRecords: true,
+  failedRecords: true,
+  processingGuarantee: true,
+  stateDir: true,
+  standbyReplicas: true,
+  groupProtocol: true,
+  sessionTimeoutMs: true,
+  metadataMaxAgeMs: true,
+  closeTimeoutMs: true,
+  failed: true,
+  warn: true,
+  clock: true,
+}
+
 /** States of Kafka Streams. */
 export type KafkaStreamsState =
   | 'CREATED'
@@ -97,10 +116,19 @@ const REBALANCE_TIMEOUT_MS = 60_000
 /** The default of socket.connection.setup.timeout.ms in Java's clients. */
 const SETUP_MS = 10_000
 const METADATA_MAX_AGE_MS = 300_000
+/** An idle application notices within this time that its topics are deleted. */
+const WATCH_MS = 5000
 /** The longest wait for records: processed ones are deleted also while none come. */
 const POLL_MS = 30_000
 /** Of one batch. Its results wait in memory until Kafka has them. */
 const POLL_BYTES = 1024 * 1024
+
+interface Prepared {
+  readonly names: Names
+  readonly planner: Planner
+  readonly replicas: Replicas
+  readonly watch: TopicWatch
+}
 
 interface Running {
   readonly consumer: Consumer
@@ -108,6 +136,7 @@ interface Running {
   readonly worker: Worker
   readonly standbys: Standbys
   readonly group: Group
+  readonly watch: TopicWatch
 }
 
 /** One running instance of a streams application. */
@@ -128,6 +157,8 @@ export class KafkaStreams {
   /** Resolves when the loop has ended. */
   #loop: Promise<void> = Promise.resolve()
   #closing: Promise<void> | null = null
+  /** The next check of the watched topics; null during one. */
+  #watching: Alarm | null = null
   /** Resolves start(). */
   #started: (() => void) | null = null
 
@@ -136,6 +167,10 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()
+    for (const name of Object.keys(options)) {
+      if (Object.hasOwn(OPTION_NAMES, name)) continue
+      this.#warn(`there is no option ${name}: it has no effect`, null)
+    }
   }
 
   get state(): KafkaStreamsState {
@@ -173,6 +208,7 @@ export class KafkaStreams {
     this.#state = 'PENDING_SHUTDOWN'
     this.#stopped.abort()
     this.#interrupt.abort()
+    this.#watching?.cancel()
     try {
       await this.#leaveInTime()
     } finally {
@@ -236,6 +272,12 @@ export class KafkaStreams {
 
   /** The partitions of a store for one reader, which keeps those that it saw last after `close`. */
   #partsOf(name: string): () => StateStore[] {
+    const global = this.#topology.globalTables.map(({ store }) => store)
+    const known = [...this.#topology.stores(), ...global].map((store) => store.name)
+    if (!known.includes(name)) {
+      const has = `the topology has ${known.join(', ') || 'none'}`
+      throw invalid(`there is no store named ${kindOf(name)}: ${has}`)
+    }
     let parts = this.#stores(name)
     return () => (this.#stopped.signal.aborted ? parts : (parts = this.#stores(name)))
   }
@@ -281,10 +323,15 @@ export class KafkaStreams {
     const names = new Names(topology, applicationId)
     const planning = () => Planner.open({ client, topology, names }).catch(adviseLogin)
     const planner = await this.#soon(planning)
+    const watched = [
+      ...planner.plan().internalTopics.map(({ name }) => name),
+      ...topology.globalTables.flatMap(({ source }) => source.topics),
+    ]
+    const watch = await this.#soon(() => TopicWatch.open(client, watched))
     const replicas = await this.#openState(client)
     await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
-    const running = this.#assemble(client, names, planner, replicas)
+    const running = this.#assemble(client, { names, planner, replicas, watch })
     this.#running = running
     const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
     const wanted = topology.hasPatterns() ? subscriptionOf(topology, names) : [...topics]
@@ -301,6 +348,32 @@ export class KafkaStreams {
       },
     })
     this.#loop = staysAwake(() => this.#run(running))
+    if (watched.length > 0) this.#watchLater()
+  }
+
+  #watchLater(): void {
+    if (this.#stopped.signal.aborted) return
+    const at = this.#clock.monotonic() + Math.min(WATCH_MS, this.#metadataMaxAgeMs())
+    this.#watching = this.#clock.at(at, () => this.#watchNow())
+  }
+
+  #watchNow(): void {
+    if (this.#watching === null || this.#running === null) return
+    this.#watching.cancel()
+    this.#watching = null
+    this.#running.watch.check().then(
+      () => this.#watchLater(),
+      // Reading and producing tell of a cluster that does not answer.
+      (error: unknown) =>
+        error instanceof StreamsError ? this.#giveUp(error) : this.#watchLater(),
+    )
+  }
+
+  /** Stops without the batch under way, which may never be delivered. The group is still left. */
+  #giveUp(error: StreamsError): void {
+    this.#fail(error)
+    this.#running?.producer.close()
+    void this.#running?.worker.close()
   }
 
   async #openState(client: Client): Promise<Replicas> {
@@ -319,7 +392,7 @@ export class KafkaStreams {
     return (this.#replicas = new Replicas({ directory: this.#directory, clock, warn }))
   }
 
-  #assemble(client: Client, names: Names, planner: Planner, replicas: Replicas): Running {
+  #assemble(client: Client, { names, planner, replicas, watch }: Prepared): Running {
     const { applicationId } = this.#options
     const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
@@ -353,6 +426,7 @@ export class KafkaStreams {
       codecs,
       replicas,
       standbys,
+      watch,
       standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,
@@ -363,10 +437,10 @@ export class KafkaStreams {
           ? exactlyOnce(producing, consumer, applicationId)
           : atLeastOnce(producer, consumer),
       prepare: this.#prepare(),
-      persist: (work) => this.#persist('producing', work),
+      persist: this.#persist.bind(this),
       warn,
     })
-    return { consumer, producer, worker, standbys, group }
+    return { consumer, producer, worker, standbys, group, watch }
   }
 
   /** Until the application stops. Never rejects. */
@@ -402,9 +476,11 @@ export class KafkaStreams {
 
   /** A producer tries again whatever the reason, but a login that is refused stays refused. */
   #troubled(error: Error | null): void {
+    if (error instanceof StreamsError) return this.#giveUp(error)
     if (error === null || this.#stopped.signal.aborted) return
     if (error instanceof KafkaError || isPassing(error)) {
       this.#warn('producing is tried again', error)
+      this.#watchNow()
       return
     }
     this.#fail(error)

@@ -132,10 +132,21 @@ export class JoinWindows {
 
 export function positive(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value > 0) return value
-  throw new StreamsError('INVALID_TOPOLOGY', `${what} is ${value}: it has to be whole and above 0`)
+  throw new StreamsError(
+    'INVALID_TOPOLOGY',
+    `${what} is ${shown(value)}: it has to be whole and above 0`,
+  )
 }
 
 export function notNegative(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
-  throw new StreamsError('INVALID_TOPOLOGY', `${what} is ${value}: it has to be whole, 0 or more`)
+  throw new StreamsError(
+    'INVALID_TOPOLOGY',
+    `${what} is ${shown(value)}: it has to be whole, 0 or more`,
+  )
+}
+
+/** A number from the environment is text, and would look right. */
+function shown(value: unknown): string {
+  return typeof value === 'string' ? `the text '${value}'` : String(value)
 }

@@ -182,6 +182,8 @@ export const streamsState: Check = {
       const started = await instance.first('started', HEAL_MS)
       const ms = Math.round(performance.now() - began)
       trial.figure(`ms from the start of the process to its running, after ${how}`, ms)
+      const cpuMs = Math.round((Number(started.user) + Number(started.system)) / 1000)
+      trial.figure(`ms of CPU in that time, after ${how}`, cpuMs)
       trial.bound(`it runs within 2 s after ${how}`, ms <= 2000)
       trial.equal(`keys after ${how}`, started.keys, keys + 100)
     }

@@ -166,7 +166,7 @@ test('a failure that stops the application is the last call of its key', async (
 test('options that make no sense are refused', () => {
   const refused = (options) => () => drive((stream) => stream.mapValuesAsync(String, options))
   expect(refused({ concurrency: 0 })).toThrow('concurrency of mapValuesAsync is 0')
-  expect(refused({ timeoutMs: '5s' })).toThrow('timeoutMs of mapValuesAsync is 5s')
+  expect(refused({ timeoutMs: '5s' })).toThrow("timeoutMs of mapValuesAsync is the text '5s'")
   expect(refused(Serdes.string)).toThrow('takes its serde as { value: serde }')
 })
 

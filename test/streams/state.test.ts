@@ -9,7 +9,9 @@ import {
   KafkaStreams,
   keyValueStoreBuilder,
   Serdes,
+  SessionWindows,
   StreamsBuilder,
+  TimeWindows,
 } from '../../src/streams/index.ts'
 import { Replicas } from '../../src/streams/runtime/replicas.ts'
 import { StateDirectory } from '../../src/streams/runtime/state-directory.ts'
@@ -109,6 +111,47 @@ test('state that is damaged, or of another changelog, is read anew', async () =>
   await deleteTopics(client, [CHANGELOG])
   expect(countsOf(await run(counting(), { stateDir, warn }))).toEqual({})
   expect(warn).toHaveBeenCalledWith('the state of counts-1 is read anew: its topic was made anew')
+})
+
+test('a store that has changed its kind is refused until its changelog is deleted', async () => {
+  const { kafka, client, run } = await stage({ in: 2, out: 1 })
+  const stateDir = directory()
+  const windowed = (windows) => {
+    const builder = new StreamsBuilder()
+    builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'counts' })
+    return builder
+  }
+  const tumbling = windowed(TimeWindows.ofSizeWithNoGrace(1000))
+  const refusalOf = async (builder) => {
+    const failed = vi.fn()
+    expect((await run(builder, { stateDir, failed })).state).toBe('ERROR')
+    await soon(() => expect(failed.mock.lastCall?.[0].code).toBe('STATE'))
+    return failed.mock.lastCall![0].message
+  }
+  const countOnce = async (builder) => {
+    const streams = await run(builder, { stateDir })
+    await count(kafka, 'a')
+    await streams.close()
+  }
+  // Without records nothing can be misread.
+  await (await run(tumbling, { stateDir })).close()
+  await countOnce(counting())
+  expect(await refusalOf(tumbling)).toContain('counts was a key-value store and is a window store')
+  await deleteTopics(client, [CHANGELOG])
+  await countOnce(tumbling)
+  const sessions = windowed(SessionWindows.ofInactivityGapAndGrace(1000, 0))
+  expect(await refusalOf(sessions)).toContain('was a window store and is a session store')
+})
+
+test('a record of a changelog that its store cannot take names the store', async () => {
+  const { kafka, run } = await stage({ in: 1, [CHANGELOG]: 1 })
+  await kafka.produce(CHANGELOG, { key: 'a', value: '1' })
+  const builder = new StreamsBuilder()
+  const windows = SessionWindows.ofInactivityGapAndGrace(1000, 0)
+  builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'counts' })
+  const failed = vi.fn()
+  await run(builder, { failed })
+  await soon(() => expect(failed.mock.lastCall?.[0].message).toContain('changelog of counts'))
 })
 
 test('global tables are on disk too, and serdes prepare for what is there', async () => {
@@ -325,10 +368,22 @@ test('options that cannot work are refused', async () => {
     'streams.num.standby.replicas',
   )
   expect(made({ standbyReplicas: -1 })).toThrow('standbyReplicas is -1')
+  expect(made({ standbyReplicas: '1' })).toThrow("standbyReplicas is the text '1'")
   expect(made({ stateDir: true })).toThrow('stateDir is the path of a directory')
   const stateDir = path.join(directory(), 'file')
   writeFileSync(stateDir, '')
   await expect(run(counting(), { stateDir })).rejects.toThrow(`stateDir ${stateDir} cannot be used`)
+})
+
+test('a misspelt option is named, and so is a store that the topology has not', () => {
+  const warn = vi.fn()
+  const options = { applicationId: 'a', bootstrapServers: 'a:1', statedir: '/s', warn }
+  const streams = new KafkaStreams(counting().build(), options)
+  expect(warn.mock.calls).toEqual([['there is no option statedir: it has no effect']])
+  expect(countsOf(streams)).toEqual({})
+  expect(() => streams.getKeyValueStore('count', Serdes.string, Serdes.long)).toThrow(
+    "there is no store named 'count': the topology has counts",
+  )
 })
 
 test('state is given up when it may have missed records, and removed when it has moved away', async () => {

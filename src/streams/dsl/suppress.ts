@@ -63,7 +63,7 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   const name = given ?? graph.newName('KTABLE-SUPPRESS-')
   const storeName = given === undefined ? graph.newStoreName('KTABLE-SUPPRESS-') : `${given}-store`
   const serdes = { key: keySerde(stage, undefined), value: valueSerde(stage, undefined) }
-  const store = resumable({
+  const store = resumable('suppression', {
     name: storeName,
     retentionMs: null,
     build: (context) => new SuppressBuffer(storeName, serdes, context),

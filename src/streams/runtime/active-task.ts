@@ -24,6 +24,8 @@ interface Place {
   /** The name that the topology uses. */
   readonly name: string
   readonly queue: RecordQueue
+  /** Of the topic to which the offsets belong. */
+  topicId: string
   /** The next offset that is to be received. */
   next: number
   /** The next offset that is to be processed. */
@@ -77,6 +79,7 @@ export class ActiveTask {
       const end = await restore(this.#options, changelog, { store, replica })
       this.#changelogEnds.set(changelog.topic, end)
     }
+    const ids = await this.#topicIds()
     const committed = await this.#committedOffsets()
     const { partition } = this
     for (const topic of planned.topics) {
@@ -91,14 +94,21 @@ export class ActiveTask {
       const end = planned.topics.length === 1 ? start : await endOf(client, { topic, partition })
       // The end is committed at once: the task's next life would begin at a later one.
       const known = edge === EARLIEST || committed.has(topic) ? start : -1
-      this.places.set(topic, { name, queue, next: start, done: start, committed: known, end })
+      const offsets = { next: start, done: start, committed: known, end }
+      this.places.set(topic, { name, queue, topicId: ids.get(topic)!, ...offsets })
     }
     task.start()
   }
 
   /** True when nobody else has committed or written to the changelogs since this instance did: the
-   * state is the latest. */
+   * state is the latest. Its place in a topic that was made anew moves to the start. */
   async isCurrent(): Promise<boolean> {
+    for (const [topic, topicId] of await this.#topicIds()) {
+      const place = this.places.get(topic)!
+      if (topicId === place.topicId) continue
+      if (place.queue.length > 0) return false
+      Object.assign(place, { topicId, next: 0, done: 0, committed: 0, end: 0 })
+    }
     try {
       for (const [topic, { offset }] of await this.#committedOffsets()) {
         if (offset > this.places.get(topic)!.done) return false
@@ -114,6 +124,14 @@ export class ActiveTask {
       if ((await endOf(this.#options.client, changelog)) !== known) return false
     }
     return true
+  }
+
+  async #topicIds(): Promise<Map<string, string>> {
+    const ids = new Map<string, string>()
+    for (const topic of this.topics) {
+      ids.set(topic, (await this.#options.client.topicInService(topic)).topicId)
+    }
+    return ids
   }
 
   /** By topic; one without an offset is left out. */
@@ -165,8 +183,14 @@ export class ActiveTask {
     }
   }
 
+  /** False when the topic was made anew, or records were cut off or passed over. */
+  isContinuedBy({ topic, topicId, fromOffset }: Polled): boolean {
+    const place = this.places.get(topic)!
+    return topicId === place.topicId && fromOffset === place.next
+  }
+
   /** Takes the next records of a topic in. */
-  add({ topic, records, fromOffset, nextOffset, highWatermark }: Polled): void {
+  add({ topic, topicId, records, fromOffset, nextOffset, highWatermark }: Polled): void {
     const place = this.places.get(topic)!
     if (fromOffset < place.next) {
       // The partition was truncated or made anew: lower offsets are progress now.
@@ -176,6 +200,7 @@ export class ActiveTask {
     for (const { partition, offset, timestamp, key, value, headers } of records) {
       this.task.add({ topic: place.name, partition, offset, timestamp, key, value, headers })
     }
+    place.topicId = topicId
     place.next = nextOffset
     place.end = Math.max(highWatermark, nextOffset)
   }

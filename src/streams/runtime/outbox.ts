@@ -1,13 +1,20 @@
 // What tasks send until it is flushed: records for topics, and the last change of each key of each
 // changelog.
+import type { ProducerRecord } from '../../client/producer.ts'
 import { invalid, kindOf } from '../arguments.ts'
 import { keyOf } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
+import type { TopicWatch } from './topic-watch.ts'
 
 export class Outbox {
+  readonly #watch: TopicWatch
   #records: OutgoingRecord[] = []
   readonly #changes = new Map<string, Map<string, OutgoingRecord>>()
   #bytes = 0
+
+  constructor(watch: TopicWatch) {
+    this.#watch = watch
+  }
 
   get bytes(): number {
     return this.#bytes
@@ -15,7 +22,7 @@ export class Outbox {
 
   /** `topic` is the name on the cluster. Throws StreamsError. */
   add(topic: string, record: OutgoingRecord): void {
-    this.#records.push(writable(topic, record))
+    this.#records.push(writable(topic, record, this.#watch))
     this.#bytes += sizeOf(record)
   }
 
@@ -27,7 +34,7 @@ export class Outbox {
     const key = keyOf(record.key!)
     // The order of a changelog is that of the last changes.
     changes.delete(key)
-    changes.set(key, writable(record.topic, record))
+    changes.set(key, writable(record.topic, record, this.#watch))
     this.#bytes += sizeOf(record)
   }
 
@@ -42,7 +49,11 @@ export class Outbox {
 }
 
 /** Timestamps and headers come from the user's code, which may be plain JavaScript. */
-function writable(topic: string, record: OutgoingRecord): OutgoingRecord {
+function writable(
+  topic: string,
+  record: OutgoingRecord,
+  watch: TopicWatch,
+): OutgoingRecord & ProducerRecord {
   const { partition, key, value, headers } = record
   const timestamp = Math.trunc(record.timestamp) || 0
   if (!Number.isSafeInteger(timestamp)) {
@@ -54,7 +65,8 @@ function writable(topic: string, record: OutgoingRecord): OutgoingRecord {
     const found = `${kindOf(header.key)} and ${kindOf(header.value)}`
     throw invalid(`a header for ${topic} is text and bytes or null, not ${found}`)
   }
-  return { topic, partition, key, value, timestamp, headers }
+  const mayCreate = watch.has(topic) ? watch.refuseCreation : undefined
+  return { topic, partition, key, value, timestamp, headers, mayCreate }
 }
 
 function sizeOf({ key, value }: OutgoingRecord): number {

@@ -9,7 +9,7 @@ import { StreamsError } from '../errors.ts'
 import { type Disk, DiskEntries, removeEntries } from '../state/disk/disk-entries.ts'
 import { PageCache } from '../state/disk/page.ts'
 import { type Entries, MemoryEntries } from '../state/entries.ts'
-import { isResumable, type StateStore, type StoreBuilder } from '../state/state-store.ts'
+import { isResumable, storeKind, type StateStore, type StoreBuilder } from '../state/state-store.ts'
 import type { PlannedTask } from './plan.ts'
 import type { StateDirectory } from './state-directory.ts'
 
@@ -177,6 +177,22 @@ export class Replicas {
     return this.#load(name, extent)
   }
 
+  /** Refuses a store whose changelog was written by one of another kind: it would misread both the
+   * records and the entries. Only a state directory remembers the kind. */
+  requireKind(builder: StoreBuilder, partition: number, { topicId, starts, ends }: Extent): void {
+    const { directory } = this.#options
+    const [name, kind] = [nameOf(builder.name, partition), storeKind(builder)]
+    if (directory === null || kind === undefined || this.#isClosed) return
+    const before = directory.kindOf(name, topicId)
+    if (before === kind) return
+    if (before !== undefined && ends.get(partition)! > starts.get(partition)!) {
+      const what = `${builder.name} was a ${before} store and is a ${kind} store now`
+      const hint = 'give it another name, or delete its changelog topic while no instance runs'
+      throw new StreamsError('STATE', `${what}; ${hint}`)
+    }
+    directory.noteKind(name, topicId, kind)
+  }
+
   /** Whether this instance has something of each store of the task. */
   has({ part, partition }: PlannedTask): boolean {
     const isHere = (name: string) => this.#open.has(name) || this.#options.directory?.has(name)
@@ -207,8 +223,10 @@ export class Replicas {
       const since = this.#unusedSince.get(name) ?? clock.monotonic()
       this.#unusedSince.delete(name)
       if (this.#open.has(name) || this.#wanted.has(name)) continue
-      if (clock.monotonic() - since >= UNUSED_MS) this.#remove(name)
-      else this.#unusedSince.set(name, since)
+      if (clock.monotonic() - since >= UNUSED_MS) {
+        directory!.forgetKind(name)
+        this.#remove(name)
+      } else this.#unusedSince.set(name, since)
     }
   }
 

@@ -50,8 +50,15 @@ export function apply(
   partition: number,
   next: number,
 ): Promise<void> {
-  for (const { key, value, timestamp } of records) {
-    if (key !== null) store.restore(key, value, timestamp)
+  try {
+    for (const { key, value, timestamp } of records) {
+      if (key !== null) store.restore(key, value, timestamp)
+    }
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    const what = `the changelog of ${store.name} has a record that does not fit: ${error.message}`
+    const hint = 'a store that has changed its kind needs another name'
+    throw new StreamsError('CHANGELOG', `${what}; ${hint}`, error)
   }
   replica.advance(partition, next)
   return replica.drained()

@@ -109,6 +109,7 @@ export class Standbys {
       const { topic, partition, builder } = one
       const extent = await extentOf(client, topic, partition)
       if (!this.#followed.includes(one)) continue
+      replicas.requireKind(builder, partition, extent)
       const replica = replicas.take(builder.name, partition, extent)
       one.kept = { replica, store: replica.build(builder) }
       one.end = extent.ends.get(partition)!

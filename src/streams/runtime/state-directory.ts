@@ -1,8 +1,9 @@
 // The directory of one instance: '<stateDir>/<application id>/<number>', the first that no running
 // instance has. It holds a directory for each partition of a store, and the file `member`.
+// Beside the entries of a store, the file `kind` says what has written its changelog.
 import type { DirectoryLock, FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { StreamsError } from '../errors.ts'
 import { CHECKPOINT } from '../state/disk/disk-entries.ts'
 
@@ -13,6 +14,7 @@ export interface Membership {
 }
 
 const MEMBER = 'member'
+const KIND = 'kind'
 const MOST_INSTANCES = 256
 
 export class StateDirectory {
@@ -55,6 +57,24 @@ export class StateDirectory {
     return this.fs
       .readdir(this.#path)
       .filter((name) => /-(\d+|global)$/.test(name) && isStore(name))
+  }
+
+  /** Of the store that was opened last on the changelog with this id. */
+  kindOf(store: string, topicId: string): string | undefined {
+    const bytes = this.#guarded(() => readFile(this.fs, join(this.pathOf(store), KIND)))
+    const found = /^(\S+) (\S+)\n$/.exec(bytes?.toString() ?? '')
+    return found?.[1] === topicId ? found[2] : undefined
+  }
+
+  noteKind(store: string, topicId: string, kind: string): void {
+    this.#guarded(() => {
+      this.fs.mkdir(this.pathOf(store))
+      writeFile(this.fs, join(this.pathOf(store), KIND), Buffer.from(`${topicId} ${kind}\n`))
+    })
+  }
+
+  forgetKind(store: string): void {
+    this.#guarded(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
   }
 
   /** Of the instance that had this directory before. It does not run any more: it had the lock. */

@@ -23,6 +23,7 @@ import type { Planner } from './planner.ts'
 import type { Prepare } from './preparation.ts'
 import { extentOf, type Replica, type Replicas } from './replicas.ts'
 import type { Standbys } from './standbys.ts'
+import type { TopicWatch } from './topic-watch.ts'
 import { purge } from './topics.ts'
 
 export interface WorkerOptions {
@@ -40,10 +41,11 @@ export interface WorkerOptions {
   readonly prepare: Prepare
   readonly replicas: Replicas
   readonly standbys: Standbys
+  readonly watch: TopicWatch
   /** The tasks whose state the group wants this instance to keep ready. */
   readonly standbyTasks: () => readonly string[]
   /** Tries again while it is the cluster that fails. */
-  readonly persist: <T>(work: () => Promise<T>) => Promise<T>
+  readonly persist: <T>(what: string, work: () => Promise<T>) => Promise<T>
   readonly warn: (message: string, error: unknown) => void
 }
 
@@ -100,8 +102,11 @@ export class Worker {
   /** Opens the consumer's tasks that are not open, after a rebalance or a failure, and moves the
    * consumer to their places. False when it has left some out because the group is changing. */
   async open(): Promise<boolean> {
-    const { consumer } = this.#options
+    const { consumer, watch } = this.#options
     if (!consumer.isSettled()) return false
+    const isOpen = ({ id }: PlannedTask) => this.#tasks.get(id)?.isProven === true
+    if (this.#assigned?.every(isOpen) === true) return true
+    await watch.check()
     this.#assigned ??= await this.#takeAssignment()
     for (const planned of this.#assigned) {
       const known = this.#tasks.get(planned.id)
@@ -154,6 +159,10 @@ export class Worker {
   /** Takes the records of a poll in, runs the punctuators that are due, and does what can be done.
    * Records of a task that is not open are dropped: `open` moves the consumer back. */
   async work(polled: readonly Polled[]): Promise<void> {
+    const { persist, watch } = this.#options
+    if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
+      await persist('reading', () => watch.check())
+    }
     for (const one of polled) {
       const task = this.#taskOf(one)
       await task?.active.prepare(one)
@@ -278,15 +287,16 @@ export class Worker {
   /** Creates the topic where the cluster does that for producers. Nothing is sent before it exists:
    * each attempt would repeat the results for other topics. */
   async #awaitTarget(topic: string): Promise<void> {
-    const { client, persist } = this.#options
-    await persist(() => client.topic(topic, true))
+    const { client, persist, watch } = this.#options
+    if (watch.has(topic)) await persist('producing', () => watch.check())
+    else await persist('producing', () => client.topic(topic, true))
     this.#targets.add(topic)
   }
 
   async #open(planned: PlannedTask): Promise<Running> {
     await this.#drop(planned.id)
     const { names, client, consumer, codecs, prepare } = this.#options
-    const outbox = new Outbox()
+    const outbox = new Outbox(this.#options.watch)
     // Whoever had the task before can write no more when its state is read.
     const outlet = await this.#options.openOutlet(planned.id)
     let active: ActiveTask
@@ -295,6 +305,7 @@ export class Worker {
       for (const builder of planned.part.stores) {
         const { name } = builder
         const extent = await extentOf(client, names.changelog(name), planned.partition)
+        this.#options.replicas.requireKind(builder, planned.partition, extent)
         const replica = this.#options.replicas.take(name, planned.partition, extent)
         replica.serve(builder)
         replicas.set(name, replica)

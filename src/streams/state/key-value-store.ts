@@ -116,7 +116,7 @@ export function keyValueStoreBuilder<K, V>(
   name: string,
   serdes: StoreSerdes<K, V>,
 ): StoreBuilder<KeyValueStore<K, V>> {
-  return resumable({
+  return resumable('key-value', {
     name,
     retentionMs: null,
     build: (context) => new KeyValueStore(name, serdes, context),

@@ -98,7 +98,7 @@ export function sessionStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   retentionMs: number,
 ): StoreBuilder<SessionStore<K, V>> {
-  return resumable({
+  return resumable('session', {
     name,
     retentionMs,
     build: (context) => new SessionStore(name, serdes, retentionMs, context),

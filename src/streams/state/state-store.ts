@@ -36,19 +36,30 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   build(context: StoreContext): S
 }
 
-const RESUMABLE = new WeakSet<StoreBuilder['build']>()
+/** Each lays out its entries and the keys of its changelog in its own way. Written to disk. */
+export type StoreKind = 'key-value' | 'window' | 'session' | 'suppression' | 'outer-join'
+
+const RESUMABLE = new WeakMap<StoreBuilder['build'], StoreKind>()
 
 /** Marks a builder whose store keeps all in the entries of its context, and logs each change. */
-export function resumable<S extends StateStore>(builder: StoreBuilder<S>): StoreBuilder<S> {
+export function resumable<S extends StateStore>(
+  kind: StoreKind,
+  builder: StoreBuilder<S>,
+): StoreBuilder<S> {
   // oxlint-disable-next-line typescript/unbound-method -- it is compared, not called
-  RESUMABLE.add(builder.build)
+  RESUMABLE.set(builder.build, kind)
   return builder
 }
 
 /** False for a builder of the user's, also for one that wraps a resumable one. */
 export function isResumable(builder: StoreBuilder): boolean {
+  return storeKind(builder) !== undefined
+}
+
+/** Of a resumable builder. */
+export function storeKind(builder: StoreBuilder): StoreKind | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- it is compared, not called
-  return RESUMABLE.has(builder.build)
+  return RESUMABLE.get(builder.build)
 }
 
 export interface StoreSerdes<K, V> {

@@ -108,5 +108,5 @@ export function unmatchedStoreBuilder<K>(
   values: Sides<Serde<unknown>>,
 ): StoreBuilder<UnmatchedStore<K>> {
   const build = (context: StoreContext) => new UnmatchedStore(name, key, values, context)
-  return resumable({ name, retentionMs: null, build })
+  return resumable('outer-join', { name, retentionMs: null, build })
 }

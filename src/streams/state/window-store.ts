@@ -144,7 +144,7 @@ export function windowStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   options: WindowStoreOptions,
 ): StoreBuilder<WindowStore<K, V>> {
-  return resumable({
+  return resumable('window', {
     name,
     retentionMs: options.retentionMs,
     build: (context) => new WindowStore(name, serdes, options, context),

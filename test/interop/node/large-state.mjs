@@ -25,7 +25,7 @@ const streams = new KafkaStreams(builder.build(), {
 process.once('SIGTERM', () => void streams.close().then(() => process.exit()))
 await streams.start()
 const store = streams.getKeyValueStore('large', Serdes.string, Serdes.bytes)
-say('started', { keys: store.size })
+say('started', { keys: store.size, ...process.cpuUsage() })
 setInterval(() => say('state', { keys: store.size, rss: process.memoryUsage.rss() }), 200)
 process.stdin.on('data', () => {
   const counts = {}
