@@ -1,6 +1,7 @@
 // `samsa mqtt`: carries messages between an MQTT broker and Kafka until it is stopped.
 import { type BridgeOptions, type RunningBridge, startBridge } from '../mqtt/bridge.ts'
 import { MissingPackage } from '../mqtt/packets.ts'
+import type { WebPlace } from '../mqtt/web-handshake.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address } from '../net/network.ts'
 import { tlsNetwork } from '../net/tls-network.ts'
@@ -21,12 +22,12 @@ export const mqttDeclaration = {
       type: 'string',
       short: 'c',
       value: 'URL',
-      doc: 'The MQTT broker: mqtt://[USER:PASSWORD@]HOST[:PORT], or mqtts://; mqtt://localhost without it.',
+      doc: 'The MQTT broker: mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts://, or ws:// and wss:// with a path; mqtt://localhost without it.',
     },
     'ca-file': {
       type: 'string',
       value: 'FILE',
-      doc: 'Certificates (PEM) that mqtts:// trusts, in place of the usual ones.',
+      doc: 'Certificates (PEM) that mqtts:// and wss:// trust, in place of the usual ones.',
     },
     ...ROUTE_OPTIONS,
     ...CONNECTION_OPTIONS,
@@ -51,7 +52,7 @@ export const mqttDeclaration = {
 
 export async function mqtt(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(mqttDeclaration, words)
-  const { isSecure, ...remote } = parseMqttUrl(
+  const { isSecure, place, ...remote } = parseMqttUrl(
     options.connect ?? 'mqtt://localhost',
     context.environment,
   )
@@ -59,7 +60,9 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   const ca =
     caFile === undefined ? {} : { ca: latestText(context, caFile, readText(context, caFile)) }
   if (caFile !== undefined && !isSecure) {
-    throw usageFailure('--ca-file needs --connect mqtts://HOST, a connection over TLS.')
+    throw usageFailure(
+      '--ca-file needs --connect mqtts://HOST or wss://HOST, a connection over TLS.',
+    )
   }
   const version = versionOf(options['mqtt-version'])
   const routes = routesOf(context, options)
@@ -86,6 +89,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
       network: isSecure ? tlsNetwork(ca) : network,
       clientId: options['client-id'] ?? 'samsa-mqtt',
       version,
+      webSocket: place && { ...place, random: context.random },
       ...remote,
     },
     failed: (sentence) => fail(sentence),
@@ -116,19 +120,30 @@ function bridgeOf(options: BridgeOptions): RunningBridge {
   }
 }
 
-const PLAIN: readonly string[] = ['mqtt:', 'tcp:']
-const SECURE: readonly string[] = ['mqtts:', 'ssl:', 'tls:']
+const SECURE: readonly string[] = ['mqtts:', 'ssl:', 'tls:', 'wss:']
+const DEFAULT_PORTS: Readonly<Record<string, number>> = {
+  'mqtt:': 1883,
+  'tcp:': 1883,
+  'mqtts:': 8883,
+  'ssl:': 8883,
+  'tls:': 8883,
+  'ws:': 80,
+  'wss:': 443,
+}
 
 interface Remote {
   readonly address: Address
   readonly isSecure: boolean
+  /** Of a WebSocket. */
+  readonly place: WebPlace | undefined
   readonly username?: string
   readonly password?: string
 }
 
 /** No message of this function repeats the URL, which may hold a password. */
 function parseMqttUrl(text: string, environment: CommandContext['environment']): Remote {
-  const allowed = 'allowed is mqtt://[USER:PASSWORD@]HOST[:PORT], or mqtts:// for TLS.'
+  const allowed =
+    'allowed is mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts:// for TLS, or ws:// and wss://.'
   let url: URL
   try {
     url = new URL(text.includes('://') ? text : `mqtt://${text}`)
@@ -136,17 +151,20 @@ function parseMqttUrl(text: string, environment: CommandContext['environment']):
     throw usageFailure(`--connect is no URL: ${allowed}`)
   }
   const isSecure = SECURE.includes(url.protocol)
-  if (!isSecure && !PLAIN.includes(url.protocol)) {
+  const isWeb = url.protocol.startsWith('ws')
+  const defaultPort = DEFAULT_PORTS[url.protocol]
+  if (defaultPort === undefined) {
     throw usageFailure(`--connect begins with ${url.protocol}//: ${allowed}`)
   }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
-  if (host === '' || !/^\/?$/.test(url.pathname) || url.port === '0') {
+  if (host === '' || (!isWeb && !/^\/?$/.test(url.pathname)) || url.port === '0') {
     throw usageFailure(`--connect names no MQTT broker: ${allowed}`)
   }
   const password = url.password === '' ? environment['MQTT_PASSWORD'] : decode(url.password)
   return {
-    address: { host, port: Number(url.port || (isSecure ? 8883 : 1883)) },
+    address: { host, port: Number(url.port || defaultPort) },
     isSecure,
+    place: isWeb ? { host: url.host, path: url.pathname + url.search } : undefined,
     ...(url.username === '' ? {} : { username: decode(url.username) }),
     ...(url.username === '' || password === undefined ? {} : { password }),
   }

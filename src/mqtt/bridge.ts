@@ -15,6 +15,7 @@ export interface BridgeOptions extends KafkaSideOptions {
   readonly mqtt: {
     readonly network: Network
     readonly address: Address
+    readonly webSocket?: RemoteBrokerOptions['webSocket']
     readonly clientId: string
     readonly username?: string
     readonly password?: string

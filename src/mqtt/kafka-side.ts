@@ -67,6 +67,10 @@ export class KafkaSide {
       refused: (topic, reason) =>
         letters.line('warn', deadLetterTopic, `${topic} goes to ${deadLetterTopic}: ${reason}`),
     })
+    for (const { text, filter } of inward(routes)) {
+      if (!/\{(key|header\..+)\}/.test(filter)) continue
+      say('warn', `The route ${text} takes its braces literally: a route to devices has <=`)
+    }
     this.#reportLater()
   }
 

@@ -95,6 +95,10 @@ export class Outflow {
     else use(link.receiveMaximum)
   }
 
+  hasUnacknowledged(): boolean {
+    return this.#window.items.size > 0
+  }
+
   disconnect(): void {
     this.#quiet?.cancel()
     const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items

@@ -17,12 +17,15 @@ import type { Version } from './publish.ts'
 import { isFailure, REASONS, reasonText } from './reasons.ts'
 import { isShared } from './topic-filter.ts'
 import { VersionChoice } from './version-choice.ts'
+import { Call, type CallOptions } from './web-socket.ts'
 
 export interface RemoteBrokerOptions {
   readonly network: Network
   readonly clock: Clock
   readonly format: PacketFormat
   readonly address: Address
+  /** Absent: MQTT goes over the connection itself. */
+  readonly webSocket?: CallOptions | undefined
   readonly clientId: string
   readonly username?: string
   readonly password?: string
@@ -47,6 +50,10 @@ const KEEPALIVE_SECONDS = 30
 const CONNECT_TIMEOUT_MS = 10_000
 const FIRST_RETRY_MS = 100
 const LAST_RETRY_MS = 5000
+/** Two clients with one id take the connection from each other as fast as they connect. So many
+ * connections in a row that end this soon are taken for that. */
+const RIVALRY_CONNECTIONS = 5
+const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
 const SUBSCRIBE_ID = 1
 /** Messages that the broker may send before one is acknowledged. Those that are on their way when a
  * connection breaks come twice. */
@@ -75,6 +82,9 @@ export class RemoteBroker {
   #intake: Intake | null = null
   #alarm: Alarm | null = null
   #failures = 0
+  /** Monotonic time of the last CONNACK. */
+  #acceptedAt = 0
+  #shortConnections = 0
   #hasSubscribed = false
   #receivedAtPing = 0
   #keepAliveSeconds = KEEPALIVE_SECONDS
@@ -116,7 +126,7 @@ export class RemoteBroker {
   }
 
   #connect(): void {
-    const { network, clock, format, address, forwarder } = this.#options
+    const { network, clock, format, address, forwarder, webSocket } = this.#options
     this.#state = 'connecting'
     const link = new PacketLink({
       clock,
@@ -131,10 +141,15 @@ export class RemoteBroker {
     this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>
       link.destroy(`no answer within ${CONNECT_TIMEOUT_MS / 1000} s`),
     )
-    network.connect(address, link, (result) => {
+    const opened = (): void => {
+      if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
+    }
+    const call = webSocket && new Call(link, webSocket)
+    network.connect(address, call ?? link, (result) => {
       if (result instanceof Error) link.closed(result)
+      else if (call !== undefined) call.begin(result, opened)
       else {
-        if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
+        opened()
         link.attach(result)
       }
     })
@@ -170,6 +185,7 @@ export class RemoteBroker {
         break
       case 'connack':
         this.#state = 'subscribing'
+        this.#acceptedAt = this.#options.clock.monotonic()
         this.#answered(
           packet.returnCode ?? packet.reasonCode ?? 0,
           packet.sessionPresent,
@@ -271,14 +287,23 @@ export class RemoteBroker {
 
   #lost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
-    this.#options.outflow?.disconnect()
+    const { clock, outflow, clientId } = this.#options
+    // A message that the broker closes the connection for is the outflow's to find.
+    const isShort =
+      this.#state === 'connected' &&
+      clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&
+      outflow?.hasUnacknowledged() !== true
+    this.#shortConnections = isShort ? this.#shortConnections + 1 : 0
+    const hasRival = this.#shortConnections >= RIVALRY_CONNECTIONS
+    outflow?.disconnect()
     if (this.#state === 'closed') return
     this.#alarm?.cancel()
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
-    this.#options.changed(reason, VERSION_NAMES[link.version])
-    const { clock } = this.#options
-    const delay = Math.min(FIRST_RETRY_MS * 2 ** this.#failures++, LAST_RETRY_MS)
+    const hint = `; another client may have the id ${clientId} too (--client-id)`
+    this.#options.changed(hasRival ? reason + hint : reason, VERSION_NAMES[link.version])
+    const wanted = hasRival ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
+    const delay = Math.min(wanted, LAST_RETRY_MS)
     this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
   }
 

@@ -1,4 +1,4 @@
-// The HTTP request with which a WebSocket begins (RFC 6455, section 4.2), and who is let in. Any
+// The HTTP request with which a WebSocket begins (RFC 6455, section 4), and who is let in. Any
 // page in a browser can open one to localhost, but it cannot hide which site it is from.
 import { createHash } from 'node:crypto'
 
@@ -6,6 +6,12 @@ export interface Handshake {
   readonly response: string
   /** Why it is refused; undefined: the connection is a WebSocket now. */
   readonly refusal?: string
+}
+
+/** Where a client asks for a WebSocket: both as they stand in its URL, the path with the query. */
+export interface WebPlace {
+  readonly host: string
+  readonly path: string
 }
 
 /** Of RFC 6455. */
@@ -17,18 +23,12 @@ const MAX_QUOTED_CHARACTERS = 200
 
 /** `head` is the request up to its empty line. `origins` are the other sites whose pages get in. */
 export function answerHandshake(head: string, origins: readonly string[]): Handshake {
-  const [request, ...lines] = head.split('\r\n')
-  const headers = new Map<string, string>()
-  for (const line of lines) {
-    const name = line.slice(0, Math.max(0, line.indexOf(':'))).toLowerCase()
-    const value = line.slice(name.length + 1).trim()
-    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value)
-  }
+  const { first: request, headers } = readHead(head)
   const listOf = (name: string): string[] =>
     (headers.get(name) ?? '').toLowerCase().split(/\s*,\s*/)
   const isUpgrade =
     listOf('upgrade').includes('websocket') && listOf('connection').includes('upgrade')
-  if (!/^GET \S+ HTTP\/1\.1$/.test(request!) || !isUpgrade) {
+  if (!/^GET \S+ HTTP\/1\.1$/.test(request) || !isUpgrade) {
     return refuse('426 Upgrade Required', 'this port serves MQTT, over TCP or a WebSocket')
   }
   const key = headers.get('sec-websocket-key') ?? ''
@@ -45,17 +45,56 @@ export function answerHandshake(head: string, origins: readonly string[]): Hands
   if (subprotocol === undefined) {
     return refuse('400 Bad Request', 'the WebSocket has to offer the subprotocol mqtt')
   }
-  const accept = createHash('sha1')
-    .update(key + KEY_SUFFIX)
-    .digest('base64')
   const response = [
     'HTTP/1.1 101 Switching Protocols',
     'Upgrade: websocket',
     'Connection: Upgrade',
-    `Sec-WebSocket-Accept: ${accept}`,
+    `Sec-WebSocket-Accept: ${acceptOf(key)}`,
     `Sec-WebSocket-Protocol: ${subprotocol}`,
   ]
   return { response: `${response.join('\r\n')}\r\n\r\n` }
+}
+
+/** The request of a client. `key` is 16 random bytes in base64. */
+export function askHandshake({ host, path }: WebPlace, key: string): string {
+  const request = [
+    `GET ${path} HTTP/1.1`,
+    `Host: ${host}`,
+    'Upgrade: websocket',
+    'Connection: Upgrade',
+    `Sec-WebSocket-Key: ${key}`,
+    'Sec-WebSocket-Version: 13',
+    'Sec-WebSocket-Protocol: mqtt',
+  ]
+  return `${request.join('\r\n')}\r\n\r\n`
+}
+
+/** Why the answer to `askHandshake` opens no WebSocket; undefined when it does. */
+export function refusalIn(head: string, key: string): string | undefined {
+  const { first, headers } = readHead(head)
+  if (!/^HTTP\/1\.1 101\b/.test(first)) {
+    const status = first.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^ -~]/g, '?')
+    return `the request for a WebSocket is answered with ${status}`
+  }
+  if (headers.get('sec-websocket-accept') === acceptOf(key)) return undefined
+  return 'the request for a WebSocket is answered with a wrong Sec-WebSocket-Accept'
+}
+
+function acceptOf(key: string): string {
+  return createHash('sha1')
+    .update(key + KEY_SUFFIX)
+    .digest('base64')
+}
+
+function readHead(head: string): { first: string; headers: Map<string, string> } {
+  const [first = '', ...lines] = head.split('\r\n')
+  const headers = new Map<string, string>()
+  for (const line of lines) {
+    const name = line.slice(0, Math.max(0, line.indexOf(':'))).toLowerCase()
+    const value = line.slice(name.length + 1).trim()
+    headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value)
+  }
+  return { first, headers }
 }
 
 export function refuse(status: string, refusal: string): Handshake {

@@ -194,3 +194,22 @@ test.each([
   await until(bench, () => failures.length > 0)
   expect(failures).toEqual([`The MQTT broker at localhost:1883 ${why}`])
 })
+
+test('connections that keep ending at once are made slowly, and the client id is named', async () => {
+  const { bench, mqtt, said } = await start(['a => b'])
+  const connections = () => said.filter((line) => line.startsWith('Connected')).length
+  const began = bench.clock.monotonic()
+  for (let count = 1; count <= 7; count++) {
+    await until(bench, () => connections() === count)
+    mqtt.cut()
+  }
+  expect(bench.clock.monotonic() - began).toBeGreaterThan(10_000)
+  expect(said.join('\n')).toContain('another client may have the id bridge too')
+})
+
+test('a route to devices with the wrong arrow is named', async () => {
+  const { said } = await start(['devices/{key}/cmd => commands', 'a/{b} => c'])
+  expect(said.filter((line) => line.includes('<='))).toEqual([
+    'The route devices/{key}/cmd => commands takes its braces literally: a route to devices has <=',
+  ])
+})

@@ -1,9 +1,11 @@
 // MQTT over WebSockets on our own port. The frames are made and read here, after RFC 6455.
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../base/random.ts'
+import { startBridge } from '../../src/mqtt/bridge.ts'
 import { PacketCutter } from '../../src/mqtt/packets.ts'
+import { parseAnyRoute } from '../../src/mqtt/routes.ts'
 import type { Socket } from '../../src/net/network.ts'
-import { until } from '../support/broker-client.ts'
+import { passing, until } from '../support/broker-client.ts'
 import { start } from './own-port.ts'
 import { format } from './test-device.ts'
 
@@ -200,4 +202,70 @@ test('a WebSocket logs in, has its rights, and has no longer for CONNECT than ot
   expect(nobody.packets()).toMatchObject([{ returnCode: 5 }])
   expect(nobody.frames().at(-1)).toEqual([0x88, Buffer.of(3, 0xe8)])
   expect(ann.packets(5)).toMatchObject([{ reasonCode: 0 }, { reasonCode: 0x87 }])
+})
+
+function bridgeTo({ clock, network }, port: number, said: string[]) {
+  const webSocket = { host: `localhost:${port}`, path: '/mqtt?a=b', random: seededRandom(1) }
+  return startBridge({
+    network,
+    clock,
+    bootstrap: [{ host: 'localhost', port: 9092 }],
+    routes: ['cars/# => copies', 'cars/{key}/obd <= out'].map((text) => parseAnyRoute(text, '')),
+    deadLetterTopic: 'dead',
+    say: (_level, message) => said.push(message),
+    mqtt: { network, address: { host: 'localhost', port }, clientId: 'bridge', webSocket },
+    failed: (sentence) => said.push(sentence),
+  })
+}
+
+test('the bridge carries messages of each size both ways over a WebSocket', async () => {
+  const { bench, port, device, write, values } = await start()
+  const said: string[] = []
+  const texts = [1, 200, 70_000].map((length) => 'abc'.repeat(length).slice(0, length))
+  await write(
+    'out',
+    texts.map((text) => `a ${text}`),
+  )
+  // The port would serve plain MQTT too.
+  let greeting: string | undefined
+  const connect = (address, events, connected) => {
+    const bytes = (chunk) => {
+      if (address.port === 1883) greeting ??= String(chunk)
+      events.bytes(chunk)
+    }
+    const [drained, closed] = [() => events.drained(), (error) => events.closed(error)]
+    bench.network.connect(address, { bytes, drained, closed }, connected)
+  }
+  const bridge = bridgeTo({ clock: bench.clock, network: { connect } }, 1883, said)
+  await until(bench, () => port.traffic().delivered === 3)
+  expect(greeting).toMatch(/^HTTP\/1.1 101/)
+  expect(await values('obd')).toEqual(texts)
+  const car = await device().connect('car')
+  for (const text of texts) car.publish('cars/b/obd', text)
+  await until(bench, () => bridge.traffic().delivered === 3)
+  expect(await values('copies')).toEqual(texts)
+  await passing(bench, bridge.stop())
+})
+
+test.each([
+  ['HTTP/1.1 404 Not Found', 'is answered with HTTP/1.1 404 Not Found'],
+  ['HTTP/1.1 101 Yes\r\nSec-WebSocket-Accept: x', 'a wrong Sec-WebSocket-Accept'],
+])('the bridge sends no packet to a server that answers %j', async (answer, reason) => {
+  const { bench } = await start()
+  const [said, requests]: [string[], string[]] = [[], []]
+  await bench.network.listen({ host: 'localhost', port: 8000 }, (socket) => ({
+    bytes(chunk) {
+      requests.push(String(chunk))
+      socket.send([Buffer.from(`${answer}\r\n\r\n`)])
+    },
+    drained: () => undefined,
+    closed: () => undefined,
+  }))
+  const bridge = bridgeTo(bench, 8000, said)
+  await until(bench, () => requests.length >= 2)
+  expect(said.join()).toContain(reason)
+  for (const one of requests) {
+    expect(one).toMatch(/^GET \/mqtt\?a=b HTTP\/1.1\r\nHost: localhost:8000\r\n.*\r\n\r\n$/s)
+  }
+  await passing(bench, bridge.stop())
 })
