@@ -40,7 +40,7 @@ export function entrance(
   { name, protocol }: Listener,
   around: GuardSurroundings,
   { option, who }: { readonly option: string; readonly who: string },
-): Pick<Guard, 'tls' | 'identify'> {
+): Pick<Guard, 'tls' | 'identify' | 'knows'> {
   if (protocol === 'PLAINTEXT') return { tls: undefined, identify: () => ANONYMOUS }
   const { context, config, refused } = around
   const value = listenerValues(staticLayers(config), name)
@@ -71,6 +71,7 @@ export function entrance(
     const login = new PasswordLogin({ plain, scram: new Map(find) }, context.random)
     return {
       tls,
+      knows: (user) => plain.has(user) || find.some(([, of]) => of(user, false) !== undefined),
       identify({ username, password }) {
         if (username === undefined || password === undefined) return undefined
         return login.isRight(username, password) ? { type: 'User', name: username } : undefined

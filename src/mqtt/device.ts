@@ -159,8 +159,9 @@ export class Device implements Occupant {
   }
 
   #malformed({ reasonCode, message }: MalformedPacket): void {
-    if (this.#state !== 'new' || reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
-      return this.#disconnect(reasonCode, message)
+    if (this.#state !== 'new') return this.#disconnect(reasonCode, message)
+    if (reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
+      return this.#disconnect(reasonCode, `its first bytes are no CONNECT of MQTT (${message})`)
     }
     this.#around.note(this, `was refused: ${message}`)
     this.#sendRefusal(reasonCode, message)

@@ -37,6 +37,8 @@ export interface Guard {
   readonly tls: TlsListening | undefined
   /** undefined: it is refused. */
   identify(login: DeviceLogin): Principal | undefined
+  /** Whether a user with this name can log in. Absent where certificates make the names. */
+  readonly knows?: (name: string) => boolean
   /** `host` is the address of the device. */
   rightsOf(principal: Principal, host: string): TopicRights
   /** The last word on a topic that is about to be created for a device, which may be another

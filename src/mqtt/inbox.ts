@@ -2,7 +2,7 @@
 // offsets are kept at which they begin, and they are read from Kafka again when there is room.
 import type { TopicPartition } from '../client/index.ts'
 import { HEADER_WEIGHT } from './headers.ts'
-import { MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
+import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import type { Properties } from './properties.ts'
 import type { Share } from './share.ts'
 
@@ -80,11 +80,26 @@ export interface Subscriber {
   progress(): void
 }
 
+/** The memory that all inboxes of a port take. */
+export interface InboxMemory {
+  bytes: number
+}
+
+/** What a message takes in memory besides its text. */
+const MESSAGE_BYTES = 300
+
 export class Inbox {
+  readonly #memory: InboxMemory
+  readonly #isConnected: () => boolean
   readonly #waiting: Delivery[] = []
   #bytes = 0
   /** From these offsets on no message of QoS 1 has been put into `waiting`. */
   readonly unread = new Map<Source, number>()
+
+  constructor(memory: InboxMemory, isConnected: () => boolean) {
+    this.#memory = memory
+    this.#isConnected = isConnected
+  }
 
   /** In their order. */
   get waiting(): readonly Delivery[] {
@@ -92,13 +107,21 @@ export class Inbox {
   }
 
   isFull(): boolean {
-    return this.waiting.length >= MAX_QUEUED_MESSAGES || this.#bytes >= MAX_QUEUED_BYTES
+    const isLarge = this.waiting.length >= MAX_QUEUED_MESSAGES || this.#bytes >= MAX_QUEUED_BYTES
+    return isLarge || this.#isCrowded()
+  }
+
+  /** A subscriber with a connection always has room for one message, so others cannot stop it. */
+  #isCrowded(): boolean {
+    const { bytes } = this.#memory
+    if (bytes < MAX_INBOXES_BYTES / 2) return false
+    return !this.#isConnected() || (bytes >= MAX_INBOXES_BYTES && this.waiting.length > 0)
   }
 
   /** Whether records should be read again for it now. Also without a connection: else each device
    * that wakes up after a restart would need a reading of its own. */
   isHungry(): boolean {
-    if (this.unread.size === 0) return false
+    if (this.unread.size === 0 || this.#isCrowded()) return false
     return this.waiting.length <= MAX_QUEUED_MESSAGES / 2 && this.#bytes <= MAX_QUEUED_BYTES / 2
   }
 
@@ -110,7 +133,7 @@ export class Inbox {
     if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
     if (!this.isFull()) {
       this.#waiting.push(delivery)
-      this.#bytes += sizeOf(delivery)
+      this.#count(delivery, 1)
     } else if (isOwed) this.unread.set(source, offset)
     else return false
     return true
@@ -119,12 +142,35 @@ export class Inbox {
   /** It is the first one again, whether there is room or not. */
   putBack(delivery: Delivery): void {
     this.#waiting.unshift(delivery)
-    this.#bytes += sizeOf(delivery)
+    this.#count(delivery, 1)
   }
 
   removeFirst(count: number): void {
     if (count === 0) return
-    for (const delivery of this.#waiting.splice(0, count)) this.#bytes -= sizeOf(delivery)
+    for (const delivery of this.#waiting.splice(0, count)) this.#count(delivery, -1)
+  }
+
+  /** Its subscriber has lost the connection. If memory is short, messages that can be read again
+   * leave it: the subscriber may stay away for good. */
+  spill(): void {
+    if (!this.#isCrowded()) return
+    for (const [source, offset] of this.places([])) this.unread.set(source, offset)
+    for (const delivery of this.#waiting.splice(0)) {
+      if (delivery.qos === 1 && delivery.message.source !== null) this.#count(delivery, -1)
+      else this.#waiting.push(delivery)
+    }
+  }
+
+  /** Its subscriber has ended. */
+  clear(): void {
+    this.unread.clear()
+    this.removeFirst(this.#waiting.length)
+  }
+
+  #count(delivery: Delivery, sign: 1 | -1): void {
+    const bytes = sizeOf(delivery)
+    this.#bytes += sign * bytes
+    this.#memory.bytes += sign * (bytes + MESSAGE_BYTES)
   }
 
   /** The first offset that is not acknowledged, in each partition that has one. */

@@ -26,6 +26,9 @@ export const MAX_UNACKNOWLEDGED = 100
 export const MAX_QUEUED_MESSAGES = 1000
 /** Of the messages that wait in memory for one subscriber. */
 export const MAX_QUEUED_BYTES = 8 * 1024 * 1024
+/** Of the messages that wait in memory for all subscribers together; one message counts for each of
+ * them. Subscribers without a connection get half of it. */
+export const MAX_INBOXES_BYTES = 128 * 1024 * 1024
 /** Values of the records that wait in memory for the MQTT broker of the bridge. */
 export const MAX_OUTFLOW_BYTES = 8 * 1024 * 1024
 /** Bytes that a subscriber has not taken from its socket. */

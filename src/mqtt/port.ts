@@ -120,6 +120,7 @@ class MqttPort implements RunningMqttPort {
       nodeId: options.nodeId ?? 1,
       hasRetainingRoutes: appearances.retainedTopics().size > 0,
       rightsOf: (name, host) => options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_RIGHTS,
+      isRemoved: options.guard?.knows && ((user) => this.#isRemoved(user)),
       hungry: (subscriber) => this.#catchUp.feed(subscriber),
       dropped: () => this.#statistics.counts.dropped++,
       warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
@@ -142,7 +143,11 @@ class MqttPort implements RunningMqttPort {
   }
 
   #note({ clientId, remote, host }: Device, line: string): void {
-    this.#peers.line('info', host, `${clientId ?? ''} (${remote}) ${line}`)
+    this.#peers.line('info', host, `${clientId || 'A client'} (${remote}) ${line}`)
+  }
+
+  #isRemoved(user: string): boolean {
+    return user !== ANONYMOUS.name && this.#options.guard?.knows?.(user) === false
   }
 
   #missed({ topic, partition }: Source, from: number, to: number): void {
@@ -250,9 +255,11 @@ class MqttPort implements RunningMqttPort {
     const other = this.#byClientId.get(clientId)
     // Neither the connection nor the messages that wait are this one's.
     const owner = other?.principal.name ?? this.#sessions.userOf(clientId)
-    // A session from the time before logins would lock its own device out for ever.
-    const isOfNobody = other === undefined && owner === ANONYMOUS.name
-    if (owner !== undefined && owner !== user && !isOfNobody) return undefined
+    if (owner !== undefined && owner !== user) {
+      // A session from the time before logins, or of a removed user, would lock its device out.
+      const isOfNobody = owner === ANONYMOUS.name || this.#isRemoved(owner)
+      if (other !== undefined || !isOfNobody) return undefined
+    }
     device.clientId = clientId
     other?.replace()
     this.#byClientId.set(clientId, device)

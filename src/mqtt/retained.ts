@@ -92,6 +92,11 @@ export class RetainedMessages {
       return
     }
     this.#set({ topic, payload: value, qos, headers, timestamp, kafkaTopic })
+    this.#write(message, done)
+  }
+
+  #write(message: RetainedMessage, done: () => void): void {
+    const { topic, payload: value, qos, headers, timestamp, kafkaTopic } = message
     const { producer, warn } = this.#options
     const key = Buffer.from(topic)
     const record = {
@@ -99,12 +104,23 @@ export class RetainedMessages {
       key,
       value: value.length === 0 ? null : value,
       headers: qos === 0 ? [...headers, QOS_0] : [...headers],
+      mayCreate: this.#makeAgain,
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
       if (error !== null) warn(`${topic} is retained until the next start only: ${error.message}`)
       done()
     })
+  }
+
+  /** The topic was deleted. Made by its first record, it would not be compacted, and retention
+   * would delete the messages. */
+  readonly #makeAgain = async (): Promise<boolean> => {
+    if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
+      this.#options.warn(`${RETAINED_TOPIC} was deleted, and is written anew`)
+      for (const { message } of this.#messages.values()) this.#write(message, () => undefined)
+    }
+    return true
   }
 
   /** Those that a new subscription gets. */

@@ -5,7 +5,7 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
 import { aged, isExpired } from './headers.ts'
 import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
-import type { Subscriber, Subscription } from './inbox.ts'
+import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
 import type { Replay } from './retained.ts'
@@ -14,6 +14,7 @@ import type { Share } from './share.ts'
 
 export interface SessionOptions {
   readonly clock: Clock
+  readonly memory: InboxMemory
   /** The session has become full, or is not any more. */
   readonly fullness: (session: Session, isFull: boolean) => void
   /** It has room for records that it has left in Kafka. */
@@ -37,7 +38,7 @@ export class Session implements Subscriber {
   readonly subscriptions = new Map<string, Subscription>()
   /** The shared subscriptions of which it is a member. */
   readonly shares = new Set<Share>()
-  readonly inbox = new Inbox()
+  readonly inbox: Inbox
   /** How long it lasts without a connection. */
   expirySeconds = 0
   /** When its last connection ended, by the calendar; null while it has one. */
@@ -69,6 +70,7 @@ export class Session implements Subscriber {
     this.#options = options
     this.clientId = clientId
     this.user = user
+    this.inbox = new Inbox(options.memory, () => this.isConnected())
   }
 
   isConnected(): boolean {
@@ -107,6 +109,7 @@ export class Session implements Subscriber {
       delivery.share!.giveBack(delivery)
     }
     for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
+    this.inbox.spill()
     this.#look()
   }
 

@@ -34,6 +34,8 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly hasRetainingRoutes: boolean
   /** Of a session that has had no connection since the start. */
   readonly rightsOf: (user: string, host: string) => TopicRights
+  /** The user is known not to exist any more. Absent where users cannot be listed. */
+  readonly isRemoved: ((user: string) => boolean) | undefined
   readonly hungry: (subscriber: Subscriber) => void
   /** A message of QoS 0 was left out because its subscriber does not take them. */
   readonly dropped: () => void
@@ -58,6 +60,9 @@ export interface Will {
   readonly publish: () => void
 }
 
+/** The session of a removed user ends at the second look that finds it so: a user who is deleted
+ * and made again, or missing from a configuration by mistake, keeps it for this long. */
+const REMOVED_USER_MS = 600_000
 const NOWHERE: Places = new Map()
 
 export class Sessions {
@@ -79,7 +84,8 @@ export class Sessions {
   constructor(options: SessionsOptions) {
     this.#options = options
     const { clock, feed, hungry, dropped } = options
-    this.#around = { clock, hungry, dropped, fullness: (one, isFull) => feed.fullness(one, isFull) }
+    const fullness = (one: Session, isFull: boolean): void => feed.fullness(one, isFull)
+    this.#around = { clock, memory: { bytes: 0 }, hungry, dropped, fullness }
     this.#state = new StateTopic({ ...options, snapshot: () => this.#snapshot() })
   }
 
@@ -109,6 +115,22 @@ export class Sessions {
     for (const subscriber of [...this.#kept.values(), ...this.#shares.values()])
       subscriber.progress()
     if (texts.size > 0 || hasRetainingRoutes) void this.#state.save()
+    this.#endOfRemovedUsers(new Set())
+  }
+
+  /** `before`: the sessions whose users were missing at the last look. */
+  #endOfRemovedUsers(before: ReadonlySet<Session>): void {
+    const { clock, deadlines, isRemoved, warn } = this.#options
+    if (isRemoved === undefined) return
+    const found = [...this.#kept.values()].filter(
+      (one) => !one.isConnected() && isRemoved(one.user),
+    )
+    for (const session of found.filter((one) => before.has(one))) {
+      warn(`The session of ${session.clientId} has ended: its user ${session.user} was removed`)
+      this.#end(session)
+    }
+    const again = (): void => this.#endOfRemovedUsers(new Set(found))
+    deadlines.set(clock.monotonic() + REMOVED_USER_MS, again)
   }
 
   /** Settles when Kafka has the sessions as they are now, or takes too long. */
@@ -242,7 +264,7 @@ export class Sessions {
   #end(session: Session): void {
     if (this.#isKept(session)) this.#kept.delete(session.clientId)
     session.disconnect()
-    session.inbox.unread.clear()
+    session.inbox.clear()
     for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
     this.#stopWaiting(session)?.publish()
   }
@@ -259,8 +281,10 @@ export class Sessions {
       subscriptions.add(filter, subscription, qos)
       return
     }
+    const { memory } = this.#around
     const share =
-      this.#shares.get(filter) ?? new Share(withoutShare(filter), isRestored, this.#options)
+      this.#shares.get(filter) ??
+      new Share(withoutShare(filter), isRestored, { ...this.#options, memory })
     this.#shares.set(filter, share)
     subscriptions.add(share.subscription.filter, share.subscription, 1)
     share.members.set(session, subscription)
@@ -280,7 +304,7 @@ export class Sessions {
     // What only this member was allowed to get holds up no other.
     if (share.members.size > 0) return share.progress()
     this.#shares.delete(filter)
-    share.inbox.unread.clear()
+    share.inbox.clear()
     subscriptions.remove(share.subscription.filter, share.subscription)
   }
 

@@ -2,10 +2,11 @@
 // among those that have room. Messages wait here and not with a member, and those that a member has
 // not acknowledged when its connection ends go to another one.
 import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
-import type { Subscriber, Subscription } from './inbox.ts'
+import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import type { Session } from './session.ts'
 
 export interface ShareOptions {
+  readonly memory: InboxMemory
   /** It has room for records that it has left in Kafka. */
   readonly hungry: (share: Share) => void
   /** A message of QoS 0 was left out because no member takes it. */
@@ -13,7 +14,7 @@ export interface ShareOptions {
 }
 
 export class Share implements Subscriber {
-  readonly inbox = new Inbox()
+  readonly inbox: Inbox
   /** With the subscription of each. The one whose turn was last stands at the end. */
   readonly members = new Map<Session, Subscription>()
   /** What stands for all members where subscriptions are matched. */
@@ -24,6 +25,7 @@ export class Share implements Subscriber {
 
   constructor(filter: string, isRestored: boolean, options: ShareOptions) {
     this.#options = options
+    this.inbox = new Inbox(options.memory, () => this.#hasConnection())
     const plain = { noLocal: false, retainAsPublished: false, id: 0, since: new Map() }
     this.subscription = { ...plain, subscriber: this, filter, qos: 1, isRestored }
   }
@@ -54,6 +56,11 @@ export class Share implements Subscriber {
   giveBack(delivery: Delivery): void {
     this.#handedOut.delete(delivery)
     this.inbox.putBack(delivery)
+  }
+
+  #hasConnection(): boolean {
+    for (const member of this.members.keys()) if (member.isConnected()) return true
+    return false
   }
 
   #isAllowed(message: OutgoingMessage): boolean {

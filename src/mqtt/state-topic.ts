@@ -34,6 +34,8 @@ export class StateTopic {
   /** What Kafka has. */
   readonly #saved = new Map<string, string>()
   #isThere = false
+  /** A record of the save under way has not found the topic. */
+  #isMissing = false
   #saving: Promise<void> = Promise.resolve()
   /** The save that has not taken its snapshot yet. */
   #next: Promise<void> | null = null
@@ -116,16 +118,24 @@ export class StateTopic {
       this.#trouble = null
     } catch (error) {
       const { message } = asError(error)
+      const isDeleted = this.#isMissing
+      this.#isMissing = false
       // It was deleted: everything is written into a new one.
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED)) {
         this.#isThere = false
         this.#saved.clear()
       }
-      if (message !== this.#trouble && !this.#hasClosed()) {
+      if (isDeleted) warn(`${SESSIONS_TOPIC} was deleted, and is written anew`)
+      else if (message !== this.#trouble && !this.#hasClosed()) {
         warn(`Sessions are kept until the next start only: ${message}`)
       }
-      this.#trouble = message
+      this.#trouble = isDeleted ? null : message
     }
+  }
+
+  readonly #refuseCreation = (): boolean => {
+    this.#isMissing = true
+    return false
   }
 
   #hasClosed(): boolean {
@@ -140,7 +150,7 @@ export class StateTopic {
       value: text === undefined ? null : Buffer.from(text),
       partition: 0,
       // A topic that is made by its first record is not compacted.
-      mayCreate: () => false,
+      mayCreate: this.#refuseCreation,
     }
     return new Promise((resolve, reject) => {
       producer.send(SESSIONS_TOPIC, record, (error) => {

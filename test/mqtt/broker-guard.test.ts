@@ -105,6 +105,15 @@ async function start(more: string[] = [], messageMs = 0) {
   return { bench, port, said, admin, allow, limit, device, hasTopic, timeUntil, timeToPublish }
 }
 
+test('the guard knows the users of its listener', () => {
+  const config = loadConfig({ set: SET })
+  const around = { context: fakeContext(), config, refused: () => 0, parts: () => undefined }
+  expect(['alice', 'eve'].map(mqttGuard(guardingListener(config)!, around).knows!)).toEqual([
+    true,
+    false,
+  ])
+})
+
 describe('a topic that is not there', () => {
   test('is not created by a message or a will without CREATE', async () => {
     const { bench, port, said, device, hasTopic } = await start()

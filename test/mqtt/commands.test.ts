@@ -250,6 +250,7 @@ test('sessions outlast foreign records in their topic, and its deletion', async 
   await passing(bench, deleteTopics(client, ['__mqtt_sessions']))
   await write('commands', ['a 1'])
   await pass(4000)
+  expect(said).toContain('__mqtt_sessions was deleted, and is written anew')
   await restart(second, 'kill')
   const a = await wake()
   await pass(1500)
@@ -292,4 +293,30 @@ test.each([2, 3])('kills and naps at random lose nothing and keep the order, %i'
     const once = new Set(connections.get(name)!.flatMap((device) => payloads(device).map(Number)))
     expect([...once]).toEqual(numbers(written.get(name)))
   }
+})
+
+test('retained messages outlast the deletion of their topic, in a compacted one', async () => {
+  const { bench, client, port, said, device, restart } = await start(['# => all'])
+  const one = await device().connect('one')
+  one.publish('a', 'old', 1, true)
+  await until(bench, () => one.acknowledged().length === 1)
+  await passing(bench, deleteTopics(client, ['mqtt-retained']))
+  one.publish('b', 'new', 1, true)
+  await until(bench, () => one.acknowledged().length === 2)
+  expect(said).toContain('mqtt-retained was deleted, and is written anew')
+  await restart(port)
+  const other = await device().connect('other')
+  await other.subscribe('+')
+  await until(bench, () => other.messages.length === 2)
+  expect(other.messages.toSorted()).toEqual(['a old', 'b new'])
+})
+
+test('the log says that a client does not speak MQTT', async () => {
+  const { bench, said, device } = await start()
+  const one = device()
+  one.link.sendBytes(Buffer.of(0, 0, 0, 20))
+  await until(bench, () => one.isClosed && said.length > 0)
+  expect(said[0]).toMatch(
+    /^A client \(.*\) was disconnected: its first bytes are no CONNECT of MQTT/,
+  )
 })

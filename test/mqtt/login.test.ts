@@ -68,6 +68,36 @@ test('nobody takes the session or the connection of another user', async () => {
   expect(own.received[0]).toMatchObject({ returnCode: 0, sessionPresent: true })
 })
 
+describe('the kept session of a removed user', () => {
+  async function removed() {
+    const users = new Set(['ann', 'bob'])
+    const started = await start(ROUTES, undefined, { ...guard, knows: (name) => users.has(name) })
+    const connect = (user) => started.device().connect('phone', { clean: false, ...login(user) })
+    const ann = await connect('ann')
+    users.delete('ann')
+    expect((await connect('bob')).received[0]).toMatchObject({ returnCode: 2 })
+    ann.link.send({ cmd: 'disconnect' })
+    await until(started.bench, () => ann.isClosed)
+    return { ...started, users, connect }
+  }
+
+  test('ends when another user comes with its client id', async () => {
+    const { connect } = await removed()
+    const bob = await connect('bob')
+    expect(bob.received[0]).toMatchObject({ returnCode: 0, sessionPresent: false })
+  })
+
+  test.each([
+    [11, true],
+    [21, false],
+  ])('is there after %i minutes: %s', async (minutes, sessionPresent) => {
+    const { bench, users, connect } = await removed()
+    bench.clock.advance(minutes * 60_000)
+    users.add('ann')
+    expect((await connect('ann')).received[0]).toMatchObject({ returnCode: 0, sessionPresent })
+  })
+})
+
 describe('rights on Kafka topics', () => {
   test('who publishes without them is disconnected, and nothing is written', async () => {
     const { bench, device, values, said } = await startGuarded()
