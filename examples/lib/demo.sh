@@ -6,12 +6,12 @@ root=$(cd "$here/../.." && pwd)
 PATH=$PATH:/usr/sbin # where Debian has servers
 
 exec 3>&2 # wait_for silences what its command prints
-verify=
+switches+=(verify) # --NAME sets $NAME; a demo may have named others before
+for switch in "${switches[@]}"; do declare "$switch="; done
 for option in "$@"; do
-  case $option in
-  --verify) verify=1 ;;
-  *) echo "Usage: $0 [--verify]" >&2; exit 2 ;;
-  esac
+  for switch in "${switches[@]}"; do [ "$option" != "--$switch" ] || { declare "$switch=1"; continue 2; }; done
+  echo "Usage: $0$(printf ' [--%s]' "${switches[@]}")" >&2
+  exit 2
 done
 
 packages=()
@@ -60,7 +60,7 @@ chmod 711 "$work"
 pids=()
 finish() {
   local pid
-  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null && kill -CONT "$pid" 2>/dev/null || true; done
+  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null || true; done
   wait 2>/dev/null || true
   rm -rf "$work"
 }
@@ -117,7 +117,7 @@ says() { # PROGRAM TEXT: whether it has printed that
   grep -qs -- "$2" "$work/$1.log"
 }
 start_broker() {
-  start broker node "$root/bin/samsa" start --port "$KAFKA_PORT" --data-dir "$work/data" "$@"
+  start broker node "$root/bin/samsa" start --port "$KAFKA_PORT" --data-dir "$work/data" ${verify:+--no-console} "$@"
   wait_for 'the broker' 20 says broker 'KafkaServer id=[0-9]*\] started'
 }
 samsa() { # COMMAND...: of bin/samsa, for the broker of this run
@@ -130,6 +130,9 @@ start_services() { # NAME...: the programs NAME.js of the demo; each prints "...
   local service
   for service in "$@"; do start "$service" node "$here/$service.js"; done
   for service in "$@"; do wait_for "$service.js" 60 says "$service" 'runs$'; done
+}
+expect_equal() { # WHAT EXPECTED FOUND: a check; `total MINIMUM "$work/expected"` adds them up
+  if [ "$2" = "$3" ]; then echo '1 passed, 0 failed'; else echo "FAILED: $1: $3, not $2" >&2; echo '0 passed, 1 failed'; fi >>"$work/expected"
 }
 total() { # MINIMUM FILE...: adds the summaries of several checks up; fails when one failed or too few passed
   awk -v least="$1" '/passed, /{ p += $1; f += $3 } END { printf "%d passed, %d failed\n", p, f; exit f > 0 || p < least }' "${@:2}"
