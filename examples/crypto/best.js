@@ -2,7 +2,16 @@
 // the new one put in, so each result is right at once, also when an exchange closes.
 import { Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { bestOf, TOPICS } from './market.js'
+import { TOPICS } from './market.js'
+
+/** The cheapest and the dearest of prices by exchange; equal ones in the order of their names. */
+function bestOf(prices) {
+  const sorted = Object.entries(prices).toSorted(([a, x], [b, y]) => x - y || (a < b ? -1 : 1))
+  const [lowExchange, low] = sorted[0]
+  const high = sorted.at(-1)[1]
+  const [highExchange] = sorted.find(([, price]) => price === high)
+  return { low, lowExchange, high, highExchange, exchanges: sorted.length }
+}
 
 const builder = new StreamsBuilder()
 builder

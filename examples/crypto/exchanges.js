@@ -1,10 +1,10 @@
 // 45 exchanges behind one port, each with prices of its own, in three forms of answers as real ones have them. Some
-// are slow, some are down for a while. What they know themselves is at /truth; POST /freeze stops the prices and
-// closes three exchanges for good.
-import { createServer } from 'node:http'
+// are slow, some are down for a while. /history has the mean prices of the hour before the start. What the exchanges
+// know themselves is at /truth; POST /freeze stops the prices and closes three exchanges for good.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { serveJson } from '../lib/http.js'
 import { seeded } from '../lib/seeded.js'
-import { EXCHANGES, PAIRS } from './market.js'
+import { EXCHANGES, PAIRS, ROUND_MS } from './market.js'
 
 const { below, next, pick } = seeded(Number(process.env.SEED ?? 1))
 const digits = (price) => (price < 10 ? 4 : 2)
@@ -17,11 +17,19 @@ const exchanges = new Map(EXCHANGES.map((name, i) => {
   const bias = 1 + (next() - 0.5) / 200
   return [name, { bias, form: FORMS[i % FORMS.length], delay: below(40), downUntil: 0, prices: {} }]
 }))
+const STEP_MS = 250
 const middle = { ...PAIRS }
+/** These pairs have a trend that changes slowly, so there is something to predict. The others move by chance alone. */
+const trends = { 'SOL/USD': 0, 'XRP/USD': 0, 'ADA/USD': 0 }
 let isFrozen = false
 
-function move() {
-  for (const pair of Object.keys(middle)) middle[pair] *= 1 + (next() - 0.5) / 500
+function moveMarket() {
+  for (const pair of Object.keys(trends)) trends[pair] = 0.98 * trends[pair] + (next() - 0.5) / 25_000
+  for (const pair of Object.keys(middle)) middle[pair] *= 1 + (trends[pair] ?? 0) + (next() - 0.5) / 2500
+}
+
+function moveExchanges() {
+  moveMarket()
   for (const exchange of exchanges.values()) {
     for (const [pair, price] of Object.entries(middle)) {
       const own = price * exchange.bias * (1 + (next() - 0.5) / 1000)
@@ -30,25 +38,31 @@ function move() {
   }
   if (below(50) === 0) exchanges.get(pick(EXCHANGES)).downUntil = Date.now() + 15_000
 }
-move()
-setInterval(() => isFrozen || move(), 250)
 
-const server = createServer(async (request, response) => {
-  const answer = (status, value) => response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value))
+const history = []
+const meanBias = [...exchanges.values()].reduce((sum, { bias }) => sum + bias, 0) / exchanges.size
+for (let start = Date.now(), time = start - 3_600_000; time < start; time += ROUND_MS) {
+  for (let ms = 0; ms < ROUND_MS; ms += STEP_MS) moveMarket()
+  for (const [pair, price] of Object.entries(middle)) history.push({ pair, time, price: price * meanBias })
+}
+moveExchanges()
+setInterval(() => isFrozen || moveExchanges(), STEP_MS)
+
+serveJson('the market', process.env.EXCHANGES_PORT ?? 8082, async (request) => {
   const name = request.url.slice(1)
-  if (name === 'freeze') {
+  if (name === 'history') return [200, history]
+  if (name === 'freeze' && request.method === 'POST') {
     isFrozen = true
     for (const [i, exchange] of [...exchanges.values()].entries()) exchange.downUntil = i < 3 ? Infinity : 0
-    return answer(200, {})
+    return [200, {}]
   }
   if (name === 'truth') {
     const open = [...exchanges].filter(([, { downUntil }]) => downUntil < Date.now())
-    return answer(200, Object.fromEntries(open.map(([each, { prices }]) => [each, prices])))
+    return [200, Object.fromEntries(open.map(([each, { prices }]) => [each, prices]))]
   }
   const exchange = exchanges.get(name)
-  if (exchange === undefined) return answer(404, {})
+  if (exchange === undefined) return [404, { error: 'no such exchange' }]
   await sleep(exchange.delay)
-  if (exchange.downUntil > Date.now()) return answer(503, { error: 'maintenance' })
-  answer(200, exchange.form(exchange.prices))
+  if (exchange.downUntil > Date.now()) return [503, { error: 'maintenance' }]
+  return [200, exchange.form(exchange.prices)]
 })
-server.listen(Number(process.env.EXCHANGES_PORT ?? 8082), 'localhost', () => console.log('the market runs'))

@@ -1,27 +1,71 @@
 #!/usr/bin/env bash
-# Where coins are cheapest and dearest, of 45 simulated exchanges, through Kafka into InfluxDB and onto a price board:
-#   run.sh            a page that is alive, until Ctrl-C
-#   run.sh --verify   compares the board with what the exchanges know, and restores a backup
+# Prices of 45 simulated exchanges through Kafka onto a price board, with predictions, wallets and a gateway:
+#   run.sh            a page that is alive and a gateway to try, until Ctrl-C
+#   run.sh --verify   10,000 transfers while wallets and broker are killed; then gateway, predictions, prices and backup
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
 needs influxdb command -v influxd
 stop_if_missing
 
-KAFKA_PORT=$(port KAFKA_PORT 9092) EXCHANGES_PORT=$(port EXCHANGES_PORT 8082) PAGE_PORT=$(port PAGE_PORT 8080)
-export PAGE_PORT EXCHANGES_PORT BACKUPS=$work/backups
-export KAFKA=localhost:$KAFKA_PORT EXCHANGES=http://localhost:$EXCHANGES_PORT
+KAFKA_PORT=$(port KAFKA_PORT 9092) EXCHANGES_PORT=$(port EXCHANGES_PORT 8082)
+PAGE_PORT=$(port PAGE_PORT 8080) GATEWAY_PORT=$(port GATEWAY_PORT 8081)
+export PAGE_PORT EXCHANGES_PORT GATEWAY_PORT BACKUPS=$work/backups
+export KAFKA=localhost:$KAFKA_PORT EXCHANGES=http://localhost:$EXCHANGES_PORT GATEWAY=http://localhost:$GATEWAY_PORT
+
+# At its control port, --verify tells the broker to let a request hang.
+control=()
+if [ -n "$verify" ]; then
+  CONTROL_PORT=$(port CONTROL_PORT 9094) && export CONTROL_PORT
+  control=(--control-port "$CONTROL_PORT")
+fi
 
 start_influxdb 7d
-start_broker
-node "$root/bin/samsa" topics create prices best-prices --partitions 3 --config cleanup.policy=compact --bootstrap-server "$KAFKA" >"$work/topics.log"
-for service in exchanges collector best sink page; do start "$service" node "$here/$service.js"; done
-for service in exchanges collector best sink page; do wait_for "$service.js" 60 says "$service" 'runs'; done
+start_broker "${control[@]}"
+create_topics prices best-prices users receipts inboxes --partitions 3 --config cleanup.policy=compact
+create_topics mean-prices predictions transfers alarms unreadable --partitions 3
+create_topics ledger --partitions 3 --config retention.ms=-1
+ADMIN_KEY=$(node "$here/users.js" admin admin)
+export ADMIN_KEY
+start_services exchanges
+start_services collector best predict wallets alarms gateway sink page
+wait_for 'the gateway' 20 says gateway 'HTTP server runs'
 start backup node "$here/backup.js"
 
 if [ -z "$verify" ]; then
-  echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
+  echo 'BTC {"id":"welcome","from":"bank","to":"ann","amount":100}' | samsa produce transfers -k ' ' 2>"$work/deposit.log"
+  cat <<TEXT
+Open http://localhost:$PAGE_PORT. In a second terminal, let ann pay the admin:
+
+  ANN='X-Api-Key: $(node "$here/users.js" ann trader)'
+  ADMIN='X-Api-Key: $ADMIN_KEY'
+  curl -H "\$ANN" localhost:$GATEWAY_PORT/transfers \\
+    -d '{"id":"rent","to":"admin","coin":"BTC","amount":30}'
+  curl -H "\$ADMIN" localhost:$GATEWAY_PORT/wallet
+
+Ctrl-C ends everything.
+TEXT
   wait "${running[collector]}"
 fi
+
+verify() { # FILE ARGUMENT...
+  node "$here/verify/$1.js" "${@:2}" | tee -a "$work/results"
+}
+victims=('wallets' 'broker' 'wallets broker')
+for part in 0 1 2; do
+  echo "kill -9 in the middle of a transaction: ${victims[part]/ / and }"
+  verify wallets send "$part" >/dev/null || { cat "$work/results"; exit 1; }
+  kill_now ${victims[part]}
+  if [[ ${victims[part]} == *broker* ]]; then start_broker "${control[@]}"; fi
+  if [[ ${victims[part]} == *wallets* ]]; then start_services wallets; fi
+  verify wallets audit "$part"
+done
+# The other services have lived through both kills of the broker.
+echo 'gateway:'
+verify gateway
+echo 'predictions:'
+verify prediction
 wait_for 'the first backup' 30 says backup 'backed up'
-node "$here/verify.js"
+echo 'prices:'
+verify prices
+total 82 "$work/results"

@@ -1,7 +1,7 @@
-// Writes every price and the best ones to InfluxDB. A point replaces that of the same time and exchange, so a batch
-// that comes twice changes nothing.
-import kafkajs from 'kafkajs'
+// Writes every price, the best ones and the predictions to InfluxDB. A point replaces that of the same time and
+// exchange, so a batch that comes twice changes nothing.
 import { name, write } from '../lib/influx.js'
+import { connectConsumer } from '../lib/kafka.js'
 import { TOPICS } from './market.js'
 
 const lines = {
@@ -9,13 +9,10 @@ const lines = {
   [TOPICS.best]: (pair, { low, lowExchange, high, highExchange, exchanges }) =>
     `best,pair=${name(pair)} low=${low},high=${high},low_exchange=${JSON.stringify(lowExchange)},` +
     `high_exchange=${JSON.stringify(highExchange)},exchanges=${exchanges}i`,
+  [TOPICS.predictions]: (pair, { predicted, error, naiveError }) =>
+    `prediction,pair=${name(pair)} predicted=${predicted},error=${error},naive_error=${naiveError}`,
 }
-const brokers = [process.env.KAFKA ?? 'localhost:9092']
-const retry = { maxRetryTime: 1000, restartOnFailure: async () => true }
-const kafka = new kafkajs.Kafka({ brokers, retry, logLevel: kafkajs.logLevel.NOTHING })
-const consumer = kafka.consumer({ groupId: 'influxdb-sink', maxWaitTimeInMs: 200 })
-await consumer.connect()
-await consumer.subscribe({ topics: Object.keys(lines), fromBeginning: true })
+const consumer = await connectConsumer('influxdb-sink', Object.keys(lines))
 await consumer.run({
   eachBatch: async ({ batch }) => {
     const toLine = lines[batch.topic]
