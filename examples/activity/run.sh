@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# A web site that writes what its visitors do to Kafka, and shows the counts:
+#   run.sh            the site, until Ctrl-C
+#   run.sh --verify   200 visits; compares topics and counts with them
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../lib/demo.sh"
+stop_if_missing
+
+KAFKA_PORT=$(port KAFKA_PORT 9092) PAGE_PORT=$(port PAGE_PORT 8080)
+export PAGE_PORT KAFKA=localhost:$KAFKA_PORT
+
+start_broker
+create_topics page-views searches comments --partitions 3
+create_topics activity-counts latest-comments --config cleanup.policy=compact
+start_services counts site
+wait_for 'the site' 20 says site 'HTTP server runs'
+
+if [ -z "$verify" ]; then
+  echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
+  wait "${running[site]}"
+fi
+node "$here/verify.js"

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# A key-value store of three nodes, whose only storage is a compacted topic:
+#   run.sh            three nodes to write to and read from, until Ctrl-C
+#   run.sh --verify   kills a node, writes on, and compares it with the others when it is back
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../lib/demo.sh"
+stop_if_missing
+
+KAFKA_PORT=$(port KAFKA_PORT 9092) a=$(port A_PORT 8081) b=$(port B_PORT 8082) c=$(port C_PORT 8083)
+export KAFKA=localhost:$KAFKA_PORT
+
+start_nodes() { # PORT...
+  local at
+  for at in "$@"; do start "node-$at" node "$here/node.js" "$at"; done
+  for at in "$@"; do wait_for "the node at $at" 60 says "node-$at" 'runs'; done
+}
+# One partition gives all writes one order. Compaction is set to be seen within seconds; by default it takes days.
+start_broker --set log.cleaner.backoff.ms=500
+create_topics commit-log --partitions 1 --config cleanup.policy=compact --config segment.ms=1000 --config min.cleanable.dirty.ratio=0.01
+start_nodes "$a" "$b" "$c"
+
+if [ -z "$verify" ]; then
+  cat <<TEXT
+In a second terminal, write to one node and read from another:
+
+  curl localhost:$a -d '{"key":"colour","value":"blue"}'
+  curl localhost:$c
+
+Ctrl-C ends everything.
+TEXT
+  wait "${running[broker]}"
+fi
+
+verify() { node "$here/verify.js" "$@" | tee -a "$work/results"; }
+verify write "$a" "$b" "$c"
+kill_now "node-$c"
+verify write "$a" "$b"
+verify compacted "$a"
+start_nodes "$c"
+verify same "$a" "$c"
+total 7 "$work/results"

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Three processes report their CPU time and memory to Kafka, and a stream processor makes one feed of that:
+#   run.sh            prints the feed, until Ctrl-C
+#   run.sh --verify   computes the feed anew from the samples
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../lib/demo.sh"
+stop_if_missing
+
+KAFKA_PORT=$(port KAFKA_PORT 9092)
+export KAFKA=localhost:$KAFKA_PORT
+
+start_broker
+create_topics metrics --partitions 3 --config message.timestamp.type=LogAppendTime --config retention.ms=3600000
+create_topics metrics-summaries
+for service in idle busy hungry; do start "$service" node "$here/service.js" "$service"; done
+start_services summaries
+
+if [ -n "$verify" ]; then
+  node "$here/verify.js"
+else
+  echo 'A line for each service and every two seconds. Ctrl-C ends everything.'
+  samsa consume metrics-summaries --from-beginning --follow --committed -k $'\t'
+fi
