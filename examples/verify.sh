@@ -1,11 +1,9 @@
 #!/usr/bin/env bash
-# Runs every demo with --verify; names those that fail, and those that cannot run on this machine. Taxi is one of the
-# checks of `npm run interop`.
+# Runs every demo with --verify; names those that fail, and those that cannot run on this machine.
 cd "$(dirname "$0")" || exit 1
 failed=()
 left_out=()
 for demo in */run.sh; do
-  [ "$demo" != taxi/run.sh ] || continue
   echo "${demo%/run.sh}:"
   "./$demo" --verify
   case $? in

@@ -1,4 +1,5 @@
 // Writes reviews as people and cheats do, and knows which is which. The same seed writes the same reviews.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { seeded } from '../lib/seeded.js'
 import { DAY_MS } from './review.js'
 
@@ -8,20 +9,25 @@ const PARTS = [
   ['examples', 'slides', 'exercises', 'videos', 'explanations'],
   ['helped me at work', 'need an update', 'are worth the price', 'could be louder', 'made me start over'],
 ]
+const OFFERS = ['Download this whole course cheaper', 'Cheaper coupon: download this whole course', 'This whole course, cheaper, as a download']
 
 /** @returns {{ review: object, isFraud: boolean }[]} */
 export function generate(count, seed, now = Date.now()) {
   const { below, pick } = seeded(seed)
   const written = new Map()
+  const links = new Map()
   return Array.from({ length: count }, (_, i) => {
     const course = pick(COURSES)
     const known = written.get(course) ?? []
     written.set(course, known)
-    const kind = known.length > 0 && below(100) < 5 ? 'copied' : below(100) < 3 ? 'advertises' : null
+    const kind = known.length > 0 && below(100) < 5 ? 'copied' : below(100) < 5 ? 'advertises' : null
     let text = `${PARTS.map(pick).join(' ')}, says reader ${seed}-${i}.`
     if (kind === 'copied') text = pick(known)
-    else if (kind === 'advertises') text = `Cheaper at https://example.com/${i}`
-    else known.push(text)
+    else if (kind === 'advertises') {
+      // After two tries with a link, cheats leave it out.
+      links.set(course, (links.get(course) ?? 0) + 1)
+      text = `${pick(OFFERS)} from ${links.get(course) <= 2 ? 'https://example.com/' : 'seller '}${seed}-${i}`
+    } else known.push(text)
     const review = {
       id: `${seed}-${i}`,
       course,
@@ -41,7 +47,7 @@ export async function post(url, review) {
     const answer = await fetch(`${url}/reviews`, { method: 'POST', body: JSON.stringify(review) }).catch(() => null)
     if (answer?.status === 201) return
     if (answer !== null && answer.status !== 503) throw new Error(await answer.text())
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await sleep(200)
   }
 }
 

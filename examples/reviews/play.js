@@ -1,10 +1,11 @@
 // A stream of reviews to look at: a few each second, until the process ends.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { generate, post } from './generator.js'
 
 const url = process.env.API ?? 'http://localhost:8081'
 for (let seed = 1; ; seed++) {
   for (const { review } of generate(200, seed)) {
     await post(url, review)
-    await new Promise((resolve) => setTimeout(resolve, seed === 1 ? 10 : 300))
+    await sleep(seed === 1 ? 10 : 300)
   }
 }

@@ -29,14 +29,9 @@ wait_for 'PostgreSQL' 30 "$postgres/pg_isready"
 "$postgres/../bin/psql" -qf "$here/schema.sql"
 
 # Statistics since ever need reviews that stay.
-for topic in reviews reviews-valid reviews-fraud; do
-  node "$root/bin/samsa" topics create "$topic" --partitions 3 --config retention.ms=-1 --bootstrap-server "$KAFKA" >>"$work/topics.log"
-done
-for topic in statistics-all-time statistics-90-days; do
-  node "$root/bin/samsa" topics create "$topic" --partitions 3 --config cleanup.policy=compact --bootstrap-server "$KAFKA" >>"$work/topics.log"
-done
-for service in api fraud statistics sink page; do start "$service" node "$here/$service.js"; done
-for service in api fraud statistics sink page; do wait_for "$service.js" 60 says "$service" 'runs'; done
+create_topics reviews reviews-valid reviews-fraud --partitions 3 --config retention.ms=-1
+create_topics statistics-all-time statistics-90-days --partitions 3 --config cleanup.policy=compact
+start_services api fraud statistics sink page
 
 if [ -z "$verify" ]; then
   echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
@@ -53,4 +48,4 @@ start_broker --schema-registry-port "$REGISTRY_PORT"
 start statistics node "$here/statistics.js"
 wait "${running[crash]}" || true
 grep -v '^half$' "$work/crash.log" | tee "$work/crash"
-total 11 "$work/exact" "$work/crash"
+total 13 "$work/exact" "$work/crash"

@@ -37,6 +37,8 @@ const surplus = async (name) => {
 
 await check('every valid review is in its table, and no other', () => idsIn('reviews'), ids(false))
 await check('every planted fraud is put aside, and no other', () => idsIn('frauds'), ids(true))
+const learned = async () => Number(await rows(`select count(*) from frauds where id like '${seed}-%' and reason = 'reads like an ad'`))
+await check('the model finds advertisements that the rules miss', learned, (count) => count >= 10)
 for (const name of Object.keys(raw)) {
   const isRight = isCrash ? (each) => each >= 0 : (each) => each === 0
   const what = `statistics of ${name} ${isCrash ? 'miss nothing' : 'equal the raw reviews'}`

@@ -1,13 +1,8 @@
 // Prints all that the topics have, from the beginning each time: its group has a new name at every start.
 import { randomUUID } from 'node:crypto'
-import kafkajs from 'kafkajs'
+import { connectConsumer } from '../lib/kafka.js'
 
-const brokers = [process.env.KAFKA ?? 'localhost:9092']
-const retry = { maxRetryTime: 1000, restartOnFailure: async () => true }
-const kafka = new kafkajs.Kafka({ brokers, retry, logLevel: kafkajs.logLevel.NOTHING })
-const consumer = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 200, retry })
-await consumer.connect()
-await consumer.subscribe({ topics: ['sma-kafka', 'sma-quarters', 'mqtt-dead-letters'], fromBeginning: true })
+const consumer = await connectConsumer(randomUUID(), ['sma-kafka', 'sma-quarters', 'mqtt-dead-letters'])
 await consumer.run({
   eachMessage: async ({ topic, message }) => {
     const [key, value] = [String(message.key), String(message.value)]

@@ -14,9 +14,7 @@ export KAFKA=localhost:$KAFKA_PORT PRINTED=$work/consumer.log
 
 start_mosquitto
 start_broker
-for topic in sma-kafka sma-quarters mqtt-dead-letters; do
-  node "$root/bin/samsa" topics create "$topic" --partitions 3 --bootstrap-server "$KAFKA" >>"$work/topics.log"
-done
+create_topics sma-kafka sma-quarters mqtt-dead-letters --partitions 3
 start_bridge() {
   start bridge node "$root/bin/samsa" mqtt --connect "mqtt://127.0.0.1:$MQTT_PORT" --bootstrap-server "$KAFKA" \
     --route 'sma => sma-kafka key=$.name'

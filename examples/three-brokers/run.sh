@@ -2,7 +2,7 @@
 # The walkthrough of many Kafka tutorials: three brokers from three copies of server.properties, a replicated topic,
 # messages, and what happens when its leader is killed.
 #   run.sh            shows each command and what it prints
-#   run.sh --verify   does the same on free ports, and fails if a message is lost
+#   run.sh --verify   does the same on free ports, and checks messages, leader and replicas
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 stop_if_missing
@@ -12,6 +12,17 @@ topic=my-replicated-topic
 show() { # COMMAND...: as a person types it, and its output
   printf '\n$ bin/%s\n' "$*"
   "$bin/$1" "${@:2}"
+}
+produce() { # MESSAGE...
+  printf '\n$ bin/kafka-console-producer.sh --broker-list %s --topic %s\n' "$brokers" $topic
+  printf '> %s\n' "$@"
+  printf '%s\n' "$@" | "$bin/kafka-console-producer.sh" --broker-list "$brokers" --topic $topic --request-required-acks all >/dev/null
+}
+describe() { show kafka-topics.sh --describe --bootstrap-server "$brokers" --topic $topic >"$work/described"; }
+described() { sed -n "s/.*\s$1: \([0-9,]*\).*/\1/p" "$work/described" | tr , '\n' | sort | paste -sd ,; } # Leader or Isr
+start_server() { # FILE
+  echo "\$ bin/kafka-server-start.sh config/$1.properties &"
+  start "$1" "$bin/kafka-server-start.sh" "$work/$1.properties"
 }
 
 ports=()
@@ -31,35 +42,35 @@ controller.quorum.voters=$voters
 log.dirs=$work/data-$i
 PROPERTIES
 done
-for file in "${files[@]}"; do
-  echo "\$ bin/kafka-server-start.sh config/$file.properties &"
-  start "$file" "$bin/kafka-server-start.sh" "$work/$file.properties"
-done
+for file in "${files[@]}"; do start_server "$file"; done
 for file in "${files[@]}"; do wait_for "$file" 60 says "$file" 'KafkaServer id=[0-9]*\] started'; done
 
 show kafka-topics.sh --create --bootstrap-server "$brokers" --replication-factor 3 --partitions 1 --topic $topic
-show kafka-topics.sh --describe --bootstrap-server "$brokers" --topic $topic | tee "$work/described"
-printf '\n$ bin/kafka-console-producer.sh --broker-list %s --topic %s\n' "$brokers" $topic
-printf '> %s\n' 'my test message 1' 'my test message 2'
-printf '%s\n' 'my test message 1' 'my test message 2' |
-  "$bin/kafka-console-producer.sh" --broker-list "$brokers" --topic $topic --request-required-acks all >/dev/null
+show kafka-topics.sh --list --bootstrap-server "$brokers" | tee "$work/listed"
+expect_equal 'topics' 1 "$(grep -cx $topic "$work/listed")"
+describe && cat "$work/described"
+expect_equal 'replicas in sync' 1,2,3 "$(described Isr)"
+produce 'my test message 1' 'my test message 2'
 show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 2 --topic $topic
 
-leader=$(sed -n 's/.*Leader: \([0-9]*\).*/\1/p' "$work/described")
+leader=$(described Leader)
 printf '\n$ kill -9 %s   # broker %s, the leader\n' "${running[${files[leader - 1]}]}" "$leader"
 kill_now "${files[leader - 1]}"
-has_other_leader() {
-  "$bin/kafka-topics.sh" --describe --bootstrap-server "$brokers" --topic $topic >"$work/described" &&
-    grep -q 'Leader: [0-9]' "$work/described" && ! grep -q "Leader: $leader" "$work/described"
-}
-wait_for 'another leader' 30 has_other_leader
-printf '\n$ bin/kafka-topics.sh --describe --bootstrap-server %s --topic %s\n' "$brokers" $topic
+has_other_leader() { describe && [[ $(described Leader) == [123] && $(described Leader) != "$leader" ]]; }
+wait_for 'another leader' 60 has_other_leader
 cat "$work/described"
-show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 2 --topic $topic | tee "$work/read"
+expect_equal 'replicas in sync without the leader' "$(seq 3 | grep -v "$leader" | paste -sd ,)" "$(described Isr)"
+produce 'my test message 3'
+
+printf '\n'
+start_server "${files[leader - 1]}"
+is_back() { describe && [ "$(described Isr)" = 1,2,3 ]; }
+wait_for "broker $leader to catch up" 60 is_back
+cat "$work/described"
+show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 3 --timeout-ms 30000 --topic $topic | tee "$work/read"
+expect_equal 'messages' '1,2,3' "$(sed -n 's/^my test message //p' "$work/read" | paste -sd ,)"
+
 echo
-if [ "$(grep -c 'my test message' "$work/read")" = 2 ]; then
-  echo "Broker $leader is gone, another one leads, and both messages are still there."
-else
-  echo 'A message is missing.' >&2
-  exit 1
-fi
+summary=$(total 4 "$work/expected") || { echo "$summary"; exit 1; }
+echo "Broker $leader was killed, another one took over, and no message is lost."
+[ -z "$verify" ] || echo "$summary"

@@ -1,35 +1,36 @@
 #!/usr/bin/env bash
 # Apache Kafka Streams' own WordCountDemo, unchanged, on a Samsa broker:
 #   run.sh            type lines, see counts, until Ctrl-D
-#   run.sh --verify   counts the words of this repository's LICENSE and compares them
+#   run.sh --verify   counts the words of Samsa's LICENSE and compares them
 here=$(cd "$(dirname "$0")" && pwd)
 # What is typed is for the last program alone.
-exec 3<&0 </dev/null
+exec 4<&0 </dev/null
 . "$here/../lib/demo.sh"
+. "$here/../lib/maven.sh"
 
-needs default-jre-headless java -version
-needs maven mvn -v
 stop_if_missing
-
-# The jars of Kafka Streams and its examples, at the first run (20 MB).
-libs=${TEST_CACHE_DIR:-$HOME/.cache/samsa}/wordcount-java-4.4.0
-if [ ! -e "$libs/complete" ]; then
-  echo 'Fetching Kafka Streams with Maven ...' >&2
-  mvn -q -B -f "$root/test/interop/matrix/applications/word-count/pom.xml" dependency:copy-dependencies \
-    -DincludeScope=runtime -DoutputDirectory="$libs" >&2
-  touch "$libs/complete"
-fi
+has_java 17 && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || leave_out 'The demo'
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 export KAFKA=localhost:$KAFKA_PORT
 start_broker
-node "$root/bin/samsa" topics create streams-plaintext-input streams-wordcount-output --bootstrap-server "$KAFKA" >"$work/topics.log"
+create_topics streams-plaintext-input streams-wordcount-output
 cat >"$work/streams.properties" <<CONF
 bootstrap.servers=$KAFKA
 state.dir=$work/state
 commit.interval.ms=200
 CONF
-start java java -Xmx256m -cp "$libs/*" org.apache.kafka.streams.examples.wordcount.WordCountDemo "$work/streams.properties"
+start java "${JAVA[@]}" -Xmx256m -cp "$jars/*" org.apache.kafka.streams.examples.wordcount.WordCountDemo "$work/streams.properties"
 wait_for 'the Java program' 60 says java 'to RUNNING'
 
-if [ -n "$verify" ]; then node "$here/count.js" "$root/LICENSE"; else node "$here/count.js" <&3; fi
+if [ -n "$verify" ]; then
+  samsa produce streams-plaintext-input <"$root/LICENSE"
+  node "$here/verify.js" "$root/LICENSE"
+  exit
+fi
+# Both ends are the console tools, as in the tutorial.
+"$root/bin/kafka-console-consumer.sh" --bootstrap-server "$KAFKA" --topic streams-wordcount-output --from-beginning \
+  --formatter-property print.key=true --value-deserializer org.apache.kafka.common.serialization.LongDeserializer &
+pids+=($!)
+echo 'Type a line. The Java program counts its words.'
+samsa produce streams-plaintext-input <&4

@@ -1,5 +1,5 @@
 // The taxi example as its README runs it: Debian's python3-kafka 2.0.2, four programs as printed in a
-// tutorial, the broker with its own defaults on port 9092.
+// tutorial, the broker with its own defaults on a free port.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { requirePython } from './prepare.ts'
