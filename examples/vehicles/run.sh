@@ -1,39 +1,122 @@
 #!/usr/bin/env bash
-# 50 cars send their OBD data by MQTT; drivers are told when something is wrong, and a map shows it:
-#   run.sh            a map that moves, until Ctrl-C
-#   run.sh --verify   compares alerts, notifications and InfluxDB with what the cars did
-here=$(cd "$(dirname "$0")" && pwd)
+# 50 cars send their OBD data by MQTT; services on Kafka tell the drivers when something is wrong, and know who may see what:
+#   run.sh            a page with a login, until Ctrl-C
+#   run.sh --verify   compares the services' results with what the cars did, and tries what nobody may do
+# NO_OPENSEARCH=1 leaves out the search of the logs, which needs Java and a download.
+here=$(cd "$(dirname "$0")" && pwd -P)
 . "$here/../lib/demo.sh"
+. "$here/../lib/maven.sh"
+. "$here/opensearch.sh"
 
+export ISO_CODES=${ISO_CODES:-/usr/share/iso-codes/json}
 needs mosquitto command -v mosquitto
 needs mosquitto-clients command -v mosquitto_pub
 needs influxdb command -v influxd
+needs iso-codes test -r "$ISO_CODES/iso_3166-2.json"
 stop_if_missing
+if [ -d "$root/src" ] && [ ! -d "$root/node_modules/jose" ]; then
+  printf '%s: the library jose is missing. This brings it:\n  %s\n' "$name" "npm --prefix '$root' ci" >&2
+  exit 1
+fi
 
-KAFKA_PORT=$(port KAFKA_PORT 9092) MQTT_PORT=$(port MQTT_PORT 1883) PAGE_PORT=$(port PAGE_PORT 8080)
-export MQTT_PORT PAGE_PORT KAFKA=localhost:$KAFKA_PORT NOTIFICATIONS=$work/drivers.log
+KAFKA_PORT=$(port KAFKA_PORT 9092) MQTT_PORT=$(port MQTT_PORT 1883)
+export MQTT_PORT KAFKA=localhost:$KAFKA_PORT LOG_DIRECTORY=$work CLIENTS_DIRECTORY=$work/clients
+address() { export "$1_URL=http://${3:-localhost}:$(port "$1_PORT" "$2")"; } # NAME PORT [HOST]
+address PAGE 8080
+address REGISTRY 8081 127.0.0.1
+address LOGIN 8180
+address USERS 8181
+address DEVICES 8182
+address PLACES 8183
+# So short that every service has to renew its login during the checks.
+[ -z "$verify" ] || export CLIENT_TOKEN_SECONDS=30
 
-start_mosquitto
-start_influxdb 7d
-start_broker
-for topic in obd alerts; do
-  node "$root/bin/samsa" topics create "$topic" --partitions 3 --bootstrap-server "$KAFKA" >>"$work/topics.log"
+export SEARCH_URL=
+why='NO_OPENSEARCH is set'
+if [ -z "${NO_OPENSEARCH:-}" ] && fetch_opensearch; then
+  address SEARCH 8184
+  address OPENSEARCH 9200 127.0.0.1
+  start_opensearch
+else
+  without 'the search of the logs'
+fi
+
+# Each service has a secret of its own, in the properties that Java's clients, samsa/streams and the commands all take.
+secret() { od -An -N"$1" -tx1 /dev/urandom | tr -d ' \n'; }
+export PASSWORD=${PASSWORD:-$(secret 5)}
+mkdir -m 700 "$CLIENTS_DIRECTORY"
+for client in admin login users places devices bridge registry \
+  intake rules history health notify sink shipper indexer search; do
+  cat >"$CLIENTS_DIRECTORY/$client.properties" <<PROPERTIES
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=OAUTHBEARER
+sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;
+sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler
+sasl.oauthbearer.token.endpoint.url=$LOGIN_URL/token
+sasl.oauthbearer.client.credentials.client.id=$client
+sasl.oauthbearer.client.credentials.client.secret=$(secret 16)
+PROPERTIES
 done
-start bridge node "$root/bin/samsa" mqtt --connect "mqtt://127.0.0.1:$MQTT_PORT" --bootstrap-server "$KAFKA" \
-  --route 'vehicles/+/obd => obd key={1}'
-for service in rules sink notify page; do start "$service" node "$here/$service.js"; done
-wait_for 'the bridge' 30 says bridge 'Connected'
-for service in rules sink notify page; do wait_for "$service.js" 60 says "$service" 'run'; done
+as_admin() { CLIENT_PROPERTIES=$CLIENTS_DIRECTORY/admin.properties node "$@"; }
+start_as() { start "$1" env CLIENT_PROPERTIES="$CLIENTS_DIRECTORY/$1.properties" node "$here/services/$1.js"; }
+start_command() { # CLIENT COMMAND...: of bin/samsa
+  start "$1" node "$root/bin/samsa" "${@:2}" --bootstrap-server "$KAFKA" --command-config "$CLIENTS_DIRECTORY/$1.properties"
+}
+wait_until() { # TEXT PROGRAM...
+  local program
+  for program in "${@:2}"; do wait_for "$program" 120 says "$program" "$1"; done
+}
+
+echo 'Starting the login server, the broker and the databases.'
+start_as login
+start_mosquitto
+INFLUXDB_DATA_QUERY_LOG_ENABLED=false start_influxdb 7d
+start broker node "$root/bin/samsa" start "$here/broker.properties" --data-dir "$work/data" --no-console \
+  --set "listeners=SASL_PLAINTEXT://$KAFKA" \
+  --set "sasl.oauthbearer.expected.issuer=$LOGIN_URL" --set "sasl.oauthbearer.jwks.endpoint.url=$LOGIN_URL/jwks"
+wait_until 'KafkaServer id=[0-9]*\] started' broker
+wait_until 'can log in' login
+as_admin "$here/setup.js"
+
+echo 'Starting the services.'
+start_command registry schema-registry --set "listeners=$REGISTRY_URL" --set authentication.method=NONE \
+  --set kafkastore.topic=registry-schemas --set schema.registry.group.id=registry
+start_command bridge mqtt --connect "mqtt://127.0.0.1:$MQTT_PORT" --client-id bridge --dead-letter-topic unreadable \
+  --route 'vehicles/+/obd => obd key={1}' \
+  --route 'vehicles/+/checkup => obd-checkups key={1}' \
+  --route 'drivers/{key} <= notifications'
+for service in users places devices notify shipper page; do start_as "$service"; done
+wait_until 'Server started' registry
+for service in intake rules history health sink; do start_as "$service"; done
+wait_until 'API runs' users places devices
+wait_until 'runs$' login notify shipper page intake rules history health sink
+wait_until Connected bridge
+node "$here/world/people.js"
+
+if [ -n "$SEARCH_URL" ]; then
+  echo 'Waiting for OpenSearch.'
+  wait_until '\] started$' opensearch
+  for service in indexer search; do start_as "$service"; done
+  wait_until 'runs$' indexer
+  wait_until 'API runs' search
+fi
 
 if [ -z "$verify" ]; then
-  echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
-  start fleet node "$here/fleet.js"
+  cat <<TEXT
+
+Open $PAGE_URL and log in with the password $PASSWORD as
+  ada   admin      sam   support
+  olga  owner      dan   driver in Olga's family
+Read along at the broker, with the secret of an admin:
+  bin/samsa consume alerts --follow -b $KAFKA \\
+    --command-config $CLIENTS_DIRECTORY/admin.properties
+Ctrl-C ends everything.
+TEXT
+  start fleet node "$here/world/fleet.js"
   wait "${running[fleet]}"
 fi
 
-# The phones of all drivers.
-start drivers mosquitto_sub -h 127.0.0.1 -p "$MQTT_PORT" -i phones -q 1 -t 'drivers/#' -F '%t %p'
-wait_for 'the phones' 20 says mosquitto 'as phones'
-start=$(($(date +%s) - 3600))
-node "$here/fleet.js" "$start" 300
-node "$here/verify.js" "$start" 300
+echo 'Checking.'
+start phones mosquitto_sub -h 127.0.0.1 -p "$MQTT_PORT" -i phones -q 1 -t 'drivers/#' -F '%t %p'
+wait_until 'as phones' mosquitto
+as_admin "$here/verify/main.js"

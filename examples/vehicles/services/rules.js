@@ -1,0 +1,41 @@
+// Which readings of a car are worth an alert: of each episode the first. Nothing here knows how the cars are driven.
+import { keyValueStoreBuilder, StreamsBuilder } from 'samsa/streams'
+import { AREA, contains } from '../shared/city.js'
+import { JSON_RECORDS, run } from '../shared/kafka.js'
+import { avroRecords } from '../shared/obd.js'
+
+/** In km/h a second. */
+const acceleration = (now, last) => (now.speed - last.speed) / (now.time - last.time)
+
+const RULES = {
+  // Ends lower than it begins, so that a car close to that speed makes one alert and not ten.
+  speeding: (now, _last, isOpen) => now.speed > now.speedLimit + (isOpen ? 5 : 10),
+  'harsh braking': (now, last) => acceleration(now, last) <= -15,
+  'sudden acceleration': (now, last) => acceleration(now, last) >= 15,
+  'left the area': (now) => !contains(AREA, now),
+}
+
+const cars = keyValueStoreBuilder('cars', JSON_RECORDS)
+
+function watch(context) {
+  const store = context.getStateStore(cars)
+  return (record) => {
+    const { key: car, value: now } = record
+    const { time, lat, lon, speed, speedLimit } = now
+    const { last, open } = store.get(car) ?? { last: { time: time - 1, speed }, open: [] }
+    const broken = Object.keys(RULES).filter((kind) => RULES[kind](now, last, open.includes(kind)))
+    store.put(car, { last: { time, speed }, open: broken })
+    for (const kind of broken.filter((each) => !open.includes(each))) {
+      context.forward({ ...record, value: { car, kind, time, lat, lon, speed, speedLimit } })
+    }
+  }
+}
+
+const builder = new StreamsBuilder()
+builder
+  .stream('readings', await avroRecords('readings'))
+  .join(builder.table('devices', JSON_RECORDS), (reading, { speedLimit }) => ({ ...reading, speedLimit }))
+  .process(watch, { ...JSON_RECORDS, stores: [cars] })
+  .to('alerts')
+
+await run(builder)

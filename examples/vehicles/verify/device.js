@@ -1,0 +1,63 @@
+// The life of one device: unknown, registered, with a lower speed limit, switched off and on, and sending nonsense.
+import { check } from '../../lib/checks.js'
+import { query } from '../../lib/influx.js'
+import { toDegrees } from '../shared/city.js'
+import { DAY_S, encodeReading } from '../shared/obd.js'
+import { sendAtOnce } from '../world/fleet.js'
+import { call } from '../world/people.js'
+import { checkNow, get, readRecords } from './tools.js'
+
+const CAR = 'car-51'
+
+export async function checkDevice({ sam, olga, omar, dan }) {
+  const start = Math.floor(Date.now() / 1000) - 20
+  const reading = (second) =>
+    encodeReading({ time: start + second, ...toDegrees([2, 2]), speed: 45, rpm: 2000, coolant: 90, km: 1 })
+  const send = (...messages) => sendAtOnce(CAR, 'obd', messages)
+  const change = async (body) => (await call(olga, `PATCH /devices/${CAR}`, body)).status
+  const stored = async () =>
+    (await query(`select speed from reading where car = '${CAR}'`)).map(({ time }) => time / 1000 - start)
+  const refused = async () =>
+    (await readRecords('refused')).filter(({ key }) => key === CAR).map(({ value }) => JSON.parse(value).reason)
+  const reasons = []
+
+  await send(reading(0))
+  reasons.push('not registered')
+  await check('an unknown device is refused', refused, reasons)
+
+  await checkNow(
+    'support registers it',
+    (await call(sam, 'POST /devices', { id: CAR, model: 'Van', user: 'dan' })).status,
+    201,
+  )
+  await send(reading(1))
+  await check('then its readings count', stored, [1])
+
+  await checkNow('the owner lowers the limit', await change({ speedLimit: 30 }), 200)
+  await send(reading(2))
+  const alerts = async () =>
+    (await get(dan, `/devices/${CAR}/alerts`)).map(({ kind, time, speedLimit }) => [kind, time - start, speedLimit])
+  await check('45 km/h is speeding from then on, and was not before', alerts, [['speeding', 2, 30]])
+  const onMap = async (token) =>
+    Object.values(await get(token, '/map')).map((list) => list.some(({ car }) => car === CAR))
+  await check("car and alert are on the owner's map", () => onMap(olga), [true, true])
+  await checkNow('and on no other', await onMap(omar), [false, false])
+
+  await checkNow('the owner switches it off', await change({ isActive: false }), 200)
+  await send(reading(3))
+  reasons.push('switched off')
+  await check('its readings are refused', refused, reasons)
+
+  await checkNow('and on again', await change({ isActive: true }), 200)
+  const torn = { ...reading(4), obd: { '0D': 'zz' } }
+  await send(reading(2), reading(DAY_S), reading(-30 * DAY_S), torn, 'no reading', reading(5))
+  reasons.push('not newer than the last', 'wrong clock', 'wrong clock')
+  await check('a reading that comes again is refused, and so are those of a wrong clock', refused, reasons)
+  const unreadable = async () =>
+    (await readRecords('unreadable')).filter(({ key }) => key === CAR).map(({ value }) => JSON.parse(value))
+  await check('nonsense is put aside as it came', unreadable, [torn, 'no reading'])
+  await check('only the good readings are stored', stored, [1, 2, 5])
+  await check('they are one trip', () => get(dan, `/devices/${CAR}/trips`), [
+    { time: start + 1, seconds: 4, km: 0, topSpeed: 45 },
+  ])
+}

@@ -1,0 +1,30 @@
+// `run.sh --verify`: what the services make of the cars' data, and that nobody gets further than they may.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { summary } from '../../lib/checks.js'
+import { clientToken } from '../shared/kafka.js'
+import { logIn } from '../world/people.js'
+import { checkBroker, checkExpired, checkLogin, checkPlaces, checkRoles } from './access.js'
+import { checkDevice } from './device.js'
+import { checkDriving, checkHealth, checkNotifications } from './fleet.js'
+import { checkLogs } from './logs.js'
+
+const expiring = await clientToken()
+const expiry = sleep(1000 * process.env.CLIENT_TOKEN_SECONDS)
+const tokens = {}
+for (const name of ['ada', 'sam', 'olga', 'omar', 'dan']) tokens[name] = await logIn(name)
+
+const now = Math.floor(Date.now() / 1000)
+const alerts = await checkDriving(tokens, now - 400, 300)
+const advice = await checkHealth(tokens, now)
+await checkNotifications([...alerts, ...advice])
+await checkLogin(tokens)
+await checkRoles(tokens)
+await checkPlaces(tokens)
+await checkBroker(tokens)
+
+// From here on each service works with a later token than the one that it began with.
+await expiry
+await checkExpired(expiring)
+await checkDevice(tokens)
+await checkLogs(tokens)
+summary()

@@ -1,0 +1,33 @@
+// The frame of the page. It hides what a role may not do, for comfort only: the services refuse it anyway.
+import { carView, carsView } from './cars.js'
+import { make, tell } from './elements.js'
+import { logsView } from './logs.js'
+import { mapView } from './map.js'
+import { peopleView } from './people.js'
+import { api, logInAnew } from './session.js'
+
+addEventListener('unhandledrejection', ({ reason }) => tell(reason.message))
+document.getElementById('leave').addEventListener('click', logInAnew)
+
+const VIEWS = { Map: mapView, Cars: carsView, People: peopleView, Logs: logsView }
+
+async function show() {
+  const me = await api('GET', '/me')
+  const isAtLeast = (role) => me.role === role || me.rolesBelow.includes(role)
+  document.getElementById('who').textContent = `${me.fullName}, ${me.role}`
+
+  const names = Object.keys(VIEWS).filter((name) => name !== 'Logs' || isAtLeast('support'))
+  const { hash } = location
+  const [wanted, car] = hash.slice(1).split('/')
+  const current = names.includes(wanted) ? wanted : 'Map'
+  const links = names.map((name) =>
+    make('a', { href: `#${name}`, ariaCurrent: name === current ? 'page' : null }, name),
+  )
+  document.querySelector('nav').replaceChildren(...links)
+
+  tell('')
+  const parts = await (car ? carView(car) : VIEWS[current]({ me, isAtLeast, show }))
+  if (location.hash === hash) document.querySelector('main').replaceChildren(...parts.filter(Boolean))
+}
+addEventListener('hashchange', show)
+void show()
