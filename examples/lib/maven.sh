@@ -25,6 +25,12 @@ has_java() { # VERSION [jdk]: that one or a later; with jdk, one that can compil
   return 1
 }
 
+# A Java client that is asked to stop waits up to a minute for a server that has stopped too. A demo whose programs
+# have no children calls this to have them killed at its end instead; their data is thrown away in any case.
+end_by_force() {
+  trap '{ kill -9 $(jobs -p) || true; finish; } 2>/dev/null' EXIT
+}
+
 without() { # PART [REASON]: the demo goes on without it
   echo "$name: $1 is left out: ${2:-$why}." >&2
 }

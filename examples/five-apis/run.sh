@@ -1,0 +1,135 @@
+#!/usr/bin/env bash
+# Kafka's five APIs, one short program each, around the orders of a café:
+#   run.sh            the programs in JavaScript, one after the other; then it takes your orders
+#   run.sh java       the same in Java
+#   run.sh --verify   runs both, and compares what they print with expected.txt
+here=$(cd "$(dirname "$0")" && pwd)
+language=
+case "$*" in
+'' | --verify) ;;
+js | java | 'js --verify' | 'java --verify') language=$1 && shift ;;
+*) echo "Usage: $0 [js | java] [--verify]" >&2; exit 2 ;;
+esac
+# What is typed is for the last step alone.
+exec 4<&0 </dev/null
+. "$here/../lib/demo.sh"
+. "$here/../lib/maven.sh"
+stop_if_missing
+
+if [ -n "$verify" ] && [ -z "$language" ]; then
+  for language in js java; do
+    "$here/run.sh" $language --verify >"$work/$language" || [ $? = 77 ] || { cat "$work/$language"; exit 1; }
+  done
+  total 4 "$work/js" "$work/java"
+  exit
+fi
+
+if [ "$language" = java ]; then
+  { has_java 17 jdk && maven_jars clients 'Kafka Streams 4.4.0' 95 "$here/java/pom.xml"; } || leave_out 'the half in Java'
+fi
+if ! { has_java 17 && maven_jars worker 'Kafka Connect 4.3.1' 35 "$here/worker/pom.xml"; }; then
+  without 'Connect'
+  worker=
+fi
+
+KAFKA_PORT=$(port KAFKA_PORT 9092) CONNECT_PORT=$(port CONNECT_PORT 8083)
+export KAFKA=localhost:$KAFKA_PORT CONNECT=http://127.0.0.1:$CONNECT_PORT
+phone=$work/phone.txt board=$work/board.txt
+
+start_worker() {
+  { cat "$here/worker/worker.properties"; echo "bootstrap.servers=$KAFKA"; echo "listeners=$CONNECT"; } >"$work/worker.properties"
+  start worker "${JAVA[@]}" -Xmx256m -cp "$worker/*" org.apache.kafka.connect.cli.ConnectDistributed "$work/worker.properties"
+}
+program() { # NAME ARGUMENT...: becomes js/name.js or java/Name.java, whose output goes to $work/NAME.txt
+  if [ "$language" = java ]; then
+    exec "${JAVA[@]}" -Xmx128m -Djava.io.tmpdir="$work" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+      -cp "$clients/*" "$here/java/${1^}.java" "${@:2}"
+  else
+    exec node "$here/js/$1.js" "${@:2}"
+  fi >"$work/$1.txt"
+}
+launch() { # NAME ARGUMENT...
+  : >"$work/$1.txt"
+  start "$1" program "$@"
+}
+run() { # NAME ARGUMENT...: to its end
+  launch "$@"
+  wait "${running[$1]}" || { echo "$name: $1 has failed:"; tail -n 20 "$work/$1.log"; exit 1; } >&2
+  show "$work/$1.txt"
+}
+follow() { # NAME FILE LINES: until that program has written so many, which are shown
+  wait_for "$3 lines in ${2##*/}" 90 has_lines "$@"
+  show "$2"
+}
+has_lines() { # NAME FILE LINES
+  says "$1" '' || true # ends the demo if the program has ended
+  [ "$(wc -l <"$2")" -ge "$3" ]
+}
+stop() { # NAME: as Ctrl-C does
+  kill "${running[$1]}"
+  wait "${running[$1]}" || true
+}
+show() { # [FILE]: --verify collects it instead
+  if [ -n "$verify" ]; then cat "$@" >>"$work/shown"; else cat "$@"; fi
+}
+step() { printf '\n== %s\n' "$1" | show; }
+
+end_by_force
+start_broker
+[ -z "$worker" ] || start_worker
+
+step 'Admin makes the topics'
+run admin
+
+step 'The producer sends six orders'
+run producer
+
+step 'The consumer reads them'
+launch consumer
+follow consumer "$work/consumer.txt" 6
+stop consumer
+
+step 'Streams counts the drinks, and goes on running'
+launch streams
+follow streams "$work/streams.txt" 6
+
+if [ -z "$worker" ]; then
+  [ -z "$verify" ] || node "$here/verify.js" "$work/shown" 4
+  exit
+fi
+
+step 'Connect reads orders from phone.txt, and writes the counts to board.txt'
+printf '%s\n' tea cocoa >"$phone"
+wait_for 'the Connect worker' 90 says worker 'Kafka Connect started'
+run connect "$phone" "$board"
+
+step 'board.txt has the counts, with the tea and the cocoa of phone.txt'
+follow worker "$board" 8
+
+step 'Admin sees that the consumer is behind'
+run admin
+
+step 'The consumer goes on where it was'
+launch consumer
+follow consumer "$work/consumer.txt" 2
+stop consumer
+
+if [ -z "$verify" ]; then
+  printf '\nType a drink. It goes to phone.txt, and its count comes back from board.txt.\nCtrl-C ends everything.\n'
+  tail -n 0 -f "$board" &
+  pids+=($!)
+  cat <&4 >>"$phone" &
+  pids+=($!)
+  wait $!
+  exit
+fi
+
+# The last step tries the worker and the broker, which are the same for both languages.
+[ "$language" = js ] || { node "$here/verify.js" "$work/shown" 8; exit; }
+step 'board.txt after the worker was killed, and a lemonade was ordered meanwhile'
+wait_for 'the worker to save its progress' 30 node "$here/saved.js" "$phone" "$board"
+kill_now worker
+echo lemonade >>"$phone"
+start_worker
+follow worker "$board" 9
+node "$here/verify.js" "$work/shown" 9
