@@ -28,3 +28,10 @@ test('no sliding window opens behind a record that came too late for its own', (
   const lines = transcriptFor('sliding-count', input)
   expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t45\tk@20..45\t2'])
 })
+
+test('two waiting records of one key and time count as two for the next look of an outer join', () => {
+  const records = ['a\t142\tx\tl', 'a\t144\tl\tz', 'b\t145\tk\tl', 'b\t145\tk\tx', 'a\t153\ty\ty']
+  const input = [...records, 'a\t154\tl\tk', 'a\t159\tl\tk'].map((record) => `> ${record}`)
+  const lines = transcriptFor('stream-outer-join', input)
+  expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t144\tl\tz/null'])
+})

@@ -68,11 +68,13 @@ export class UnmatchedStore<K> implements StateStore {
   *closed(isClosed: (side: Side, timestamp: number) => boolean): IterableIterator<UnmatchedKey<K>> {
     this.lookedTo = -Infinity
     const open = new Set<Side>()
-    for (const [place] of this.#records.all()) {
+    for (const [place, values] of this.#records.all()) {
       this.lookedTo = place.timestamp
       if (open.size === SIDES.length) return
       if (isClosed(place.side, place.timestamp)) yield place
       else open.add(place.side)
+      // Kafka Streams looks at one value more, and that may be of the same key.
+      if (open.size === SIDES.length && unpacked(values.subarray(1)).length > 1) return
     }
   }
 
