@@ -19,6 +19,8 @@ export class Jwks {
   #loadedAt = -Infinity
   #triedAt = -Infinity
   #loading: Promise<void> | undefined
+  /** The last attempt failed, and older keys are in use. */
+  #isStale = false
 
   constructor(options: JwksOptions) {
     this.#options = options
@@ -35,7 +37,8 @@ export class Jwks {
         this.#loading = undefined
       })
     }
-    await this.#loading
+    // A server that hangs would hold up every login for as long as it is away.
+    if (isUnknown || !this.#isStale) await this.#loading
     if (this.#keys.length === 0) throw new InvalidToken('there are no keys to check it with')
     return checkSigned(token, this.#keys, rules, clock.now())
   }
@@ -47,8 +50,10 @@ export class Jwks {
     try {
       this.#keys = parseJwks(await load())
       this.#loadedAt = clock.monotonic()
+      this.#isStale = false
     } catch (error) {
       if (this.#keys.length === 0) throw error
+      this.#isStale = true
     }
   }
 }

@@ -253,3 +253,28 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
   clock.advance(2000)
   expect((await check()).name).toBe('rules')
 })
+
+test('logins with a known key do not wait again for a key server that has failed', async () => {
+  const clock = new VirtualClock()
+  let load = () => Promise.resolve(KEYS)
+  const jwks = new Jwks({ clock, load: () => load(), refreshMs: 1000, retryMs: 100 })
+  const rules = {
+    principalClaim: 'sub',
+    scopeClaim: 'scope',
+    issuer: null,
+    audiences: [],
+    clockSkewMs: 0,
+  }
+  const check = () => jwks.check(signed(clock.now()), rules)
+  await check()
+  load = () => Promise.reject(new Error('no answer in time'))
+  clock.advance(1000)
+  await check()
+  let answer
+  load = () => new Promise((resolve) => (answer = resolve))
+  clock.advance(100)
+  expect(await Promise.race([check(), setImmediate('waits')])).toMatchObject({ name: 'rules' })
+  answer('{"keys":[]}')
+  await setImmediate()
+  await expect(check()).rejects.toThrow('there are no keys')
+})
