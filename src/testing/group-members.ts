@@ -104,11 +104,13 @@ export class GroupMembers {
     if (member === undefined) return []
     const partitions = member.partitions ?? withReaders(clientId, partitionsIn(described))
     return partitions.filter(({ reader }) => {
-      // Others may share its client id: then as many connections have to fetch.
+      // Other groups may share its client id: then as many connections have to fetch. Each group
+      // counts once, since a member whose session has ended stays here while its connection lasts.
       const sharing = Array.from(this.#members.values()).filter(
-        (one) => one !== member && one.connection.isServing() && reads(one, reader),
+        (one) => one.connection.isServing() && reads(one, reader),
       )
-      return this.#readers.countSince(reader, member.since) < 1 + sharing.length
+      const groups = new Set([member, ...sharing].map(({ group }) => group))
+      return this.#readers.countSince(reader, member.since) < groups.size
     })
   }
 

@@ -131,3 +131,16 @@ test('a group that does not read says what it lacks', async () => {
   )
   kafka.faults.clear()
 })
+
+test('a consumer whose session has ended, and that has joined again, counts once', async () => {
+  const options = { fromBeginning: true, maxWaitTimeInMs: 50 }
+  const { values, run } = await consume('billing', 'orders', options)
+  await run()
+  await kafka.waitForGroup('billing')
+  await kafka.clock.advance('1m', { sessions: true })
+  while (kafka.requests('SyncGroup').length < 2) await new Promise(setImmediate)
+  await kafka.waitForGroup('billing')
+  await kafka.produce('orders', 'after')
+  await kafka.waitForNoLag('billing')
+  expect(new Set(values)).toEqual(new Set(['after']))
+})
