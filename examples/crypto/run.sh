@@ -27,12 +27,15 @@ create_topics mean-prices predictions transfers alarms unreadable --partitions 3
 create_topics ledger --partitions 3 --config retention.ms=-1
 ADMIN_KEY=$(node "$here/users.js" admin admin)
 export ADMIN_KEY
-start_services exchanges
-start_services collector best predict wallets alarms gateway sink page
-wait_for 'the gateway' 20 says gateway 'HTTP server runs'
-start backup node "$here/backup.js"
+start_services exchanges wallets
+start_others() {
+  start_services collector best predict alarms gateway sink page
+  wait_for 'the gateway' 20 says gateway 'HTTP server runs'
+  start backup node "$here/backup.js"
+}
 
 if [ -z "$verify" ]; then
+  start_others
   echo 'BTC {"id":"welcome","from":"bank","to":"ann","amount":100}' | samsa produce transfers -k ' ' 2>"$work/deposit.log"
   cat <<TEXT
 Open http://localhost:$PAGE_PORT. In a second terminal, let ann pay the admin:
@@ -53,6 +56,8 @@ verify() { # FILE ARGUMENT...
 }
 victims=('wallets' 'broker' 'wallets broker')
 for part in 0 1 2; do
+  # The other services have to live through the last kill of the broker.
+  [ "$part" != 2 ] || start_others
   echo "kill -9 in the middle of a transaction: ${victims[part]/ / and }"
   verify wallets send "$part" >/dev/null || { cat "$work/results"; exit 1; }
   kill_now ${victims[part]}
@@ -60,7 +65,6 @@ for part in 0 1 2; do
   if [[ ${victims[part]} == *wallets* ]]; then start_services wallets; fi
   verify wallets audit "$part"
 done
-# The other services have lived through both kills of the broker.
 echo 'gateway:'
 verify gateway
 echo 'predictions:'

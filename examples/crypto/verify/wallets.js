@@ -17,12 +17,17 @@ const payments = Array.from({ length: 10_000 }, (_, i) => {
 })
 const PARTS = [[...deposits, ...payments.slice(0, 3000)], payments.slice(3000, 6500), payments.slice(6500)]
 
+/** Asks the broker's control port. */
+async function control(path, body) {
+  const options = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const answer = await fetch(`http://127.0.0.1:${process.env.CONTROL_PORT}${path}`, options)
+  if (!answer.ok) throw new Error(await answer.text())
+  return answer.text()
+}
+
 async function send(part) {
   // The broker lets the wallets' next commit hang, so their transaction has written everything and stays open.
-  const fault = { api: 'EndTxn', clientId: 'wallets', times: 1, then: 'hang' }
-  const faults = `http://127.0.0.1:${process.env.CONTROL_PORT}/faults`
-  const answer = await fetch(faults, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(fault) })
-  if (!answer.ok) throw new Error(await answer.text())
+  await control('/faults', { api: 'EndTxn', clientId: 'wallets', times: 1, then: 'hang' })
 
   // The last transfers of the part before come again, as from senders who got no answer.
   const again = (PARTS[part - 1] ?? []).slice(-100)
@@ -32,7 +37,7 @@ async function send(part) {
   await producer.disconnect()
 
   const isOpen = ({ transactionalId, transactionState }) => transactionalId.startsWith('wallets-') && transactionState === 'Ongoing'
-  await check('a commit hangs', async () => (await fetch(faults)).text(), (rules) => !rules.includes('"fired":0'))
+  await check('a commit hangs', () => control('/faults'), (rules) => !rules.includes('"fired":0'))
   await check('the wallets are in a transaction', () => samsa('transactions'), (all) => all.some(isOpen))
 }
 
@@ -50,6 +55,7 @@ function keepBooks(transfers) {
 }
 
 async function audit(part) {
+  await control('/groups/wallets/wait', { timeoutMs: 180_000 }) // until they have read all transfers
   const transfers = PARTS.slice(0, part + 1).flat()
   const books = keepBooks(transfers)
   const done = books.results.filter((result) => result.endsWith('done')).length
