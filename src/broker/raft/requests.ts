@@ -5,6 +5,7 @@ import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts
 import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
 import { Vote } from '../../../protocol/api/52-vote.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { Unencodable } from '../../../protocol/wire/writer.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { VoterEndpoint } from './control-records.ts'
 import type { RaftDriver } from './driver.ts'
@@ -55,24 +56,29 @@ function askVote(
     lastOffset: logEnd.offset,
     preVote: isPreVote,
   }
-  const draft = () => ({
-    clusterId,
-    voterId: voter,
-    topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
-  })
+  const draft = (version: number) => {
+    if (isPreVote && version < 2) throw new Unencodable('this voter knows no pre-vote')
+    const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }]
+    return { clusterId, voterId: voter, topics }
+  }
+  // Where the next state cannot be written, the vote is asked for again.
+  const count = (grants: (quorum: rules.Quorum) => boolean): void => {
+    const isCounted = driver.step((quorum, moment) => {
+      const vote = { from: voter, epoch, isPreVote, isGranted: grants(quorum) }
+      return rules.voteAnswered(driver.rules, quorum, vote, moment)
+    })
+    done(isCounted)
+  }
   driver.linkTo(voter, 'votes').call({ api: Vote, draft }, (result) => {
+    // Apache Kafka 3.9 knows only the real vote, which then decides. A node with a new disk leaves
+    // the election to others: its pre-vote is what shows that it lacks nothing.
+    if (result instanceof Unencodable) return count((quorum) => !quorum.isNew)
     const answer = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
     if (answer === undefined || !('reply' in result)) return done(false)
     // The log of this node may know the leader where it listened before.
     for (const { nodeId, host, port } of result.reply.nodeEndpoints) learn(nodeId, { host, port })
     driver.heard(answer)
-    const isGranted = answer.errorCode === errors.NONE && answer.voteGranted
-    // Where the next state cannot be written, the vote is asked for again.
-    const isCounted = driver.step((quorum, moment) => {
-      const vote = { from: voter, epoch, isPreVote, isGranted }
-      return rules.voteAnswered(driver.rules, quorum, vote, moment)
-    })
-    done(isCounted)
+    count(() => answer.errorCode === errors.NONE && answer.voteGranted)
   })
 }
 

@@ -5,6 +5,7 @@ import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
+import { Vote } from '../../../protocol/api/52-vote.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { BrokerHeartbeat } from '../../../protocol/api/63-broker-heartbeat.ts'
 import { apiByKey } from '../../../protocol/api/index.ts'
@@ -13,6 +14,7 @@ import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { readRequestHeader, responseHeaderVersion } from '../../../protocol/wire/header.ts'
 import { openRequest } from '../../../src/broker/controller/envelope.ts'
 import { RemoteController } from '../../../src/broker/controller/remote-controller.ts'
+import { askVoter } from '../../../src/broker/raft/requests.ts'
 import { Link } from '../../../src/link/link.ts'
 import { BufferPool } from '../../../src/net/buffer-pool.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
@@ -73,7 +75,7 @@ async function olderController(api, maxVersion) {
     timeoutMs: 1000,
     maxOpenRequests: 10,
   })
-  return { clock, controller, heard }
+  return { clock, controller, heard, link: new Link({ ...around, address: ADDRESS }) }
 }
 
 test.each([
@@ -100,4 +102,28 @@ test.each([
   clock.advance(100)
   expect(heard.map(([used]) => used)).toEqual(versions)
   expect(replies).toMatchObject([reply])
+})
+
+test.each([
+  [false, [1, 2]],
+  [true, [1]],
+])('a voter without pre-votes is not asked for one (new disk: %j)', async (isNew, granted) => {
+  const { clock, heard, link } = await olderController(Vote, 1)
+  const role = { name: 'prospective', votes: { granted: [1], refused: [] } }
+  let quorum = { epoch: 3, isNew, role }
+  const driver = {
+    rules: { nodeId: 1, voters: [1, 2, 3, 4, 5], directories: new Map() },
+    linkTo: () => link,
+    step(next) {
+      quorum = next(quorum, { now: 0, chance: 0 })
+      return true
+    },
+  }
+  const request = { kind: 'vote', epoch: 3, isPreVote: true, logEnd: { epoch: 3, offset: 9 } }
+  const question = { clusterId: 'c', directoryId: DIRECTORY, voter: 2, request }
+  const answers = []
+  askVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
+  clock.advance(100)
+  expect([heard, answers]).toEqual([[], [true]])
+  expect(quorum.role.votes.granted).toEqual(granted)
 })
