@@ -48,7 +48,7 @@ Open http://localhost:$PAGE_PORT. In a second terminal, let ann pay the admin:
 
 Ctrl-C ends everything.
 TEXT
-  wait "${running[collector]}"
+  watch_programs collector
 fi
 
 verify() { # FILE ARGUMENT...

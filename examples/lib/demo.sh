@@ -100,6 +100,22 @@ kill_now() { # PROGRAM...: as a power cut does
     wait "${running[$program]}" 2>/dev/null || true
   done
 }
+watch_programs() { # PROGRAM: for as long as that one runs, says which programs end, since nothing starts them again
+  local program status
+  while :; do
+    for program in "${!running[@]}"; do
+      kill -0 "${running[$program]}" 2>/dev/null && continue
+      status=0
+      wait "${running[$program]}" 2>/dev/null || status=$?
+      unset "running[$program]"
+      echo "$name: $program has ended with status $status. Its last lines:" >&2
+      tail -n 5 "$work/$program.log" >&2
+      [ "$program" != "$1" ] || exit "$status"
+      echo "$name: the rest runs on without $program, until Ctrl-C." >&2
+    done
+    sleep 1
+  done
+}
 wait_for() { # WHAT SECONDS COMMAND...: until the command succeeds
   local what=$1 deadline=$((SECONDS + $2))
   shift 2
@@ -164,7 +180,7 @@ bind-address = "$INFLUX_BACKUP"
 CONF
   start influxdb influxd run -config "$work/influxdb.conf"
   wait_for 'InfluxDB' 30 says influxdb 'Listening on HTTP'
-  node --input-type=module -e "
-    const { DATABASE, query } = await import('$root/examples/lib/influx.js')
+  LIBRARY=$root/examples/lib/influx.js node --input-type=module -e "
+    const { DATABASE, query } = await import((await import('node:url')).pathToFileURL(process.env.LIBRARY))
     await query(\`create database \${DATABASE} with duration $1 shard duration 1d name kept\`)"
 }

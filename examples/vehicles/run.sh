@@ -102,18 +102,19 @@ if [ -n "$SEARCH_URL" ]; then
 fi
 
 if [ -z "$verify" ]; then
+  [ -d "$root/src" ] && command=bin/samsa || command='npx samsa'
   cat <<TEXT
 
 Open $PAGE_URL and log in with the password $PASSWORD as
   ada   admin      sam   support
   olga  owner      dan   driver in Olga's family
 Read along at the broker, with the secret of an admin:
-  bin/samsa consume alerts --follow -b $KAFKA \\
+  $command consume alerts --follow -b $KAFKA \\
     --command-config $CLIENTS_DIRECTORY/admin.properties
 Ctrl-C ends everything.
 TEXT
   start fleet node "$here/world/fleet.js"
-  wait "${running[fleet]}"
+  watch_programs fleet
 fi
 
 echo 'Checking.'
