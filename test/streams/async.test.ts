@@ -254,3 +254,29 @@ test.each([
   await kafka.waitForNoLag('app', PATIENT)
   expect(taken).toHaveBeenCalledTimes(100)
 })
+
+test.each([1, 4])('slow functions of %i tasks do not hold up the heartbeats', async (tasks) => {
+  const { kafka, run } = await stage({ in: tasks })
+  const records = Array.from({ length: 40 }, (_, i) => ({ value: `${i}`, partition: i % tasks }))
+  await kafka.produce('in', ...records)
+  const real = systemClock()
+  let skippedMs = 0
+  const clock = {
+    ...real,
+    monotonic: () => real.monotonic() + skippedMs,
+    at: (time, work) => real.at(time - skippedMs, work),
+  }
+  // Each call takes 300 ms; those between two turns of the event loop are counted.
+  const inTurn = { now: 0, most: 0, all: 0 }
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).foreach(() => {
+    skippedMs += 300
+    if (inTurn.now++ === 0) setImmediate(() => (inTurn.now = 0))
+    inTurn.most = Math.max(inTurn.most, inTurn.now)
+    inTurn.all++
+  })
+  await run(builder, { clock })
+  await kafka.waitForNoLag('app', PATIENT)
+  expect(inTurn.all).toBe(40)
+  expect(inTurn.most).toBeLessThanOrEqual(4)
+})

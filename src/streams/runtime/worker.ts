@@ -64,8 +64,8 @@ interface Running {
 const FLUSH_BYTES = 4 * 1024 * 1024
 /** While so many records wait for those of another topic, no more of theirs are fetched. */
 const MOST_WAITING = 10_000
-/** A task that waits for asynchronous functions takes records for so long. Then it commits, and
- * the group gets its turn. */
+/** A task takes records for so long. Then it commits, and the group gets its turn. No heartbeat
+ * leaves while functions compute, so for that all tasks share this time. */
 const BATCH_MS = 1000
 const PURGE_MS = 30_000
 
@@ -169,8 +169,9 @@ export class Worker {
       if (task?.isProven === true) this.#receive(task.active, one)
     }
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
+    const shareMs = BATCH_MS / proven.length
     // Tasks wait for the cluster side by side. All have ended before a failure is thrown.
-    const ends = await Promise.allSettled(proven.map((task) => this.#run(task)))
+    const ends = await Promise.allSettled(proven.map((task) => this.#run(task, shareMs)))
     const failures = ends.flatMap((end): unknown[] =>
       end.status === 'rejected' ? [end.reason] : [],
     )
@@ -211,14 +212,14 @@ export class Worker {
     await task?.outlet.close()
   }
 
-  async #run(task: Running): Promise<void> {
+  async #run(task: Running, shareMs: number): Promise<void> {
     const { clock } = this.#options
     const { active } = task
     if (active.task.nextPunctuation() <= clock.now()) active.task.punctuate()
     const deadline = clock.monotonic() + BATCH_MS
     let end
     do {
-      end = await this.#process(task, deadline)
+      end = await this.#process(task, deadline, shareMs)
       await this.#flush(task)
     } while (end === 'large')
     task.isBehind = end === 'slow'
@@ -226,17 +227,24 @@ export class Worker {
   }
 
   /** Processes the records of one commit: none of them waits any more. Says why it ends there. */
-  async #process({ active, outbox }: Running, deadline: number): Promise<'all' | 'large' | 'slow'> {
+  async #process(
+    { active, outbox }: Running,
+    deadline: number,
+    shareMs: number,
+  ): Promise<'all' | 'large' | 'slow'> {
+    const { clock } = this.#options
     const { task } = active
     let end: 'all' | 'large' | 'slow' | null = null
     while (end === null || task.isWaiting()) {
+      const computesUntil = clock.monotonic() + shareMs
       while (end === null && !task.isFull()) {
         if (outbox.bytes >= FLUSH_BYTES) end = 'large'
         else if (!active.process()) end = 'all'
+        else if (clock.monotonic() > computesUntil) end = 'slow'
       }
       if (!task.isWaiting()) continue
       await task.release()
-      if (end !== 'all' && this.#options.clock.monotonic() > deadline) end = 'slow'
+      if (end !== 'all' && clock.monotonic() > deadline) end = 'slow'
     }
     return end
   }
