@@ -53,6 +53,8 @@ export const oldCached = besideOldRecords('old-cached', 'the page cache')
 export const oldOnDisk = besideOldRecords('old-on-disk', 'the disk')
 
 async function prepare(target: Target, size: Size): Promise<void> {
+  // Each load waits for the exit of this process, to end with it.
+  process.setMaxListeners(4 * CONSUMERS)
   const topics = Array.from({ length: 1 + CONSUMERS }, () => target.topic())
   await createTopics(target.warm.bootstrap, topics, { partitions: 1, settings: TOPIC_SETTINGS })
   const records = size['records']!
