@@ -173,7 +173,8 @@ function method({ workloads, form }: Results): string {
 - Samsa runs with \`samsa.profile=kafka\` (Apache Kafka's defaults) unless a row says otherwise.
 ${groupsText(workloads)}- The load generator is compiled. If its CPU (*load CPU*) is near the broker's, the client is the limit.
 
-\`npm run bench -- --list\` lists the workloads, \`--workload NAME\` runs one.`
+\`npm run bench -- --list\` lists the workloads, \`--workload NAME\` runs one. [Profiles](../bench/README.md#profiles) say
+where the time goes.`
 }
 
 function groupsText(workloads: readonly StoredWorkload[]): string {

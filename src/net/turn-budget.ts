@@ -3,8 +3,9 @@
 // a socket goes on in the next turn, and those that waited go first.
 import type { Clock } from '../../base/clock.ts'
 
-/** About a millisecond, most of it the kernel's. */
-export const FILE_BYTES_PER_TURN = 4 * 1024 * 1024
+/** About a third of a millisecond, most of it the kernel's. With four times as much, the slowest
+ * small requests beside readers of old records wait a third longer (bench/README.md). */
+export const FILE_BYTES_PER_TURN = 1024 * 1024
 
 export class TurnBudget {
   readonly #clock: Pick<Clock, 'endOfTurn'>

@@ -194,7 +194,7 @@ test('a reader that keeps up gets no more in a turn than the budget of all socke
     received += chunk.length
   })
   client.resume()
-  const region = new FileRegion(handle, 0, material.length, FINAL)
+  const region = new FileRegion(handle, 0, FILE_BYTES_PER_TURN, FINAL)
   server.send([region, region, region])
   for (let turns = 1; turns <= 3; turns++) {
     const due = turns * FILE_BYTES_PER_TURN

@@ -212,7 +212,9 @@ test('pieces that are as good as in memory are read at once, until one is slow',
     slowRead(buffer, offset, from, length)
     if (from === PIECE) clock.advance(3)
   }
-  const listening = await tcpNetwork({ clock }).listen(LOOPBACK, (socket) => {
+  // Reads take virtual time, and the regions need several turns of the real event loop.
+  const turning = { ...systemClock(), monotonic: () => clock.monotonic() }
+  const listening = await tcpNetwork({ clock: turning }).listen(LOOPBACK, (socket) => {
     for (const each of regions) socket.send([Buffer.from('head'), each])
     return { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
   })
