@@ -300,7 +300,7 @@ export class RemoteBroker {
     this.#alarm?.cancel()
     if (this.#state === 'asking') this.#choice.unanswered()
     this.#state = 'waiting'
-    const hint = `; another client may have the id ${clientId} too (--client-id)`
+    const hint = `; another client may have the id ${clientId} too`
     this.#options.changed(hasRival ? reason + hint : reason, VERSION_NAMES[link.version])
     const wanted = hasRival ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
     const delay = Math.min(wanted, LAST_RETRY_MS)

@@ -6,9 +6,9 @@ import type { Key, KeyTable } from '../../src/config/keys/key.ts'
 
 const root = path.resolve(import.meta.dirname, '../../src')
 // Files that name keys without acting on them: tables, defaults, rules for what may be set, tools that
-// ask a broker to set them.
+// ask a broker to set them, and the reader of a client's properties, some of which have the same names.
 const NOT_USE =
-  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|apache\/.*))\.ts$/
+  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|apache\/.*)|security\/client-security)\.ts$/
 
 function sources(): string[] {
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' })
