@@ -1,6 +1,6 @@
 // How many bytes of files the sockets of one network send in one turn of the event loop. A reader
 // that keeps up takes gigabytes at once, and a heartbeat would wait behind them. Beyond the budget
-// a socket goes on in the next turn, and those that waited go first.
+// a socket goes on in a later turn, and those that waited go first.
 import type { Clock } from '../../base/clock.ts'
 
 /** About a third of a millisecond, most of it the kernel's. With four times as much, the slowest
@@ -27,12 +27,19 @@ export class TurnBudget {
     this.#left = Math.max(0, this.#left - bytes)
     if (this.#isRenewed) return
     this.#isRenewed = true
-    this.#clock.endOfTurn(() => this.#renew())
+    this.#clock.endOfTurn(() => this.#renewBehindReplies())
   }
 
   /** Calls `run` once, when there is a budget again. Only for who met the end of this one. */
   wait(run: () => void): void {
     this.#waiting.push(run)
+  }
+
+  /** Requests that came while the files left are answered at the end of this turn, behind this
+   * call. Waiting files take the turn after it, so that no request waits for two budgets. */
+  #renewBehindReplies(): void {
+    if (this.#waiting.length === 0) this.#renew()
+    else this.#clock.endOfTurn(() => this.#renew())
   }
 
   #renew(): void {

@@ -9,7 +9,7 @@ import { systemClock } from '../../base/clock.ts'
 import { below, type Random, seededRandom } from '../../base/random.ts'
 import type { Socket } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
-import { FILE_BYTES_PER_TURN } from '../../src/net/turn-budget.ts'
+import { FILE_BYTES_PER_TURN, TurnBudget } from '../../src/net/turn-budget.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { FileRegion } from '../../storage/segment/file-region.ts'
 import type { LogSlice, ReadOptions } from '../../storage/log/log-slice.ts'
@@ -202,8 +202,20 @@ test('a reader that keeps up gets no more in a turn than the budget of all socke
     for (let i = 0; i < 20; i++) await turn()
     expect(received).toBe(due)
     for (const run of held.splice(0)) run()
+    for (const run of held.splice(0)) run()
   }
   expect(server.unsent).toBe(0)
   client.destroy()
   await close()
+})
+
+test('a request that came while files left is answered before the next files leave', () => {
+  const held = []
+  const budget = new TurnBudget({ endOfTurn: (run) => held.push(run) })
+  const order = []
+  budget.spend(FILE_BYTES_PER_TURN)
+  budget.wait(() => order.push('files'))
+  held.push(() => order.push('reply'))
+  while (held.length > 0) held.shift()()
+  expect(order).toEqual(['reply', 'files'])
 })
