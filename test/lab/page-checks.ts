@@ -66,6 +66,18 @@ const CHECKS: Record<string, Check> = {
     await page.keyboard.press('Enter')
     await atStep(page, 1, true)
   },
+  async 'the clock is right when a step is reached, and the way there is no time of waiting'(
+    page,
+    visit,
+  ) {
+    await visit('lesson=15&step=5')
+    // The page's clock stands: each report of the worker comes sooner than the next drawing is due.
+    await page.evaluate('performance.now = () => 0')
+    await page.click('[data-open="start over"]')
+    const atArrival = await page.evaluate<{ isStuck: boolean; seconds: number }>(SHOW_ON_THE_WAY)
+    assert.equal(atArrival.isStuck, false)
+    assert.ok(atArrival.seconds > 20, `the clock says ${atArrival.seconds} s`)
+  },
   async 'N leads through a lesson in full screen, and a reload finds the step'(page, visit) {
     await visit('lesson=07')
     await page.keyboard.press('f')
@@ -122,6 +134,16 @@ const CHECKS: Record<string, Check> = {
     await says(page, /needs a web server/)
   },
 }
+
+const SHOW_ON_THE_WAY = `new Promise((resolve) => {
+  const find = (query) => document.querySelector(query)
+  find('[data-act="step again"]').click()
+  find('[data-act="show"]').click()
+  new MutationObserver(() => {
+    if (find('.node') === null || find('.caption progress') !== null) return
+    resolve({ isStuck: find('.stuck') !== null, seconds: parseFloat(find('.now').textContent) })
+  }).observe(document.body, { childList: true, subtree: true })
+})`
 
 const OUT_OF_SIGHT = `[
   ...['.lesson h2', '[data-act=next]', '.producer', '.badge-of-node', '[data-act=play]'].filter((query) => {

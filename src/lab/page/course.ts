@@ -44,6 +44,8 @@ export class Course {
   #actsBeforeStep = 0
   /** The run that is on its way to a step. */
   #jumping: Run | undefined
+  /** When it came there. */
+  #arrivedAt = 0
   #checked: readonly unknown[] = []
   readonly #player: Player
   readonly #isEmbedded: boolean
@@ -86,13 +88,12 @@ export class Course {
 
   /** *Show me* has not brought the step to its end. */
   get seemsStuck(): boolean {
-    return !this.isDone && this.#player.time > this.#shownAt + PATIENCE_MS
+    return this.#hasWaitedSince(this.#shownAt)
   }
 
   /** The learner's own acts have not brought the step to its end. */
   get mayHaveSlipped(): boolean {
-    const { time, lastActAt } = this.#player
-    return !this.isDone && this.#hasActed && time > lastActAt + PATIENCE_MS
+    return this.#hasActed && this.#hasWaitedSince(this.#player.lastActAt)
   }
 
   get showsAnswer(): boolean {
@@ -200,6 +201,12 @@ export class Course {
     return this.#named?.steps[this.step]
   }
 
+  /** The way to a step does not count: somebody quick acts before the cluster is there. */
+  #hasWaitedSince(time: number): boolean {
+    if (this.isDone || this.#jumping !== undefined) return false
+    return this.#player.time > Math.max(time, this.#arrivedAt) + PATIENCE_MS
+  }
+
   /** Opens what the address names, or else the lesson that was open last. */
   #begin(wishes: Wishes): void {
     const simulation = simulationInAddress()
@@ -259,6 +266,7 @@ export class Course {
     this.index = index
     this.openings++
     this.notice = this.#jumping = undefined
+    this.#arrivedAt = 0
     const setup = this.#named?.setup ?? FREE
     const { begin } = this.library
     const first = JSON.stringify(begin?.setup) === JSON.stringify(setup) ? begin?.event : undefined
@@ -291,6 +299,7 @@ export class Course {
     const { run } = this.#player
     if (run === this.#jumping && !run.isComing) {
       this.#jumping = undefined
+      this.#arrivedAt = this.#player.time
       if (run.failure !== undefined) {
         this.startAt(0)
         this.notice = () => t`This lesson cannot go to that step by itself, so it begins again.`
