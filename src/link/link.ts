@@ -19,8 +19,8 @@ export class UnsupportedApi extends Error {
 export interface LinkCall<Q extends Shape, R extends Shape> {
   readonly api: Api<Q, R>
   /** Built for the version that is used: a field that it lacks may need another value. `theirs` are
-   * the versions of the other side by API key, for a request inside of this one; where writing that
-   * throws Unencodable, the call fails with it. */
+   * the versions of the other side by API key, for a request inside of this one. Where an older
+   * version cannot carry the request, or the one inside, the call fails with Unencodable. */
   draft(version: number, theirs: ReadonlyMap<number, VersionRange>): DraftOf<Q>
   /** The newest version that the draft fits; all by default. */
   readonly newest?: number | undefined
@@ -84,16 +84,18 @@ export class Link {
       this.#options.clock.endOfTurn(() => done(error))
       return
     }
+    const { timeoutMs, isKept = false } = call
     let draft
     try {
       draft = call.draft(version, this.#ranges!)
+      const limit = timeoutMs !== undefined && { timeoutMs }
+      peer.call({ api, version, draft, isKept, ...limit }, done)
     } catch (error) {
-      if (!(error instanceof Unencodable)) throw error
+      // What the newest version cannot carry is a fault of this node, not the age of the other.
+      const isOurs = draft !== undefined && version === newest
+      if (isOurs || !(error instanceof Unencodable)) throw error
       this.#options.clock.endOfTurn(() => done(error))
-      return
     }
-    const { timeoutMs, isKept = false } = call
-    peer.call({ api, version, draft, isKept, ...(timeoutMs !== undefined && { timeoutMs }) }, done)
   }
 
   #connect(): Peer {

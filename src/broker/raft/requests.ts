@@ -56,8 +56,7 @@ function askVote(
     lastOffset: logEnd.offset,
     preVote: isPreVote,
   }
-  const draft = (version: number) => {
-    if (isPreVote && version < 2) throw new Unencodable('this voter knows no pre-vote')
+  const draft = () => {
     const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }]
     return { clusterId, voterId: voter, topics }
   }
@@ -72,7 +71,7 @@ function askVote(
   driver.linkTo(voter, 'votes').call({ api: Vote, draft }, (result) => {
     // Apache Kafka 3.9 knows only the real vote, which then decides. A node with a new disk leaves
     // the election to others: its pre-vote is what shows that it lacks nothing.
-    if (result instanceof Unencodable) return count((quorum) => !quorum.isNew)
+    if (isPreVote && result instanceof Unencodable) return count((quorum) => !quorum.isNew)
     const answer = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
     if (answer === undefined || !('reply' in result)) return done(false)
     // The log of this node may know the leader where it listened before.

@@ -104,6 +104,19 @@ test.each([
   expect(replies).toMatchObject([reply])
 })
 
+test('any request with a field that the other node lacks fails, and the next one leaves', async () => {
+  const { clock, heard, link } = await olderController(BrokerHeartbeat, 0)
+  const results = []
+  const beat = { brokerId: 1, brokerEpoch: 1, currentMetadataOffset: 0 }
+  for (const offlineLogDirs of [[DIRECTORY], []]) {
+    const draft = () => ({ ...beat, wantFence: false, wantShutDown: false, offlineLogDirs })
+    link.call({ api: BrokerHeartbeat, draft }, (result) => results.push(result))
+  }
+  clock.advance(100)
+  expect(results).toMatchObject([{ name: 'Unencodable' }, { reply: { errorCode: errors.NONE } }])
+  expect(heard).toHaveLength(1)
+})
+
 test.each([
   [false, [1, 2]],
   [true, [1]],
