@@ -38,16 +38,10 @@ export interface Commit {
   readonly isDirty: boolean
 }
 
-export function currentCommit(): Commit {
-  const hash = runProgram('git', ['rev-parse', '--short=10', 'HEAD']).trim()
-  const changed = runProgram('git', [
-    'status',
-    '--porcelain',
-    '--',
-    '.',
-    ':!bench/results',
-    ':!docs',
-  ])
+export function currentCommit(cwd = '.'): Commit {
+  const git = (...words: string[]): string => runProgram('git', words, { cwd })
+  const hash = git('rev-parse', '--short=10', 'HEAD').trim()
+  const changed = git('status', '--porcelain', '--', '.', ':!bench/results', ':!docs')
   return { hash, isDirty: changed.trim() !== '' }
 }
 

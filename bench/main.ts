@@ -12,6 +12,7 @@ import { writeReport } from './report/report.ts'
 import { HEADING, tableLines } from './report/table.ts'
 import { readResults, resultsPath, withLater, writeResults, type Results } from './results.ts'
 import { APACHE_VERSION } from './servers/apache.ts'
+import { checkoutOf } from './servers/samsa.ts'
 import { Session } from './session.ts'
 import { compareWork } from './work/main.ts'
 import type { Workload } from './workload.ts'
@@ -136,6 +137,9 @@ function begin(options: Options): Results {
     form: options.isQuick ? 'quick' : 'full',
     isPart: options.names.length > 0 || options.rounds !== undefined,
     commit: currentCommit(),
+    ...(options.peers.includes('samsa-before') && {
+      before: currentCommit(checkoutOf('samsa-before')),
+    }),
     machine: describeMachine(),
     workloads: [],
     failures: [],

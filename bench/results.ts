@@ -34,6 +34,8 @@ export interface Results {
   readonly date: string
   readonly form: 'full' | 'quick'
   readonly commit: Commit
+  /** Of the peer samsa-before. */
+  readonly before?: Commit
   readonly machine: Machine
   readonly workloads: StoredWorkload[]
   /** Only the workloads that were named: not a whole table. */

@@ -110,12 +110,10 @@ async function checkModule(): Promise<void> {
 
 /** With the compiled code that an earlier run has kept, as a user's second command has. */
 async function loadFormats(): Promise<void> {
-  const cache = path.join(scratch, 'cache')
+  const cache = path.join(scratch, 'cache of a quick run')
   const code = path.join(cache, 'samsa', 'code')
-  // It is kept two seconds after a start, and the brokers before may have ended sooner.
-  const wait = 'for _ in $(seq 1200); do ls "$0" 2>/dev/null | grep -q . && break; sleep 0.1; done'
-  const waiting = [process.execPath, command, 'run', '--', 'sh', '-c', wait, code]
-  await programOutput('env', [`XDG_CACHE_HOME=${cache}`, ...waiting], { cwd: scratch })
+  const quick = [process.execPath, command, 'run', '--', 'true']
+  await programOutput('env', [`XDG_CACHE_HOME=${cache}`, ...quick], { cwd: scratch })
   assert.notDeepEqual(readdirSync(code), [])
   writeFileSync(path.join(scratch, 'id.avsc'), '"long"')
   const place = 'ids -b $KAFKA_BROKERS --schema-registry $SCHEMA_REGISTRY_URL'

@@ -8,7 +8,12 @@ import { nameOf, type Picture } from './charts.ts'
 import { number, ratio } from './numbers.ts'
 import { cell } from './table.ts'
 
-const OTHERS: readonly PeerName[] = ['sink', 'mock', 'kfake']
+const OTHERS: readonly PeerName[] = ['samsa-before', 'sink', 'mock', 'kfake']
+
+/** Headings of bench/README.md that say where the time of a workload goes. */
+const PROFILES: Readonly<Record<string, string>> = {
+  start: 'start',
+}
 
 interface Section {
   readonly title: string
@@ -49,10 +54,11 @@ const SECTIONS: readonly Section[] = [
 export function pageOf(results: Results, file: string, pictures: readonly Picture[]): string {
   const known = new Map(pictures.map((picture) => [picture.name, picture]))
   const parts = [head(results, file), ...SECTIONS.flatMap((one) => section(one, results, known))]
-  return `${[...parts, worse(results), method(results)].join('\n\n')}\n`
+  return `${[...parts, ...worse(results), method(results)].join('\n\n')}\n`
 }
 
-function head({ machine, commit, date, form, workloads }: Results, file: string): string {
+function head({ machine, commit, before, date, form, workloads }: Results, file: string): string {
+  const earlier = before === undefined ? '' : `*before*: Samsa at commit ${before.hash}. `
   return `# Performance
 
 Samsa beside Apache Kafka ${machine.apacheKafka}, measured alternately on one machine. \`npm run bench\` writes this page from
@@ -72,7 +78,7 @@ Samsa beside Apache Kafka ${machine.apacheKafka}, measured alternately on one ma
 | Samsa, Apache Kafka | the median, with the smallest and largest counted run in brackets |
 | ratio | Samsa's median divided by Apache Kafka's |
 | goal | the value that Samsa aims for |
-| others | *sink*: a program in C that only receives, checks and writes, as the limit of this machine. *mock*: the mock broker of librdkafka. *kfake*: that of franz-go. Both keep records in memory or drop them |
+| others | ${earlier}*sink*: a program in C that only receives, checks and writes, as the limit of this machine. *mock*: the mock broker of librdkafka. *kfake*: that of franz-go. Both keep records in memory or drop them |
 
 Compare CPU per GB and per request first. Megabytes per second also depend on the CPU that the client leaves.`
 }
@@ -116,13 +122,15 @@ function table(workloads: readonly StoredWorkload[]): string {
 
 function tableRow(workload: StoredWorkload, row: Row): string {
   const found = ratioOf(workload, row)
-  const others = row.side === undefined ? OTHERS : []
+  // A variant of Samsa stands under a row that has the others already.
+  const others = (row.side ?? 'samsa') === mainSideOf(workload) ? OTHERS : []
   const beside = others.flatMap((peer) => {
     const summary = summaryOf(workload, row, peer)
-    return summary === undefined ? [] : [`${peer} ${number(summary.median, row.digits)}`]
+    const name = peer.replace('samsa-', '')
+    return summary === undefined ? [] : [`${name} ${number(summary.median, row.digits)}`]
   })
   const isMet = isGoalMet(workload, row)
-  const verdict = isMet === undefined ? '' : isMet ? ': met' : ': **not met**'
+  const verdict = isMet === undefined ? '' : isMet ? ': met' : `: **not met**${why(workload)}`
   const cells = [
     `${row.what}, ${row.unit}`,
     cell(workload, row, row.side ?? 'samsa'),
@@ -134,26 +142,42 @@ function tableRow(workload: StoredWorkload, row: Row): string {
   return `| ${cells.join(' | ')} |`
 }
 
-function isWorse(workload: StoredWorkload, row: Row): boolean {
-  const found = ratioOf(workload, row)
-  if (found === undefined || /load/.test(row.figure)) return false
-  return row.better === 'less' ? found > 1 : found < 1
+function mainSideOf({ rows }: StoredWorkload): PeerName {
+  return rows[0]?.side ?? 'samsa'
 }
 
-function worse(results: Results): string {
-  const rows = results.workloads.flatMap((workload) =>
-    workload.rows.filter((row) => isWorse(workload, row)).map((row) => worseLine(workload, row)),
-  )
-  const text = rows.length === 0 ? 'In no row of this run.' : rows.join('\n')
-  return `## Where Apache Kafka is better\n\n${text}`
+function why({ name }: StoredWorkload): string {
+  return name in PROFILES ? ` ([why](../bench/README.md#${PROFILES[name]}))` : ''
 }
 
-function worseLine(workload: StoredWorkload, row: Row): string {
-  const [ours, theirs] = [row.side ?? 'samsa', 'apache' as const].map((peer) =>
-    number(summaryOf(workload, row, peer)!.median, row.digits),
-  )
-  const share = ratio(ratioOf(workload, row)!)
-  return `- ${row.what}: ${ours} against ${theirs} ${row.unit} (${share}).`
+function worse({ workloads, before }: Results): string[] {
+  const list = (peer: PeerName): string => {
+    const lines = workloads.flatMap((one) => one.rows.flatMap((row) => worseLine(one, row, peer)))
+    return lines.length === 0 ? 'In no row of this run.' : lines.join('\n')
+  }
+  const apache = ['## Where Apache Kafka is better', list('apache')]
+  if (before === undefined) return apache
+  return [
+    ...apache,
+    `## Where commit ${before.hash} is better`,
+    "Rows in which each of its runs was better than today's median.",
+    list('samsa-before'),
+  ]
+}
+
+/** No line where Samsa is not worse than `peer`. */
+function worseLine(workload: StoredWorkload, row: Row, peer: PeerName): string[] {
+  const ours = summaryOf(workload, row, row.side ?? 'samsa')
+  const theirs = summaryOf(workload, row, peer)
+  if (ours === undefined || theirs === undefined || /load/.test(row.figure)) return []
+  // The earlier commit has none of the variants.
+  if (peer !== 'apache' && row.side !== undefined) return []
+  const isLess = row.better === 'less'
+  const bound = peer === 'apache' ? theirs.median : isLess ? theirs.max : theirs.min
+  if (isLess ? ours.median <= bound : ours.median >= bound) return []
+  const [mine, other] = [ours, theirs].map(({ median }) => number(median, row.digits))
+  const share = ratio(ours.median / theirs.median)
+  return [`- ${row.what}: ${mine} against ${other} ${row.unit} (${share})${why(workload)}.`]
 }
 
 function method({ workloads, form }: Results): string {

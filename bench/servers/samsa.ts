@@ -59,7 +59,7 @@ export async function samsaPlace(
   }
 }
 
-function checkoutOf(peer: PeerName): string {
+export function checkoutOf(peer: PeerName): string {
   if (peer !== 'samsa-before') return ''
   const checkout = process.env['BENCH_BEFORE']
   if (checkout === undefined) throw new Error('BENCH_BEFORE has to name a built checkout of Samsa')

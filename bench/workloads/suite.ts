@@ -1,8 +1,9 @@
 // What a suite of small tests pays for its broker: the same program on each, and for Samsa also what only its
 // fixture has. A test makes a topic, sends ten records, and a new consumer group reads them.
+import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel, type KafkaConfig } from 'kafkajs'
-import { programOutput } from '../../test/apache/program.ts'
+import { localEnvironment, programOutput } from '../../test/apache/program.ts'
 import { untilProduced } from '../method/raw.ts'
 import type { Measurement, Target, Workload } from '../workload.ts'
 import { unknownSteal } from './shapes.ts'
@@ -96,6 +97,6 @@ async function figuresOfFixture(): Promise<Record<string, number>> {
     number
   >
   const from = performance.now()
-  await programOutput('bin/samsa', ['run', '--', 'true'])
+  execFileSync('bin/samsa', ['run', '--', 'true'], { env: localEnvironment(), stdio: 'pipe' })
   return { ...inProcess, command: performance.now() - from }
 }
