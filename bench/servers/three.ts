@@ -2,7 +2,7 @@
 // with acks=all needs. Apache Kafka runs with the options of its own start script.
 import { stablePort } from '../../test/apache/port.ts'
 import type { Cluster, Endpoint } from '../../test/apache/cluster.ts'
-import type { Place } from '../workload.ts'
+import type { PeerName, Place } from '../workload.ts'
 import { apachePlace } from './apache.ts'
 import { samsaPlace } from './samsa.ts'
 
@@ -16,7 +16,7 @@ export interface ThreeNodes {
 
 const IDS = [1, 2, 3]
 
-export async function startThree(peer: 'samsa' | 'apache'): Promise<ThreeNodes> {
+export async function startThree(peer: PeerName): Promise<ThreeNodes> {
   const ports = await Promise.all(IDS.map(() => stablePort()))
   const controllers = await Promise.all(IDS.map(() => stablePort()))
   const voters = IDS.map((id, i) => `${id}@127.0.0.1:${controllers[i]}`).join(',')

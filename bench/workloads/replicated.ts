@@ -11,7 +11,7 @@ const PARTITIONS = 6
 const BYTES = 1000
 
 async function measure({ peer }: Target, size: Size): Promise<Measurement> {
-  const nodes = await startThree(peer === 'apache' ? 'apache' : 'samsa')
+  const nodes = await startThree(peer)
   const cluster = { ...nodes.first, bootstrap: nodes.bootstrap }
   const loadOf = (topic: string, records: number): Load => {
     const options = { topic, records, bytes: BYTES, partitions: PARTITIONS, acks: 'all' }
