@@ -165,7 +165,8 @@ export class ReplicaFetcher {
     const asked = new Map(partitions.map((one) => [`${one.topicId} ${one.index}`, one]))
     const epochs = new Map(partitions.map((one) => [one, one.leaderEpoch]))
     this.fetches++
-    this.#link.call({ api: Fetch, draft, isKept: true }, (result) => {
+    // The reply's bytes are borrowed: the logs copy the batches before the callback returns.
+    this.#link.call({ api: Fetch, draft }, (result) => {
       if (this.#state === 'stopped') return
       if (!('reply' in result)) return this.#hasNew ? this.#next() : this.#failed()
       for (const { topicId, partitions: answers } of result.reply.responses) {
