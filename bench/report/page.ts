@@ -13,6 +13,24 @@ const OTHERS: readonly PeerName[] = ['samsa-before', 'sink', 'mock', 'kfake']
 /** Headings of bench/README.md that say where the time of a workload goes. */
 const PROFILES: Readonly<Record<string, string>> = {
   start: 'start',
+  suite: 'a-suite-of-tests',
+  'kill-small': 'restart',
+  'kill-2000': 'restart',
+  'kill-gigabyte': 'restart',
+  memory: 'memory',
+  'requests-small': 'small-requests',
+  'requests-single': 'small-requests',
+  'group-leave': 'groups',
+  'produce-lz4': 'producing-with-lz4',
+  'consume-1': 'consuming',
+  'consume-4': 'consuming',
+  'consume-16': 'consuming',
+  'produce-tls': 'tls',
+  'consume-tls': 'tls',
+  'old-cached': 'beside-old-records',
+  'old-on-disk': 'beside-old-records',
+  'replicated-50': 'three-nodes',
+  replicated: 'three-nodes',
 }
 
 interface Section {

@@ -86,6 +86,25 @@ test('the page says where Apache Kafka is better', () => {
   expect(worse).not.toContain('- start')
 })
 
+test('the page says where an earlier commit is better in each of its runs', () => {
+  const slow = madeUpWorkload('produce-1k', cpu, { samsa: [3], 'samsa-before': [1, 2, 2.5] })
+  const alike = madeUpWorkload('start', start, { samsa: [12], 'samsa-before': [9, 10, 13] })
+  const results = { ...madeUpResults([alike, slow]), before: { hash: 'abc', isDirty: false } }
+  const [tables, worse] = pageOf(results, 'x.json', []).split('## Where commit abc is better')
+  expect(tables).toContain('| before 10.0 |')
+  expect(worse).toContain('- produce 1 KB: broker CPU: 3.00 against 2.00 s/GB (1.50 x)')
+  expect(worse).not.toContain('- start')
+})
+
+test('each goal that the published page misses, and each worse row, leads to a profile', () => {
+  const lines = readFileSync('docs/performance.md', 'utf8').split('\n')
+  const missed = lines.filter((line) => /not met|^- .* against /.test(line))
+  const headings = readFileSync('bench/README.md', 'utf8')
+    .match(/(?<=^### ).*/gm)
+    .map((heading) => heading.toLowerCase().replaceAll(' ', '-'))
+  for (const line of missed) expect(headings, line).toContain(/README\.md#([\w-]+)/.exec(line)?.[1])
+})
+
 test('a picture has its axes, its legend and its labels, and is well-formed', () => {
   const values = { samsa: [100], apache: [2000] }
   const memory = madeUpWorkload('memory', { ...start, figure: 'after' }, values)
