@@ -73,8 +73,9 @@ const isDone = () => find('.lesson')?.dataset['done'] === 'true'
 function look(): true {
   const failure = find('.failure pre')?.textContent ?? errors[0]
   if (failure !== undefined) throw new Error(failure)
-  const nonsense = /.{0,40}(undefined|NaN|\[object).{0,40}/.exec(find('.lab')!.textContent!)
-  if (nonsense !== null) throw new Error(`the page says: ${nonsense[0]}`)
+  const text = find('.lab')!.textContent!
+  const at = text.search(/undefined|NaN|\[object/)
+  if (at >= 0) throw new Error(`the page says: ${text.slice(Math.max(0, at - 40), at + 50)}`)
   if (document.documentElement.scrollWidth > innerWidth) throw new Error('a bar sideways')
   return true
 }
