@@ -8,6 +8,7 @@ export interface JwksOptions {
   readonly clock: Clock
   /** Rejects when the keys cannot be had. */
   readonly load: () => Promise<string>
+  readonly warn: (line: string) => void
   readonly refreshMs: number
   /** Between two attempts. */
   readonly retryMs: number
@@ -43,9 +44,10 @@ export class Jwks {
     return checkSigned(token, this.#keys, rules, clock.now())
   }
 
-  /** Old keys stay in use when new ones cannot be had. */
+  /** Old keys stay in use when new ones cannot be had, as in Apache Kafka. A withdrawn key is then
+   * still accepted, so the log says it. */
   async #load(): Promise<void> {
-    const { clock, load } = this.#options
+    const { clock, load, warn } = this.#options
     this.#triedAt = clock.monotonic()
     try {
       this.#keys = parseJwks(await load())
@@ -53,7 +55,12 @@ export class Jwks {
       this.#isStale = false
     } catch (error) {
       if (this.#keys.length === 0) throw error
+      if (this.#isStale) return
       this.#isStale = true
+      warn(
+        `The keys at sasl.oauthbearer.jwks.endpoint.url cannot be loaded (${(error as Error).message}): ` +
+          'until they can, tokens are checked with the keys loaded before.',
+      )
     }
   }
 }

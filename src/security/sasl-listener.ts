@@ -237,6 +237,7 @@ function tokenCheck(
   const jwks = new Jwks({
     clock,
     load: () => around.load(url),
+    warn: around.warn,
     refreshMs: value('sasl.oauthbearer.jwks.endpoint.refresh.ms', 'OAUTHBEARER'),
     retryMs: value('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms', 'OAUTHBEARER'),
   })

@@ -35,6 +35,8 @@ interface HeldToken {
 
 const PREFIX = 'sasl.oauthbearer.'
 const PATIENCE_MS = 10_000
+/** While the held token is valid, a login waits no longer for its successor. */
+const RENEWAL_PATIENCE_MS = 1000
 /** Java's default of sasl.login.refresh.window.factor. A connection renews its login later than
  * that, so it finds a new token. */
 const RENEWAL_SHARE = 0.8
@@ -86,7 +88,9 @@ function credentialsOf(
   }
   const id = required('client.credentials.client.id', 'clientId')
   const secret = required('client.credentials.client.secret', 'clientSecret')
-  const scope = value('scope', 'scope')
+  const given = value('scope', 'scope')
+  // Without header.urlencode Java's clients send the scope as it stands, so `a+b` means two scopes.
+  const scope = isEncoded ? given : new URLSearchParams(`=${given.replaceAll('&', '%26')}`).get('')!
   const form = { grant_type: 'client_credentials', ...(scope !== '' && { scope }) }
   return {
     authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`,
@@ -100,16 +104,27 @@ function sharedTokens(request: TokenRequest): TokenSource {
   let asking: Promise<HeldToken> | undefined
   return async (way) => {
     if (held !== undefined && way.clock.now() < held.renewAt) return held.text
-    asking ??= ask(request, way).finally(() => {
-      asking = undefined
-    })
-    try {
-      held = await asking
-    } catch (error) {
-      if (held === undefined || way.clock.now() >= held.expiresAt) throw error
-    }
-    return held.text
+    const asked = (asking ??= ask(request, way)
+      .then((token) => (held = token))
+      .finally(() => {
+        asking = undefined
+      }))
+    const validText = (): string | undefined =>
+      held !== undefined && way.clock.now() < held.expiresAt ? held.text : undefined
+    if (validText() !== undefined) await settledWithin(RENEWAL_PATIENCE_MS, asked, way.clock)
+    return validText() ?? (await asked).text
   }
+}
+
+function settledWithin(ms: number, promise: Promise<unknown>, clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    const alarm = clock.at(clock.monotonic() + ms, resolve)
+    const end = (): void => {
+      alarm.cancel()
+      resolve()
+    }
+    promise.then(end, end)
+  })
 }
 
 async function ask({ url, tls, authorization, body }: TokenRequest, way: Way): Promise<HeldToken> {

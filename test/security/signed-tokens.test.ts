@@ -76,6 +76,7 @@ async function start() {
       if (!request.includes('grant_type')) return
       server.requests.push(request)
       const [status, body] = server.answer()
+      if (status === undefined) return
       const head = `HTTP/1.1 ${status} X\r\ncontent-length: ${String(body).length}\r\n\r\n`
       socket.send([Buffer.from(head + body)])
     }
@@ -89,7 +90,7 @@ async function settled(promise) {
   const state = { isDone: false }
   const finish = () => (state.isDone = true)
   promise.then(finish, finish)
-  for (let turn = 0; !state.isDone && turn < 1000; turn++) {
+  for (let turn = 0; !state.isDone && turn < 20_000; turn++) {
     bench.advance(1)
     await setImmediate()
   }
@@ -174,6 +175,30 @@ test('while the token server fails, a token is used to its end', async () => {
   await (await settled(way.connect())).close()
 })
 
+test('a token server that hangs does not use up what is left of a token', async () => {
+  const server = await start()
+  const way = await wayWith({})
+  await (await settled(way.connect())).close()
+  server.answer = () => []
+  bench.advance(95_000)
+  for (let login = 0; login < 2; login++) await (await settled(way.connect())).close()
+  expect(server.requests).toHaveLength(2)
+})
+
+test.each([
+  ['read+write%3Aall', 'false', 'read+write%3Aall'],
+  ['read+write', 'true', 'read%2Bwrite'],
+  ['a&b 100%', 'false', 'a%26b+100%25'],
+])('the scope %s, with urlencode=%s, is sent as %s', async (scope, urlencode, sent) => {
+  const server = await start()
+  const way = await wayWith({
+    'sasl.oauthbearer.scope': scope,
+    'sasl.oauthbearer.header.urlencode': urlencode,
+  })
+  await (await settled(way.connect())).close()
+  expect(server.requests[0].split('&scope=')[1]).toBe(sent)
+})
+
 test('a renewal without a token ends the connection, and the next one logs in', async () => {
   const server = await start()
   const way = await wayWith({})
@@ -236,7 +261,9 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
   const clock = new VirtualClock()
   let isAway = true
   const load = () => (isAway ? Promise.reject(new Error('it is away')) : Promise.resolve(KEYS))
-  const jwks = new Jwks({ clock, load, refreshMs: 1000, retryMs: 100 })
+  const lines = []
+  const warn = (line) => lines.push(line)
+  const jwks = new Jwks({ clock, load, warn, refreshMs: 1000, retryMs: 100 })
   const rules = {
     principalClaim: 'sub',
     scopeClaim: 'scope',
@@ -249,15 +276,19 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
   isAway = false
   clock.advance(100)
   expect((await check()).name).toBe('rules')
-  isAway = true
-  clock.advance(2000)
-  expect((await check()).name).toBe('rules')
+  for (isAway of [true, true, false, true]) {
+    clock.advance(2000)
+    expect((await check()).name).toBe('rules')
+    await setImmediate()
+  }
+  // One line for each time that the server goes away.
+  expect(lines).toEqual(Array(2).fill(expect.stringMatching(/it is away.*keys loaded before/)))
 })
 
 test('logins with a known key do not wait again for a key server that has failed', async () => {
   const clock = new VirtualClock()
   let load = () => Promise.resolve(KEYS)
-  const jwks = new Jwks({ clock, load: () => load(), refreshMs: 1000, retryMs: 100 })
+  const jwks = new Jwks({ clock, load: () => load(), warn() {}, refreshMs: 1000, retryMs: 100 })
   const rules = {
     principalClaim: 'sub',
     scopeClaim: 'scope',
