@@ -1,8 +1,8 @@
 // `npx tsx test/lab/main.ts [chromium] [firefox] [--only page|runs|lessons|long|learner] [--seed N]
-// [--runs N] [--lesson 08] [--learners N] [--minutes N]`: the lab in real browsers. Random runs with
-// random acts give the same history there as in Node, each lesson is played to its end by clicks that
-// do what its text says, ten minutes of a cluster cost the page little, and a learner who does
-// anything comes to the end of each lesson.
+// [--check WORDS] [--runs N] [--lesson 08] [--learners N] [--minutes N]`: the lab in real browsers.
+// Random runs with random acts give the same history there as in Node, each lesson is played to its
+// end by clicks that do what its text says, ten minutes of a cluster cost the page little, and a
+// learner who does anything comes to the end of each lesson.
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
@@ -35,6 +35,7 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '200' },
     seed: { type: 'string', default: '1' },
     lesson: { type: 'string', default: '' },
+    check: { type: 'string', default: '' },
     learners: { type: 'string' },
     minutes: { type: 'string' },
   },
@@ -62,7 +63,7 @@ async function main(): Promise<number> {
     ['runs.json', JSON.stringify(runs)],
   ])
   const page = await servePage(PAGE, extra)
-  let failures = ['all', 'page'].includes(values.only) ? await checkPage(print) : 0
+  let failures = ['all', 'page'].includes(values.only) ? await checkPage(print, values.check) : 0
   for (const browser of values.only === 'page' ? [] : browsers) {
     failures += await playIn(browser, page)
   }

@@ -78,6 +78,46 @@ const CHECKS: Record<string, Check> = {
     assert.equal(atArrival.isStuck, false)
     assert.ok(atArrival.seconds > 20, `the clock says ${atArrival.seconds} s`)
   },
+  async 'a way on is offered in time, also in a run that began before the step'(page, visit) {
+    await visit('lesson=15&step=5')
+    await page.evaluate(`(${SEEK})(0)`)
+    await showsInVain(page)
+  },
+  async 'a way on is offered, also in a run that began on the way to the step'(page, visit) {
+    await visit('lesson=15&step=5')
+    await page.click('[data-open="start over"]')
+    await page.evaluate(ACT_ON_THE_WAY)
+    await showsInVain(page)
+  },
+  async 'Show me ends with the choice of another run'(page, visit) {
+    await visit('lesson=11&step=5')
+    await page.evaluate(`(${SEEK})(0)`)
+    await page.click('[data-act="kill 2"]')
+    await page.click('[data-act="kill 3"]')
+    // It waits for a transaction that a single node cannot begin.
+    await page.click('[data-act="show"]')
+    await page.locator('.runs button').first().click()
+    assert.equal(await page.isEnabled('[data-act="show"]'), true)
+  },
+  async 'on a phone labels stay in the picture, and a slip brings the checks into sight'(
+    page,
+    visit,
+  ) {
+    await page.setViewportSize({ width: 360, height: 700 })
+    await visit('lesson=2&step=2')
+    await page.fill('[name="value"]', 'a value that is rather long')
+    await page.evaluate(WATCH_LABELS)
+    await page.keyboard.press('Enter')
+    await page.waitForFunction('edges.length > 10')
+    for (let i = 0; i < 3; i++) await page.click('[data-act="faster"]')
+    await page.locator('.slipped').waitFor()
+    const leftmost = await page.evaluate<number>('Math.min(...edges)')
+    assert.ok(leftmost >= 0, `a label begins at ${leftmost} px`)
+    const [checks, text] = await Promise.all(
+      ['.checks', '.step'].map((part) => page.locator(part).boundingBox()),
+    )
+    assert.ok(checks!.y + checks!.height <= text!.y + text!.height + 1, 'the checks are hidden')
+  },
   async 'N leads through a lesson in full screen, and a reload finds the step'(page, visit) {
     await visit('lesson=07')
     await page.keyboard.press('f')
@@ -135,6 +175,45 @@ const CHECKS: Record<string, Check> = {
   },
 }
 
+/** Presses *Show me* where nothing can come of it. The page says so after 20 s of the cluster. */
+async function showsInVain(page: Page) {
+  for (const node of [2, 3]) await page.locator(`[data-act="kill ${node}"]`).last().click()
+  for (let i = 0; i < 3; i++) await page.click('[data-act="faster"]')
+  await page.click('[data-act="show"]')
+  const end = parseFloat(await page.innerText('.now')) + 22
+  await page.waitForFunction(
+    `document.querySelector('.stuck') || parseFloat(document.querySelector('.now').textContent) > ${end}`,
+  )
+  assert.equal(await page.locator('.stuck').count(), 1)
+}
+
+const SEEK = `(time) => {
+  const track = document.querySelector('.track input')
+  track.value = time
+  track.dispatchEvent(new Event('input'))
+}`
+
+const ACT_ON_THE_WAY = `new Promise((resolve) => {
+  const find = (query) => document.querySelector(query)
+  const before = parseFloat(find('.now').textContent)
+  find('[data-act="step again"]').click()
+  const observer = new MutationObserver(() => {
+    const seconds = parseFloat(find('.now').textContent)
+    if (find('.caption progress') === null || seconds === 0 || seconds >= before) return
+    observer.disconnect()
+    ;(${SEEK})(0)
+    resolve(find('[data-act="write"]').click())
+  })
+  observer.observe(document.body, { childList: true, characterData: true, subtree: true })
+})`
+
+const WATCH_LABELS = `window.edges = []
+new MutationObserver(() => {
+  for (const label of document.querySelectorAll('.message.carries span')) {
+    edges.push(label.getBoundingClientRect().left)
+  }
+}).observe(document.querySelector('.messages'), { attributes: true, subtree: true })`
+
 const SHOW_ON_THE_WAY = `new Promise((resolve) => {
   const find = (query) => document.querySelector(query)
   find('[data-act="step again"]').click()
@@ -156,11 +235,12 @@ const OUT_OF_SIGHT = `[
   }),
 ]`
 
-/** Returns the number of failures. */
-export async function checkPage(print: (line: string) => void): Promise<number> {
+/** Runs those whose name contains `named`. Returns the number of failures. */
+export async function checkPage(print: (line: string) => void, named = ''): Promise<number> {
   const [server, browser] = [await servePage(PAGE, new Map()), await startBrowser()]
   let failures = 0
   for (const [name, check] of Object.entries(CHECKS)) {
+    if (!name.includes(named)) continue
     const page = await browser.newPage()
     page.setDefaultTimeout(WAIT_MS)
     const visit = async (query: string) => {

@@ -44,7 +44,7 @@ export class Course {
   #actsBeforeStep = 0
   /** The run that is on its way to a step. */
   #jumping: Run | undefined
-  /** When it came there. */
+  /** When it came there, or the earliest moment to which the learner has gone back since. */
   #arrivedAt = 0
   #checked: readonly unknown[] = []
   readonly #player: Player
@@ -296,10 +296,13 @@ export class Course {
   }
 
   #look(): void {
-    const { run } = this.#player
-    if (run === this.#jumping && !run.isComing) {
+    const { run, time } = this.#player
+    this.#arrivedAt = Math.min(this.#arrivedAt, time)
+    // An act in the past of the way has begun another run, which will never arrive.
+    if (run !== this.#jumping) this.#jumping = undefined
+    else if (!run.isComing) {
       this.#jumping = undefined
-      this.#arrivedAt = this.#player.time
+      this.#arrivedAt = time
       if (run.failure !== undefined) {
         this.startAt(0)
         this.notice = () => t`This lesson cannot go to that step by itself, so it begins again.`

@@ -14,7 +14,7 @@ interface LessonProps {
 }
 
 export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
-  const { step, isDone, showsAnswer } = course
+  const { step, isDone, showsAnswer, mayHaveSlipped } = course
   const shown = lesson.steps[step]!
   const [isFolded, setIsFolded] = useState(false)
   const text = useRef<HTMLDivElement>(null)
@@ -25,6 +25,10 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
   useLayoutEffect(() => {
     if (showsAnswer) text.current!.querySelector('.question')?.scrollIntoView({ block: 'nearest' })
   }, [showsAnswer])
+  // The checks say what is missing, and on a small screen they lie below the text.
+  useLayoutEffect(() => {
+    if (mayHaveSlipped) text.current!.querySelector('.checks')?.scrollIntoView({ block: 'nearest' })
+  }, [mayHaveSlipped])
   return (
     <section
       class={`lesson ${isFolded ? 'folded' : ''}`}

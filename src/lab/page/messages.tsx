@@ -33,6 +33,9 @@ export function Messages({ view, time, selected, select, ...shows }: MessagesPro
       if (message === undefined || curve === undefined) continue
       const { x, y } = pointAt(curve, partOf(message, time, view))
       element.style.transform = `translate(${x.toFixed(1)}px, ${y.toFixed(1)}px)`
+      // A label is centred on its message, unless the left edge of the stage would cut it.
+      const label = element.querySelector('span')
+      if (label !== null) label.style.translate = `max(${(-x).toFixed(1)}px, -50%) -50%`
     }
     return [...view.clients.keys()].every((id) => places.has(Number(id)))
   })

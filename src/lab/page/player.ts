@@ -174,6 +174,7 @@ export class Player {
     if (run === this.run) return
     if (this.other !== undefined) this.other = this.run
     this.run = run
+    this.endDemonstration()
     this.#show(Math.min(this.time, run.recording.end))
   }
 
