@@ -121,8 +121,7 @@ const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
 export function wordsOf(act: Act): string {
   switch (act.do) {
     case 'write':
-      if (act.value === null) return t`delete ${act.key} (acks=${act.acks})`
-      return t`write ${[act.value, ...(act.more ?? [])].join(', ')} (acks=${act.acks})`
+      return wordsOfWrite(act)
     case 'flow':
       if (act.everyMs === 0) return t`stop the steady producer`
       if (act.hasHotKey) return t`write a record every ${act.everyMs} ms, with a hot key`
@@ -137,7 +136,7 @@ export function wordsOf(act: Act): string {
       if (act.protocol !== 'consumer') return t`${act.name} joins the group ${act.group}`
       return t`${act.name} joins the group ${act.group} with the consumer protocol`
     case 'tune':
-      return t`change the pace of the group ${act.group}`
+      return t`change the consumers of ${act.group}`
     case 'rewind':
       return t`rewind the group ${act.group}`
     case 'dismiss':
@@ -151,7 +150,7 @@ export function wordsOf(act: Act): string {
     case 'mend':
       return t`mend the link from ${act.from} to ${act.to}`
     case 'lose':
-      return t`lose message ${act.message}`
+      return t`lose a message`
     case 'create':
       if (act.partitions === 1) {
         return t`create topic ${act.topic}, 1 partition on ${act.replicas} nodes`
@@ -172,6 +171,16 @@ export function wordsOf(act: Act): string {
     default:
       return NODE_WORDS[act.do](act.node)
   }
+}
+
+function wordsOfWrite(act: Extract<Act, { readonly do: 'write' }>): string {
+  const { key, value, more = [], acks, transaction } = act
+  const what =
+    value === null
+      ? t`delete ${key} (acks=${acks})`
+      : t`write ${[value, ...more].join(', ')} (acks=${acks})`
+  const keyed = key === null || value === null ? what : t`${what}, key ${key}`
+  return transaction === undefined ? keyed : t`${keyed}, in ${transaction}`
 }
 
 type Check = (value: unknown) => boolean

@@ -41,6 +41,16 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
   form('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
     return isReplicated(view, value) === (not === '')
   }),
+  form('"(.+)" waits for a follower', (view, value) =>
+    copiesOf(view, value).some(({ node, name, offset }) => {
+      const log = view.logs.get(`${node}/${name}`)
+      return log?.state === 'leader' && offset >= log.highWatermark
+    }),
+  ),
+  form('the last record with the key (\\S+) is "(.+)"', (view, key, value) => {
+    const writes = [...view.writes.values()].filter(({ state }) => state === 'acknowledged')
+    return writes.findLast((write) => write.key === key)?.value === value
+  }),
   form('"(.+)" has the key (\\S+)', (view, value, key) =>
     copiesOf(view, value).some((copy) => copy.record.key === key),
   ),
@@ -114,6 +124,15 @@ const FORMS: readonly (readonly [RegExp, Test])[] = [
     ])
     return new Set(keys).size < keys.length
   }),
+  form(`the key (\\S+) of ${NAME} is in two partitions`, (view, key, topic) => {
+    const hasKey = (name: string): boolean => recordsOf(view, name).some((one) => one.key === key)
+    return partitionsOf(view, topic).filter(hasKey).length > 1
+  }),
+  form('fewer partitions were refused', (view) =>
+    [...view.requests.values()].some(
+      ({ shrinks, state }) => shrinks === true && state === 'refused',
+    ),
+  ),
   form('a change of partitions was refused', (view) =>
     [...view.requests.values()].some(({ kind, state }) => kind === 'grow' && state === 'refused'),
   ),
@@ -280,7 +299,12 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
     })
   return [
     any('has (crashed|left)', ({ state }, _view, how) => state === (how === 'left' ? how : 'dead')),
+    any('has crashed with a partition', ({ diedReading }) => diedReading === true),
+    form(`the newest consumer of ${NAME} has left`, (view, group) => {
+      return consumersOf(view, group).at(-1)?.state === 'left'
+    }),
     any('is (reading|working)', ({ state }, _view, wanted) => state === wanted),
+    living('has a partition', ({ reads }) => Object.keys(reads).length > 0),
     living('has no partition', ({ name, group }, view) => {
       return view.groups.get(group!)?.members[name]?.length === 0
     }),

@@ -400,7 +400,8 @@ export class Lab {
     this.#consumers.delete(name)
     if (how === 'leave') return void found.consumer.leave()
     this.#processes.get(found.id)!.kill()
-    this.#changeClient(found.id, { state: 'dead', reads: {} })
+    const diedReading = Object.keys(this.view.clients.get(String(found.id))!.reads).length > 0
+    this.#changeClient(found.id, { state: 'dead', reads: {}, diedReading })
   }
 
   #countOf(kind: ClientRow['kind']): number {
@@ -415,7 +416,13 @@ export class Lab {
   /** What an administrator asks for, and what became of it. */
   #request(act: Act, answer: Promise<string | null>): void {
     const id = String(++this.#requests)
-    const about = { kind: act.do, ...(act.do === 'rewind' && { group: act.group }) }
+    const about = {
+      kind: act.do,
+      ...(act.do === 'rewind' && { group: act.group }),
+      ...(act.do === 'grow' && {
+        shrinks: this.view.partitions.has(`${act.topic}-${act.partitions}`),
+      }),
+    }
     const row = { ...about, what: wordsOf(act), state: 'sent', error: null } as const
     this.#book.set('requests', id, row)
     void answer.then((error) =>

@@ -1,6 +1,6 @@
 // What an event means, in sentences for people who learn: who leads now and why, which record is
 // replicated, which one is lost.
-import { wordsOf } from './acts.ts'
+import { type Act, wordsOf } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
 import { fateOfWork, groupsIn, homeOf, isAlive, leadersLog } from './group-facts.ts'
@@ -36,12 +36,21 @@ export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] 
   const say: Say = (text, tone = 'plain', isNews = false) => {
     moments.push({ at, text, tone, isNews })
   }
-  if (act !== undefined && act.do !== 'nothing') say(t`You: ${wordsOf(act)}`, 'act')
+  if (act !== undefined && act.do !== 'nothing') say(t`You: ${deedOf(act, view)}`, 'act')
   for (const change of changes) {
     const tell = TELLERS[change.table] as Teller | undefined
     tell?.(change, view, say)
   }
   return moments
+}
+
+/** A write names its topic where there is a choice. */
+function deedOf(act: Act, view: View): string {
+  const words = wordsOf(act)
+  if (act.do !== 'write') return words
+  const topics = [...view.partitions.values()].map(({ topic }) => topic)
+  const hasOthers = topics.some((topic) => topic !== act.topic && !isInternal(topic))
+  return hasOthers ? t`${words}, to ${act.topic}` : words
 }
 
 /** Topics of Kafka's own are left out: their story is told by what they hold. */
@@ -200,7 +209,10 @@ function tellOfNode(
   if (failedVotes > (before.failedVotes ?? 0)) {
     const [got, all] = [before.votes?.granted.length ?? 1, view.nodes.size]
     const isFirst = failedVotes === 1
-    if (controllerOf(view) === undefined) {
+    // A candidate has won the pre-vote, so whoever refuses it now has voted otherwise.
+    if (before.role === 'candidate' && (before.votes?.refused.length ?? 0) > 0) {
+      say(t`Node ${id} gets ${got} of ${all} votes: the votes are split, so nobody wins`)
+    } else if (controllerOf(view) === undefined) {
       const text = t`Node ${id} gets ${got} of ${all} votes: no majority, so nothing can be committed`
       say(text, 'bad', isFirst)
     } else if (isFirst) {

@@ -76,6 +76,8 @@ export interface ClientRow {
   readonly table: Readonly<Record<string, string>> | null
   /** Of a consumer: how it was started, with its pace of now. */
   readonly settings?: Extract<Act, { readonly do: 'consume' }> & Pace
+  /** It crashed while it had partitions. */
+  readonly diedReading?: boolean
   /** How often it has left its group after max.poll.interval.ms. */
   readonly overruns?: number
   /** Its commits that the coordinator has refused. */
@@ -99,6 +101,8 @@ export interface RequestRow {
   readonly kind: Act['do']
   /** Whose offsets are set. */
   readonly group?: string
+  /** It asks for fewer partitions than the topic has. */
+  readonly shrinks?: boolean
   readonly what: string
   readonly state: 'sent' | 'done' | 'refused'
   readonly error: string | null

@@ -100,6 +100,10 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
     'The others still have it': (_view, story) => expect(story.join()).not.toContain(' cuts '),
   },
   '10-raft.md': {
+    'Kill the controller': (_view, story) => {
+      expect(story.join()).toContain('the votes are split')
+      expect(story.join()).not.toContain('nothing can be committed')
+    },
     'Kill the next one': (_view, story) => {
       expect(story.at(-1)).toMatch(/1 of 3 votes: no majority, so nothing can be committed$/)
     },
@@ -107,6 +111,10 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
   '11-transactions.md': {
     'An answer gets lost': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee' }),
     'Another one does not': (view) => expect(seenBy(view, 'readers')).toEqual([['coffee']]),
+    'Commit it': (view) => {
+      expect(logOf(view, 'orders-0')[3]).toBe('commit')
+      expect(lagsOf(view, 'eager').get('orders-0')).toBe(1)
+    },
     'Change your mind': (view, story) => {
       expect(seenBy(view, 'readers')).toEqual([['coffee', 'debit', 'credit', 'tea']])
       expect(valuesOf(view, 'orders-0')).toContain('mistake')

@@ -23,6 +23,7 @@ test.each(seedsOf(1, 2))(
 
 describe('after an ordinary slip', () => {
   const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => `write "${value}"`)
+  const eager = 'add a consumer to eager, isolation.level=read_uncommitted'
   test.each([
     { lesson: 2, step: 1, does: ['write "coffee"'], isDone: false },
     { lesson: 5, step: 1, does: six, isDone: true },
@@ -40,6 +41,17 @@ describe('after an ordinary slip', () => {
       isDone: false,
     },
     { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
+    { lesson: 3, step: 4, does: ['crash consumer-3', 'clean', 'clean', 'clean'], isDone: false },
+    {
+      lesson: 6,
+      step: 1,
+      does: ['write "3 euros" with key coffee', 'write "2 euros" with key coffee'],
+      isDone: false,
+    },
+    { lesson: 7, step: 2, does: ['pause node 3', 'clean', 'clean', 'write "tea"'], isDone: false },
+    { lesson: 7, step: 2, does: ['write "tea"', 'pause node 3'], isDone: false },
+    { lesson: 11, step: 4, does: ['commit payment', eager, 'clean'], isDone: false },
+    { lesson: 17, step: 4, does: ['give orders 2 partitions'], isDone: false },
   ])('in lesson $lesson, step $step, the check is right, and the lesson goes on', async (slip) => {
     const lesson = LESSONS[slip.lesson - 1]!
     const learner = new Learner(lesson)
@@ -48,6 +60,43 @@ describe('after an ordinary slip', () => {
     expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(slip.isDone)
     for (let i = slip.step - 1; i < lesson.steps.length; i++) await learner.finish(i)
     expect(learner.startOvers).toEqual([])
+  })
+
+  test.each([
+    {
+      lesson: 4,
+      from: 3,
+      step: 3,
+      does: [
+        'add a consumer to forgetful',
+        'clean',
+        'add a consumer to forgetful, it commits never',
+      ],
+    },
+    {
+      lesson: 8,
+      from: 7,
+      step: 8,
+      does: ['write "cake"', 'set min.insync.replicas=3 of orders', 'write "cake"'],
+    },
+    {
+      lesson: 14,
+      from: 3,
+      step: 3,
+      does: [
+        'stop writing',
+        'clean',
+        'leave all of auto',
+        'add a consumer to auto, it commits by time',
+        'crash a consumer of auto',
+      ],
+    },
+  ])('what came before does not end step $step of lesson $lesson', async (slip) => {
+    const lesson = LESSONS[slip.lesson - 1]!
+    const learner = new Learner(lesson)
+    await learner.startAt(slip.from - 1)
+    for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
+    expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(false)
   })
 })
 
@@ -140,6 +189,19 @@ describe('in free play', () => {
   test('a leader that the controller cannot reach does not give up its place by itself', async () => {
     const { story } = await play(['cut 2 to 1', 'clean'], 4000)
     expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 was silent/)
+  })
+
+  test('the story names key, transaction and topic of a write', async () => {
+    const { story } = await play([
+      'write "tea" with key anna',
+      'create topic teas',
+      'begin payment',
+      'write "debit" in payment',
+    ])
+    expect(story.filter((text) => text.startsWith('You: write'))).toEqual([
+      'You: write tea (acks=all), key anna',
+      'You: write debit (acks=all), in payment, to orders',
+    ])
   })
 
   test('nobody acknowledges a write with acks=0', async () => {

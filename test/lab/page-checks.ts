@@ -99,6 +99,33 @@ const CHECKS: Record<string, Check> = {
     await page.locator('.runs button').first().click()
     assert.equal(await page.isEnabled('[data-act="show"]'), true)
   },
+  async 'a look into the past ends no step'(page, visit) {
+    await visit('lesson=10&step=4')
+    await page.evaluate(`(${SEEK})(2200)`)
+    await page.locator('.checks .true').nth(1).waitFor()
+    assert.equal(await page.getAttribute('.lesson', 'data-done'), 'false')
+  },
+  async 'an answer that has arrived can be lost in the past'(page, visit) {
+    await visit('lesson=11')
+    await page.click('[data-act="write"]')
+    await says(page, /The producer is told that/)
+    const answer = page.locator('.message.reply[title^="Produce"]')
+    for (let i = 0; i < 3 && (await answer.count()) === 0; i++) {
+      await page.click('[data-act="back"]')
+    }
+    await answer.dispatchEvent('click')
+    await page.click('[data-act="lose"]')
+    await atStep(page, 0, true)
+  },
+  async 'a click just after an open panel has gone with its cluster does no harm'(page, visit) {
+    await visit('lesson=01')
+    const errors: Error[] = []
+    page.on('pageerror', (error) => errors.push(error))
+    await page.click('[data-open="consumer"]')
+    await page.locator('.panel :focus').waitFor()
+    await page.evaluate(CLICK_AFTER_CHANGE)
+    assert.deepEqual(errors, [])
+  },
   async 'on a phone labels stay in the picture, and a slip brings the checks into sight'(
     page,
     visit,
@@ -206,6 +233,14 @@ const ACT_ON_THE_WAY = `new Promise((resolve) => {
   })
   observer.observe(document.body, { childList: true, characterData: true, subtree: true })
 })`
+
+const CLICK_AFTER_CHANGE = `(async () => {
+  const choice = document.querySelector('[name="lesson"]')
+  choice.value = '1'
+  choice.dispatchEvent(new Event('change', { bubbles: true }))
+  await new Promise((resolve) => new MutationObserver(resolve).observe(document.querySelector('main'), { childList: true }))
+  document.body.dispatchEvent(new MouseEvent('mousedown', { bubbles: true }))
+})()`
 
 const WATCH_LABELS = `window.edges = []
 new MutationObserver(() => {

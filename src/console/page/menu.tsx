@@ -1,5 +1,5 @@
 // Actions that are needed rarely, behind one button.
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface MenuProps {
   readonly label: string
@@ -11,7 +11,7 @@ interface MenuProps {
 export function Menu({ label, title: shown, items }: MenuProps) {
   const [isOpen, setIsOpen] = useState(false)
   const element = useRef<HTMLDivElement>(null)
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen) return undefined
     element.current!.querySelector<HTMLElement>('[role=menuitem]')?.focus()
     const close = (event: Event): void => {

@@ -1,6 +1,7 @@
 // The forms that start a consumer, and that change the pace of a whole group.
 import { useState } from 'preact/hooks'
 import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
+import { groupsIn } from '../group-facts.ts'
 import { nextName } from '../instructions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
@@ -21,7 +22,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
   const topics = topicsOf(view)
   const [draft, setDraft] = useState<Draft>({
     ...USUAL_PACE,
-    group: 'readers',
+    group: groupsIn(view).at(-1) ?? 'readers',
     topic: topics[0] ?? '',
     commits: 'after',
     onlyCommitted: true,

@@ -142,7 +142,7 @@ export class Course {
   }
 
   go(step: number): void {
-    if (this.#named === undefined) return
+    if (this.#named === undefined || step === this.step) return
     forgetWishes('#')
     if (this.isDone) this.reached = Math.max(this.reached, step)
     this.#enter(step)
@@ -317,7 +317,9 @@ export class Course {
       this.truths = checks.map((check) => holds(check, view) === true)
     }
     const isOpen = this.step === this.reached && checks.length > 0
-    if (isOpen && events.length > 0 && !run.isComing && this.truths.every(Boolean)) {
+    // In the past the checks may be true because the step had not begun.
+    const isNow = events.length > 0 && !run.isComing && this.#player.isAtEnd(run)
+    if (isOpen && isNow && this.truths.every(Boolean)) {
       this.reached++
       this.#keepStep()
     }

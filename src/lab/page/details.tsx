@@ -15,7 +15,7 @@ export function MessageView({ player }: { readonly player: Player }) {
   }, [id, run])
   if (message === undefined || run === undefined) return null
   const { from, to, api, isRequest, text, error } = message
-  const canBeLost = player.isAtEnd(run) && run.recording.view.messages.has(String(id))
+  const canBeLost = run.recording.view.messages.has(String(id))
   const close = (): void => {
     player.selected = undefined
     player.changed()
@@ -44,7 +44,12 @@ export function MessageView({ player }: { readonly player: Player }) {
           class="button danger"
           data-act="lose"
           title={t`The connection breaks before it arrives`}
-          onClick={() => player.act({ do: 'lose', message: message.id }, run)}
+          onClick={() => {
+            player.act({ do: 'lose', message: message.id }, run)
+            // In the past the act has begun another run.
+            player.selected = { run: player.run, message }
+            player.changed()
+          }}
         >
           {t`Lose it`}
         </button>

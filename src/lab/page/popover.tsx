@@ -1,7 +1,7 @@
 // A button with a small panel that holds what is needed now and then. Escape and a click beside it
 // close it, and so does what it was opened for.
 import type { ComponentChildren } from 'preact'
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
 interface PopoverProps {
   readonly label: ComponentChildren
@@ -18,12 +18,11 @@ export function Popover({ label, title, name, side = 'start', children, ...rest 
   const [isOpen, setIsOpen] = useState(false)
   const element = useRef<HTMLDivElement>(null)
   const close = (): void => setIsOpen(false)
+  // Another kind of effect would be ended only a frame after its element has gone.
   useLayoutEffect(() => {
-    if (isOpen) keepInside(element.current!.querySelector<HTMLElement>('.panel')!)
-  }, [isOpen])
-  useEffect(() => {
     if (!isOpen) return undefined
     const panel = element.current!.querySelector<HTMLElement>('.panel')!
+    keepInside(panel)
     panel.querySelector<HTMLElement>(':is(input, select, button)')?.focus()
     panel.scrollIntoView({ block: 'nearest' })
     const leave = (event: Event): void => {

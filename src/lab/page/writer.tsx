@@ -172,6 +172,7 @@ function Written({ write, view }: { readonly write: WriteRow; readonly view: Vie
     <li class={tone} title={write.error === null ? undefined : translated(write.error)}>
       <span aria-hidden="true">{SIGNS[tone]}</span>{' '}
       <b style={{ '--colour': colourOf(write.key, write.value) }}>{write.value ?? write.key}</b>{' '}
+      {write.key !== null && write.value !== null && `(${write.key}) `}
       {text}
     </li>
   )
