@@ -48,8 +48,9 @@ export type ProducerError =
 
 export type ProducerVerdict =
   | { readonly kind: 'accepted' }
-  /** One of the last five batches again: to be answered with what it got then. */
-  | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
+  /** One of the last five batches again: to be answered with what it got then. Of one before the
+   * snapshot `batch` says only that it ends by `lastOffset`. */
+  | { readonly kind: 'duplicate'; readonly batch: ProducerBatch; readonly isBeforeSnapshot?: true }
   | { readonly kind: 'error'; readonly error: ProducerError }
 
 /** Who appends; a replica takes in what its leader has judged and validates nothing. */
@@ -107,7 +108,8 @@ export class Producers {
     if (entry !== undefined && batch.producerEpoch < entry.epoch) return STALE_EPOCH
     if (origin === 'client' && !isNextSequence(entry, batch, verification)) {
       const before = entry?.isPartial === true ? batchBeforeSnapshot(entry, batch) : undefined
-      return before === undefined ? OUT_OF_ORDER : { kind: 'duplicate', batch: before }
+      if (before === undefined) return OUT_OF_ORDER
+      return { kind: 'duplicate', batch: before, isBeforeSnapshot: true }
     }
     if (entry?.currentTxnFirstOffset !== undefined && !batch.isTransactional) return BAD_TXN_STATE
     return ACCEPTED
@@ -297,8 +299,9 @@ function findDuplicate(entry: ProducerEntry, batch: BatchView): ProducerBatch | 
 }
 
 /** A producer whose acknowledgements were lost with the broker that restarted sends up to five
- * batches again. Those before the last one are in the log too, only their offsets are not known:
- * the answer has offset -1. (Apache Kafka refuses them, and its clients write them twice.) */
+ * batches again. The offsets of those before the last one are known only to the log
+ * (log/sequence-search.ts): here they begin at -1. (Apache Kafka refuses these batches, and its
+ * clients write them twice or give up.) */
 function batchBeforeSnapshot(entry: ProducerEntry, batch: BatchView): ProducerBatch | undefined {
   const oldest = entry.batches[0]
   const isRecent = oldest !== undefined && entry.batches.length < BATCHES_TO_RETAIN

@@ -33,10 +33,13 @@ const SETTINGS: PartitionSettings = {
   decompressedRecordMaxBytes: 2_147_483_639,
 }
 
-function openPartition(settings: Partial<PartitionSettings> = {}): Partition {
+/** `stopped`: it goes on with the files of that partition. */
+function openPartition(settings: Partial<PartitionSettings> = {}, stopped?: Partition): Partition {
   const clock = new VirtualClock(NOW)
   const log = Log.open({
-    fs: new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() }),
+    fs:
+      stopped?.log.context().fs ??
+      new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() }),
     directory: '/data/t-0',
     clock,
     random: seededRandom(1),
@@ -257,6 +260,62 @@ describe('idempotent producers', () => {
       lastOffset: 3,
     })
     expect(partition.log.logEndOffset).toBe(10)
+  })
+
+  describe('after a restart, which remembers the last batch only', () => {
+    function restarted(partition: Partition): Partition {
+      expect(partition.log.close()).toBeUndefined()
+      return openPartition({}, partition)
+    }
+
+    function appendOthers(partition: Partition, count: number): void {
+      for (let i = 0; i < count; i++) append(partition, batchOf(1))
+    }
+
+    // librdkafka counts on from a base offset of -1, and reports offsets 0, 1, 2 ...
+    test.each([0, 1, 150])('earlier ones get their offsets, %i batches apart', (between) => {
+      const before = openPartition()
+      before.log.configure({ ...before.log.limits, segmentBytes: 4000 })
+      const offsets = [0, 3, 6, 9, 12].map((sequence) => {
+        append(before, batchOf(3, { ...fields(sequence), producerId: 10 }))
+        const { baseOffset, lastOffset } = append(before, batchOf(3, fields(sequence)))
+        append(before, batchOf(3, { ...fields(sequence), producerId: 11 }))
+        appendOthers(before, between)
+        return { errorCode: errors.NONE, baseOffset, lastOffset }
+      })
+      const partition = restarted(before)
+      const again = [0, 3, 6, 9, 12].map((at) => append(partition, batchOf(3, fields(at))))
+      expect(again).toMatchObject(offsets)
+      expect(partition.log.logEndOffset).toBe(before.log.logEndOffset)
+    })
+
+    test('a batch that was never appended is not acknowledged', () => {
+      const before = openPartition()
+      appendOthers(before, 40)
+      // The first batch met a broker that did not lead yet; an unknown producer begins anywhere.
+      append(before, batchOf(3, fields(3)))
+      const again = append(restarted(before), batchOf(3, fields(0)))
+      expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    })
+
+    test('the search is bounded: a batch far back is refused, as by Apache Kafka', () => {
+      const before = openPartition()
+      append(before, batchOf(3, fields(0)))
+      appendOthers(before, 20_000)
+      append(before, batchOf(3, fields(3)))
+      const again = append(restarted(before), batchOf(3, fields(0)))
+      expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    })
+
+    test.each(['retention', 'compaction'])('one that %s removed has no offset', (by) => {
+      const before = openPartition()
+      if (by === 'retention') before.log.truncateFullyAndStartAt(3)
+      const kept = batchOf(3, fields(3))
+      new BatchView(kept).setBaseOffset(3)
+      before.log.append(kept, 0, kept.length, 3)
+      const again = append(restarted(before), batchOf(3, fields(0)))
+      expect(again).toMatchObject({ errorCode: errors.NONE, baseOffset: -1 })
+    })
   })
 
   test('a gap in the sequence and an old epoch are refused', () => {
