@@ -7,7 +7,17 @@ import type { Child } from './child.ts'
 import type { Login } from './secured.ts'
 
 /** A record's number, and where it was said to be or was found. */
-export type Entry = readonly [id: number, partition: number, offset: number]
+export type Entry = readonly [id: number, partition: number, offset: number | typeof IMPLIED]
+
+/** In place of an offset: librdkafka acknowledged a batch by itself, because a later one of the
+ * partition succeeded while it waited for its retry. It does so against Apache Kafka too. A broker's
+ * answer without an offset is not this case, and fails the comparison. */
+export const IMPLIED = 'implied'
+
+function isAt([, partition, offset]: Entry, place: string | undefined): boolean {
+  if (offset === IMPLIED) return place?.startsWith(`${partition} `) === true
+  return place === `${partition} ${offset}`
+}
 
 export interface Findings {
   readonly missing: string[]
@@ -68,7 +78,7 @@ export function compare(promised: readonly Entry[], found: readonly Entry[]): Fi
     last.set(partition, id)
   }
   const missing = promised
-    .filter(([id, partition, offset]) => places.get(id) !== `${partition} ${offset}`)
+    .filter((entry) => !isAt(entry, places.get(entry[0])))
     .map(([id, partition, offset]) => `${id} at ${partition} ${offset}, now ${places.get(id)}`)
   return { missing, twice, disordered }
 }
@@ -92,7 +102,7 @@ export function compareKeys(
   found: readonly Entry[],
   keys: number,
 ): Findings {
-  const places = new Map(promised.map(([id, partition, offset]) => [id, `${partition} ${offset}`]))
+  const entries = new Map(promised.map((entry) => [entry[0], entry]))
   const newest = new Map<number, number>()
   const twice: string[] = []
   const disordered: string[] = []
@@ -106,12 +116,15 @@ export function compareKeys(
     if (id < before) disordered.push(`${id} of key ${key} behind ${before}`)
     newest.set(key, Math.max(id, before))
     const place = `${partition} ${offset}`
-    if (places.get(id) === place) inPlace.add(id)
-    else if (places.has(id)) elsewhere.set(id, place)
+    const entry = entries.get(id)
+    if (entry === undefined) continue
+    if (isAt(entry, place)) inPlace.add(id)
+    else elsewhere.set(id, place)
   }
   // One that stands in its place too follows it or a newer one, which is told above.
   for (const [id, place] of elsewhere) {
-    if (!inPlace.has(id)) missing.push(`${id} at ${places.get(id)!}, now ${place}`)
+    const [, partition, offset] = entries.get(id)!
+    if (!inPlace.has(id)) missing.push(`${id} at ${partition} ${offset}, now ${place}`)
   }
   const last = new Map<number, number>()
   for (const [id] of promised) {

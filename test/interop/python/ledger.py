@@ -4,8 +4,11 @@
 # records have an order. Without KEYS the value is the number; with KEYS a record has one of that many keys,
 # or at first one of its own, which decides the partition, a value of random text, null for every tenth number, and the number as a header.
 # Prints every acknowledgement: what was printed was promised to somebody.
+import collections
 import json
+import logging
 import random
+import re
 import signal
 import sys
 import time
@@ -21,6 +24,8 @@ keys = int(sys.argv[6]) if len(sys.argv) > 6 else 0
 KEYS_WRITTEN_ONCE = 50
 is_running = True
 acknowledged = []
+# By partition: records that librdkafka has acknowledged by itself, and whose delivery reports are to come.
+implied = collections.Counter()
 
 
 def say(event, **members):
@@ -32,11 +37,33 @@ def stop(*_):
     is_running = False
 
 
+class Lines(logging.Handler):
+    """Only librdkafka's log tells its implicit acknowledgement from an answer without an offset."""
+
+    def emit(self, record):
+        line = record.getMessage()
+        found = re.search(r"\[(\d+)\] (\d+) message\(s\) implicitly acked", line)
+        if found:
+            implied[int(found[1])] += int(found[2])
+        # After a bump of its epoch it sends batches again that a former leader may have replicated. No broker
+        # can know them under the new epoch: this line explains records that are there twice.
+        if found or "bumped epoch" in line or record.levelno > logging.DEBUG:
+            print(line, file=sys.stderr)
+
+
+logger = logging.Logger("librdkafka")
+logger.addHandler(Lines())
+
+
 def delivered(number, error, message):
     if error is not None:
         say("failed", id=number, text=str(error))
-    else:
-        acknowledged.append([number, message.partition(), message.offset()])
+        return
+    partition, offset = message.partition(), message.offset()
+    if offset is None and implied[partition] > 0:
+        implied[partition] -= 1
+        offset = "implied"
+    acknowledged.append([number, partition, offset])
 
 
 def report():
@@ -60,6 +87,8 @@ def producer_of(codec):
         "retry.backoff.ms": 20,
         "reconnect.backoff.ms": 20,
         "reconnect.backoff.max.ms": 100,
+        "debug": "eos",
+        "logger": logger,
         "error_cb": lambda error: say("fatal", text=str(error)) if error.fatal() else None,
     })
 
