@@ -7,7 +7,7 @@ import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { batchOf } from '../../support/batches.ts'
 import { records } from '../../storage/log/log-kit.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
-import { produced, produceDraft } from '../../support/requests.ts'
+import { produced, produceDraft, readAll } from '../../support/requests.ts'
 
 test('followers delete the files of records that were deleted at their leader', async () => {
   const set = ['log.roll.ms=1000', 'log.retention.check.interval.ms=1000', 'log.retention.ms=-1']
@@ -94,4 +94,29 @@ test('a follower whose power loss took a segment from the middle fetches what is
   await bench.running(3)
   await bench.until(() => bench.valuesOnDisk(3, 't-0').length === 4)
   expect(bench.valuesOnDisk(3, 't-0')).toEqual(bench.valuesOnDisk(1, 't-0'))
+})
+
+// The network overwrites a chunk once it is delivered. A reply of several chunks is gathered in a
+// buffer of the pool, which the next such reply overwrites.
+test.each([
+  ['small batches', 100],
+  ['batches of a size that a leader keeps in their frame', 100_000],
+  ['replies of several chunks', 400_000],
+])('a follower keeps no view of the buffer that received %s', async (_, bytes) => {
+  const bench = await ClusterBench.start()
+  await bench.createTopic('t', [1, 2, 3])
+  const values = ['a', 'b', 'c'].map((letter) => letter.repeat(bytes))
+  for (const value of values) {
+    const sent = bench.link(1).send(Produce, 9, produceDraft('t', batchOf([value]), { acks: -1 }))
+    await bench.until(() => sent.reply !== undefined)
+    expect(produced(sent.reply).errorCode).toBe(0)
+  }
+  const isIntact = (found: readonly string[]) => found.map((value, i) => value === values[i])
+  expect(isIntact(bench.valuesOnDisk(2, 't-0'))).toEqual([true, true, true])
+  // As the leader it serves them from its tail cache.
+  await bench.stop(1)
+  const partition = () => bench.node(2)!.parts!.partitions.get('t', 0)!
+  await bench.until(() => partition().leads && partition().highWatermark === 3)
+  expect(isIntact(readAll(bench.link(2), 't'))).toEqual([true, true, true])
+  expect(bench.failures).toEqual([])
 })
