@@ -60,16 +60,26 @@ function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
       const compiled = compiledBytes()
       if (isFromCache && compiled < found.compiled * WORTH_KEEPING) return
       try {
-        mkdirSync(directory, { recursive: true })
-        // Another process may read or write the same name now.
-        const fresh = `${kept}.${process.pid}`
-        writeFileSync(fresh, sealed(script.createCachedData(), compiled))
-        renameSync(fresh, kept)
+        mkdirSync(directory, { recursive: true, mode: 0o700 })
+        replace(kept, sealed(script.createCachedData(), compiled))
         forgetOldest(directory)
       } catch {
         // A read-only home: every start compiles.
       }
     },
+  }
+}
+
+/** Another process may read or write the same name now. */
+function replace(file, bytes) {
+  const fresh = `${file}.${process.pid}`
+  try {
+    writeFileSync(fresh, bytes)
+    renameSync(fresh, file)
+  } catch (error) {
+    // On a full disk each command would leave a part of a file.
+    rmSync(fresh, { force: true })
+    throw error
   }
 }
 

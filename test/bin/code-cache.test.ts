@@ -1,5 +1,6 @@
 // The cache of compiled code of bin/samsa: it is used when it fits, and never in the way.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -82,4 +83,19 @@ test('the cache keeps sixteen files, the newest', () => {
   }
   expect(readdirSync(cache)).toHaveLength(16)
   expect(load()).toMatchObject({ isFromCache: true })
+})
+
+test('a run that fails to keep its code leaves no file behind', () => {
+  load().keep()
+  const names = readdirSync(cache)
+  // The rename fails here; on a full disk the write before it does.
+  rmSync(path.join(cache, names[0]!))
+  mkdirSync(path.join(cache, names[0]!))
+  load().keep()
+  expect(readdirSync(cache)).toEqual(names)
+})
+
+test('the directory is private, because its content is executed', () => {
+  load().keep()
+  expect(statSync(cache).mode & 0o777).toBe(0o700)
 })
