@@ -201,13 +201,9 @@ function makeBroker(
     replaced: () => fail(new Error(replacedLine(nodeId))),
   })
   const coordinators = new CoordinatorShards(on, partitions)
-  const replicas = replication({
-    ...around,
-    network: claimed.toBrokers,
-    metadata,
-    partitions,
-    note: (line) => on.notices.once(line),
-  })
+  const note = (line: string): void => on.notices.once(line)
+  const toBrokers = { ...around, network: claimed.toBrokers, note }
+  const replicas = replication({ ...toBrokers, metadata, partitions })
   const directories = directoryWatch({
     ...around,
     metadata,
@@ -216,7 +212,7 @@ function makeBroker(
     fail: (why) => fail(new Error(why), 'a log directory'),
   })
   const care = careForLogs({ ...around, partitions })
-  const links = new BrokerLinks({ ...around, network: claimed.toBrokers })
+  const links = new BrokerLinks(toBrokers)
   const made = { partitions, metadata, replicas, care, links }
   const { node, shareCalls } = nodeWithCoordinators(around, { claimed, coordinators, made })
   return { ...made, on, node, listeners, shareCalls, member, coordinators, directories }

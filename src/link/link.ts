@@ -27,11 +27,15 @@ export interface LinkCall<Q extends Shape, R extends Shape> {
   readonly timeoutMs?: number
   /** The reply's bytes are copied, so that it may be kept; otherwise they are borrowed. */
   readonly isKept?: boolean
+  /** The caller deals with Unencodable in another way than by trying again: it is not logged. */
+  readonly expectsOlder?: boolean
 }
 
 export interface LinkOptions extends PeerOptions {
   /** The other side closed an open connection. */
   lost?(reason: PeerError): void
+  /** A line for the log: the other side's versions cannot carry a request. */
+  note?(line: string): void
 }
 
 export class Link {
@@ -41,6 +45,8 @@ export class Link {
   #ranges: ReadonlyMap<number, VersionRange> | undefined
   /** Calls made before that. */
   #waiting: { readonly send: (peer: Peer) => void; readonly fail: (error: Error) => void }[] = []
+  /** The requests of which `note` was told, by API and version: callers try again without end. */
+  readonly #noted = new Set<string>()
   #isClosed = false
 
   constructor(options: LinkOptions) {
@@ -81,6 +87,7 @@ export class Link {
     if (version < Math.max(theirs?.min ?? 0, api.versions.min)) {
       const { host, port } = peer.address
       const error = new UnsupportedApi(`${host}:${port} has no version of ${api.name} in common`)
+      this.#noteOnce(api.name, `${error.message} with this node; such requests fail`)
       this.#options.clock.endOfTurn(() => done(error))
       return
     }
@@ -94,8 +101,20 @@ export class Link {
       // What the newest version cannot carry is a fault of this node, not the age of the other.
       const isOurs = draft !== undefined && version === newest
       if (isOurs || !(error instanceof Unencodable)) throw error
+      if (call.expectsOlder !== true) {
+        const { host, port } = peer.address
+        const older = `${host}:${port} knows ${api.name} only up to version ${version}`
+        const line = `${older}; such requests fail until it is upgraded: ${error.message}`
+        this.#noteOnce(`${api.name} ${version}`, line)
+      }
       this.#options.clock.endOfTurn(() => done(error))
     }
+  }
+
+  #noteOnce(request: string, line: string): void {
+    if (this.#noted.has(request)) return
+    this.#noted.add(request)
+    this.#options.note?.(line)
   }
 
   #connect(): Peer {

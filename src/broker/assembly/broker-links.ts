@@ -19,6 +19,7 @@ export interface BrokerLinkParts {
   readonly deadlines: Deadlines
   readonly network: Network
   image(): MetadataImage
+  note(line: string): void
 }
 
 interface Opened {
@@ -79,6 +80,7 @@ export class BrokerLinks implements BrokerCalls {
       requestTimeoutMs: config.get('request.timeout.ms'),
       maxFrameBytes: MAX_REPLY_BYTES,
       maxInFlight: MAX_IN_FLIGHT,
+      note: (line) => this.#parts.note(line),
     })
     this.#links.set(key, { link, address })
     return link

@@ -154,11 +154,12 @@ export function waitingFor(controllers: Controllers): string {
 }
 
 function linkTo(
-  { config, identity, network, clock, deadlines }: ClusterParts,
+  parts: ClusterParts,
   /** A node may listen elsewhere by the time of the next connection. */
   addressNow: () => Address,
   more: { readonly pool: BufferPool; readonly lost?: () => void },
 ): Link {
+  const { config, identity, network, clock, deadlines } = parts
   return new Link({
     network,
     clock,
@@ -170,6 +171,7 @@ function linkTo(
     requestTimeoutMs: config.get('controller.quorum.request.timeout.ms'),
     maxFrameBytes: MAX_REPLY_BYTES,
     maxInFlight: MAX_IN_FLIGHT,
+    note: (line) => parts.note(line),
     ...more,
   })
 }

@@ -76,6 +76,7 @@ export function replication(parts: ReplicationParts): Replication | undefined {
         requestTimeoutMs: config.get('replica.socket.timeout.ms'),
         maxFrameBytes: MAX_REPLY_BYTES,
         maxInFlight: 100,
+        note: (line) => parts.note(line),
       })
     },
     alterPartition(request, answer) {

@@ -166,6 +166,7 @@ export class RemoteController {
         },
         timeoutMs,
         isKept: true,
+        expectsOlder: true,
       }
       link.call(call, (result) => {
         if (result instanceof Unencodable) return answer({ refused: errors.UNSUPPORTED_VERSION })

@@ -68,7 +68,7 @@ function askVote(
     })
     done(isCounted)
   }
-  driver.linkTo(voter, 'votes').call({ api: Vote, draft }, (result) => {
+  driver.linkTo(voter, 'votes').call({ api: Vote, draft, expectsOlder: isPreVote }, (result) => {
     // Apache Kafka 3.9 knows only the real vote, which then decides. A node with a new disk leaves
     // the election to others: its pre-vote is what shows that it lacks nothing.
     if (isPreVote && result instanceof Unencodable) return count((quorum) => !quorum.isNew)

@@ -64,7 +64,10 @@ async function olderController(api, maxVersion) {
     closed: () => undefined,
   }))
   const limits = { requestTimeoutMs: 1000, maxFrameBytes: 10_000, maxInFlight: 2 }
-  const around = { clock, deadlines, network, pool: new BufferPool(), clientId: null, ...limits }
+  const lines = []
+  const note = (line) => lines.push(line)
+  const pool = new BufferPool()
+  const around = { clock, deadlines, network, pool, clientId: null, note, ...limits }
   const controller = new RemoteController({
     clock,
     deadlines,
@@ -75,7 +78,7 @@ async function olderController(api, maxVersion) {
     timeoutMs: 1000,
     maxOpenRequests: 10,
   })
-  return { clock, controller, heard, link: new Link({ ...around, address: ADDRESS }) }
+  return { clock, controller, heard, lines, link: new Link({ ...around, address: ADDRESS }) }
 }
 
 test.each([
@@ -94,7 +97,10 @@ test.each([
   ["goes on in the controller's newest version", 1, 0, true, [0], { errorCode: errors.NONE }],
   ['is refused where that lacks a field', 1, 0, false, [], { refused: errors.UNSUPPORTED_VERSION }],
 ])("a client's request %s", async (_, version, newest, mayChange, versions, reply) => {
-  const { clock, controller, heard } = await olderController(AlterPartitionReassignments, newest)
+  const { clock, controller, heard, lines } = await olderController(
+    AlterPartitionReassignments,
+    newest,
+  )
   const request = { timeoutMs: 1000, allowReplicationFactorChange: mayChange, topics: [] }
   const replies = []
   const origin = { version, client: CLIENT }
@@ -102,6 +108,7 @@ test.each([
   clock.advance(100)
   expect(heard.map(([used]) => used)).toEqual(versions)
   expect(replies).toMatchObject([reply])
+  expect(lines).toEqual([])
 })
 
 test('any request with a field that the other node lacks fails, and the next one leaves', async () => {
@@ -118,10 +125,23 @@ test('any request with a field that the other node lacks fails, and the next one
 })
 
 test.each([
+  ['lacks a field', BrokerHeartbeat, /^localhost:9093 .* BrokerHeartbeat .*offlineLogDirs/],
+  ['lacks the request', Vote, /^localhost:9093 has no version of BrokerHeartbeat/],
+])('one line tells of a node that %s, however often it is asked', async (_, known, line) => {
+  const { clock, controller, heard, lines } = await olderController(known, 0)
+  for (let i = 0; i < 5; i++) {
+    controller.heartbeat({ ...heartbeat(2, 7, 9), offlineLogDirs: [DIRECTORY] }, () => undefined)
+    clock.advance(2000)
+  }
+  expect(heard).toEqual([])
+  expect(lines).toEqual([expect.stringMatching(line)])
+})
+
+test.each([
   [false, [1, 2]],
   [true, [1]],
 ])('a voter without pre-votes is not asked for one (new disk: %j)', async (isNew, granted) => {
-  const { clock, heard, link } = await olderController(Vote, 1)
+  const { clock, heard, lines, link } = await olderController(Vote, 1)
   const role = { name: 'prospective', votes: { granted: [1], refused: [] } }
   let quorum = { epoch: 3, isNew, role }
   const driver = {
@@ -137,6 +157,6 @@ test.each([
   const answers = []
   askVoter(driver as never, question as never, (isAnswered) => answers.push(isAnswered))
   clock.advance(100)
-  expect([heard, answers]).toEqual([[], [true]])
+  expect([heard, answers, lines]).toEqual([[], [true], []])
   expect(quorum.role.votes.granted).toEqual(granted)
 })
