@@ -40,12 +40,16 @@ export function Stage({ player, run, selected, select }: StageProps) {
     [run, shown, columns, showsQuorum, selected],
   )
   const topics = useMemo(() => <TopicBar view={view} act={act} />, [run, shown])
+  const hasKeys = useMemo(
+    () => [...view.writes.values()].some(({ key }) => key !== null),
+    [run, shown],
+  )
   return (
     <section class="stage" aria-label={t`Run ${run.name}`} data-run={run.name}>
       {player.other !== undefined && <RunHead player={player} run={run} />}
       <Caption run={run} time={time} />
       {topics}
-      <div class="field-of-play" ref={field}>
+      <div class={`field-of-play ${hasKeys ? 'with-keys' : ''}`} ref={field}>
         {cluster}
         <Messages
           {...{ view, time, showsAll, showsQuorum }}
