@@ -99,6 +99,22 @@ const CHECKS: Record<string, Check> = {
     await page.locator('.runs button').first().click()
     assert.equal(await page.isEnabled('[data-act="show"]'), true)
   },
+  async 'Step shows the pause at once, also while the brokers are busy'(page, visit) {
+    await visit('lesson=none')
+    await page.evaluate(`Worker.prototype.postMessage = () => {}`)
+    await page.click('[data-act="write"]')
+    await page.waitForTimeout(500)
+    await page.keyboard.press('ArrowRight')
+    await plays(page, false)
+  },
+  async 'the clock is at most a second behind, however seldom it is drawn'(page, visit) {
+    await visit('lesson=none')
+    await page.evaluate('performance.now = () => 0')
+    const seconds = parseFloat(await page.innerText('.now'))
+    await page.waitForFunction(
+      `parseFloat(document.querySelector('.now').textContent) > ${seconds + 1}`,
+    )
+  },
   async 'a look into the past ends no step'(page, visit) {
     await visit('lesson=10&step=4')
     await page.evaluate(`(${SEEK})(2200)`)

@@ -124,9 +124,11 @@ export class Player {
       this.run.isLive = false
       return this.#show(next.at)
     }
-    if (isBusy) return
-    this.#follows = true
-    this.run.step()
+    if (!isBusy) {
+      this.#follows = true
+      this.run.step()
+    }
+    this.changed()
   }
 
   /** To what was before the last thing that happened. */

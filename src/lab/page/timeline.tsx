@@ -45,15 +45,18 @@ export function Timeline({ player }: { readonly player: Player }) {
 
 /** Real time between two changes of the clock and the slider, while time runs. */
 const CLOCK_MS = 100
+/** Virtual time that the clock may be behind. */
+const MOST_BEHIND_MS = 1000
 
 /** Each change of the slider has the whole page laid out, and leaves that layout as garbage. On
- * the way to a moment the time leaps, and the clock must not stay behind at the arrival. */
+ * the way to a moment and in a step the time leaps, and the clock must not stay behind. */
 function useClock({ time, end, isPlaying, run }: Player) {
   const shown = useRef({ time, end: 1, run, isComing: true, at: -Infinity })
   const now = performance.now()
   const { isComing } = run
   const isOther = run !== shown.current.run || isComing !== shown.current.isComing
-  if (!isPlaying || isOther || now - shown.current.at >= CLOCK_MS) {
+  const hasLeapt = Math.abs(time - shown.current.time) > MOST_BEHIND_MS
+  if (!isPlaying || isOther || hasLeapt || now - shown.current.at >= CLOCK_MS) {
     shown.current = { time, end: scaleOf(end), run, isComing, at: now }
   }
   return shown.current
