@@ -210,10 +210,13 @@ export class Observer {
   #readFrom(key: string, from: number, log: Readable): void {
     let next = from
     while (next < log.end) {
-      const rows = rowsIn(log.read(next), kindOf(key))
-      if (rows.length === 0) break
+      const bytes = log.read(next)
+      if (bytes.length === 0) break
+      const first = next
+      const rows = rowsIn(bytes, kindOf(key)).filter(({ offset }) => offset >= first)
+      // A compacted batch keeps its last offset, also without its last records.
+      if (rows.length === 0) this.#book.set('records', `${key}/${next++}`, undefined)
       for (const { offset, row, change } of rows) {
-        if (offset < next) continue
         for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
         this.#book.set('records', `${key}/${offset}`, row)
         next = offset + 1

@@ -5,6 +5,7 @@ import { holds } from '../../src/lab/conditions.ts'
 import { actOf } from '../../src/lab/instructions.ts'
 import { Lab } from '../../src/lab/lab.ts'
 import { readLesson } from '../../src/lab/lesson.ts'
+import { playSteps } from '../../src/lab/script.ts'
 import { momentsOf } from '../../src/lab/story.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { learn, Learner } from './learner.ts'
@@ -189,6 +190,19 @@ describe('in free play', () => {
   test('a leader that the controller cannot reach does not give up its place by itself', async () => {
     const { story } = await play(['cut 2 to 1', 'clean'], 4000)
     expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 was silent/)
+  })
+
+  test('a batch whose last record is compacted away is shown with its first', async () => {
+    const lab = await Lab.start(LESSONS[5]!.setup)
+    for (const key of ['a', 'b']) await lab.act(actOf(`write "${key}" with key ${key}`, lab.view)!)
+    const does = [
+      'write "new" with key b when "b" is acknowledged',
+      'write "c" with key c',
+      'write "d" with key d',
+    ]
+    const checks = ['"b" is on 0 nodes', '"a" is on 3 nodes', '"d" is on 3 nodes']
+    await playSteps(lab, [{ title: 'The cleaner comes', does, checks }], () => undefined)
+    expect(holds('"new" is on 3 nodes', lab.view)).toBe(true)
   })
 
   test('the story names key, transaction and topic of a write', async () => {
