@@ -88,6 +88,7 @@ class Sender {
   /** Lines that no broker takes, or that do not fit their schema. */
   refused = 0
   readonly #context: CommandContext
+  readonly #client: Client
   readonly #topic: string
   readonly #producer: Producer
   #sent = 0
@@ -104,6 +105,7 @@ class Sender {
     sending: Omit<ProducerOptions, 'client' | 'trouble'>,
   ) {
     this.#context = context
+    this.#client = client
     this.#topic = topic
     const trouble = (error: Error | null): void => this.#troubled(error)
     this.#producer = new Producer({ client, ...sending, trouble })
@@ -160,8 +162,9 @@ class Sender {
       this.#patience = undefined
       return
     }
-    const isMisled = error instanceof ClientError && error.code === 'UNREACHABLE'
-    if (isMisled && this.#sent === 0) this.#giveUp(error)
+    // Where the address of another broker is right, this one is more likely down, and may come back.
+    const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
+    if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
     if (this.#patience !== undefined || this.#failure !== undefined) return
     this.#context.error(`samsa: ${error.message}; trying again\n`)
     const { clock } = this.#context

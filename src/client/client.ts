@@ -195,6 +195,12 @@ export class Client {
     if (this.#known.brokers.has(nodeId)) this.#known.brokers.set(nodeId, address)
   }
 
+  /** Some broker was reached at the address that the cluster names for it. */
+  get hasReachedAdvertised(): boolean {
+    const { brokers, reached } = this.#known
+    return [...brokers.values()].some((address) => reached.has(textOf(address)))
+  }
+
   /** The bootstrap address is that of a controller, which serves no Metadata (KIP-919). */
   async isAtControllers(): Promise<boolean> {
     return (await this.bootstrap()).range(Metadata) === undefined

@@ -18,11 +18,11 @@ async function runCommand(context: FakeContext, [name, ...words]: string[]): Pro
   }
 }
 
-async function start(): Promise<{
+async function start(nodes = 1): Promise<{
   cluster: FakeCluster
   run: (words: string[], input?: readonly (string | Uint8Array)[]) => Promise<[number, FakeContext]>
 }> {
-  const cluster = await FakeCluster.start(1)
+  const cluster = await FakeCluster.start(nodes)
   const { host, port } = cluster.address()
   return {
     cluster,
@@ -135,6 +135,27 @@ test('a broker that names an address where it is not is one sentence', async () 
     `127.0.0.1:${cluster.address().port} answered, but sends clients to kafka:9092 ` +
       '(advertised.listeners), where they find nobody.\n',
   ])
+})
+
+test('produce waits for a dead leader, and not for brokers that all name a wrong address', async () => {
+  const { cluster, run } = await start(2)
+  cluster.topic('t', [1])
+  const { network, clock } = cluster
+  const connect = network.connect.bind(network)
+  const backAt = clock.monotonic() + 3000
+  network.connect = (address, ...rest) => {
+    const isDead = address.port === cluster.address(1).port && clock.monotonic() < backAt
+    connect(isDead ? { ...address, port: 1 } : address, ...rest)
+  }
+  const [code, { printed }] = await run(['produce', 't'], ['a\n'])
+  expect([code, printed.error]).toEqual([0, expect.stringMatching(/again\n1 record sent to t\n$/)])
+  cluster.advertised = { host: 'kafka', port: 9092 }
+  const [misled, other] = await run(['produce', 't'], ['a\n'])
+  expect([misled, other.printed.error]).toEqual([
+    1,
+    expect.stringContaining('advertised.listeners'),
+  ])
+  expect(clock.monotonic()).toBeLessThan(backAt + 10_000)
 })
 
 test('a broker that does not answer is one sentence', async () => {
