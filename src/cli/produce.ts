@@ -162,7 +162,7 @@ class Sender {
       this.#patience = undefined
       return
     }
-    // Where the address of another broker is right, this one is more likely down, and may come back.
+    // Where the address of another broker is right, this one is more likely down than misnamed.
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
     if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
     if (this.#patience !== undefined || this.#failure !== undefined) return
