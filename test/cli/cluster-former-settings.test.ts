@@ -1,13 +1,18 @@
 // What a broker that ran alone would lose of its settings as a node.
 import { expect, test } from 'vitest'
+import { Produce } from '../../protocol/api/00-produce.ts'
+import { buildBatch } from '../../protocol/records/builder.ts'
 import { cluster } from '../../src/cli/cluster.ts'
 import { AclBench, WITH_ACLS } from '../support/acl-bench.ts'
 import { BrokerBench, DATA } from '../support/broker-bench.ts'
+import { codecs, START_TIME } from '../support/batches.ts'
+import { BROKER, changeConfig } from '../support/configs.ts'
+import { createTopic, produced, produceDraft } from '../support/requests.ts'
 import { fakeContext } from './fake-context.ts'
 
 /** The findings of a check, and how it ends. --host needs no Java. */
 async function checked(bench: BrokerBench, words: string[], environment = {}) {
-  const context = fakeContext({ fs: bench.memory, environment })
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock, environment })
   const goal = ['hand-over', '--host', '127.0.0.1', '--dry-run', '--data-dir', DATA]
   const end = await cluster(context, [...goal, ...words]).catch((error) => error.message)
   return `${context.printed.out}${end}`
@@ -60,4 +65,76 @@ test('variables and log directories that would be left behind are named', async 
   expect(await checked(bench, [...both, ...set('log.retention.ms=-1')], environment)).toMatch(
     /^note +The node listens at localhost:9092 .*\nNothing stands/m,
   )
+})
+
+const DAY_MS = 86_400_000
+
+/** A stopped broker without a retention limit, whose records are 30 days old. */
+async function brokerWithOldRecords(prepare = (_link) => {}) {
+  const bench = await BrokerBench.start({
+    epoch: START_TIME + 30 * DAY_MS,
+    set: ['log.retention.ms=-1'],
+  })
+  const link = bench.link()
+  const topics = {
+    orders: {},
+    audit: {},
+    unlimited: { 'retention.ms': '-1' },
+    compacted: { 'cleanup.policy': 'compact' },
+    recent: {},
+    empty: {},
+  }
+  for (const [name, configs] of Object.entries(topics)) {
+    createTopic(link, name, { configs })
+    if (name === 'empty') continue
+    const timestamp = name === 'recent' ? bench.clock.now() : START_TIME
+    const batch = buildBatch([{ timestamp, key: Buffer.from('k'), value: null }], {}, codecs)
+    expect(produced(link.ask(Produce, 9, produceDraft(name, batch))).errorCode).toBe(0)
+  }
+  prepare(link)
+  await bench.stop()
+  return bench
+}
+
+test('stops a hand-over and names the topics that the default retention would delete from', async () => {
+  const bench = await brokerWithOldRecords()
+  expect(await checked(bench, ['--force'])).toMatch(
+    /^obstacle +The node would delete records of audit, orders right after.*No node has moved/ms,
+  )
+  for (const keep of [
+    'log.retention.ms=-1',
+    'log.retention.hours=1000',
+    'log.cleanup.policy=compact',
+  ]) {
+    expect(await checked(bench, set(keep))).toContain('Nothing stands')
+  }
+})
+
+test('requires --force if the retention from --set would delete records', async () => {
+  const bench = await brokerWithOldRecords()
+  const week = set('log.retention.hours=168')
+  expect(await checked(bench, week)).toMatch(
+    /^risk +.* of audit, orders right.*No node has moved/ms,
+  )
+  expect(await checked(bench, [...week, '--force'])).toContain('Nothing stands')
+  expect(await checked(bench, set('log.retention.ms=-1', 'log.retention.bytes=0'))).toMatch(
+    /^risk +.* of audit, orders, recent, unlimited right/m,
+  )
+})
+
+test('accepts a retention that is stored as a dynamic broker config', async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    expect(changeConfig(link, '', 'log.retention.ms', { type: BROKER, text: '-1' })).toBe(0)
+  })
+  expect(await checked(bench, [])).toContain('Nothing stands')
+})
+
+test('cluster start leaves a single broker unchanged if it would delete records', async () => {
+  const bench = await brokerWithOldRecords()
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  const before = bench.memory.readdir(DATA)
+  await expect(cluster(context, ['start', '--data-dir', DATA])).rejects.toThrow(
+    'would delete records of audit, orders',
+  )
+  expect(bench.memory.readdir(DATA)).toEqual(before)
 })

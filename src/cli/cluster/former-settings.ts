@@ -1,13 +1,16 @@
 // A broker that ran alone leaves its settings behind when it becomes a node: they were in a file,
 // in variables or on its command line. Compares what its metadata log tells with the node's own.
+import path from 'node:path'
+import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
 import { type Environment, environmentEntries } from '../../config/environment.ts'
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
-import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import type { BrokerConfig } from '../../config/load.ts'
 import { type Finding, listed, note, obstacle, risk } from './hand-over/findings.ts'
-import { addressText, clientAddress, type ClusterPlan, settingsFile, settingsOf } from './plan.ts'
+import { addressText, clientAddress, type ClusterPlan, configOf, dataDirectory } from './plan.ts'
+import { retentionFindings } from './retention-check.ts'
 
 /** The broker at its last start. */
 interface Former {
@@ -24,8 +27,7 @@ export function formerFindings(
   plan: ClusterPlan,
 ): Finding[] {
   const former = formerIn(fs, directory, plan.first)
-  const text = settingsOf(plan, directory, plan.first)
-  const config = loadConfig({ file: { name: settingsFile(directory, plan.first), text } })
+  const config = configOf(plan, directory, plan.first)
   const findings = [
     ...listenerFindings(former, config, plan),
     ...authorizerFindings(former, config),
@@ -47,6 +49,20 @@ export function formerFindings(
         'broker had from a file or from variables, such as log.retention.ms.',
     ),
   ]
+}
+
+/** Checks the node's retention settings against the records of the broker, which are still stored
+ * in `directory` itself. Throws StartFailure. */
+export function formerRetentionFindings(
+  machine: { readonly fs: FileSystem; readonly clock: Clock },
+  directory: string,
+  plan: ClusterPlan,
+): Finding[] {
+  const config = configOf(plan, directory, plan.first)
+  const future = path.resolve(dataDirectory(directory, plan.first))
+  const others = config.logDirectories.filter((each) => path.resolve(each) !== future)
+  const logDirectories = [directory, ...others]
+  return retentionFindings(machine, { config, metadataDirectory: directory, logDirectories })
 }
 
 function formerIn(fs: FileSystem, directory: string, id: number): Former {

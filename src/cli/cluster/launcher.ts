@@ -138,9 +138,12 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const warnings = [...checkPlan(plan, directory), ...warningsOf(plan, options)]
   // A hand-over has judged these already.
   if (before === undefined && alone !== undefined && options.whenReady === undefined) {
-    const { formerFindings } = await import('./former-settings.ts')
+    const { formerFindings, formerRetentionFindings } = await import('./former-settings.ts')
+    const deletions = formerRetentionFindings(context, directory, plan)
+    const obstacle = deletions.find(({ kind }) => kind === 'obstacle')
+    if (obstacle !== undefined) throw usageFailure(obstacle.text)
     const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
-    warnings.push(...lost.map(({ text }) => text))
+    warnings.push(...[...deletions, ...lost].map(({ text }) => text))
   }
   for (const warning of warnings) {
     context.error(`samsa: ${asTyped(warning, program)}\n`)

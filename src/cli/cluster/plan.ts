@@ -13,7 +13,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { isWildcard } from '../../config/listeners.ts'
 import { effectiveValue, staticLayers } from '../../config/layers.ts'
-import { loadConfig } from '../../config/load.ts'
+import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { refuseUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
@@ -214,11 +214,15 @@ export function checkPlan(plan: ClusterPlan, directory: string): readonly string
   }
 }
 
+/** The configuration that node `id` would start with. Throws StartFailure. */
+export function configOf(plan: ClusterPlan, directory: string, id: number): BrokerConfig {
+  const text = settingsOf(plan, directory, id)
+  return loadConfig({ file: { name: settingsFile(directory, id), text } })
+}
+
 /** What the settings of the nodes say of min.insync.replicas. */
 export function minimumOf(plan: ClusterPlan, directory: string): string {
-  const name = settingsFile(directory, plan.first)
-  const config = loadConfig({ file: { name, text: settingsOf(plan, directory, plan.first) } })
-  return config.text('min.insync.replicas') ?? '1'
+  return configOf(plan, directory, plan.first).text('min.insync.replicas') ?? '1'
 }
 
 /** This start of the cluster was told another one. */
@@ -277,8 +281,7 @@ export function openWarning(
   host: string,
 ): string | undefined {
   if (isLoopback(host)) return undefined
-  const text = settingsOf(plan, directory, plan.first)
-  const config = loadConfig({ file: { name: settingsFile(directory, plan.first), text } })
+  const config = configOf(plan, directory, plan.first)
   const asksAll = config.listeners.every(({ protocol }) => {
     if (protocol === 'SSL')
       return effectiveValue(staticLayers(config), 'ssl.client.auth') === 'required'

@@ -10,7 +10,7 @@ import type { CommandContext } from '../../context.ts'
 import { asTyped, shellWord } from '../../hints.ts'
 import { runningApache } from '../apache-process.ts'
 import { type Command, sendCommand } from '../control.ts'
-import { formerFindings } from '../former-settings.ts'
+import { formerFindings, formerRetentionFindings } from '../former-settings.ts'
 import { launch, type LauncherStatus, type LaunchOptions, obeyed } from '../launcher.ts'
 import {
   apacheScript,
@@ -128,7 +128,13 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
   else if (isAlone) findings.push(...goal.checkLevels(levelsOnDisk(on)))
-  const ofFormer = () => (isAlone ? formerFindings(context, on.directory, plan) : [])
+  const ofFormer = () =>
+    isAlone
+      ? [
+          ...formerRetentionFindings(context, on.directory, plan),
+          ...formerFindings(context, on.directory, plan),
+        ]
+      : []
   findings.push(...ofFormer())
   judge(run, findings)
   if (options['dry-run']) {

@@ -151,7 +151,7 @@ function topicsOf(partitions: readonly PartitionFacts[]): string {
 
 const MOST_NAMES = 5
 
-export function listed(names: readonly string[]): string {
-  const more = names.length > MOST_NAMES ? ` and ${names.length - MOST_NAMES} more` : ''
-  return names.slice(0, MOST_NAMES).join(', ') + more
+export function listed(names: readonly string[], max = MOST_NAMES): string {
+  const more = names.length > max ? ` and ${names.length - max} more` : ''
+  return names.slice(0, max).join(', ') + more
 }
