@@ -42,12 +42,17 @@ export interface SignedRules {
   readonly principalClaim: string
   readonly scopeClaim: string
   readonly issuer: string | null
+  /** A token must name one of these. If there are none, it must have no "aud" claim. */
   readonly audiences: readonly string[]
+  /** Skips the audience check if `audiences` is empty. */
+  readonly allowsUnverifiedAudience: boolean
   readonly clockSkewMs: number
 }
 
 /** Kafka's names of the digests; none of the algorithms with a shared secret. */
 const ALGORITHMS = /^(?:(RS|PS|ES)(256|384|512)|EdDSA)$/
+
+const MIN_RSA_BITS = 2048
 
 export function parseJwt(text: string): Jwt {
   const parts = text.split('.')
@@ -97,8 +102,13 @@ export function checkSigned(
   const jwt = parseJwt(text)
   const { header, claims } = jwt
   const candidates = keys.filter(({ kid }) => header['kid'] === undefined || kid === header['kid'])
-  if (!candidates.some(({ key }) => isSignedBy(jwt, key))) {
-    throw new InvalidToken('no key of the JWKS has signed it')
+  if (header['crit'] !== undefined) {
+    throw new InvalidToken('the token has an unsupported critical header ("crit")')
+  }
+  const signer = candidates.find(({ key }) => isSignedBy(jwt, key))
+  if (signer === undefined) throw new InvalidToken('no key of the JWKS has signed it')
+  if ((signer.key.asymmetricKeyDetails?.modulusLength ?? Infinity) < MIN_RSA_BITS) {
+    throw new InvalidToken(`the token's RSA key has fewer than ${MIN_RSA_BITS} bits`)
   }
   const name = textClaim(claims, rules.principalClaim)
   if (typeof claims['iat'] !== 'number') throw new InvalidToken('it does not say since when (iat)')
@@ -106,12 +116,25 @@ export function checkSigned(
   if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
     throw new InvalidToken('another issuer (iss) made it')
   }
-  const audiences = [claims['aud']].flat()
-  if (rules.audiences.length > 0 && !rules.audiences.some((one) => audiences.includes(one))) {
-    throw new InvalidToken('it is for another audience (aud)')
-  }
+  checkAudience(claims['aud'], rules)
   scopesOf(claims, rules.scopeClaim)
   return { name, expiresAt }
+}
+
+function checkAudience(claim: unknown, { audiences, allowsUnverifiedAudience }: SignedRules): void {
+  if (audiences.length > 0) {
+    const named = [claim].flat()
+    if (audiences.some((audience) => named.includes(audience))) return
+    throw new InvalidToken(
+      'the "aud" claim of the token names no audience of sasl.oauthbearer.expected.audience',
+    )
+  }
+  // RFC 7519, section 4.1.3: a recipient that cannot find itself in the claim rejects the token.
+  if (claim === undefined || claim === null || allowsUnverifiedAudience) return
+  throw new InvalidToken(
+    'the token has an "aud" claim, but sasl.oauthbearer.expected.audience is not set. Set it, or ' +
+      'set sasl.oauthbearer.allow.unverified.audience=true to accept tokens for any application',
+  )
 }
 
 export interface JsonWebKeyOfSet {
@@ -123,11 +146,17 @@ export interface JsonWebKeyOfSet {
 export function parseJwks(text: string): JsonWebKeyOfSet[] {
   const { keys } = JSON.parse(text) as { readonly keys?: unknown }
   if (!Array.isArray(keys)) throw new Error('a JWKS has a list `keys`')
-  return keys.flatMap((jwk: Claims) => {
+  return keys.flatMap((jwk: Claims | null) => {
+    if (jwk === null) return []
     // Shared secrets are no keys that a broker may check with.
     if (jwk['kty'] === 'oct' || jwk['use'] === 'enc') return []
     const kid = typeof jwk['kid'] === 'string' ? jwk['kid'] : undefined
-    return [{ kid, key: createPublicKey({ key: jwk, format: 'jwk' }) }]
+    try {
+      return [{ kid, key: createPublicKey({ key: jwk, format: 'jwk' }) }]
+    } catch {
+      // RFC 7517, section 5: keys of an unknown type or with missing members are ignored.
+      return []
+    }
   })
 }
 

@@ -82,7 +82,7 @@ export function saslListener(
       )
       continue
     }
-    const settings = { handler, options: options ?? new Map<string, string>() }
+    const settings = { listener, handler, options: options ?? new Map<string, string>() }
     makers.set(mechanism, exchangeMaker(mechanism, settings, value, around))
   }
   if (makers.size === 0 && mechanisms.length > 0) throw moduleMissing(listener, 'OAUTHBEARER')
@@ -185,14 +185,21 @@ function callbackHandler(mechanism: string, value: ListenerValue): string {
   return named === null || isOfOther ? USUAL_HANDLERS[mechanism]! : named
 }
 
+interface MechanismSettings {
+  readonly listener: string
+  readonly handler: string
+  readonly options: Options
+}
+
 function exchangeMaker(
   mechanism: string,
-  { handler, options }: { readonly handler: string; readonly options: Options },
+  settings: MechanismSettings,
   value: ListenerValue,
   around: SaslSurroundings,
 ): () => Exchange {
+  const { handler, options } = settings
   if (mechanism === 'OAUTHBEARER') {
-    const check = tokenCheck(handler, options, value, around)
+    const check = tokenCheck(settings, value, around)
     return () => oauthBearerExchange(check)
   }
   if (handler !== USUAL_HANDLERS[mechanism]) {
@@ -211,8 +218,7 @@ function exchangeMaker(
 }
 
 function tokenCheck(
-  handler: string,
-  options: ReadonlyMap<string, string>,
+  { listener, handler, options }: MechanismSettings,
   value: ListenerValue,
   around: SaslSurroundings,
 ): CheckToken {
@@ -234,6 +240,20 @@ function tokenCheck(
     )
   }
   const rules = signedRules(value)
+  if (rules.audiences.length === 0 && !rules.allowsUnverifiedAudience) {
+    around.warn(
+      `Listener ${listener} rejects every OAUTHBEARER token that has an "aud" claim, because ` +
+        'sasl.oauthbearer.expected.audience is not set. Set it to the audience of your tokens, or ' +
+        'set sasl.oauthbearer.allow.unverified.audience=true to accept tokens for any application.',
+    )
+  }
+  if (rules.issuer === null && !value('sasl.oauthbearer.allow.unverified.issuer', 'OAUTHBEARER')) {
+    around.warn(
+      `Listener ${listener} accepts OAUTHBEARER tokens of any issuer, because ` +
+        'sasl.oauthbearer.expected.issuer is not set. Set it to the issuer of your tokens, or set ' +
+        'sasl.oauthbearer.allow.unverified.issuer=true to silence this warning.',
+    )
+  }
   const jwks = new Jwks({
     clock,
     load: () => around.load(url),
@@ -260,6 +280,7 @@ function signedRules(value: ListenerValue): SignedRules {
     scopeClaim: value('sasl.oauthbearer.scope.claim.name', 'OAUTHBEARER'),
     issuer: value('sasl.oauthbearer.expected.issuer', 'OAUTHBEARER'),
     audiences: value('sasl.oauthbearer.expected.audience', 'OAUTHBEARER'),
+    allowsUnverifiedAudience: value('sasl.oauthbearer.allow.unverified.audience', 'OAUTHBEARER'),
     clockSkewMs: value('sasl.oauthbearer.clock.skew.seconds', 'OAUTHBEARER') * 1000,
   }
 }

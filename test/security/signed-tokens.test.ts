@@ -268,7 +268,8 @@ test('a broker keeps checking with its keys while it cannot load them anew', asy
     principalClaim: 'sub',
     scopeClaim: 'scope',
     issuer: null,
-    audiences: [],
+    audiences: ['kafka'],
+    allowsUnverifiedAudience: false,
     clockSkewMs: 0,
   }
   const check = () => jwks.check(signed(clock.now()), rules)
@@ -293,7 +294,8 @@ test('logins with a known key do not wait again for a key server that has failed
     principalClaim: 'sub',
     scopeClaim: 'scope',
     issuer: null,
-    audiences: [],
+    audiences: ['kafka'],
+    allowsUnverifiedAudience: false,
     clockSkewMs: 0,
   }
   const check = () => jwks.check(signed(clock.now()), rules)

@@ -132,12 +132,10 @@ export const securityKeys = {
     doc: 'SASL mechanism between brokers.',
   }),
   'sasl.oauthbearer.allow.unverified.audience': boolean(false, {
-    used: false,
-    doc: 'Whether tokens are taken without a check of their audience.',
+    doc: 'Whether tokens for any audience are accepted if sasl.oauthbearer.expected.audience is not set.',
   }),
   'sasl.oauthbearer.allow.unverified.issuer': boolean(false, {
-    used: false,
-    doc: 'Whether tokens are taken without a check of their issuer.',
+    doc: 'Whether to omit the warning that sasl.oauthbearer.expected.issuer is not set.',
   }),
   'sasl.oauthbearer.assertion.algorithm': string('RS256', {
     anyCaseOf: ['ES256', 'RS256'],
@@ -201,7 +199,7 @@ export const securityKeys = {
   }),
   'sasl.oauthbearer.expected.audience': list('', {
     distinct: true,
-    doc: 'Audiences that a token may name.',
+    doc: 'A token must name one of these audiences. If empty, tokens with an aud claim are rejected.',
   }),
   'sasl.oauthbearer.expected.issuer': string(null, {
     doc: 'Issuer that a token must name.',

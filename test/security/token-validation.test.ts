@@ -1,0 +1,129 @@
+// Which signed tokens a SASL listener accepts. Tokens are signed here with node:crypto.
+import { generateKeyPairSync, sign } from 'node:crypto'
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
+import { VirtualClock } from '../../base/virtual-clock.ts'
+import { staticLayers } from '../../src/config/layers.ts'
+import { listenerValues } from '../../src/config/listener-values.ts'
+import { loadConfig } from '../../src/config/load.ts'
+import { oauthBearerToken } from '../../src/security/oauthbearer.ts'
+import { saslListener } from '../../src/security/sasl-listener.ts'
+
+const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
+const AUDIENCE = 'sasl.oauthbearer.expected.audience'
+const ISSUER = 'sasl.oauthbearer.expected.issuer'
+const ANY_AUDIENCE = 'sasl.oauthbearer.allow.unverified.audience'
+const ANY_ISSUER = 'sasl.oauthbearer.allow.unverified.issuer'
+const STRICT = [`${AUDIENCE}=kafka`, `${ISSUER}=login`]
+const NOW_S = 1_700_000_000
+
+const EC = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+const OTHER_EC = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+
+const jwkOf = ({ publicKey }, more = {}) => ({ ...publicKey.export({ format: 'jwk' }), ...more })
+
+function tokenOf({ header = {}, claims = {}, pair = EC, digest = 'sha256', options = {} } = {}) {
+  const text = [
+    { alg: 'ES256', kid: 'k', ...header },
+    { sub: 'ann', iss: 'login', aud: 'kafka', iat: NOW_S, exp: NOW_S + 100, ...claims },
+  ]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.')
+  const key = { key: pair.privateKey, dsaEncoding: 'ieee-p1363' as const, ...options }
+  return `${text}.${sign(digest, Buffer.from(text), key).toString('base64url')}`
+}
+
+/** `authenticate` resolves to the principal's name, or to the reason for the rejection. */
+function listenerWith(set, keys: unknown[] = [jwkOf(EC, { kid: 'k' })]) {
+  const config = loadConfig({
+    set: [
+      'sasl.enabled.mechanisms=OAUTHBEARER',
+      'sasl.oauthbearer.jwks.endpoint.url=file:/keys.json',
+      `listener.name.clients.oauthbearer.sasl.jaas.config=${OAUTH}LoginModule required;`,
+      `listener.name.clients.oauthbearer.sasl.server.callback.handler.class=${OAUTH}ValidatorCallbackHandler`,
+      ...set,
+    ],
+  })
+  const warnings = []
+  const clock = new VirtualClock(NOW_S * 1000)
+  const listener = saslListener('CLIENTS', listenerValues(staticLayers(config), 'CLIENTS'), {
+    clock,
+    random: seededRandom(1),
+    jaasFile: undefined,
+    find: () => () => undefined,
+    load: () => Promise.resolve(JSON.stringify({ keys })),
+    warn: (line) => warnings.push(line),
+  })
+  const authenticate = (token) =>
+    new Promise((resolve) => {
+      listener.begin('OAUTHBEARER').step(oauthBearerToken(token), (step) => {
+        resolve(step.kind === 'done' ? step.name : `rejected: ${step.reason}`)
+      })
+    })
+  return { authenticate, warnings, clock }
+}
+
+const forAudience = (aud) => tokenOf({ claims: { aud } })
+
+test('rejects a token with an audience if no audience is expected', async () => {
+  const { authenticate, warnings } = listenerWith([`${ISSUER}=login`])
+  const bothKeys = new RegExp(`${AUDIENCE}.*${ANY_AUDIENCE}`)
+  for (const aud of ['billing', ['billing', 'kafka'], [], '']) {
+    expect(await authenticate(forAudience(aud))).toMatch(bothKeys)
+  }
+  expect(await authenticate(forAudience(undefined))).toBe('ann')
+  expect(warnings).toEqual([expect.stringMatching(bothKeys)])
+})
+
+test.each([ANY_AUDIENCE, `listener.name.clients.oauthbearer.${ANY_AUDIENCE}`])(
+  'accepts any audience with %s',
+  async (key) => {
+    const { authenticate, warnings } = listenerWith([`${ISSUER}=login`, `${key}=true`])
+    expect(await authenticate(forAudience('billing'))).toBe('ann')
+    expect(warnings).toEqual([])
+  },
+)
+
+test('verifies the expected audience and issuer even if unverified ones are allowed', async () => {
+  const { authenticate } = listenerWith([...STRICT, `${ANY_AUDIENCE}=true`, `${ANY_ISSUER}=true`])
+  expect(await authenticate(forAudience(['billing', 'kafka']))).toBe('ann')
+  expect(await authenticate(forAudience('billing'))).toMatch(/^rejected.*aud/)
+  expect(await authenticate(forAudience(undefined))).toMatch(/^rejected.*aud/)
+  expect(await authenticate(tokenOf({ claims: { iss: 'other' } }))).toMatch(/^rejected.*iss/)
+})
+
+test('only warns if no issuer is expected', async () => {
+  const { authenticate, warnings } = listenerWith([`${AUDIENCE}=kafka`])
+  expect(await authenticate(tokenOf({ claims: { iss: 'other' } }))).toBe('ann')
+  expect(warnings).toEqual([expect.stringMatching(new RegExp(`${ISSUER}.*${ANY_ISSUER}`))])
+  expect(listenerWith([`${AUDIENCE}=kafka`, `${ANY_ISSUER}=true`]).warnings).toEqual([])
+})
+
+test('rejects a token with an unknown critical header', async () => {
+  const token = tokenOf({ header: { crit: ['tenant'], tenant: 'a' } })
+  expect(await listenerWith(STRICT).authenticate(token)).toMatch(/^rejected.*crit/)
+})
+
+test('rejects a token signed with an RSA key of fewer than 2048 bits', async () => {
+  const pair = generateKeyPairSync('rsa', { modulusLength: 512 })
+  const { authenticate } = listenerWith(STRICT, [jwkOf(pair, { kid: 'k' })])
+  expect(await authenticate(tokenOf({ header: { alg: 'RS256' }, pair }))).toMatch(/^rejected.*2048/)
+})
+
+test('skips the keys of a JWKS that it cannot use', async () => {
+  const unusable = [
+    { kty: 'future', kid: 'f' },
+    { kty: 'EC', crv: 'P-256', kid: 'k' },
+    null,
+    'text',
+  ]
+  const { authenticate } = listenerWith(STRICT, [...unusable, jwkOf(EC, { kid: 'k' })])
+  expect(await authenticate(tokenOf())).toBe('ann')
+})
+
+test('tries every key for a token without kid', async () => {
+  const keys = [jwkOf(OTHER_EC, { kid: 'a' }), jwkOf(EC, { kid: 'b' })]
+  const { authenticate } = listenerWith(STRICT, keys)
+  expect(await authenticate(tokenOf({ header: { kid: undefined } }))).toBe('ann')
+  expect(await authenticate(tokenOf({ header: { kid: 'a' } }))).toMatch(/^rejected/)
+})
