@@ -8,6 +8,7 @@ import path from 'node:path'
 import { writeCommonJs } from './common-js.mjs'
 import { finishDeclarations } from './declarations.mjs'
 import { buildNative } from './native.mjs'
+import { writeNotices } from './notices.mjs'
 import { buildPages } from './pages.mjs'
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)))
@@ -66,11 +67,13 @@ const entryPoints = {
   'testing-remote': 'src/testing/remote.ts',
   'testing-vitest': 'src/testing/vitest.ts',
 }
-/** Files of their own, so that a start does not read them. What the console needs from npm is in its
- * file; the other two need nothing. */
+/** Files of their own, so that a start does not read them. Each contains the development
+ * dependencies that it imports. */
 const APART = {
   console: 'src/console/index.ts',
   formats: 'src/registry/bundled-formats.ts',
+  jose: 'src/security/bundled-jose.ts',
+  'mqtt-packet': 'src/mqtt/bundled-mqtt-packet.ts',
   registry: 'src/registry/index.ts',
   'rest-proxy': 'src/rest-proxy/index.ts',
 }
@@ -83,7 +86,7 @@ const published = Object.keys({
 const apart = {
   name: 'apart',
   setup(build) {
-    build.onResolve({ filter: /^\..*\/(index|bundled-formats)\.ts$/ }, (asked) => {
+    build.onResolve({ filter: /^\..*\/(index|bundled-[\w-]+)\.ts$/ }, (asked) => {
       if (asked.kind === 'entry-point') return undefined
       const file = path.resolve(asked.resolveDir, asked.path)
       const name = Object.keys(APART).find((each) => path.resolve(APART[each]) === file)
@@ -116,11 +119,13 @@ await esbuild.build({
 // letters as escapes, but not in regular expressions.
 const far = /.*[^\0-\x7f].*/.exec(readFileSync('dist/cli.cjs', 'latin1'))
 if (far !== null) throw new Error(`write this with \\u escapes: ${far[0].trim()}`)
-await esbuild.build({
+const { metafile: ofApart } = await esbuild.build({
   ...common,
   ...commonJs,
   packages: 'bundle',
-  external: published,
+  // `debug` uses supports-color only if it happens to be installed.
+  external: [...published, 'supports-color'],
+  metafile: true,
   plugins: [apart],
   entryPoints: APART,
   outdir: 'dist',
@@ -133,7 +138,7 @@ await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
   banner: BANNER,
 })
 
-await buildPages(esbuild)
+writeNotices([ofApart, ...(await buildPages(esbuild))], 'dist/THIRD-PARTY-NOTICES.txt')
 
 const tsc = spawnSync(
   process.execPath,

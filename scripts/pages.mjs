@@ -94,13 +94,16 @@ addEventListener('load', function () {
 </script>
 `
 
+/** Returns esbuild's metafiles, which list the bundled packages. */
 export async function buildPages(esbuild) {
+  const results = []
   for (const [name, page] of Object.entries(PAGES)) {
     const directory = `dist/pages/${name}`
-    const common = { ...FOR_PAGES, outdir: directory }
-    await esbuild.build({ ...common, entryPoints: { page: page.source } })
+    const common = { ...FOR_PAGES, outdir: directory, metafile: true }
+    results.push(await esbuild.build({ ...common, entryPoints: { page: page.source } }))
     if (page.worker !== undefined) {
-      await esbuild.build({ ...common, ...FOR_BROKERS, entryPoints: { worker: page.worker } })
+      const entryPoints = { worker: page.worker }
+      results.push(await esbuild.build({ ...common, ...FOR_BROKERS, entryPoints }))
     }
     mkdirSync(directory, { recursive: true })
     if (page.lessons !== undefined) {
@@ -120,6 +123,7 @@ export async function buildPages(esbuild) {
       throw new Error(`The page ${name} has ${kilobytes} KB; allowed are ${page.mostKilobytes}.`)
     }
   }
+  return results.map(({ metafile }) => metafile)
 }
 
 /** By their names without the ending, so that a lesson stands before its translations. */

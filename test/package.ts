@@ -1,7 +1,9 @@
 // The packed tarball, which is the product: installed in an empty directory without install scripts, its
 // entries loaded, its `samsa` started, and kcat and kafkajs produce to it, consume in a group and find all
-// records after a restart; once with the native module, once without its file.
-// `npx tsx test/package.ts`; everything runs on the Node that runs this program. Needs `npm ci` and kcat.
+// records after a restart; once with the native module, once without its file. mosquitto_pub
+// publishes to its MQTT port.
+// `npx tsx test/package.ts`; everything runs on the Node that runs this program. Needs `npm ci`, kcat and
+// mosquitto_pub.
 import {
   mkdirSync,
   mkdtempSync,
@@ -39,7 +41,10 @@ await loadEntries()
 await checkModule()
 await produceAndRestart('with-module')
 await loadFormats()
+await publishOverMqtt()
+checkNotices()
 removeModule()
+removeLazyLibraries()
 await produceAndRestart('without-module')
 await withoutDist()
 
@@ -142,6 +147,33 @@ async function loadFormats(): Promise<void> {
   step('samsa produce and consume write and read Avro')
 }
 
+async function publishOverMqtt(): Promise<void> {
+  const mqttPort = String(await stablePort())
+  const broker = await start(['--mqtt-port', mqttPort, '--route', 'vehicles/+/obd => obd key={1}'])
+  const message = ['-t', 'vehicles/v7/obd', '-m', 'rpm=900', '-q', '1']
+  await programOutput('mosquitto_pub', ['-h', '127.0.0.1', '-p', mqttPort, ...message])
+  assert.equal(await kcat(['-C', '-t', 'obd', '-e', '-q', '-f', '%k %s\n']), 'v7 rpm=900\n')
+  assert.equal(await broker.stop(60_000), 0)
+  assert.ok(!readdirSync(path.join(home, 'node_modules')).includes('mqtt-packet'))
+  step('a message from mosquitto_pub reaches a Kafka topic, with no other package installed')
+}
+
+function checkNotices(): void {
+  const file = path.join(home, 'node_modules', 'samsa', 'dist', 'THIRD-PARTY-NOTICES.txt')
+  const notices = readFileSync(file, 'utf8')
+  for (const name of ['jose', 'mqtt-packet', 'bl', 'preact']) {
+    assert.match(notices, new RegExp(`^${name} \\d.*\\(MIT\\)$`, 'm'))
+  }
+  step('the licences of bundled packages are included')
+}
+
+/** A plain start that loaded one of these files would fail from here on. */
+function removeLazyLibraries(): void {
+  for (const name of ['jose.cjs', 'mqtt-packet.cjs']) {
+    rmSync(path.join(home, 'node_modules', 'samsa', 'dist', name))
+  }
+}
+
 function removeModule(): void {
   const dist = path.join(home, 'node_modules', 'samsa', 'dist')
   for (const name of readdirSync(dist)) if (name.endsWith('.node')) rmSync(path.join(dist, name))
@@ -192,9 +224,9 @@ async function produceAndRestart(topic: string): Promise<void> {
   step('after a restart both find all of them, and the offsets of the group')
 }
 
-async function start(): Promise<Program> {
+async function start(more: readonly string[] = []): Promise<Program> {
   const words = [command, 'start', '--port', String(port), '--data-dir', path.join(scratch, 'data')]
-  const broker = startProgram(process.execPath, words, {
+  const broker = startProgram(process.execPath, [...words, ...more], {
     logFile: path.join(scratch, 'broker.log'),
     cwd: scratch,
     // Compiled code of an earlier run is not what a user starts with.

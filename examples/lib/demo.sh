@@ -39,10 +39,9 @@ stop_if_missing() { # the one line to paste
 }
 # The installed package lacks the libraries that only the demos use. They go into its folder of examples, so the
 # project that has installed Samsa stays as it is.
-libraries=(kafkajs pg mqtt-packet jose)
+libraries=(kafkajs pg jose)
 fetch_libraries() {
   local folder=$root/examples wanted
-  export NODE_PATH=$folder/node_modules${NODE_PATH:+:$NODE_PATH} # where `samsa mqtt` finds mqtt-packet
   wanted=$(node -p 'const [file, ...names] = process.argv.slice(1)
     names.map((name) => `${name}@${require(file).devDependencies[name]}`).join(" ")' "$root/package.json" "${libraries[@]}")
   [ "$(cat "$folder/node_modules/.fetched" 2>/dev/null)" != "$wanted" ] || return 0

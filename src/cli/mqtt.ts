@@ -1,6 +1,5 @@
 // `samsa mqtt`: carries messages between an MQTT broker and Kafka until it is stopped.
-import { type BridgeOptions, type RunningBridge, startBridge } from '../mqtt/bridge.ts'
-import { MissingPackage } from '../mqtt/packets.ts'
+import { type BridgeOptions, startBridge } from '../mqtt/bridge.ts'
 import type { WebPlace } from '../mqtt/web-handshake.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address } from '../net/network.ts'
@@ -78,7 +77,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   const failure = new Promise<StartFailure>((resolve) => {
     fail = (sentence) => resolve(new StartFailure(sentence, EXIT_FAILURE))
   })
-  const bridge = bridgeOf({
+  const bridge = startBridge({
     network: toKafka,
     clock: context.clock,
     bootstrap,
@@ -110,14 +109,6 @@ function versionOf(text: string | undefined): BridgeOptions['mqtt']['version'] {
   if (text === undefined) return undefined
   if (text === '3.1.1' || text === '5') return text === '5' ? 5 : 4
   throw usageFailure(`--mqtt-version is '${text}': allowed is 3.1.1 or 5.`)
-}
-
-function bridgeOf(options: BridgeOptions): RunningBridge {
-  try {
-    return startBridge(options)
-  } catch (error) {
-    throw error instanceof MissingPackage ? new StartFailure(error.message) : error
-  }
 }
 
 const SECURE: readonly string[] = ['mqtts:', 'ssl:', 'tls:', 'wss:']

@@ -1,7 +1,6 @@
 // The MQTT port of `samsa start`: joins the running broker with the bridge, which is its client.
 import { descriptorShares } from '../broker/assembly/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../mqtt/port.ts'
-import { loadPacketFormat, MissingPackage } from '../mqtt/packets.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address, Network, Socket } from '../net/network.ts'
@@ -36,7 +35,6 @@ export async function takeMqttPort(
   port: number,
   options: RouteOptions & { readonly 'mqtt-origin'?: readonly string[] },
 ): Promise<MqttDoor> {
-  requirePacketFormat()
   const routes = routesOf(context, options)
   const deadLetterTopic = deadLetterTopicOf(options)
   const origins = (options['mqtt-origin'] ?? []).map(originOf)
@@ -92,14 +90,6 @@ export async function takeMqttPort(
       accepting.reject(new Error('the broker has not started'))
       await (running ?? { stop: () => listening.close() }).stop()
     },
-  }
-}
-
-function requirePacketFormat(): void {
-  try {
-    loadPacketFormat()
-  } catch (error) {
-    throw error instanceof MissingPackage ? new StartFailure(error.message) : error
   }
 }
 

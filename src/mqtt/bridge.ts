@@ -34,7 +34,7 @@ export interface RunningBridge {
 
 const STOP_PATIENCE_MS = 5000
 
-/** Connects to the MQTT broker when Kafka answers. Throws MissingPackage. */
+/** Connects to the MQTT broker when Kafka answers. */
 export function startBridge(options: BridgeOptions): RunningBridge {
   const { clock, say, routes, mqtt, failed } = options
   const format = loadPacketFormat()

@@ -1,8 +1,8 @@
-// MQTT packets to and from bytes, by the optional package mqtt-packet. Cuts packets out of what
+// MQTT packets to and from bytes, by the bundled package mqtt-packet. Cuts packets out of what
 // arrives before they are parsed, so that one is refused by its length before its bytes stand in
 // memory. PUBLISH and the properties of MQTT 5 are read by files of our own.
-import { createRequire } from 'node:module'
 import type * as Mqtt from 'mqtt-packet'
+import * as library from './bundled-mqtt-packet.ts'
 import { FieldReader, type Properties } from './properties.ts'
 import { type Publish, readPublish, type Version } from './publish.ts'
 import { MalformedPacket, REASONS } from './reasons.ts'
@@ -26,25 +26,6 @@ export interface PacketFormat {
   readonly generate: (packet: Mqtt.Packet, version?: Version) => Buffer
 }
 
-/** A package that only the bridge needs is not installed. */
-export class MissingPackage extends Error {
-  override readonly name = 'MissingPackage'
-}
-
-/** Loads mqtt-packet. Throws MissingPackage. */
-export function loadPacketFormat(): PacketFormat {
-  try {
-    const load = createRequire(import.meta.url)
-    return packetFormat(load('mqtt-packet') as typeof Mqtt)
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'MODULE_NOT_FOUND') throw error
-    throw new MissingPackage(
-      'MQTT needs the package mqtt-packet, which is not installed: run npm install mqtt-packet@9.',
-      { cause: error },
-    )
-  }
-}
-
 const CONNECT = 1
 const PUBLISH = 3
 /** How many bytes stand before the properties of each packet. */
@@ -62,10 +43,10 @@ const BEFORE_PROPERTIES: Readonly<Record<string, number>> = {
   auth: 1,
 }
 
-function packetFormat(library: typeof Mqtt): PacketFormat {
+export function loadPacketFormat(): PacketFormat {
   // A parser goes over to the version of the last CONNECT that it has seen: others have their own.
-  const connect = parsing(library, 4)
-  const others = { 4: parsing(library, 4), 5: parsing(library, 5) }
+  const connect = parsing(4)
+  const others = { 4: parsing(4), 5: parsing(5) }
   const parse = (bytes: Buffer, version: Version = 4): ReceivedPacket => {
     const type = bytes[0]! >>> 4
     if (type === PUBLISH) return readPublish(bytes, version)
@@ -88,13 +69,11 @@ function packetFormat(library: typeof Mqtt): PacketFormat {
   return { generate, parse }
 }
 
-function parsing(
-  { parser }: typeof Mqtt,
-  protocolVersion: Version,
-): (bytes: Buffer) => Mqtt.Packet {
+function parsing(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
   const found: { packet?: Mqtt.Packet; error?: Error }[] = []
   const make = (): Mqtt.Parser =>
-    parser({ protocolVersion })
+    library
+      .parser({ protocolVersion })
       .on('packet', (packet) => found.push({ packet }))
       .on('error', (error: Error) => found.push({ error }))
   let made = make()

@@ -47,7 +47,7 @@ export interface RunningMqttPort {
 
 const STOP_PATIENCE_MS = 5000
 
-/** Settles when devices can connect. Rejects with MissingPackage, KafkaError, or Node's own errors
+/** Settles when devices can connect. Rejects with KafkaError, or Node's own errors
  * of a port that is taken. */
 export async function openMqttPort(options: MqttPortOptions): Promise<RunningMqttPort> {
   const port = new MqttPort(options)

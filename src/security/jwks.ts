@@ -1,8 +1,8 @@
 // The keys that sign tokens, from a file or an address: loaded at the first token, again after
 // sasl.oauthbearer.jwks.endpoint.refresh.ms, and sooner when a token names a key that is not there.
 import type { Clock } from '../../base/clock.ts'
-import { checkSigned, InvalidToken, type JsonWebKeyOfSet, parseJwks, parseJwt } from './jwt.ts'
-import type { SignedRules, ValidToken } from './jwt.ts'
+import { InvalidToken, parseJwt, type ValidToken } from './jwt.ts'
+import { checkSigned, type JsonWebKeyOfSet, parseJwks, type SignedRules } from './signed-jwt.ts'
 
 export interface JwksOptions {
   readonly clock: Clock

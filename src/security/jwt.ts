@@ -1,15 +1,11 @@
-// JSON Web Tokens as OAUTHBEARER needs them: reading them, checking their signature against a set
-// of keys (JWKS), and the rules for their claims. Two kinds of check, as in Apache Kafka: unsecured
-// tokens for development (RFC 7515, appendix A.5), and signed ones.
-import { createPublicKey, type KeyObject, verify } from 'node:crypto'
+// JSON Web Tokens for OAUTHBEARER: parsing, the claim rules that all tokens share, and unsecured
+// tokens for development (RFC 7515, appendix A.5). signed-jwt.ts validates signed tokens.
 
 export type Claims = Readonly<Record<string, unknown>>
 
 export interface Jwt {
   readonly header: Claims
   readonly claims: Claims
-  /** What is signed. */
-  readonly signed: string
   readonly signature: Buffer
 }
 
@@ -38,22 +34,6 @@ export interface UnsecuredRules {
   readonly clockSkewMs: number
 }
 
-export interface SignedRules {
-  readonly principalClaim: string
-  readonly scopeClaim: string
-  readonly issuer: string | null
-  /** A token must name one of these. If there are none, it must have no "aud" claim. */
-  readonly audiences: readonly string[]
-  /** Skips the audience check if `audiences` is empty. */
-  readonly allowsUnverifiedAudience: boolean
-  readonly clockSkewMs: number
-}
-
-/** Kafka's names of the digests; none of the algorithms with a shared secret. */
-const ALGORITHMS = /^(?:(RS|PS|ES)(256|384|512)|EdDSA)$/
-
-const MIN_RSA_BITS = 2048
-
 export function parseJwt(text: string): Jwt {
   const parts = text.split('.')
   if (parts.length !== 3) throw new InvalidToken('it is no JWT with three parts')
@@ -61,7 +41,6 @@ export function parseJwt(text: string): Jwt {
   return {
     header: jsonPart(header, 'header'),
     claims: jsonPart(claims, 'claims'),
-    signed: `${header}.${claims}`,
     signature: Buffer.from(signature, 'base64url'),
   }
 }
@@ -92,90 +71,6 @@ export function unsecuredToken(name: string, now: number): string {
   return `${part({ alg: 'none' })}.${part(claims)}.`
 }
 
-/** A token that one of `keys` signed. */
-export function checkSigned(
-  text: string,
-  keys: readonly JsonWebKeyOfSet[],
-  rules: SignedRules,
-  now: number,
-): ValidToken {
-  const jwt = parseJwt(text)
-  const { header, claims } = jwt
-  const candidates = keys.filter(({ kid }) => header['kid'] === undefined || kid === header['kid'])
-  if (header['crit'] !== undefined) {
-    throw new InvalidToken('the token has an unsupported critical header ("crit")')
-  }
-  const signer = candidates.find(({ key }) => isSignedBy(jwt, key))
-  if (signer === undefined) throw new InvalidToken('no key of the JWKS has signed it')
-  if ((signer.key.asymmetricKeyDetails?.modulusLength ?? Infinity) < MIN_RSA_BITS) {
-    throw new InvalidToken(`the token's RSA key has fewer than ${MIN_RSA_BITS} bits`)
-  }
-  const name = textClaim(claims, rules.principalClaim)
-  if (typeof claims['iat'] !== 'number') throw new InvalidToken('it does not say since when (iat)')
-  const expiresAt = checkTimes(claims, rules.clockSkewMs, now)
-  if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
-    throw new InvalidToken('another issuer (iss) made it')
-  }
-  checkAudience(claims['aud'], rules)
-  scopesOf(claims, rules.scopeClaim)
-  return { name, expiresAt }
-}
-
-function checkAudience(claim: unknown, { audiences, allowsUnverifiedAudience }: SignedRules): void {
-  if (audiences.length > 0) {
-    const named = [claim].flat()
-    if (audiences.some((audience) => named.includes(audience))) return
-    throw new InvalidToken(
-      'the "aud" claim of the token names no audience of sasl.oauthbearer.expected.audience',
-    )
-  }
-  // RFC 7519, section 4.1.3: a recipient that cannot find itself in the claim rejects the token.
-  if (claim === undefined || claim === null || allowsUnverifiedAudience) return
-  throw new InvalidToken(
-    'the token has an "aud" claim, but sasl.oauthbearer.expected.audience is not set. Set it, or ' +
-      'set sasl.oauthbearer.allow.unverified.audience=true to accept tokens for any application',
-  )
-}
-
-export interface JsonWebKeyOfSet {
-  readonly kid: string | undefined
-  readonly key: KeyObject
-}
-
-/** The public keys of a JWKS. Throws when it is none. */
-export function parseJwks(text: string): JsonWebKeyOfSet[] {
-  const { keys } = JSON.parse(text) as { readonly keys?: unknown }
-  if (!Array.isArray(keys)) throw new Error('a JWKS has a list `keys`')
-  return keys.flatMap((jwk: Claims | null) => {
-    if (jwk === null) return []
-    // Shared secrets are no keys that a broker may check with.
-    if (jwk['kty'] === 'oct' || jwk['use'] === 'enc') return []
-    const kid = typeof jwk['kid'] === 'string' ? jwk['kid'] : undefined
-    try {
-      return [{ kid, key: createPublicKey({ key: jwk, format: 'jwk' }) }]
-    } catch {
-      // RFC 7517, section 5: keys of an unknown type or with missing members are ignored.
-      return []
-    }
-  })
-}
-
-function isSignedBy({ header, signed, signature }: Jwt, key: KeyObject): boolean {
-  const match = ALGORITHMS.exec(String(header['alg']))
-  if (match === null) return false
-  const [, family, bits] = match
-  const types = { RS: 'rsa', PS: 'rsa', ES: 'ec' }
-  const type = family === undefined ? 'ed25519' : types[family as keyof typeof types]
-  if (key.asymmetricKeyType !== type) return false
-  const options = {
-    key,
-    ...(family === 'ES' && { dsaEncoding: 'ieee-p1363' as const }),
-    // RSA_PKCS1_PSS_PADDING, with a salt as long as the digest.
-    ...(family === 'PS' && { padding: 6, saltLength: -1 }),
-  }
-  return verify(bits && `sha${bits}`, Buffer.from(signed), options, signature)
-}
-
 function jsonPart(part: string, what: string): Claims {
   try {
     const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString('utf8'))
@@ -186,13 +81,14 @@ function jsonPart(part: string, what: string): Claims {
   throw new InvalidToken(`its ${what} are no JSON object`)
 }
 
-function textClaim(claims: Claims, name: string): string {
+export function textClaim(claims: Claims, name: string): string {
   const value = claims[name]
   if (typeof value === 'string' && value.trim() !== '') return value.trim()
   throw new InvalidToken(`it lacks the claim ${name}`)
 }
 
-function checkTimes(claims: Claims, skewMs: number, now: number): number {
+/** Returns the wall time at which the token expires. Throws InvalidToken. */
+export function checkTimes(claims: Claims, skewMs: number, now: number): number {
   const { exp, iat, nbf } = claims
   if (typeof exp !== 'number') throw new InvalidToken('it does not say how long it is valid (exp)')
   if (now - skewMs >= exp * 1000) throw new InvalidToken('it has expired')
@@ -205,7 +101,7 @@ function checkTimes(claims: Claims, skewMs: number, now: number): number {
   return exp * 1000
 }
 
-function scopesOf(claims: Claims, name: string): readonly string[] {
+export function scopesOf(claims: Claims, name: string): readonly string[] {
   const scope = claims[name]
   if (scope === undefined) return []
   if (typeof scope === 'string') return scope.trim().split(/\s+/)

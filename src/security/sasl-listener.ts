@@ -7,11 +7,12 @@ import type { ListenerValue } from '../config/listener-values.ts'
 import type { Exchange } from './exchange.ts'
 import { JaasError, type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
 import { Jwks } from './jwks.ts'
-import { checkUnsecured, type SignedRules, type UnsecuredRules } from './jwt.ts'
+import { checkUnsecured, type UnsecuredRules } from './jwt.ts'
 import { type CheckToken, oauthBearerExchange } from './oauthbearer.ts'
 import { plainExchange, plainUsers } from './plain.ts'
 import type { SaslListener } from './sasl-session.ts'
 import { type FindCredential, scramExchange, type ScramMechanism } from './scram.ts'
+import type { SignedRules } from './signed-jwt.ts'
 
 export interface SaslSurroundings {
   readonly clock: Clock

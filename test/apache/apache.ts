@@ -22,6 +22,8 @@ export interface ApacheOptions {
   readonly standalone?: boolean
   /** Default: a free one. */
   readonly controllerPort?: number
+  /** More options for the JVM. */
+  readonly jvm?: readonly string[]
 }
 
 /** Starts it and waits until it serves (about 4 s with the format). */
@@ -37,7 +39,7 @@ export async function startApache(options: ApacheOptions = {}): Promise<Cluster>
   writeFileSync(properties, serverProperties({ dataDir, port, controllerPort, standalone, config }))
   const clusterId = options.clusterId ?? 'b3JhY2xlLW9mLXNhbXNhMQ'
   const heapMegabytes = options.heapMegabytes ?? 512
-  const node = { version, home, properties, heapMegabytes }
+  const node = { version, home, properties, heapMegabytes, jvm: options.jvm ?? [] }
   const { releaseVersion } = options
   const level = releaseVersion === undefined ? [] : ['--release-version', releaseVersion]
   await formatStorage(node, clusterId, [...level, ...(standalone ? ['--standalone'] : [])])

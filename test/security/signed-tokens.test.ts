@@ -1,7 +1,7 @@
 // OAUTHBEARER with a token server: our clients get their tokens there, and a broker checks them.
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { connectClient, isPassing } from '../../src/client/index.ts'
@@ -44,7 +44,15 @@ function signed(now, seconds = 100) {
 
 let bench
 
+/** Calls of Jwks.check. jose verifies in the thread pool, which takes real time. */
+let checks
+
+beforeEach(() => {
+  checks = vi.spyOn(Jwks.prototype, 'check')
+})
+
 afterEach(async () => {
+  checks.mockRestore()
   await bench?.stop()
   bench = undefined
 })
@@ -93,6 +101,7 @@ async function settled(promise) {
   for (let turn = 0; !state.isDone && turn < 20_000; turn++) {
     bench.advance(1)
     await setImmediate()
+    await Promise.allSettled(checks.mock.results.map(({ value }) => value))
   }
   return promise
 }
@@ -306,7 +315,7 @@ test('logins with a known key do not wait again for a key server that has failed
   let answer
   load = () => new Promise((resolve) => (answer = resolve))
   clock.advance(100)
-  expect(await Promise.race([check(), setImmediate('waits')])).toMatchObject({ name: 'rules' })
+  expect(await check()).toMatchObject({ name: 'rules' })
   answer('{"keys":[]}')
   await setImmediate()
   await expect(check()).rejects.toThrow('there are no keys')

@@ -1,5 +1,5 @@
 // Which signed tokens a SASL listener accepts. Tokens are signed here with node:crypto.
-import { generateKeyPairSync, sign } from 'node:crypto'
+import { constants, generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -126,4 +126,75 @@ test('tries every key for a token without kid', async () => {
   const { authenticate } = listenerWith(STRICT, keys)
   expect(await authenticate(tokenOf({ header: { kid: undefined } }))).toBe('ann')
   expect(await authenticate(tokenOf({ header: { kid: 'a' } }))).toMatch(/^rejected/)
+})
+
+const RSA = generateKeyPairSync('rsa', { modulusLength: 2048 })
+const P384 = generateKeyPairSync('ec', { namedCurve: 'P-384' })
+const P521 = generateKeyPairSync('ec', { namedCurve: 'P-521' })
+const ED25519 = generateKeyPairSync('ed25519')
+const PSS = {
+  padding: constants.RSA_PKCS1_PSS_PADDING,
+  saltLength: constants.RSA_PSS_SALTLEN_DIGEST,
+}
+
+test.each([
+  ['RS256', RSA, 'sha256', {}],
+  ['RS384', RSA, 'sha384', {}],
+  ['RS512', RSA, 'sha512', {}],
+  ['PS256', RSA, 'sha256', PSS],
+  ['PS384', RSA, 'sha384', PSS],
+  ['PS512', RSA, 'sha512', PSS],
+  ['ES256', EC, 'sha256', {}],
+  ['ES384', P384, 'sha384', {}],
+  ['ES512', P521, 'sha512', {}],
+  ['EdDSA', ED25519, null, {}],
+])('finds the key for %s among keys of every type', async (alg, pair, digest, options) => {
+  const weak = generateKeyPairSync('rsa', { modulusLength: 512 })
+  const keys = [weak, OTHER_EC, RSA, EC, P384, P521, ED25519].map((each) => jwkOf(each))
+  const token = tokenOf({ header: { alg, kid: undefined }, pair, digest, options })
+  expect(await listenerWith(STRICT, keys).authenticate(token)).toBe('ann')
+})
+
+test('rejects a signature on a curve that does not belong to the algorithm', async () => {
+  const { authenticate } = listenerWith(STRICT, [jwkOf(P384, { kid: 'k' })])
+  expect(await authenticate(tokenOf({ pair: P384 }))).toMatch(/^rejected/)
+})
+
+test.each([{ use: 'enc' }, { use: 'other' }, { key_ops: ['encrypt'] }])(
+  'does not verify with a key that has %j',
+  async (purpose) => {
+    const { authenticate } = listenerWith(STRICT, [jwkOf(EC, { kid: 'k', ...purpose })])
+    expect(await authenticate(tokenOf())).toMatch(/^rejected/)
+  },
+)
+
+test.each([
+  [{ header: { alg: 'none' } }, '"alg" header'],
+  [{ header: { alg: 'HS256' } }, '"alg" header'],
+  [{ header: { alg: ['ES256'] } }, '"alg" header'],
+  [{ header: { crit: 'tenant' } }, 'malformed'],
+  [{ pair: OTHER_EC }, 'no key of the JWKS'],
+  [{ claims: { exp: undefined } }, 'no "exp" claim'],
+  [{ claims: { iat: undefined } }, 'no "iat" claim'],
+  [{ claims: { exp: 'never' } }, '"exp" claim of the token is invalid'],
+  [{ claims: { nbf: NOW_S + 31 } }, 'not valid yet'],
+  [{ claims: { iat: NOW_S + 31 } }, 'not valid yet'],
+  [{ claims: { sub: ' ' } }, 'sub'],
+])('rejects invalid token %#', async (changes, reason) => {
+  const result = await listenerWith(STRICT).authenticate(tokenOf(changes))
+  expect(result).toMatch(/^rejected/)
+  expect(result).toContain(reason)
+})
+
+test("expires a token by the broker's clock, after the allowed skew", async () => {
+  const { authenticate, clock } = listenerWith(STRICT)
+  clock.advance(129_999)
+  expect(await authenticate(tokenOf())).toBe('ann')
+  clock.advance(1)
+  expect(await authenticate(tokenOf())).toBe('rejected: the token has expired')
+})
+
+test('keeps the text of a token out of the log', async () => {
+  const token = tokenOf({ header: { crit: ['forged\nline'], 'forged\nline': 1 } })
+  expect(await listenerWith(STRICT).authenticate(token)).toMatch(/^rejected(?!.*forged)/s)
 })

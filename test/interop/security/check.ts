@@ -19,6 +19,7 @@ import {
 } from './clients.ts'
 import { checkPassedOn, PASSED_ON } from './passed-on.ts'
 import { checkRotation, ROTATION } from './rotation.ts'
+import { checkSignedTokens, SIGNED_TOKENS } from './signed-tokens.ts'
 
 const NAMES = ['localhost', '127.0.0.1']
 const YEAR_MS = 365 * 86_400_000
@@ -98,7 +99,9 @@ export const security: Check = {
     const cases = CASES.filter(({ name }) => name.includes(scenario))
     if (PASSED_ON.includes(scenario)) await checkPassedOn(trial)
     if (ROTATION.includes(scenario)) await checkRotation(trial)
-    if (cases.length === 0 && [PASSED_ON, ROTATION].some((name) => name.includes(scenario))) return
+    if (SIGNED_TOKENS.includes(scenario)) await checkSignedTokens(trial)
+    const others = [PASSED_ON, ROTATION, SIGNED_TOKENS]
+    if (cases.length === 0 && others.some((name) => name.includes(scenario))) return
     const prepared = clients.map((client) => ({ client, play: client.prepare() }))
     const directory = trial.directory()
     const files = certificates(directory)
