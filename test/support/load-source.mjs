@@ -1,9 +1,13 @@
 // For `node --import`: lets Node load TypeScript files as ES modules of its own. Through Vite, which parses and
 // rewrites each module, the first test of a broker costs five seconds more of CPU; tsx names every closure at run time.
-import { readFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { transformSync } from 'esbuild'
+import { transformSync, version } from 'esbuild'
+
+/** Transformed files by the hash of their input. Transforming costs more than most test files. */
+const CACHE = new URL('../../node_modules/.cache/test-source/', import.meta.url)
 
 // Before Node 26, which deprecates that, hooks run in a thread of their own, from a second copy of this file.
 if (Number.parseInt(process.versions.node) >= 26) module.registerHooks({ load })
@@ -11,14 +15,34 @@ else if (!import.meta.url.endsWith('?hooks')) module.register(`${import.meta.url
 
 export function load(url, context, next) {
   if (!url.endsWith('.ts')) return next(url, context)
-  const sourcefile = fileURLToPath(url)
-  const { code } = transformSync(readFileSync(sourcefile, 'utf8'), {
+  const source = transformed(fileURLToPath(url))
+  return { format: 'module', source, shortCircuit: true }
+}
+
+function transformed(sourcefile) {
+  const text = readFileSync(sourcefile, 'utf8')
+  const options = {
     loader: 'ts',
     format: 'esm',
     target: 'node20.19',
     sourcefile,
     sourcemap: 'inline',
     sourcesContent: false,
-  })
-  return { format: 'module', source: code, shortCircuit: true }
+  }
+  const key = createHash('sha256')
+    .update(JSON.stringify([version, options]))
+    .update(text)
+  const file = new URL(key.digest('hex'), CACHE)
+  try {
+    return readFileSync(file, 'utf8')
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error
+  }
+  const { code } = transformSync(text, options)
+  // Renamed into place, so that another worker never reads half a file.
+  const temporary = new URL(`${file.href}.${process.pid}`)
+  mkdirSync(CACHE, { recursive: true })
+  writeFileSync(temporary, code)
+  renameSync(temporary, file)
+  return code
 }
