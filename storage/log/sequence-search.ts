@@ -1,63 +1,98 @@
-// Finds the batch of a producer by its sequence numbers, backwards from an offset. A producer
-// snapshot holds only the last batch of each producer, and after a restart a producer may send the
-// four before it again: they are answered with the offsets that they got.
-import type { BatchView } from '../../protocol/records/batch.ts'
-import type { ProducerBatch } from '../producers/producers.ts'
+// Proves that a batch sent after a restart is a retry of a batch in the log.
+//
+// A producer snapshot holds only the last batch of each producer, but a producer can have five in
+// flight. Apache Kafka rejects a retry of the four older ones, and its clients then write them
+// twice or give up. Samsa acknowledges such a retry if the log holds the same bytes. Equal sequence
+// numbers are no proof, because a client can reuse them for other records.
+import { type BatchView, CRC_AT } from '../../protocol/records/batch.ts'
+import type { ProducerBatch, UnretainedBatches } from '../producers/producers.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { Log } from './log.ts'
 
-/** The search runs on the event loop. It reaches about half as many batches back: those that a
- * thousand producers have in flight. */
-const MOST_BATCHES = 10_000
+/** The search runs on the event loop. This many headers cover the batches that about a thousand
+ * producers have in flight. */
+const MAX_SCANNED_BATCHES = 10_000
 const FIRST_STEP_OFFSETS = 16
 const WINDOW_BYTES = 4096
 
-/** The batch that `sent` repeats, at or before `lastOffset`. 'removed': it was not found, and
- * retention or compaction has removed batches where it could have been. Throws LogFailure. */
-export function findRepeated(
+interface StoredBatch extends ProducerBatch {
+  readonly segment: Segment
+  readonly position: number
+  readonly sizeInBytes: number
+}
+
+/**
+ * Returns the stored batch of which `sent` is a retry, or undefined if that cannot be proven. May
+ * change the append time in `sent`. Throws LogFailure.
+ */
+export function findRetried(
   log: Log,
   sent: BatchView,
-  lastOffset: number,
-): ProducerBatch | 'removed' | 'absent' {
+  unretained: UnretainedBatches,
+): ProducerBatch | undefined {
   try {
-    return search(log, sent, Math.min(lastOffset + 1, log.writtenEndOffset))
+    const candidates = lastBatchesOf(log, sent, unretained)
+    const stored = candidates.find(({ lastSequence }) => lastSequence === sent.lastSequence)
+    return stored !== undefined && hasSameContent(stored, sent) ? stored : undefined
   } catch (error) {
     throw log.failedRead(error)
   }
 }
 
-function search(log: Log, sent: BatchView, below: number): ProducerBatch | 'removed' | 'absent' {
+/** The last `count` batches before `endOffset` with the producer id and epoch of `sent`. */
+function lastBatchesOf(
+  log: Log,
+  sent: BatchView,
+  { endOffset, count }: UnretainedBatches,
+): StoredBatch[] {
   const segments = log.segments()
   const start = segments.first().baseOffset
-  let left = MOST_BATCHES
-  let hasGaps = false
-  // Segments can only be read forwards: each step begins twice as far before the last one.
-  for (let end = below, step = FIRST_STEP_OFFSETS; end > start; step *= 2) {
+  let found: StoredBatch[] = []
+  let budget = MAX_SCANNED_BATCHES
+  let end = Math.min(endOffset, log.writtenEndOffset)
+  // A segment can only be read forwards, so each step starts twice as far back as the last one.
+  for (let step = FIRST_STEP_OFFSETS; end > start && found.length < count; step *= 2) {
     const segment = segments.at(segments.floor(end - 1))!
     let from = Math.max(end - step, segment.baseOffset)
-    let offsets = 0
-    let found: ProducerBatch | undefined
-    segment.scan(segment.positionOf(from), WINDOW_BYTES, (batch) => {
+    const inStep: StoredBatch[] = []
+    segment.scan(segment.positionOf(from), WINDOW_BYTES, (batch, position) => {
       if (batch.baseOffset >= end) return false
-      const { lastSequence, lastOffset, lastOffsetDelta: offsetDelta } = batch
       from = Math.min(from, batch.baseOffset)
-      offsets += offsetDelta + 1
-      if (!isSame(batch, sent)) return --left > 0
-      found = { lastSequence, lastOffset, offsetDelta, timestamp: batch.maxTimestamp }
-      return false
+      if (isOfSameProducer(batch, sent)) inStep.push(storedBatch(batch, segment, position))
+      return --budget > 0
     })
-    if (found !== undefined) return found
-    if (left === 0) return hasGaps ? 'removed' : 'absent'
-    hasGaps ||= offsets < end - from
+    // An incomplete step may have missed newer batches of the producer.
+    if (budget === 0) break
+    found = inStep.concat(found)
     end = from
   }
-  return hasGaps || start > 0 ? 'removed' : 'absent'
+  return found.slice(-count)
 }
 
-function isSame(stored: BatchView, sent: BatchView): boolean {
-  return (
-    stored.producerId === sent.producerId &&
-    stored.producerEpoch === sent.producerEpoch &&
-    stored.baseSequence === sent.baseSequence &&
-    stored.lastSequence === sent.lastSequence
-  )
+function isOfSameProducer(stored: BatchView, sent: BatchView): boolean {
+  const { producerId, producerEpoch, isControl } = stored
+  return producerId === sent.producerId && producerEpoch === sent.producerEpoch && !isControl
+}
+
+function storedBatch(batch: BatchView, segment: Segment, position: number): StoredBatch {
+  const { lastSequence, lastOffset, lastOffsetDelta, maxTimestamp, sizeInBytes } = batch
+  const offsets = { lastOffset, offsetDelta: lastOffsetDelta }
+  return { ...offsets, lastSequence, timestamp: maxTimestamp, segment, position, sizeInBytes }
+}
+
+/** Compares everything except the base offset and the leader epoch, which the broker assigns. */
+function hasSameContent(stored: StoredBatch, sent: BatchView): boolean {
+  const { segment, position, sizeInBytes, timestamp } = stored
+  if (sizeInBytes !== sent.sizeInBytes) return false
+  if (sent.isLogAppendTime) sent.setMaxTimestamp(timestamp, true)
+  let isSame = false
+  segment.scanWhole(position, Buffer.allocUnsafe(sizeInBytes), (batch) => {
+    isSame = Buffer.compare(contentOf(batch), contentOf(sent)) === 0
+    return false
+  })
+  return isSame
+}
+
+function contentOf({ buffer, start, end }: BatchView): Uint8Array {
+  return buffer.subarray(start + CRC_AT, end)
 }

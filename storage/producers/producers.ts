@@ -32,6 +32,13 @@ export interface ProducerEntry {
   isPartial?: boolean
 }
 
+/** The batches among a producer's last five that its snapshot did not keep. */
+export interface UnretainedBatches {
+  /** Base offset of the oldest retained batch. */
+  readonly endOffset: number
+  readonly count: number
+}
+
 export interface CompletedTxn {
   readonly producerId: number
   readonly firstOffset: number
@@ -48,10 +55,14 @@ export type ProducerError =
 
 export type ProducerVerdict =
   | { readonly kind: 'accepted' }
-  /** One of the last five batches again: to be answered with what it got then. Of one before the
-   * snapshot `batch` says only that it ends by `lastOffset`. */
-  | { readonly kind: 'duplicate'; readonly batch: ProducerBatch; readonly isBeforeSnapshot?: true }
-  | { readonly kind: 'error'; readonly error: ProducerError }
+  /** A retry of one of the last five batches, which gets the same response as the first time. */
+  | { readonly kind: 'duplicate'; readonly batch: ProducerBatch }
+  | {
+      readonly kind: 'error'
+      readonly error: ProducerError
+      /** Set if the log may still prove the batch to be a retry (log/sequence-search.ts). */
+      readonly unretained?: UnretainedBatches
+    }
 
 /** Who appends; a replica takes in what its leader has judged and validates nothing. */
 export type AppendOrigin = 'client' | 'coordinator'
@@ -69,7 +80,7 @@ interface OpenTxn {
 
 const ACCEPTED: ProducerVerdict = { kind: 'accepted' }
 const STALE_EPOCH: ProducerVerdict = { kind: 'error', error: 'INVALID_PRODUCER_EPOCH' }
-const OUT_OF_ORDER: ProducerVerdict = { kind: 'error', error: 'OUT_OF_ORDER_SEQUENCE_NUMBER' }
+const OUT_OF_ORDER = { kind: 'error', error: 'OUT_OF_ORDER_SEQUENCE_NUMBER' } as const
 const BAD_TXN_STATE: ProducerVerdict = { kind: 'error', error: 'INVALID_TXN_STATE' }
 const FENCED: ProducerVerdict = { kind: 'error', error: 'TRANSACTION_COORDINATOR_FENCED' }
 
@@ -107,9 +118,8 @@ export class Producers {
     }
     if (entry !== undefined && batch.producerEpoch < entry.epoch) return STALE_EPOCH
     if (origin === 'client' && !isNextSequence(entry, batch, verification)) {
-      const before = entry?.isPartial === true ? batchBeforeSnapshot(entry, batch) : undefined
-      if (before === undefined) return OUT_OF_ORDER
-      return { kind: 'duplicate', batch: before, isBeforeSnapshot: true }
+      const unretained = entry === undefined ? undefined : unretainedBefore(entry, batch)
+      return unretained === undefined ? OUT_OF_ORDER : { ...OUT_OF_ORDER, unretained }
     }
     if (entry?.currentTxnFirstOffset !== undefined && !batch.isTransactional) return BAD_TXN_STATE
     return ACCEPTED
@@ -298,18 +308,15 @@ function findDuplicate(entry: ProducerEntry, batch: BatchView): ProducerBatch | 
   return undefined
 }
 
-/** A producer whose acknowledgements were lost with the broker that restarted sends up to five
- * batches again. The offsets of those before the last one are known only to the log
- * (log/sequence-search.ts): here they begin at -1. (Apache Kafka refuses these batches, and its
- * clients write them twice or give up.) */
-function batchBeforeSnapshot(entry: ProducerEntry, batch: BatchView): ProducerBatch | undefined {
+/** Returns undefined unless `batch` could be a retry of a batch that the snapshot did not keep. */
+function unretainedBefore(entry: ProducerEntry, batch: BatchView): UnretainedBatches | undefined {
   const oldest = entry.batches[0]
-  const isRecent = oldest !== undefined && entry.batches.length < BATCHES_TO_RETAIN
-  const { lastSequence, producerEpoch } = batch
-  if (!isRecent || producerEpoch !== entry.epoch || lastSequence >= firstSequenceOf(oldest))
+  const count = BATCHES_TO_RETAIN - entry.batches.length
+  if (entry.isPartial !== true || oldest === undefined || count === 0) return undefined
+  if (batch.producerEpoch !== entry.epoch || batch.lastSequence >= firstSequenceOf(oldest)) {
     return undefined
-  const lastOffset = oldest.lastOffset - oldest.offsetDelta - 1
-  return { lastSequence, lastOffset, offsetDelta: lastOffset + 1, timestamp: -1 }
+  }
+  return { endOffset: oldest.lastOffset - oldest.offsetDelta, count }
 }
 
 function isNextSequence(

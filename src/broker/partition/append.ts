@@ -23,12 +23,8 @@ import { isHeldWhole, walkPieces } from '../../../protocol/records/record-pieces
 import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite-pieces.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Log } from '../../../storage/log/log.ts'
-import { findRepeated } from '../../../storage/log/sequence-search.ts'
-import type {
-  AppendOrigin,
-  ProducerBatch,
-  Verification,
-} from '../../../storage/producers/producers.ts'
+import { findRetried } from '../../../storage/log/sequence-search.ts'
+import type { AppendOrigin, Verification } from '../../../storage/producers/producers.ts'
 import type { KeptMemory } from '../../../storage/segment/tail-cache.ts'
 import { RecordChecks, type RecordFaultAt } from './record-checks.ts'
 import type { PartitionSettings } from './settings.ts'
@@ -143,10 +139,11 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   else if (isWalked) stamped.setMaxTimestamp(walked.maxTimestamp, false)
   if (size > settings.segmentBytes) return refuse(errors.RECORD_LIST_TOO_LARGE)
   const verdict = log.producers.validate(stamped, request.origin, request.verification)
-  if (verdict.kind === 'error') return refuse(errors[verdict.error], log.logStartOffset)
-  if (verdict.kind === 'duplicate') {
-    if (verdict.isBeforeSnapshot === true) return duplicateInLog(log, stamped, verdict.batch)
-    return duplicate(log, verdict.batch)
+  if (verdict.kind === 'duplicate') return duplicate(log, verdict.batch)
+  if (verdict.kind === 'error') {
+    const stored = verdict.unretained && findRetried(log, stamped, verdict.unretained)
+    if (stored !== undefined) return duplicate(log, stored)
+    return refuse(errors[verdict.error], log.logStartOffset)
   }
   const bytes = stamped.buffer
   const memory = size < KEPT_FROM_BYTES ? undefined : request.received?.keepMemory(bytes)
@@ -402,14 +399,6 @@ function duplicate(
 ): AppendResult {
   const { lastOffset, offsetDelta, timestamp: time } = batch
   return accepted(log, lastOffset - offsetDelta, lastOffset, time)
-}
-
-/** A batch before the one that the producer snapshot holds. It is answered without an offset only
- * where the log has lost it: librdkafka counts on from -1, and reports offsets 0, 1, 2 ... */
-function duplicateInLog(log: Log, sent: BatchView, unplaced: ProducerBatch): AppendResult {
-  const found = findRepeated(log, sent, unplaced.lastOffset)
-  if (found === 'absent') return refuse(errors.OUT_OF_ORDER_SEQUENCE_NUMBER, log.logStartOffset)
-  return duplicate(log, found === 'removed' ? unplaced : found)
 }
 
 /** One literal with every field: a spread that is then extended costs microseconds. */

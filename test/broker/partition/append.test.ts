@@ -307,14 +307,70 @@ describe('idempotent producers', () => {
       expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
     })
 
-    test.each(['retention', 'compaction'])('one that %s removed has no offset', (by) => {
+    test.each(['retention', 'compaction'])('rejects a batch that %s may have removed', (by) => {
       const before = openPartition()
       if (by === 'retention') before.log.truncateFullyAndStartAt(3)
       const kept = batchOf(3, fields(3))
       new BatchView(kept).setBaseOffset(3)
       before.log.append(kept, 0, kept.length, 3)
       const again = append(restarted(before), batchOf(3, fields(0)))
-      expect(again).toMatchObject({ errorCode: errors.NONE, baseOffset: -1 })
+      expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    })
+
+    test('rejects a batch that is older than the last five', () => {
+      const before = openPartition()
+      for (let sequence = 0; sequence < 6; sequence++) append(before, batchOf(1, fields(sequence)))
+      const partition = restarted(before)
+      const again = [0, 1].map((at) => append(partition, batchOf(1, fields(at))).errorCode)
+      expect(again).toEqual([errors.OUT_OF_ORDER_SEQUENCE_NUMBER, errors.NONE])
+    })
+
+    test('counts batches that were appended after the restart among the last five', () => {
+      const before = openPartition()
+      for (const sequence of [0, 1, 2]) append(before, batchOf(1, fields(sequence)))
+      const partition = restarted(before)
+      for (const sequence of [3, 4, 5]) append(partition, batchOf(1, fields(sequence)))
+      const again = [0, 1].map((at) => append(partition, batchOf(1, fields(at))).errorCode)
+      expect(again).toEqual([errors.OUT_OF_ORDER_SEQUENCE_NUMBER, errors.NONE])
+    })
+
+    describe.each([
+      ['unchanged', {}],
+      ['stamped with the append time', { logAppendTime: true }],
+      ['recompressed', { targetCodec: 1 }],
+    ])('with batches that are stored %s', (_, settings) => {
+      const record = (value: string, sequence: number, timestamp = NOW): Uint8Array =>
+        buildBatch([{ timestamp, key: null, value: Buffer.from(value) }], fields(sequence), codecs)
+
+      function afterThree(): Partition {
+        const before = openPartition(settings)
+        for (const sequence of [0, 1, 2]) append(before, record('old', sequence))
+        expect(before.log.close()).toBeUndefined()
+        return openPartition(settings, before)
+      }
+
+      test('acknowledges a retry with its first offset', () => {
+        const retry = append(afterThree(), record('old', 1))
+        expect(retry).toMatchObject({ errorCode: errors.NONE, baseOffset: 1 })
+      })
+
+      // franz-go starts again at sequence 0 after PurgeTopicsFromProducing.
+      test('rejects other records that reuse a sequence number', () => {
+        const partition = afterThree()
+        const sent = [record('new', 0), record('new', 1), record('longer', 1)]
+        for (const batch of sent) {
+          expect(append(partition, batch).errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
+        }
+      })
+    })
+
+    test('rejects the same value with another timestamp', () => {
+      const record = (sequence: number, timestamp: number): Uint8Array =>
+        buildBatch([{ timestamp, key: null, value: Buffer.from('tick') }], fields(sequence), codecs)
+      const before = openPartition()
+      for (const sequence of [0, 1]) append(before, record(sequence, NOW))
+      const again = append(restarted(before), record(0, NOW + 1))
+      expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
     })
   })
 

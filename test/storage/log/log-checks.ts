@@ -158,10 +158,6 @@ export function checkVerdict(verdict: ProducerVerdict, expected: Judgement): voi
     INVALID_TXN_STATE: 'txn state',
     TRANSACTION_COORDINATOR_FENCED: 'fenced',
   } as const
-  if (verdict.kind === 'duplicate' && verdict.batch.lastOffset < verdict.batch.offsetDelta) {
-    // Of a batch before a snapshot, whose offsets nobody remembers.
-    return same('duplicate', 'sequence', expected)
-  }
   if (verdict.kind === 'duplicate') {
     const offset = typeof expected === 'string' ? expected : expected.lastOffset
     same('duplicate of', verdict.batch.lastOffset, offset)

@@ -55,14 +55,13 @@ function after(...sequences: number[]): Producers {
 }
 
 describe('sequences', () => {
-  test('a batch before the one that a snapshot remembers is stored already, at no known offset', () => {
+  test('a batch older than the snapshot is out of order unless the log proves it a retry', () => {
     const last = { lastSequence: 12, lastOffset: 30, offsetDelta: 2, timestamp: NOW }
     const entry = { producerId: 9, epoch: 0, coordinatorEpoch: -1, lastTimestamp: NOW }
     const restored = new Producers()
     restored.load([{ ...entry, currentTxnFirstOffset: undefined, batches: [last] }], NOW, 1000)
     const again = restored.validate(batch(2, { baseSequence: 8 }), 'client')
-    // Answered when everything before offset 28 is replicated.
-    expect(again).toMatchObject({ kind: 'duplicate', batch: { lastOffset: 27, offsetDelta: 28 } })
+    expect(again).toMatchObject({ kind: 'error', unretained: { endOffset: 28, count: 4 } })
     expect(errorOf(restored, batch(1, { baseSequence: 14 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
     expect(errorOf(restored, batch(1, { baseSequence: 13 }))).toBe('accepted')
     expect(errorOf(after(7), batch(1, { baseSequence: 5 }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
