@@ -177,7 +177,7 @@ export class LogCleaner {
   #partOf(partition: Partition): CleanablePart | undefined {
     const { log, settings, lastStableOffset } = partition
     const isServed = partition.state === 'leader' || partition.state === 'follower'
-    if (!isServed || log.state !== 'open') return undefined
+    if (!isServed || log.state !== 'open' || this.#isMoving(partition)) return undefined
     try {
       const now = this.#options.clock.now()
       return cleanablePart(log, settings.compaction, { now, lastStableOffset })
@@ -185,6 +185,12 @@ export class LogCleaner {
       this.#putOff(partition, error)
       return undefined
     }
+  }
+
+  /** The copy in the other log directory may already hold old records. If their tombstone or abort
+   * marker were removed before it is copied too, they would be back after the move. */
+  #isMoving(partition: Partition): boolean {
+    return this.#options.partitions.futureOf(partition) !== undefined
   }
 
   #isPutOff(partition: Partition): boolean {
@@ -223,6 +229,10 @@ export class LogCleaner {
     if (this.#job !== job) return
     const { clock, settings, touched } = this.#options
     const { cleaning, partition } = job
+    if (this.#isMoving(partition)) {
+      cleaning.abandon()
+      return this.#ended(job, 'overtaken')
+    }
     const began = clock.monotonic()
     const before = ioBytes(cleaning.counts)
     let step: ReturnType<Cleaning['step']> = 'more'
