@@ -107,6 +107,8 @@ function fromFile(segments: SegmentList, span: Span): LogSlice {
 
 function regionSlice(segment: Segment, position: number, segmentEnd: number, span: Span): LogSlice {
   const { baseOffset, bytes, lastOffset } = segment.batchAt(position)
+  // The checksum does not cover the base offset. A damaged one would make the log look empty.
+  if (lastOffset >= segmentEnd) throw segment.damageAt(position)
   if (lastOffset >= span.end) return EMPTY_SLICE
   const most = span.minOneMessage ? Math.max(span.maxBytes, bytes) : span.maxBytes
   const limit = span.end >= segmentEnd ? segment.writtenSize : segment.positionOf(span.end)

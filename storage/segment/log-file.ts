@@ -7,6 +7,7 @@ import { type VisitBatch, scanBatches, scanHeaders } from './batch-scan.ts'
 import { type FileCut, FileRegion } from './file-region.ts'
 import type { FileOwner, SharedFile } from './open-files.ts'
 import type { LogContext } from './log-context.ts'
+import { LogDamage } from './log-failure.ts'
 import { LOG_SUFFIX, segmentFileName } from './segment-file.ts'
 
 /** A region, and the file that must stay open for it. */
@@ -175,6 +176,10 @@ export class LogFile implements FileOwner {
   /** As Segment.region. */
   region(position: number, length: number, isFinal: boolean): OpenRegion {
     const file = this.open()
+    // Once the response is being sent, a short file can only close the connection, which clients
+    // retry for ever.
+    const size = file.handle.size()
+    if (size < position + length) throw new LogDamage(this.path, size, 'the file ends too early')
     file.retain()
     const region = new FileRegion(file.handle, position, length, { cut: this.#cut, isFinal })
     return { file, region }

@@ -261,11 +261,13 @@ class PendingFetch implements ReadWaiter {
     const partition = this.#readsFollowers
       ? partitions.held(asked.topic, asked.partition, image.id)
       : partitions.get(asked.topic, asked.partition, image.id)
-    if (partition === undefined) return failed(partitions.absence(asked.topic, asked.partition))
+    if (partition === undefined) {
+      return failed(partitions.absenceForReading(asked.topic, asked.partition))
+    }
     this.#watched.add(partition)
     // Here, unlike in ListOffsets, every negative epoch means that none is given.
     const by = this.#readsFollowers ? 'any replica' : 'leader'
-    const wrongEpoch = partition.check(Math.max(-1, asked.currentLeaderEpoch), by)
+    const wrongEpoch = partition.checkForReading(Math.max(-1, asked.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
     const isStranger = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
     // A follower that was added a moment ago has to ask again.

@@ -124,9 +124,9 @@ function* lookUp(
   }
   const partition = node.partitions.get(topic, asked.partitionIndex)
   if (partition === undefined) {
-    return refused(asked, node.partitions.absence(topic, asked.partitionIndex))
+    return refused(asked, node.partitions.absenceForReading(topic, asked.partitionIndex))
   }
-  const failure = partition.check(asked.currentLeaderEpoch)
+  const failure = partition.checkForReading(asked.currentLeaderEpoch)
   if (failure !== errors.NONE) return refused(asked, failure)
   const isConsumer = request.replicaId === CONSUMER
   const lastFetchable = !isConsumer
@@ -145,6 +145,11 @@ function* lookUp(
       version,
     )
   }
+  if (asked.timestamp === EARLIEST || asked.timestamp === EARLIEST_LOCAL) {
+    const { log } = partition
+    const start = { offset: log.logStartOffset, timestamp: -1, epoch: epochAtStart(log) }
+    return found(asked, start, version)
+  }
   const search = placeOf(partition, asked.timestamp)
   const next = () => search.next()
   let place: Place | undefined
@@ -159,8 +164,6 @@ function* lookUp(
     const changed = partition.check(asked.currentLeaderEpoch)
     if (changed !== errors.NONE) return refused(asked, changed)
   }
-  const exempt = asked.timestamp === EARLIEST || asked.timestamp === EARLIEST_LOCAL
-  if (exempt && place !== undefined) return found(asked, place, version)
   if (place === undefined || place.offset >= lastFetchable) {
     return behind ? refused(asked, notAvailable) : refused(asked, errors.NONE)
   }
@@ -177,9 +180,6 @@ function* placeOf(partition: Partition, timestamp: number): Generator<void, Plac
   const { log, codecs, settings } = partition
   const decompression = { codecs, maxDecompressedBytes: settings.decompressedMaxBytes }
   switch (timestamp) {
-    case EARLIEST:
-    case EARLIEST_LOCAL:
-      return { offset: log.logStartOffset, timestamp: -1, epoch: epochAtStart(log) }
     case MAX_TIMESTAMP:
       return place(yield* maxTimestampOffset(log, decompression))
     case LATEST_TIERED:

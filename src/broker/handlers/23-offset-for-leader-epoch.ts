@@ -46,8 +46,9 @@ function endOffset(context: RequestContext<Reply>, topic: string, asked: Asked):
     return refused(errors.UNKNOWN_TOPIC_OR_PARTITION)
   }
   const partition = node.partitions.get(topic, asked.partition)
-  if (partition === undefined) return refused(node.partitions.absence(topic, asked.partition))
-  const failure = partition.check(asked.currentLeaderEpoch)
+  if (partition === undefined)
+    return refused(node.partitions.absenceForReading(topic, asked.partition))
+  const failure = partition.checkForReading(asked.currentLeaderEpoch)
   if (failure !== errors.NONE) return refused(failure)
   const end = partition.log.endOffsetForEpoch(asked.leaderEpoch)
   if (end === undefined) return refused(errors.NONE)

@@ -192,8 +192,12 @@ export class ShareRead implements ShareWaiter, Parked {
     if (!may(this.#context, 'READ', 'TOPIC', topic.name)) return errors.TOPIC_AUTHORIZATION_FAILED
     if (topic.partitions[index] === undefined) return errors.UNKNOWN_TOPIC_OR_PARTITION
     const partition = node.partitions.get(topic.name, index, topicId)
-    if (partition === undefined) return node.partitions.absence(topic.name, index)
-    const refusal = partition.check(-1)
+    if (partition === undefined) return node.partitions.absenceForReading(topic.name, index)
+    // A damaged log is reported here, because the share state is not loaded for a failed log.
+    const refusal = partition.reading(
+      () => partition.check(-1),
+      (errorCode) => errorCode,
+    )
     if (refusal !== errors.NONE) return refusal
     let leader = this.#leaders.get(session)
     if (leader === undefined) {

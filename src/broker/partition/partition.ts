@@ -197,6 +197,24 @@ export class Partition implements AppendTarget {
     if (this.#state === 'truncating') return errors.NOT_LEADER_OR_FOLLOWER
     // A sync or a deletion may have failed since the last turn.
     if (this.#state === 'failed' || this.log.state !== 'open') return errors.KAFKA_STORAGE_ERROR
+    return this.#checkEpoch(currentLeaderEpoch)
+  }
+
+  /**
+   * As `check`, for consumers. They retry KAFKA_STORAGE_ERROR in silence, so if the log is damaged
+   * for good they are given their position, and reading then fails with CORRUPT_MESSAGE.
+   */
+  checkForReading(currentLeaderEpoch: number, by: 'leader' | 'any replica' = 'leader'): number {
+    if (this.#isDamagedForGood()) return this.#checkEpoch(currentLeaderEpoch)
+    return this.check(currentLeaderEpoch, by)
+  }
+
+  #isDamagedForGood(): boolean {
+    if (this.#state !== 'failed' || this.log.failure?.damage === undefined) return false
+    return isOnlyInSyncReplica(this.#role)
+  }
+
+  #checkEpoch(currentLeaderEpoch: number): number {
     if (currentLeaderEpoch === -1 || currentLeaderEpoch === this.#leaderEpoch) return errors.NONE
     return currentLeaderEpoch < this.#leaderEpoch
       ? errors.FENCED_LEADER_EPOCH
@@ -375,12 +393,13 @@ export class Partition implements AppendTarget {
   /** What `look` finds in the log; what `refuse` says when its files cannot be read. Where they are
    * damaged the partition serves no more: nothing that it knows of its log is to be believed. */
   reading<T>(look: () => T, refuse: (errorCode: number) => T): T {
+    if (this.#isDamagedForGood()) return refuse(errors.CORRUPT_MESSAGE)
     try {
       return look()
     } catch (error) {
       if (this.log.state === 'failed') this.fence()
       else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
-      return refuse(errors.KAFKA_STORAGE_ERROR)
+      return refuse(errors[this.#isDamagedForGood() ? 'CORRUPT_MESSAGE' : 'KAFKA_STORAGE_ERROR'])
     }
   }
 
@@ -522,6 +541,11 @@ export class Partition implements AppendTarget {
     this.#waiters.wakeReaders()
     if (state === 'failed') this.#fenced(this)
   }
+}
+
+/** Whether no other replica could take over as the leader. */
+export function isOnlyInSyncReplica(role: ReplicaRole | undefined): boolean {
+  return role === undefined || (role.leads && role.assignment.isr.length <= 1)
 }
 
 const NOT_APPENDED = {

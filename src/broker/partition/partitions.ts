@@ -9,6 +9,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
 import { whatToDo } from './damage.ts'
 import type { AssignedPlace } from './directories.ts'
@@ -18,7 +19,12 @@ import { Leaving } from './leaving.ts'
 import { type ConfiguredDirectory, LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { LogOpener, type LogOpenerOptions } from './log-opener.ts'
-import { Partition, type PartitionSurroundings, type ReplicaRole } from './partition.ts'
+import {
+  isOnlyInSyncReplica,
+  Partition,
+  type PartitionSurroundings,
+  type ReplicaRole,
+} from './partition.ts'
 import { Reopening } from './reopening.ts'
 import type { PartitionSettings } from './settings.ts'
 import { closed, syncTogether } from './stop-syncs.ts'
@@ -84,6 +90,8 @@ export class Partitions {
   readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
   /** Could not be opened, by name: their topics. */
   readonly #offline = new Map<string, string>()
+  /** Names of the offline partitions whose only in-sync replica is damaged. */
+  readonly #damaged = new Set<string>()
   readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
   #isOpening = false
   /** Changes at the start, and what came behind them. */
@@ -167,6 +175,12 @@ export class Partitions {
     return this.#offline.has(`${topic}-${index}`)
       ? errors.KAFKA_STORAGE_ERROR
       : errors.NOT_LEADER_OR_FOLLOWER
+  }
+
+  /** As `absence`, for consumers: see `Partition.checkForReading`. */
+  absenceForReading(topic: string, index: number): number {
+    const isDamaged = this.#damaged.has(`${topic}-${index}`)
+    return isDamaged ? errors.CORRUPT_MESSAGE : this.absence(topic, index)
   }
 
   ofTopic(topic: string): Partition[] {
@@ -490,6 +504,8 @@ export class Partitions {
     } catch (error) {
       this.#offline.set(name, topic)
       directory.unopenable.add(name)
+      const isDamage = error instanceof LogFailure && error.damage !== undefined
+      if (isDamage && isOnlyInSyncReplica(role)) this.#damaged.add(name)
       if (this.directories.failed(directory, error)) return undefined
       const what = `${name} is offline, it could not be opened: ${String(error)}`
       this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
@@ -499,6 +515,7 @@ export class Partitions {
 
   #forgetOffline(name: string): boolean {
     if (!this.#offline.delete(name)) return false
+    this.#damaged.delete(name)
     for (const { unopenable } of this.directories.all) unopenable.delete(name)
     return true
   }

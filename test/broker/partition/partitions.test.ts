@@ -460,7 +460,7 @@ test('damage that a reader meets fences the partition at once, with one line', (
   const readers: string[] = []
   damaged.awaitRecords({ readable: ({ state }) => readers.push(state) })
   const asked = { offset: 4, maxBytes: 1000, minOneMessage: true, isolation: 'log_end' } as const
-  expect(damaged.read(asked).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(damaged.read(asked).errorCode).toBe(errors.CORRUPT_MESSAGE)
   expect([damaged.state, readers]).toEqual(['failed', ['failed']])
   expect(sound.read(asked).records?.byteLength).toBeGreaterThan(0)
   expect(notes).toHaveLength(1)

@@ -1,0 +1,107 @@
+// What consumers see when a closed segment is damaged: an error that reaches the application, never
+// an empty or shorter log, and never an error that clients retry in silence.
+import { describe, expect, test } from 'vitest'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader-epoch.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { readFile, removeFile } from '../../../storage/fs/whole-file.ts'
+import { recordsIn } from '../../support/batches.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { append, createTopic, fetchDraft, fetched, offsetAt } from '../../support/requests.ts'
+
+const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
+const RECORDS = 12
+const EARLIEST = -2
+const LATEST = -1
+
+/** Ten records are in the closed segment. After the restart none is served from memory. */
+async function withClosedSegment() {
+  const bench = await BrokerBench.start()
+  createTopic(bench.link(), 't', { configs: { 'segment.bytes': '1048576' } })
+  for (let i = 0; i < RECORDS; i++) append(bench.link(), 't', [`${i}`.padEnd(100_000, '.')])
+  await bench.stop()
+  await bench.start()
+  return bench
+}
+
+/** Changes the file in place, so that open descriptors see the change. */
+function damage(bench, change) {
+  const bytes = change(Buffer.from(readFile(bench.memory, SEGMENT)!))
+  const file = bench.memory.open(SEGMENT, 'read-write')
+  file.truncate(0)
+  file.write(bytes, 0, bytes.length, 0)
+  file.close()
+}
+
+/** Fetches one batch at a time, and returns how the reading ended. */
+function consume(bench) {
+  for (let offset = 0; offset < RECORDS;) {
+    const draft = fetchDraft('t', { offset, partitionMaxBytes: 1 })
+    const { errorCode, records } = fetched(bench.link().ask(Fetch, 12, draft))
+    if (errorCode !== 0) return errorName(errorCode)
+    const last = recordsIn(records).at(-1)
+    if (last === undefined) return `no records at offset ${offset}`
+    offset = last.offset + 1
+  }
+  return 'all records'
+}
+
+const zerosInFront = (bytes) => Buffer.concat([Buffer.alloc(12), bytes])
+
+describe('a closed segment that is damaged while the broker runs', () => {
+  test.each([
+    ['12 zero bytes in front', zerosInFront],
+    ['zeros in the middle', (bytes) => bytes.fill(0, 250_000, 450_000)],
+    ['half of the file cut off', (bytes) => bytes.subarray(0, 550_000)],
+    ['an empty file', () => Buffer.alloc(0)],
+    ['a base offset beyond the end of the log', (bytes) => bytes.fill(1, 4, 5)],
+  ])('fails the fetch with CORRUPT_MESSAGE: %s', async (name, change) => {
+    const bench = await withClosedSegment()
+    damage(bench, change)
+    // The batch in which the zeros start is sent as it is, and fails the consumer's CRC check.
+    const offset = name === 'zeros in the middle' ? 3 : name.startsWith('half') ? 5 : 0
+    const draft = fetchDraft('t', { offset, partitionMaxBytes: 1 })
+    expect(errorName(fetched(bench.link().ask(Fetch, 12, draft)).errorCode)).toBe('CORRUPT_MESSAGE')
+    expect(consume(bench)).toBe('CORRUPT_MESSAGE')
+    expect(bench.lines.join('\n')).toContain('samsa log repair')
+  })
+
+  test('a fetch that spans the cut end of the file fails before anything is sent', async () => {
+    const bench = await withClosedSegment()
+    damage(bench, (bytes) => bytes.subarray(0, 550_000))
+    const { errorCode } = fetched(bench.link().ask(Fetch, 12, fetchDraft('t')))
+    expect(errorName(errorCode)).toBe('CORRUPT_MESSAGE')
+  })
+
+  test('a consumer that starts later gets its position, and then the error', async () => {
+    const bench = await withClosedSegment()
+    damage(bench, zerosInFront)
+    consume(bench)
+    const link = bench.link()
+    expect([EARLIEST, LATEST].map((end) => offsetAt(link, 't', end).offset)).toEqual([0, RECORDS])
+    const topics = [{ topic: 't', partitions: [{ partition: 0, leaderEpoch: 0 }] }]
+    const [end] = link.ask(OffsetForLeaderEpoch, 4, { topics }).topics[0]!.partitions
+    expect(end).toMatchObject({ errorCode: 0, endOffset: RECORDS })
+    expect(errorName(offsetAt(link, 't', 1).errorCode)).toBe('CORRUPT_MESSAGE')
+    expect(consume(bench)).toBe('CORRUPT_MESSAGE')
+  })
+})
+
+test('a partition that cannot be opened because of damage reports CORRUPT_MESSAGE', async () => {
+  const bench = await withClosedSegment()
+  await bench.stop()
+  damage(bench, zerosInFront)
+  removeFile(bench.memory, SEGMENT.replace('.log', '.index'))
+  await bench.start()
+  expect(bench.lines.join('\n')).toContain('t-0 is offline')
+  expect(consume(bench)).toBe('CORRUPT_MESSAGE')
+  expect(errorName(offsetAt(bench.link(), 't', EARLIEST).errorCode)).toBe('CORRUPT_MESSAGE')
+})
+
+test('an I/O error stays a retriable storage error', async () => {
+  const bench = await withClosedSegment()
+  bench.files.decide(({ path, kind }) =>
+    path === SEGMENT && kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  expect(consume(bench)).toBe('KAFKA_STORAGE_ERROR')
+})
