@@ -5,7 +5,7 @@ import { openMqttPort, type RunningMqttPort } from '../../src/mqtt/port.ts'
 import { parseAnyRoute } from '../../src/mqtt/routes.ts'
 import { type Client, produce } from '../../src/client/index.ts'
 import type { Network, Socket } from '../../src/net/network.ts'
-import { BrokerBench } from '../support/broker-bench.ts'
+import { type BenchOptions, BrokerBench } from '../support/broker-bench.ts'
 import { clientOf, passing, recordsOf } from '../support/broker-client.ts'
 import { TestDevice } from './test-device.ts'
 
@@ -63,8 +63,9 @@ export async function start(
   routes: readonly string[] = ['cars/+/obd => obd key={1}'],
   prepare: (bench: BrokerBench, client: Client) => Promise<unknown> = () => Promise.resolve(),
   guard?: Guard,
+  options: BenchOptions = {},
 ) {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerBench.start(options)
   const said: string[] = []
   const client = await clientOf(bench)
   await prepare(bench, client)
