@@ -4,6 +4,7 @@
 import type { DecodedRecord } from '../../protocol/records/index.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
+import type { Qos } from './publish.ts'
 import {
   type AnyRoute,
   inward,
@@ -26,7 +27,7 @@ export interface AppearancesOptions {
 
 export interface Appearance {
   readonly topic: string
-  readonly qos: 0 | 1
+  readonly qos: Qos
   /** The route that has made the topic; null where the record has brought it or has none. */
   readonly route: OutwardRoute | null
 }
@@ -59,17 +60,18 @@ export class Appearances {
     return (record) => {
       const { headers } = record
       const found: Appearance[] = []
+      const qos = qosOf(headers)
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
       const isCopy = headers.some(({ key }) => key === COPY.key)
       if (named && !isCopy && isSendable(named))
-        found.push({ topic: named, qos: qosOf(headers), route: null })
+        found.push({ topic: named, qos, route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)
         else if (topic !== named && found.every((one) => one.topic !== topic))
-          found.push({ topic, qos: 1, route })
+          found.push({ topic, qos: qos === 2 ? 2 : 1, route })
       }
-      if (found.length === 0) found.push({ topic: own, qos: qosOf(headers), route: null })
+      if (found.length === 0) found.push({ topic: own, qos, route: null })
       return found
     }
   }

@@ -97,6 +97,8 @@ export class Device implements Occupant {
   readonly #creating = new Set<string>()
   /** Packets that it has sent since its socket is full, and that are answered. */
   #untaken = 0
+  /** QoS 2 messages of this connection that count against the Receive Maximum of the port. */
+  readonly #unreleasedIds = new Set<number>()
   readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
 
   /** `left` is called when the connection has closed. */
@@ -229,9 +231,20 @@ export class Device implements Occupant {
         this.#publish(packet, session)
         break
       case 'puback':
-        session.acknowledged(packet.messageId!)
+        if (!session.acknowledged(packet.messageId!)) {
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBACK for a QoS 2 message')
+        }
+        break
+      case 'pubrec':
+        if (!session.received(packet.messageId!, packet.reasonCode ?? REASONS.SUCCESS)) {
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBREC for a QoS 1 message')
+        }
+        break
+      case 'pubcomp':
+        session.completed(packet.messageId!)
         break
       case 'pubrel': {
+        this.#unreleasedIds.delete(packet.messageId!)
         const isKnown = session.unreleased.delete(packet.messageId!)
         const reasonCode = isKnown ? REASONS.SUCCESS : REASONS.PACKET_IDENTIFIER_NOT_FOUND
         this.link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode })
@@ -401,11 +414,16 @@ export class Device implements Occupant {
       this.#around.note(this, `was refused a message: ${why}`)
       return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
     }
-    if (packet.qos !== 2) {
-      this.#intake.take(packet)
-      return
-    }
+    if (packet.qos === 2) this.#takeOnce(packet, session)
+    else this.#intake.take(packet)
+  }
+
+  #takeOnce(packet: Publish, session: Session): void {
     const { messageId } = packet
+    if (this.link.version === 5 && this.#unreleasedIds.add(messageId).size > LIMITS.receiveMaximum) {
+      const why = `it has more than ${LIMITS.receiveMaximum} QoS 2 messages without PUBREL`
+      return this.#disconnect(REASONS.RECEIVE_MAXIMUM_EXCEEDED, why)
+    }
     const repeat = (): void => this.link.acknowledge(messageId, 2)
     // The device has not seen PUBREC: the message is in Kafka already, or on its way.
     const known = session.unreleased.get(messageId)
@@ -507,5 +525,6 @@ export class Device implements Occupant {
 }
 
 function isAnswered(packet: ReceivedPacket): boolean {
-  return packet.cmd !== 'puback' && (packet.cmd !== 'publish' || packet.qos !== 0)
+  if (packet.cmd === 'publish') return packet.qos !== 0
+  return packet.cmd !== 'puback' && packet.cmd !== 'pubcomp'
 }

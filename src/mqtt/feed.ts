@@ -8,6 +8,7 @@ import type { TopicMetadata, TopicPartition } from '../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
 import type { Source, Subscriber } from './inbox.ts'
 import { type Audience, offering } from './offers.ts'
+import type { Qos } from './publish.ts'
 import type { RetainedMessages } from './retained.ts'
 
 export interface FeedOptions extends Audience {
@@ -256,17 +257,17 @@ export class Feed {
   async #retain(kafkaTopic: string, records: readonly DecodedRecord[]): Promise<void> {
     const { appearances, retained } = this.#options
     const appearancesOf = appearances.of(kafkaTopic)
-    const last = new Map<string, DecodedRecord>()
+    const last = new Map<string, { record: DecodedRecord; qos: Qos }>()
     for (const record of records) {
-      for (const { topic, route } of appearancesOf(record)) {
-        if (route?.retain === true) last.set(topic, record)
+      for (const { topic, qos, route } of appearancesOf(record)) {
+        if (route?.retain === true) last.set(topic, { record, qos })
       }
     }
-    const kept = Array.from(last, ([topic, record]) => {
+    const kept = Array.from(last, ([topic, { record, qos }]) => {
       const payload = Buffer.from(record.value ?? [])
       const headers = headersOf(propertiesOf(record.headers))
       const { timestamp } = record
-      const message = { topic, payload, qos: 1, headers, timestamp, kafkaTopic } as const
+      const message = { topic, payload, qos, headers, timestamp, kafkaTopic }
       return new Promise<void>((resolve) => retained.keep(message, resolve))
     })
     await Promise.all(kept)

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
 import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
-import { QOS_0, RETAINED, TOPIC_HEADER, weightOf } from './headers.ts'
+import { RETAINED, TOPIC_HEADER, weightOf, withQos } from './headers.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
 import type { Route } from './routes.ts'
 
@@ -140,7 +140,7 @@ export class Forwarder {
     const { topic } = destination
     let { headers } = destination
     if (message.retain) headers = [...headers, RETAINED]
-    if (message.qos === 0) headers = [...headers, QOS_0]
+    headers = withQos(headers, message.qos)
     if (message.headers.length > 0) headers = [...headers, ...message.headers]
     const record = readPayload(payload, destination)
     const { topic: mqttTopic, mayCreate } = message

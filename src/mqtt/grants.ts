@@ -29,7 +29,7 @@ export function grantsOf(
 ): Grants {
   const granted = new Map<string, Grant>()
   const id = packet.ofFive?.subscriptionIds?.[0] ?? 0
-  const codes = packet.subscriptions.map(({ topic: filter, qos: wanted, nl, rap, rh }) => {
+  const codes = packet.subscriptions.map(({ topic: filter, qos, nl, rap, rh }) => {
     const refuse = (code: number, why: string): number => {
       refused(filter, why)
       return code
@@ -43,7 +43,6 @@ export function grantsOf(
     if (!mayRead(withoutShare(filter), session.rights, appearances)) {
       return refuse(REASONS.NOT_AUTHORIZED, 'it may not read it')
     }
-    const qos = wanted === 0 ? 0 : 1
     const options = { noLocal: nl ?? false, retainAsPublished: rap ?? false }
     granted.set(filter, { ...options, qos, id, retainHandling: rh ?? 0 })
     return qos

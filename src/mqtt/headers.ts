@@ -3,12 +3,15 @@
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../protocol/records/index.ts'
 import { NO_PROPERTIES, type Properties } from './properties.ts'
+import type { Qos } from './publish.ts'
 import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
 
 /** Of each record that came by MQTT: its MQTT topic. */
 export const TOPIC_HEADER = 'mqtt.topic'
-/** Of a record that came with QoS 0: no subscriber gets it with a higher one. */
-export const QOS_0: RecordHeader = { key: 'mqtt.qos', value: Buffer.from('0') }
+/** The QoS with which a message was published. Omitted for QoS 1. */
+const QOS_HEADER = 'mqtt.qos'
+const QOS_0: RecordHeader = { key: QOS_HEADER, value: Buffer.from('0') }
+const QOS_2: RecordHeader = { key: QOS_HEADER, value: Buffer.from('2') }
 export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('1') }
 /** Of the further records of a message that has several routes: subscribers get the first. */
 export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
@@ -27,7 +30,7 @@ const OWN_PREFIX = 'mqtt.'
 const USER_PREFIX = 'mqtt.user.'
 const NO_PROPERTY: ReadonlySet<string> = new Set([
   TOPIC_HEADER,
-  QOS_0.key,
+  QOS_HEADER,
   RETAINED.key,
   COPY.key,
   PUBLISHER_HEADER,
@@ -38,9 +41,15 @@ export const HEADER_WEIGHT = 200
 const MAX_EXPIRY_SECONDS = 0xffff_ffff
 const NO_HEADERS: readonly RecordHeader[] = []
 
-/** With which QoS subscribers get a record at most. */
-export function qosOf(headers: readonly RecordHeader[]): 0 | 1 {
-  return headers.some(({ key }) => key === QOS_0.key) ? 0 : 1
+/** Returns the highest QoS with which subscribers get a record. */
+export function qosOf(headers: readonly RecordHeader[]): Qos {
+  const text = headerText(headers, QOS_HEADER)
+  return text === '0' ? 0 : text === '2' ? 2 : 1
+}
+
+/** Returns the headers, followed by the header that records the QoS if one is needed. */
+export function withQos(headers: readonly RecordHeader[], qos: Qos): readonly RecordHeader[] {
+  return qos === 1 ? headers : [...headers, qos === 0 ? QOS_0 : QOS_2]
 }
 
 /** The first header of this name. */

@@ -4,6 +4,7 @@ import type { TopicPartition } from '../client/index.ts'
 import { HEADER_WEIGHT } from './headers.ts'
 import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import type { Properties } from './properties.ts'
+import type { Qos } from './publish.ts'
 import type { Share } from './share.ts'
 
 /** A partition that is read for subscribers. */
@@ -23,8 +24,8 @@ export type Places = ReadonlyMap<Source, number>
 export interface OutgoingMessage {
   readonly topic: string
   readonly payload: Buffer
-  /** With which it was published, at most 1. */
-  readonly qos: 0 | 1
+  /** The QoS with which it was published. */
+  readonly qos: Qos
   /** It was published with the retain flag. */
   readonly isRetained: boolean
   readonly properties: Readonly<Properties>
@@ -46,7 +47,7 @@ export interface OutgoingMessage {
 export interface Delivery {
   readonly message: OutgoingMessage
   /** The lower one of message and subscription [MQTT-3.8.4-6]. */
-  readonly qos: 0 | 1
+  readonly qos: Qos
   readonly retain: boolean
   /** The identifiers of the subscriptions that it matches. */
   readonly ids?: number[] | undefined
@@ -55,7 +56,7 @@ export interface Delivery {
 }
 
 export interface SubscriptionOptions {
-  readonly qos: 0 | 1
+  readonly qos: Qos
   /** The messages of its own client are left out. */
   readonly noLocal: boolean
   readonly retainAsPublished: boolean
@@ -93,7 +94,9 @@ export class Inbox {
   readonly #isConnected: () => boolean
   readonly #waiting: Delivery[] = []
   #bytes = 0
-  /** From these offsets on no message of QoS 1 has been put into `waiting`. */
+  /** The last message that left `waiting` to be sent. Only its position is kept. */
+  #lastSent: Position | undefined
+  /** From these offsets on no message of QoS 1 or 2 has been put into `waiting`. */
   readonly unread = new Map<Source, number>()
 
   constructor(memory: InboxMemory, isConnected: () => boolean) {
@@ -128,10 +131,11 @@ export class Inbox {
   /** False: there is no room, and it is not read again either. */
   add(delivery: Delivery): boolean {
     const { source, offset } = delivery.message
-    const isOwed = delivery.qos === 1 && source !== null
+    const isOwed = delivery.qos !== 0 && source !== null
     // Behind a log that has lost its end, new records have lower offsets.
     if (isOwed && offset >= (this.unread.get(source) ?? Infinity)) return true
-    if (!this.isFull()) {
+    // A record can have several MQTT topics. Reading it again would repeat the first of them.
+    if (!this.isFull() || isSameRecord(delivery.message, this.#waiting.at(-1)?.message)) {
       this.#waiting.push(delivery)
       this.#count(delivery, 1)
     } else if (isOwed) this.unread.set(source, offset)
@@ -147,6 +151,8 @@ export class Inbox {
 
   removeFirst(count: number): void {
     if (count === 0) return
+    const { source, offset } = this.#waiting[count - 1]!.message
+    this.#lastSent = { source, offset }
     for (const delivery of this.#waiting.splice(0, count)) this.#count(delivery, -1)
   }
 
@@ -154,10 +160,15 @@ export class Inbox {
    * leave it: the subscriber may stay away for good. */
   spill(): void {
     if (!this.#isCrowded()) return
-    for (const [source, offset] of this.places([])) this.unread.set(source, offset)
     for (const delivery of this.#waiting.splice(0)) {
-      if (delivery.qos === 1 && delivery.message.source !== null) this.#count(delivery, -1)
-      else this.#waiting.push(delivery)
+      const { qos, message } = delivery
+      const { source, offset } = message
+      if (qos === 0 || source === null || isSameRecord(message, this.#lastSent)) {
+        this.#waiting.push(delivery)
+        continue
+      }
+      if (offset < (this.unread.get(source) ?? Infinity)) this.unread.set(source, offset)
+      this.#count(delivery, -1)
     }
   }
 
@@ -183,6 +194,12 @@ export class Inbox {
     }
     return places
   }
+}
+
+type Position = Pick<OutgoingMessage, 'source' | 'offset'>
+
+function isSameRecord(one: Position, other: Position | undefined): boolean {
+  return one.source !== null && one.source === other?.source && one.offset === other.offset
 }
 
 /** In memory, roughly. */

@@ -66,7 +66,7 @@ export class PacketLink implements SocketEvents {
   /** Packets that were received, for keep-alives. */
   receivedCount = 0
   version: Version = 4
-  /** Messages of QoS 1 that the peer takes before it has acknowledged one. */
+  /** Messages of QoS 1 and 2 that the peer takes before it has acknowledged one. */
   receiveMaximum = Infinity
   #maxSentBytes = Infinity
   #aliases: TopicAliases | undefined

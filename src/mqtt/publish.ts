@@ -6,11 +6,17 @@ import { MalformedPacket } from './reasons.ts'
 /** The protocol level. MQTT 3.1 counts as 4: it differs from 3.1.1 in CONNECT only. */
 export type Version = 4 | 5
 
+export type Qos = 0 | 1 | 2
+
+export function lowerQos(one: Qos, other: Qos): Qos {
+  return one < other ? one : other
+}
+
 export interface Publish {
   readonly cmd: 'publish'
   topic: string
   readonly payload: Buffer
-  readonly qos: 0 | 1 | 2
+  readonly qos: Qos
   readonly retain: boolean
   readonly dup: boolean
   /** 0 with QoS 0. */
@@ -38,7 +44,7 @@ export function readPublish(bytes: Buffer, version: Version): Publish {
     cmd: 'publish',
     topic,
     payload: bytes.subarray(reader.at),
-    qos: qos as 0 | 1 | 2,
+    qos: qos as Qos,
     retain: (head & 1) !== 0,
     dup: (head & DUP) !== 0,
     messageId,

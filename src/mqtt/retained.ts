@@ -5,7 +5,7 @@ import type { RecordHeader } from '../../protocol/records/index.ts'
 import type { Client, Producer } from '../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
 import { headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
-import { hasExpiry, QOS_0, qosOf, SOURCE_HEADER, weightOf } from './headers.ts'
+import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from './headers.ts'
 import type { OutgoingMessage } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
 import { RETAINED_TOPIC } from './routes.ts'
@@ -103,7 +103,7 @@ export class RetainedMessages {
       timestamp,
       key,
       value: value.length === 0 ? null : value,
-      headers: qos === 0 ? [...headers, QOS_0] : [...headers],
+      headers: [...withQos(headers, qos)],
       mayCreate: this.#makeAgain,
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
@@ -239,6 +239,6 @@ export class Replay {
       timestamp,
       isRetained: true,
     }
-    return { ...content, qos: qos === 0 ? 0 : 1, ...origin, source: null, offset: -1 }
+    return { ...content, qos, ...origin, source: null, offset: -1 }
   }
 }

@@ -1,8 +1,13 @@
-// The messages of QoS 1 that were sent and have no acknowledgement, by their packet identifiers. A
-// new connection gets them again, in their order and no more at a time than it allows.
-import { MAX_UNACKNOWLEDGED } from './limits.ts'
+// The QoS 1 and QoS 2 messages that are in flight, by packet identifier. They are resent on a new
+// connection in their original order, within its Receive Maximum.
+import { MAX_UNACKNOWLEDGED, MAX_UNACKNOWLEDGED_QOS_2 } from './limits.ts'
 
-const MAX_MESSAGE_ID = 65_535
+const MAX_QOS_1_ID = 65_535 - MAX_UNACKNOWLEDGED_QOS_2
+/** Reserved for QoS 2. Clients hold these across a restart, so the range must never shrink. */
+export const QOS_2_IDS: readonly number[] = Array.from(
+  { length: MAX_UNACKNOWLEDGED_QOS_2 },
+  (_, index) => MAX_QOS_1_ID + 1 + index,
+)
 
 export class SendWindow<Item> {
   /** In the order in which they were sent. */
@@ -32,12 +37,21 @@ export class SendWindow<Item> {
     return this.#again.size === 0 && this.items.size < this.#size
   }
 
-  /** Returns its identifier. */
-  add(item: Item): number {
-    do this.#lastId = (this.#lastId % MAX_MESSAGE_ID) + 1
+  /** Adds a message and returns its packet identifier. The caller chooses it for QoS 2. */
+  add(item: Item, messageId = this.#nextId()): number {
+    this.items.set(messageId, item)
+    return messageId
+  }
+
+  #nextId(): number {
+    do this.#lastId = (this.#lastId % MAX_QOS_1_ID) + 1
     while (this.items.has(this.#lastId))
-    this.items.set(this.#lastId, item)
     return this.#lastId
+  }
+
+  /** The peer has the message: it is not resent, but still counts against Receive Maximum. */
+  skipResend(messageId: number): void {
+    this.#again.delete(messageId)
   }
 
   remove(messageId: number): Item | undefined {

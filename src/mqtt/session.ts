@@ -1,6 +1,6 @@
 // What a broker remembers of a client by its id, over connections where it asks for that: its
-// subscriptions, and the messages of QoS 1 that it has not acknowledged. Sends them as fast as the
-// client takes them.
+// subscriptions, and the messages of QoS 1 and 2 that it has not acknowledged. Sends them as fast
+// as the client takes them.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
 import { aged, isExpired } from './headers.ts'
@@ -8,8 +8,11 @@ import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { MAX_UNSENT_BYTES } from './limits.ts'
 import type { PacketLink } from './packet-link.ts'
+import { lowerQos, type Qos } from './publish.ts'
+import { Qos2Sender } from './qos2-sender.ts'
+import { isFailure, REASONS } from './reasons.ts'
 import type { Replay } from './retained.ts'
-import { SendWindow } from './send-window.ts'
+import { QOS_2_IDS, SendWindow } from './send-window.ts'
 import type { Share } from './share.ts'
 
 export interface SessionOptions {
@@ -48,9 +51,12 @@ export class Session implements Subscriber {
   /** Messages of QoS 2 that the device has not released yet. Those on their way to Kafka have a
    * list of what waits for them: the device may send them again by another connection. */
   readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
+  /** The session was restored, and the QoS 2 identifiers of the last run are not released yet. */
+  mayHoldOldIds = false
   readonly #options: SessionOptions
   #link: PacketLink | null = null
   readonly #window = new SendWindow<Delivery>()
+  readonly #qos2: Qos2Sender
   /** Retained messages that new subscriptions still have to get, by filter. */
   readonly #replays = new Map<
     string,
@@ -71,6 +77,7 @@ export class Session implements Subscriber {
     this.clientId = clientId
     this.user = user
     this.inbox = new Inbox(options.memory, () => this.isConnected())
+    this.#qos2 = new Qos2Sender(options.clock, this.#window.items, () => this.progress())
   }
 
   isConnected(): boolean {
@@ -96,6 +103,9 @@ export class Session implements Subscriber {
     this.#meter = meter
     this.#count(0)
     this.#window.reopen(link.receiveMaximum)
+    for (const id of this.#window.items.keys()) {
+      if (this.#qos2.isReleased(id)) this.#window.skipResend(id)
+    }
     this.progress()
   }
 
@@ -103,7 +113,9 @@ export class Session implements Subscriber {
     this.#link = null
     this.#throttle?.cancel()
     this.#throttle = null
-    const shared = [...this.#window.items].filter(([, { share }]) => share !== undefined)
+    this.#qos2.disconnect()
+    // A QoS 2 message stays with the member that it was sent to [MQTT-4.8.2-4].
+    const shared = [...this.#window.items].filter(([, { share, qos }]) => share && qos === 1)
     for (const [messageId, delivery] of shared.toReversed()) {
       this.#window.remove(messageId)
       delivery.share!.giveBack(delivery)
@@ -111,6 +123,21 @@ export class Session implements Subscriber {
     for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
     this.inbox.spill()
     this.#look()
+  }
+
+  /** Discards all messages. One of QoS 2 does not go to another member [MQTT-4.8.2-5]. */
+  end(): void {
+    this.disconnect()
+    for (const messageId of this.#window.items.keys()) this.#settle(messageId)
+    this.inbox.clear()
+  }
+
+  /** Adds a subscription, or replaces the one with the same filter. */
+  subscribe(subscription: Subscription): void {
+    this.subscriptions.set(subscription.filter, subscription)
+    if (subscription.qos !== 2 || !this.mayHoldOldIds) return
+    this.mayHoldOldIds = false
+    for (const id of QOS_2_IDS) this.#qos2.markStale(id)
   }
 
   /** `replay` is sent as the client takes it, from the next call of `progress` on. */
@@ -138,8 +165,9 @@ export class Session implements Subscriber {
   }
 
   /** Whether a message with this QoS can be sent at once. */
-  hasRoom(qos: 0 | 1): boolean {
+  hasRoom(qos: Qos): boolean {
     if (this.#link === null || this.#throttle !== null) return false
+    if (qos === 2 && this.#qos2.freeId() === undefined) return false
     return this.#link.unsent() < MAX_UNSENT_BYTES && (qos === 0 || this.#window.hasRoom())
   }
 
@@ -157,15 +185,52 @@ export class Session implements Subscriber {
     this.#look()
   }
 
-  acknowledged(messageId: number): void {
-    if (this.#settle(messageId)) this.progress()
+  /** Handles PUBACK. Returns false if the message was sent with QoS 2. */
+  acknowledged(messageId: number): boolean {
+    const qos = this.#window.items.get(messageId)?.qos
+    if (qos === 1) {
+      this.#settle(messageId)
+      this.progress()
+    }
+    return qos !== 2
   }
 
-  /** False: no message has this identifier. */
-  #settle(messageId: number): boolean {
+  /** Handles PUBREC. Returns false if the message was sent with QoS 1. */
+  received(messageId: number, reasonCode: number): boolean {
+    const delivery = this.#window.items.get(messageId)
+    if (delivery?.qos === 1) return false
+    if (isFailure(reasonCode)) {
+      this.#qos2.completed(messageId)
+      this.#settle(messageId)
+    } else if (delivery === undefined) {
+      const notFound = REASONS.PACKET_IDENTIFIER_NOT_FOUND
+      this.#link?.send({ cmd: 'pubrel', messageId, reasonCode: notFound })
+    } else {
+      this.#window.skipResend(messageId)
+      this.#qos2.received(messageId)
+      delivery.share?.settled(delivery)
+    }
+    this.progress()
+    return true
+  }
+
+  /** Handles PUBCOMP. */
+  completed(messageId: number): void {
+    if (this.#qos2.completed(messageId)) this.#settle(messageId)
+    this.progress()
+  }
+
+  #settle(messageId: number): void {
     const delivery = this.#window.remove(messageId)
     delivery?.share?.settled(delivery)
-    return delivery !== undefined
+  }
+
+  /** Gives up a message that cannot be resent. The client may have received it before. */
+  #abandon(messageId: number, qos: Qos): void {
+    this.#settle(messageId)
+    if (qos !== 2) return
+    this.#qos2.markStale(messageId)
+    this.#qos2.flush(this.#link!)
   }
 
   /** The client has taken something: more can be sent. */
@@ -179,9 +244,10 @@ export class Session implements Subscriber {
 
   #sendQueued(): void {
     if (this.#link === null) return
+    this.#qos2.flush(this.#link)
     this.#window.resend((delivery, messageId) => {
       if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
-      else this.#settle(messageId)
+      else this.#abandon(messageId, delivery.qos)
     })
     const { waiting } = this.inbox
     let count = 0
@@ -214,7 +280,9 @@ export class Session implements Subscriber {
     const { message, qos, share } = delivery
     const ageMs = this.#options.clock.now() - message.timestamp
     if (!this.mayGet(message) || isExpired(message.properties, ageMs)) share?.settled(delivery)
-    else this.#send(delivery, qos === 0 ? 0 : this.#window.add(delivery), false)
+    else if (qos === 0) this.#send(delivery, 0, false)
+    else if (qos === 1) this.#send(delivery, this.#window.add(delivery), false)
+    else this.#send(delivery, this.#window.add(delivery, this.#qos2.freeId()), false)
   }
 
   #send({ message, qos, retain, ids }: Delivery, messageId: number, dup: boolean): void {
@@ -227,7 +295,8 @@ export class Session implements Subscriber {
       this.#count(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
     } else {
       // As if it had been sent [MQTT-3.1.2-25].
-      this.#settle(messageId)
+      if (dup) this.#abandon(messageId, qos)
+      else this.#settle(messageId)
       this.#options.dropped()
     }
   }
@@ -271,10 +340,10 @@ function deliveryOf(
   matching: readonly Subscription[],
   retain: boolean,
 ): Delivery {
-  let qos: 0 | 1 = 0
+  let qos: Qos = 0
   let ids: number[] | undefined
   for (const subscription of matching) {
-    if (subscription.qos === 1) qos = message.qos
+    if (subscription.qos > qos) qos = lowerQos(subscription.qos, message.qos)
     if (subscription.id !== 0) (ids ??= []).push(subscription.id)
   }
   return { message, qos, retain, ids }

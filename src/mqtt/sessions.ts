@@ -263,8 +263,7 @@ export class Sessions {
 
   #end(session: Session): void {
     if (this.#isKept(session)) this.#kept.delete(session.clientId)
-    session.disconnect()
-    session.inbox.clear()
+    session.end()
     for (const filter of session.subscriptions.keys()) this.#remove(session, filter)
     this.#stopWaiting(session)?.publish()
   }
@@ -274,7 +273,7 @@ export class Sessions {
     const { subscriptions } = this.#options
     const { filter, qos, isRestored } = subscription
     const old = session.subscriptions.get(filter)
-    session.subscriptions.set(filter, subscription)
+    session.subscribe(subscription)
     if (old === undefined) this.#count(filter, 1)
     if (!isShared(filter)) {
       if (old !== undefined) subscriptions.remove(filter, old)
@@ -286,7 +285,7 @@ export class Sessions {
       this.#shares.get(filter) ??
       new Share(withoutShare(filter), isRestored, { ...this.#options, memory })
     this.#shares.set(filter, share)
-    subscriptions.add(share.subscription.filter, share.subscription, 1)
+    subscriptions.add(share.subscription.filter, share.subscription, share.subscription.qos)
     share.members.set(session, subscription)
     session.shares.add(share)
   }
@@ -322,6 +321,7 @@ export class Sessions {
     const { user, host, owed, expirySeconds = FOR_EVER, leftAt = now } = stored
     if (leftAt + expirySeconds * 1000 <= now) return
     const session = new Session(clientId, user, this.#around)
+    session.mayHoldOldIds = true
     session.expirySeconds = expirySeconds
     session.host = host
     if (host !== undefined) session.rights = this.#options.rightsOf(user, host)

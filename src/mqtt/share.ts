@@ -1,8 +1,9 @@
 // A shared subscription ($share/NAME/FILTER): each message goes to one of its members, in turn
 // among those that have room. Messages wait here and not with a member, and those that a member has
-// not acknowledged when its connection ends go to another one.
+// not acknowledged when its connection ends go to another one, unless they were sent with QoS 2.
 import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
+import { lowerQos } from './publish.ts'
 import type { Session } from './session.ts'
 
 export interface ShareOptions {
@@ -27,13 +28,13 @@ export class Share implements Subscriber {
     this.#options = options
     this.inbox = new Inbox(options.memory, () => this.#hasConnection())
     const plain = { noLocal: false, retainAsPublished: false, id: 0, since: new Map() }
-    this.subscription = { ...plain, subscriber: this, filter, qos: 1, isRestored }
+    this.subscription = { ...plain, subscriber: this, filter, qos: 2, isRestored }
   }
 
   offer(message: OutgoingMessage): void {
     if (!this.#isAllowed(message)) return
-    if (message.qos === 1) {
-      this.inbox.add({ message, qos: 1, retain: false })
+    if (message.qos !== 0) {
+      this.inbox.add({ message, qos: message.qos, retain: false })
       this.#handOut()
     } else if (!this.#hand(message)) this.#options.dropped()
   }
@@ -79,14 +80,14 @@ export class Share implements Subscriber {
   /** False: no member takes it now. */
   #hand(message: OutgoingMessage): boolean {
     for (const [member, subscription] of this.members) {
-      const qos = subscription.qos === 0 ? 0 : message.qos
+      const qos = lowerQos(subscription.qos, message.qos)
       if (!member.hasRoom(qos) || !member.mayGet(message)) continue
       this.members.delete(member)
       this.members.set(member, subscription)
       const retain = message.isRetained && subscription.retainAsPublished
       const ids = subscription.id === 0 ? undefined : [subscription.id]
       const delivery: Delivery = { message, qos, retain, ids, share: this }
-      if (qos === 1) this.#handedOut.add(delivery)
+      if (qos !== 0) this.#handedOut.add(delivery)
       member.transmit(delivery)
       return true
     }

@@ -10,6 +10,7 @@
 import type { TopicPartition } from '../client/index.ts'
 import type { Progress } from './feed.ts'
 import type { Places, Source, SubscriptionOptions } from './inbox.ts'
+import type { Qos } from './publish.ts'
 
 export const SESSION_KEY = 'session/'
 export const SHARE_KEY = 'share/'
@@ -19,7 +20,7 @@ export type StoredPlaces = readonly (readonly [topic: string, partition: number,
 
 export interface StoredSubscription extends Partial<SubscriptionOptions> {
   readonly filter: string
-  readonly qos: 0 | 1
+  readonly qos: Qos
   readonly since: StoredPlaces
 }
 
@@ -74,7 +75,8 @@ export function readSession(text: string): StoredSession | undefined {
   }
   const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
     const { filter, qos, since, id = 0 } = one ?? {}
-    return typeof filter === 'string' && (qos === 0 || qos === 1) && arePlaces(since) && isCount(id)
+    const isQos = qos === 0 || qos === 1 || qos === 2
+    return typeof filter === 'string' && isQos && arePlaces(since) && isCount(id)
   })
   return areWhole ? (found as unknown as StoredSession) : undefined
 }

@@ -1,10 +1,11 @@
 // Who has subscribed to what, as a tree of levels: finding the subscribers of a topic costs its
 // depth, not the number of subscriptions.
+import type { Qos } from './publish.ts'
 
 interface Node<Subscriber> {
   readonly children: Map<string, Node<Subscriber>>
   /** With the QoS of the subscription. */
-  readonly subscribers: Map<Subscriber, 0 | 1>
+  readonly subscribers: Map<Subscriber, Qos>
 }
 
 export class SubscriptionTree<Subscriber> {
@@ -20,7 +21,7 @@ export class SubscriptionTree<Subscriber> {
     return this.#filters.size === 0
   }
 
-  add(filter: string, subscriber: Subscriber, qos: 0 | 1): void {
+  add(filter: string, subscriber: Subscriber, qos: Qos): void {
     let node = this.#root
     for (const level of filter.split('/')) {
       let next = node.children.get(level)
@@ -53,12 +54,12 @@ export class SubscriptionTree<Subscriber> {
   }
 
   /** The subscribers of a topic, each once, with the highest QoS of what matches. */
-  match(topic: string): Map<Subscriber, 0 | 1> {
-    const found = new Map<Subscriber, 0 | 1>()
+  match(topic: string): Map<Subscriber, Qos> {
+    const found = new Map<Subscriber, Qos>()
     const levels = topic.split('/')
     const take = ({ subscribers }: Node<Subscriber>): void => {
       for (const [subscriber, qos] of subscribers) {
-        if (qos === 1 || !found.has(subscriber)) found.set(subscriber, qos)
+        if (qos > (found.get(subscriber) ?? -1)) found.set(subscriber, qos)
       }
     }
     const walk = (node: Node<Subscriber>, depth: number): void => {

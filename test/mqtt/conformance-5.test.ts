@@ -69,7 +69,7 @@ const SECTIONS = {
 /** Statements about what a client does. The standard has no 2.2.1-1. */
 const NOT_OURS =
   '2.2.1-1 3.1.2-20 3.1.2-21 3.1.2-30 3.2.2-4 3.2.2-5 3.2.2-11 3.2.2-14 3.2.2-18 3.2.2-21 ' +
-  '3.3.2-10 3.3.4-7 3.3.4-8 3.6.2-1 3.6.2-2 3.6.2-3 4.5.0-2 4.6.0-1 4.6.0-2 4.6.0-3 4.6.0-4 ' +
+  '3.3.2-10 3.3.4-7 3.3.4-8 4.5.0-2 4.6.0-1 4.6.0-2 4.6.0-3 4.6.0-4 ' +
   '4.12.0-3 4.12.1-1'
 
 /** Kept by how it is built: nothing that a client could do shows it. */
@@ -79,12 +79,13 @@ const BUILT_SO: Record<string, string> = {
   '3.3.4-5': 'a subscriber gets one copy of a message, and one for each shared subscription',
   '3.1.2-29 3.4.2-2 3.4.2-3 3.5.2-2 3.5.2-3 3.7.2-2 3.7.2-3 3.9.2-1 3.9.2-2 3.11.2-1 3.11.2-2':
     'these packets are sent without properties',
+  '3.6.2-1 3.6.2-2 3.6.2-3': 'PUBREL has the reason code 0 or 0x92, and no properties',
   '3.2.2-20 3.14.2-2 3.14.2-4': 'CONNACK has no user property, DISCONNECT a reason string at most',
   '3.15.2-1 3.15.2-2 3.15.2-3 4.12.0-2 4.12.0-4 4.12.0-5 4.12.1-2': 'AUTH is never sent',
   '4.1.0-1': 'only sessions without a connection expire, or are dropped over the limit',
   '4.2.0-1': 'TCP',
   '4.3.3-1 4.3.3-2 4.3.3-3 4.3.3-4 4.3.3-5 4.3.3-6 4.3.3-7 4.8.2-4 4.8.2-5':
-    'no subscription has QoS 2',
+    'exactly-once.test.ts shows them for both versions',
   '4.7.3-3': 'a length of two bytes cannot say more',
   '3.4.2-1 3.5.2-1 4.3.3-9': 'a refusal keeps no identifier; five.test.ts has the codes',
   '6.0.0-1 6.0.0-2 6.0.0-3 6.0.0-4': 'web-socket.test.ts shows them for both versions',
@@ -438,7 +439,7 @@ const grants: Show = async ({ device }) => {
     qos: i === 0 ? (0 as const) : (2 as const),
   }))
   one.link.send({ cmd: 'subscribe', messageId: 700, subscriptions })
-  const granted = [0, 1, ...wrong.map(() => 0x8f)]
+  const granted = [0, 2, ...wrong.map(() => 0x8f)]
   expect(await one.packet('suback')).toMatchObject({ messageId: 700, granted })
 }
 

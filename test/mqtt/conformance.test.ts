@@ -239,7 +239,7 @@ const takesQos2Once: Show = async ({ bench, device, values }) => {
 const granted: Show = async ({ device }) => {
   const one = await device().connect('one')
   const topics = [{ topic: 'a', qos: 0 as const }, 'b', { topic: 'c/#', qos: 2 as const }, 'd/#/e']
-  expect(await one.subscribe(...topics)).toEqual([0, 1, 1, 128])
+  expect(await one.subscribe(...topics)).toEqual([0, 1, 2, 128])
 }
 
 const replaces: Show = async ({ bench, device }) => {

@@ -23,8 +23,10 @@ export class TestDevice {
   readonly messages: string[] = []
   /** The bytes of each packet that has come. */
   readonly frames: Buffer[] = []
-  /** Acknowledges messages of QoS 1. */
+  /** Responds to PUBLISH with PUBACK or PUBREC. */
   acknowledges = true
+  /** Responds to PUBREL with PUBCOMP. */
+  completes = true
   isClosed = false
   readonly link: PacketLink
   readonly #bench: BrokerBench
@@ -96,7 +98,9 @@ export class TestDevice {
   acknowledgeAll(): void {
     this.acknowledges = true
     for (const packet of this.received) {
-      if (packet.cmd === 'publish' && packet.qos === 1) this.link.acknowledge(packet.messageId!, 1)
+      if (packet.cmd === 'publish' && packet.qos !== 0) {
+        this.link.acknowledge(packet.messageId!, packet.qos)
+      }
     }
   }
 
@@ -117,9 +121,12 @@ export class TestDevice {
 
   #receive(packet: Packet): void {
     this.received.push(packet)
+    if (packet.cmd === 'pubrel' && this.completes) {
+      this.link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode: 0 })
+    }
     if (packet.cmd !== 'publish') return
     packet.payload = String(packet.payload)
     this.messages.push(`${packet.topic} ${packet.payload}`)
-    if (packet.qos === 1 && this.acknowledges) this.link.acknowledge(packet.messageId!, 1)
+    if (packet.qos !== 0 && this.acknowledges) this.link.acknowledge(packet.messageId!, packet.qos)
   }
 }

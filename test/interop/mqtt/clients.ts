@@ -74,14 +74,14 @@ export async function clients(trial: Trial): Promise<void> {
       [before.get(name), own, after.get(name)],
       [
         { present: false },
-        [`${name}=hello,mqtt.topic=clients/${name}/up${isFive ? ',trace=up' : ''}`],
+        [`${name}=hello,mqtt.topic=clients/${name}/up,mqtt.qos=2${isFive ? ',trace=up' : ''}`],
         { present: true, payload: 'open', ...(isFive && { trace: 'down' }) },
       ],
     )
   }
   for (const { name, run } of tools) {
     const command = await run('sub', `-c -q 1 -t clients/${name}/cmd -C 1 -W 60`)
-    const hello = `${name}=hello,mqtt.topic=clients/${name}/up`
+    const hello = `${name}=hello,mqtt.topic=clients/${name}/up,mqtt.qos=2`
     trial.equal(
       `${name}: _pub, and _sub after a kill`,
       [hellos.includes(hello), command],
