@@ -63,8 +63,7 @@ export class Appearances {
       const qos = qosOf(headers)
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
       const isCopy = headers.some(({ key }) => key === COPY.key)
-      if (named && !isCopy && isSendable(named))
-        found.push({ topic: named, qos, route: null })
+      if (named && !isCopy && isSendable(named)) found.push({ topic: named, qos, route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic !== 'string') this.#options.unplaced(route, topic.reason)

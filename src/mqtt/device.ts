@@ -86,6 +86,7 @@ export class Device implements Occupant {
   /** 'refused': it is told so after a while. 'gone': it has no session any more. */
   #state: 'new' | 'refused' | 'connected' | 'gone' = 'new'
   #will: Will | undefined
+  #isBridge = false
   #keepAliveMs = 0
   /** For CONNECT, for the answer to a refused one, or for the keep-alive. */
   #deadline: Deadline | undefined
@@ -310,6 +311,7 @@ export class Device implements Occupant {
     this.#state = 'connected'
     this.session = session
     this.#will = this.#willOf(packet)
+    this.#isBridge = packet.bridgeMode === true
     this.#cancelDeadline()
     this.#keepAliveMs = (packet.keepalive ?? 0) * 1500
     this.#watch()
@@ -332,7 +334,9 @@ export class Device implements Occupant {
     const message = { topic, payload, qos, retain, headers: headersOf(ofWill), mayCreate }
     const publish = (): void => {
       const missing = this.#admit(message, ofWill)
-      if (missing === undefined) this.#around.forwarder.forward(message, () => undefined)
+      const { publisher } = this.#intake
+      const named = publisher ? { ...message, headers: [...message.headers, publisher] } : message
+      if (missing === undefined) this.#around.forwarder.forward(named, () => undefined)
       else this.#around.note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
     }
     return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
@@ -420,7 +424,10 @@ export class Device implements Occupant {
 
   #takeOnce(packet: Publish, session: Session): void {
     const { messageId } = packet
-    if (this.link.version === 5 && this.#unreleasedIds.add(messageId).size > LIMITS.receiveMaximum) {
+    if (
+      this.link.version === 5 &&
+      this.#unreleasedIds.add(messageId).size > LIMITS.receiveMaximum
+    ) {
       const why = `it has more than ${LIMITS.receiveMaximum} QoS 2 messages without PUBREL`
       return this.#disconnect(REASONS.RECEIVE_MAXIMUM_EXCEEDED, why)
     }
@@ -476,9 +483,11 @@ export class Device implements Occupant {
   /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */
   async #subscribe(packet: SubscribePacket, session: Session): Promise<void> {
     const { appearances, sessions, note } = this.#around
-    const { granted, codes } = grantsOf(packet, session, appearances, (filter, why) =>
-      note(this, `was refused the subscription to ${filter}: ${why}`),
-    )
+    const { granted, codes } = grantsOf(packet, session, {
+      appearances,
+      isBridge: this.#isBridge,
+      refused: (filter, why) => note(this, `was refused the subscription to ${filter}: ${why}`),
+    })
     const subscribed = sessions.subscribe(session, granted)
     this.#nameIfNoLocal(session)
     await subscribed

@@ -243,7 +243,7 @@ export class Feed {
     const source = this.source(partition)
     if (source === undefined) return
     // First, because a restart goes on behind the records that were offered.
-    if (this.#retainedTopics.has(source.topic)) await this.#retain(source.topic, records)
+    if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
     const offer = offering(this.#options, source)
     for (const record of records) {
       if (this.#full.size > 0) await new Promise<void>((resolve) => this.#whenFree.push(resolve))
@@ -254,8 +254,9 @@ export class Feed {
   }
 
   /** Keeps the last record of each MQTT topic of the routes that ask for it. */
-  async #retain(kafkaTopic: string, records: readonly DecodedRecord[]): Promise<void> {
-    const { appearances, retained } = this.#options
+  async #retain(source: Source, records: readonly DecodedRecord[]): Promise<void> {
+    const { appearances, retained, clock } = this.#options
+    const { topic: kafkaTopic, partition } = source
     const appearancesOf = appearances.of(kafkaTopic)
     const last = new Map<string, { record: DecodedRecord; qos: Qos }>()
     for (const record of records) {
@@ -266,8 +267,10 @@ export class Feed {
     const kept = Array.from(last, ([topic, { record, qos }]) => {
       const payload = Buffer.from(record.value ?? [])
       const headers = headersOf(propertiesOf(record.headers))
-      const { timestamp } = record
-      const message = { topic, payload, qos, headers, timestamp, kafkaTopic }
+      const { timestamp, offset } = record
+      const writtenAt = Math.max(clock.now(), timestamp)
+      const position = { topic: kafkaTopic, partition, offset, writtenAt, source }
+      const message = { topic, payload, qos, headers, timestamp, kafkaTopic, position }
       return new Promise<void>((resolve) => retained.keep(message, resolve))
     })
     await Promise.all(kept)

@@ -4,9 +4,12 @@
 import type { Clock } from '../../base/clock.ts'
 import type { DecodedRecord, RecordHeader } from '../../protocol/records/index.ts'
 import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../client/index.ts'
+import type { TopicPartition } from '../client/index.ts'
 import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
-import { RETAINED, TOPIC_HEADER, weightOf, withQos } from './headers.ts'
+import { headerText, PUBLISHER_HEADER, RETAINED, TOPIC_HEADER } from './headers.ts'
+import { weightOf, withQos } from './headers.ts'
 import { MAX_WAITING_BYTES } from './limits.ts'
+import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.ts'
 import type { Route } from './routes.ts'
 
 const ERROR_HEADER = 'mqtt.error'
@@ -23,11 +26,6 @@ export interface MqttMessage {
   readonly mayCreate?: ProducerRecord['mayCreate']
 }
 
-/** Its payload is the receiver's. */
-export interface KeptMessage extends MqttMessage {
-  readonly payload: Buffer
-}
-
 export interface ForwarderOptions {
   readonly clock: Clock
   readonly producer: Producer
@@ -37,8 +35,8 @@ export interface ForwarderOptions {
   readonly refused: (topic: string, reason: string) => void
   /** Told of the topic of each message that no route matches. */
   readonly unrouted?: (topic: string) => void
-  /** Keeps a retained message for later subscribers. */
-  readonly retain?: (message: KeptMessage, done: () => void) => void
+  /** Announces a retained message, which is kept for later subscribers once it is in Kafka. */
+  readonly retain?: (topic: string) => FinishRetain | undefined
   /** Told of the Kafka topic of each message that is in it. */
   readonly written?: (topic: string) => void
 }
@@ -57,6 +55,12 @@ interface DeadLetter {
   readonly key?: Uint8Array | null
   readonly payload: Buffer
   readonly headers: readonly RecordHeader[]
+}
+
+interface WrittenRecord extends TopicPartition {
+  readonly offset: number
+  readonly value: Buffer | null
+  readonly timestamp: number
 }
 
 const DEAD_LETTER_RETRY_MS = 1000
@@ -112,13 +116,11 @@ export class Forwarder {
     const payload = Buffer.from(message.payload)
     const bytes = payload.length + weightOf(message.headers)
     this.#waitingBytes += bytes
-    const { retain } = this.#options
     const destinations = this.#destinations.of(message.topic)
-    const isKept = message.retain && retain !== undefined
-    let left = destinations.length + (isKept ? 1 : 0)
+    const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
+    let left = destinations.length
     let isDeadLetter = false
-    const finish = (isBuried = false): void => {
-      isDeadLetter ||= isBuried
+    const finish = (): void => {
       if (--left > 0) return
       this.#waitingBytes -= bytes
       done(isDeadLetter)
@@ -126,15 +128,39 @@ export class Forwarder {
         for (const run of this.#whenRoom.splice(0)) run()
       }
     }
-    if (isKept) retain({ ...message, payload }, finish)
-    for (const destination of destinations) this.#write(message, payload, destination, finish)
+    for (const destination of destinations) {
+      this.#write(message, payload, destination, (record) => {
+        isDeadLetter ||= record === null
+        // Live subscribers get the record of the first route.
+        if (finishRetain === undefined || destination !== destinations[0]) finish()
+        else finishRetain(this.#retainedOf(message, payload, record), finish)
+      })
+    }
   }
 
+  /** Returns the message as live subscribers get it, or null for a dead letter. An empty message
+   * always clears its topic, even if the route cannot read it. */
+  #retainedOf(
+    { topic, qos, headers }: MqttMessage,
+    payload: Buffer,
+    record: WrittenRecord | null,
+  ): RetainedMessage | null {
+    const now = this.#options.clock.now()
+    if (record === null) {
+      return payload.length === 0 ? { topic, qos, headers, payload, timestamp: now } : null
+    }
+    const { value, timestamp, ...written } = record
+    const position: RecordPosition = { ...written, writtenAt: Math.max(now, timestamp) }
+    const publisher = headerText(headers, PUBLISHER_HEADER)
+    return { topic, qos, headers, payload: value ?? payload, timestamp, position, publisher }
+  }
+
+  /** Calls `finish` with the record when Kafka has it, or with null for a dead letter. */
   #write(
     message: MqttMessage,
     payload: Buffer,
     destination: Destination,
-    finish: (isBuried: boolean) => void,
+    finish: (record: WrittenRecord | null) => void,
   ): void {
     this.#received++
     const { topic } = destination
@@ -147,17 +173,18 @@ export class Forwarder {
     if (topic === null || typeof record === 'string') {
       const reason = typeof record === 'string' ? record : destination.reason
       if (reason === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
-      this.#bury({ topic: mqttTopic, payload, headers }, reason, () => finish(true))
+      this.#bury({ topic: mqttTopic, payload, headers }, reason, () => finish(null))
       return
     }
     const timestamp = this.#options.clock.now()
-    this.#options.producer.send(topic, { timestamp, ...record, headers, mayCreate }, (error) => {
+    const sent = { timestamp, ...record, headers, mayCreate }
+    this.#options.producer.send(topic, sent, (error, offset = -1, partition = 0) => {
       if (error === null) {
         this.#delivered++
         this.#options.written?.(topic)
-        finish(false)
+        finish({ topic, partition, offset, value: record.value, timestamp })
       } else if (!isClosed(error)) {
-        this.#bury({ topic: mqttTopic, payload, headers }, error.message, () => finish(true))
+        this.#bury({ topic: mqttTopic, payload, headers }, error.message, () => finish(null))
       }
     })
   }

@@ -6,7 +6,7 @@ import { MAX_SUBSCRIPTIONS } from './limits.ts'
 import type { SubscribePacket } from './packets.ts'
 import { REASONS } from './reasons.ts'
 import type { Session } from './session.ts'
-import { invalidSubscription, isOfSystem, withoutShare } from './topic-filter.ts'
+import { invalidSubscription, isOfSystem, isShared, withoutShare } from './topic-filter.ts'
 
 export interface Grant extends SubscriptionOptions {
   /** Retained messages are sent: 0 always, 1 if the subscription is new, 2 never. */
@@ -20,12 +20,19 @@ export interface Grants {
   readonly codes: readonly number[]
 }
 
-/** `refused` is told of each filter that is, with the reason. */
+export interface GrantOptions {
+  readonly appearances: Appearances
+  /** The client has set the bridge flag in CONNECT, as Mosquitto does before MQTT 5. Its
+   * subscriptions have No Local and Retain As Published. */
+  readonly isBridge: boolean
+  /** Called for each rejected filter. */
+  readonly refused: (filter: string, why: string) => void
+}
+
 export function grantsOf(
   packet: SubscribePacket,
   session: Session,
-  appearances: Appearances,
-  refused: (filter: string, why: string) => void,
+  { appearances, isBridge, refused }: GrantOptions,
 ): Grants {
   const granted = new Map<string, Grant>()
   const id = packet.ofFive?.subscriptionIds?.[0] ?? 0
@@ -43,7 +50,8 @@ export function grantsOf(
     if (!mayRead(withoutShare(filter), session.rights, appearances)) {
       return refuse(REASONS.NOT_AUTHORIZED, 'it may not read it')
     }
-    const options = { noLocal: nl ?? false, retainAsPublished: rap ?? false }
+    const noLocal = nl ?? (isBridge && !isShared(filter))
+    const options = { noLocal, retainAsPublished: rap ?? isBridge }
     granted.set(filter, { ...options, qos, id, retainHandling: rh ?? 0 })
     return qos
   })

@@ -5,6 +5,7 @@ import { HEADER_WEIGHT } from './headers.ts'
 import { MAX_INBOXES_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import type { Properties } from './properties.ts'
 import type { Qos } from './publish.ts'
+import type { RecordPosition } from './retained.ts'
 import type { Share } from './share.ts'
 
 /** A partition that is read for subscribers. */
@@ -69,6 +70,8 @@ export interface Subscription extends SubscriptionOptions {
   readonly filter: string
   /** Where it began, in the partitions of which its subscriber had older records to get then. */
   readonly since: Places
+  /** Retained messages that it got before the feed reached their records, by MQTT topic. */
+  readonly replayed: Map<string, RecordPosition>
   /** It was made in an earlier run. */
   readonly isRestored: boolean
 }

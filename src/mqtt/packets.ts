@@ -16,7 +16,7 @@ interface WithProperties {
 }
 
 export type ReceivedPacket = Publish | (Exclude<Mqtt.Packet, Mqtt.IPublishPacket> & WithProperties)
-export type ConnectPacket = Mqtt.IConnectPacket & WithProperties
+export type ConnectPacket = Mqtt.IConnectPacket & WithProperties & { readonly bridgeMode?: boolean }
 export type SubscribePacket = Mqtt.ISubscribePacket & WithProperties
 
 export interface PacketFormat {

@@ -17,6 +17,7 @@ import type { Source, Subscription } from './inbox.ts'
 import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
 import { MAX_CONNECTIONS } from './limits.ts'
 import { loadPacketFormat } from './packets.ts'
+import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
 import { type Opened, Sessions, type SessionWish } from './sessions.ts'
@@ -88,10 +89,7 @@ class MqttPort implements RunningMqttPort {
     this.#kafka = new KafkaSide({
       ...options,
       facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
-      retain: (message, done) =>
-        isOfSystem(message.topic)
-          ? done()
-          : this.#retained.keep({ ...message, timestamp: clock.now() }, done),
+      retain: (topic) => (isOfSystem(topic) ? undefined : this.#retained.begin(topic)),
       written: (topic) => this.#feed.written(topic),
     })
     const { client, producer, forwarder } = this.#kafka
@@ -116,7 +114,7 @@ class MqttPort implements RunningMqttPort {
       client,
       producer,
       feed,
-      replay: (filter) => (isOfSystem(filter) ? this.#statistics : retained).replay(filter),
+      replay: (request) => this.#replay(request),
       nodeId: options.nodeId ?? 1,
       hasRetainingRoutes: appearances.retainedTopics().size > 0,
       rightsOf: (name, host) => options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_RIGHTS,
@@ -140,6 +138,11 @@ class MqttPort implements RunningMqttPort {
       closed: (device) => void this.#devices.delete(device),
       note: (device, line) => this.#note(device, line),
     }
+  }
+
+  #replay(request: ReplayRequest): RetainedReplay {
+    const { filter } = request.subscription
+    return isOfSystem(filter) ? this.#statistics.replay(filter) : this.#retained.replay(request)
   }
 
   #note({ clientId, remote, host }: Device, line: string): void {
@@ -183,6 +186,7 @@ class MqttPort implements RunningMqttPort {
       client,
       producer,
       warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
+      feedSource: (partition) => this.#feed.source(partition),
       originOf: (topic) => ({
         kafkaTopic: appearances.topicBehind(topic),
         // Its publisher had the right to the topic of a route, not to the one that this name

@@ -2,14 +2,15 @@
 // in a compacted topic, from which the next start reads them, and in memory.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { RecordHeader } from '../../protocol/records/index.ts'
-import type { Client, Producer } from '../client/index.ts'
+import type { Client, Producer, TopicPartition } from '../client/index.ts'
 import { createCompacted, readCompacted } from './compacted-topic.ts'
 import { headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
 import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from './headers.ts'
-import type { OutgoingMessage } from './inbox.ts'
+import type { Source } from './inbox.ts'
 import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
+import { Replay, type ReplayRequest, type ReplayStore } from './replay.ts'
 import { RETAINED_TOPIC } from './routes.ts'
-import { matchTopic, textOf } from './topic-filter.ts'
+import { textOf } from './topic-filter.ts'
 
 export interface RetainedOptions {
   readonly clock: Clock
@@ -17,7 +18,9 @@ export interface RetainedOptions {
   readonly producer: Producer
   readonly warn: (line: string) => void
   /** Whose ACLs count for a message that a device has published. */
-  readonly originOf: (topic: string) => Pick<OutgoingMessage, 'kafkaTopic' | 'isForged'>
+  readonly originOf: ReplayStore['originOf']
+  /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
+  readonly feedSource: ReplayStore['feedSource']
 }
 
 export interface RetainedMessage {
@@ -29,13 +32,38 @@ export interface RetainedMessage {
   readonly timestamp: number
   /** Of a record that a route has published: where it is from. */
   readonly kafkaTopic?: string | undefined
+  /** Where its record is. Not stored, and neither is `publisher`. */
+  readonly position?: RecordPosition | undefined
+  /** The client id of a publisher that has a subscription with No Local. */
+  readonly publisher?: string | undefined
 }
 
-interface Kept {
-  readonly message: RetainedMessage
-  /** Counts the topics as they came: the order of the map. */
-  readonly number: number
+export interface RecordPosition extends TopicPartition {
+  readonly offset: number
+  /** No earlier than the record's timestamp. Tells the record from those of a recreated topic. */
+  readonly writtenAt: number
+  /** Set if the feed was reading the partition. */
+  readonly source?: Source
 }
+
+export interface Kept {
+  readonly message: RetainedMessage
+  /** The version of the topic's first message, which is the order of the map. */
+  readonly number: number
+  /** Increases with every retained message. */
+  readonly version: number
+}
+
+/** Counts the retained messages of one MQTT topic while any of them is on its way to Kafka. */
+export interface RetainedWrites {
+  started: number
+  settled: number
+  /** The value of `started` for the newest message that was kept. */
+  newestKept: number
+}
+
+/** Keeps a message, or nothing if it is null. Calls `done` when that is stored. */
+export type FinishRetain = (message: RetainedMessage | null, done: () => void) => void
 
 /** Expired messages are removed so often. Until then they only take room. */
 const SWEEP_MS = 60_000
@@ -43,7 +71,8 @@ const SWEEP_MS = 60_000
 export class RetainedMessages {
   readonly #options: RetainedOptions
   readonly #messages = new Map<string, Kept>()
-  #lastNumber = 0
+  readonly #writes = new Map<string, RetainedWrites>()
+  #version = 0
   #bytes = 0
   #hasWarned = false
   /** Set while a message has an expiry. */
@@ -83,15 +112,28 @@ export class RetainedMessages {
     this.#sweep?.cancel()
   }
 
+  /** Announces a retained message whose record is being written. Writes to different partitions
+   * finish in any order, so a message is not kept once a later one of its topic has been. */
+  begin(topic: string): FinishRetain {
+    const writes = this.#writes.get(topic) ?? { started: 0, settled: 0, newestKept: 0 }
+    this.#writes.set(topic, writes)
+    const number = ++writes.started
+    return (message, done) => {
+      if (++writes.settled === writes.started) this.#writes.delete(topic)
+      if (message === null || number < writes.newestKept) return done()
+      writes.newestKept = number
+      this.keep(message, done)
+    }
+  }
+
   /** Keeps a message; an empty one ends what its topic had. `done` is called when Kafka has it. */
   keep(message: RetainedMessage, done: () => void): void {
-    const { topic, payload: value, qos, headers, timestamp, kafkaTopic } = message
     if (!this.#hasRoomFor(message)) {
       this.#warnOnce()
       done()
       return
     }
-    this.#set({ topic, payload: value, qos, headers, timestamp, kafkaTopic })
+    this.#set(message)
     this.#write(message, done)
   }
 
@@ -124,9 +166,10 @@ export class RetainedMessages {
   }
 
   /** Those that a new subscription gets. */
-  replay(filter: string): Replay {
-    const { originOf } = this.#options
-    return new Replay(this.#messages, { filter, originOf }, this.#lastNumber)
+  replay(request: ReplayRequest): Replay {
+    const { originOf, feedSource } = this.#options
+    const state = { messages: this.#messages, writes: this.#writes, version: this.#version }
+    return new Replay({ ...state, originOf, feedSource }, request)
   }
 
   #hasRoomFor(message: RetainedMessage): boolean {
@@ -140,8 +183,9 @@ export class RetainedMessages {
     const { topic, payload } = message
     const old = this.#messages.get(topic)
     this.#bytes += sizeOf(message) - sizeOf(old?.message)
+    const version = ++this.#version
     if (payload.length === 0) this.#messages.delete(topic)
-    else this.#messages.set(topic, { message, number: old?.number ?? ++this.#lastNumber })
+    else this.#messages.set(topic, { message, number: old?.number ?? version, version })
     if (hasExpiry(message.headers)) this.#sweepLater()
   }
 
@@ -177,68 +221,4 @@ export class RetainedMessages {
 function sizeOf(message: RetainedMessage | undefined): number {
   if (message === undefined || message.payload.length === 0) return 0
   return message.topic.length + message.payload.length + weightOf(message.headers)
-}
-
-/** The retained messages that a subscription still has to get. They are looked up when the
- * subscriber can take them, so a slow one costs no memory. */
-export class Replay {
-  readonly #messages: ReadonlyMap<string, Kept>
-  readonly #levels: readonly string[]
-  readonly #originOf: RetainedOptions['originOf']
-  readonly #topics: Iterator<string>
-  /** Topics with a higher number came after the subscription, which gets them live. */
-  readonly #lastNumber: number
-  #number = 0
-  /** Topics that were taken before their turn. */
-  readonly #taken = new Set<string>()
-
-  constructor(
-    messages: ReadonlyMap<string, Kept>,
-    { filter, originOf }: { filter: string; originOf: RetainedOptions['originOf'] },
-    lastNumber: number,
-  ) {
-    this.#originOf = originOf
-    this.#messages = messages
-    this.#levels = filter.split('/')
-    const isWide = this.#levels.some((level) => level === '+' || level === '#')
-    this.#topics = isWide ? messages.keys() : [filter].values()
-    this.#lastNumber = lastNumber
-  }
-
-  next(): OutgoingMessage | undefined {
-    for (;;) {
-      const { value: topic, done } = this.#topics.next()
-      if (done === true) return undefined
-      const message = this.#find(topic)
-      this.#number = this.#messages.get(topic)?.number ?? this.#number
-      if (message !== undefined && !this.#taken.delete(topic)) return message
-    }
-  }
-
-  /** The message of one topic, before a newer one of that topic goes out. */
-  take(topic: string): OutgoingMessage | undefined {
-    const message = this.#taken.has(topic) ? undefined : this.#find(topic)
-    if (message !== undefined) this.#taken.add(topic)
-    return message
-  }
-
-  /** Undefined for a topic that has had its turn. */
-  #find(topic: string): OutgoingMessage | undefined {
-    const kept = this.#messages.get(topic)
-    if (kept === undefined || kept.number <= this.#number || kept.number > this.#lastNumber) {
-      return undefined
-    }
-    if (matchTopic(this.#levels, topic.split('/')) === undefined) return undefined
-    const { payload, qos, headers, timestamp, kafkaTopic } = kept.message
-    const origin =
-      kafkaTopic === undefined ? this.#originOf(topic) : { kafkaTopic, isForged: false }
-    const content = {
-      topic,
-      payload,
-      properties: propertiesOf(headers),
-      timestamp,
-      isRetained: true,
-    }
-    return { ...content, qos, ...origin, source: null, offset: -1 }
-  }
 }

@@ -11,7 +11,7 @@ import type { PacketLink } from './packet-link.ts'
 import { lowerQos, type Qos } from './publish.ts'
 import { Qos2Sender } from './qos2-sender.ts'
 import { isFailure, REASONS } from './reasons.ts'
-import type { Replay } from './retained.ts'
+import { type RetainedReplay, wasReplayed } from './replay.ts'
 import { QOS_2_IDS, SendWindow } from './send-window.ts'
 import type { Share } from './share.ts'
 
@@ -28,6 +28,8 @@ export interface SessionOptions {
 
 /** How long a subscriber that takes nothing holds up the others. */
 const PATIENCE_MS = 2000
+/** How often a replay checks on retained messages that are still being written to Kafka. */
+const REPLAY_RETRY_MS = 100
 
 export class Session implements Subscriber {
   readonly clientId: string
@@ -60,8 +62,9 @@ export class Session implements Subscriber {
   /** Retained messages that new subscriptions still have to get, by filter. */
   readonly #replays = new Map<
     string,
-    { readonly replay: Pick<Replay, 'next' | 'take'>; readonly subscription: Subscription }
+    { readonly replay: RetainedReplay; readonly subscription: Subscription }
   >()
+  #replayRetry: Alarm | null = null
   #isFull = false
   /** It was full for too long: until it has caught up it holds nobody up. */
   #isLate = false
@@ -113,6 +116,8 @@ export class Session implements Subscriber {
     this.#link = null
     this.#throttle?.cancel()
     this.#throttle = null
+    this.#replayRetry?.cancel()
+    this.#replayRetry = null
     this.#qos2.disconnect()
     // A QoS 2 message stays with the member that it was sent to [MQTT-4.8.2-4].
     const shared = [...this.#window.items].filter(([, { share, qos }]) => share && qos === 1)
@@ -141,7 +146,7 @@ export class Session implements Subscriber {
   }
 
   /** `replay` is sent as the client takes it, from the next call of `progress` on. */
-  replay(subscription: Subscription, replay: Pick<Replay, 'next' | 'take'>): void {
+  replay(subscription: Subscription, replay: RetainedReplay): void {
     this.#replays.set(subscription.filter, { replay, subscription })
   }
 
@@ -153,12 +158,16 @@ export class Session implements Subscriber {
   offer(message: OutgoingMessage, matching: readonly Subscription[]): void {
     if (!this.mayGet(message)) return
     const isOwn = message.publisher === this.clientId
-    const wanting = isOwn ? matching.filter(({ noLocal }) => !noLocal) : matching
+    let wanting = isOwn ? matching.filter(({ noLocal }) => !noLocal) : matching
     if (wanting.length === 0) return
     for (const { replay, subscription } of this.#replays.values()) {
-      const older = replay.take(message.topic)
+      const older = replay.take(message)
       if (older !== undefined && this.mayGet(older))
         this.#deliver(deliveryOf(older, [subscription], true))
+    }
+    if (wanting.some(({ replayed }) => replayed.size > 0)) {
+      wanting = wanting.filter((subscription) => !wasReplayed(subscription, message))
+      if (wanting.length === 0) return
     }
     const retain = message.isRetained && wanting.some((one) => one.retainAsPublished)
     this.#deliver(deliveryOf(message, wanting, retain))
@@ -267,12 +276,21 @@ export class Session implements Subscriber {
         if (!this.hasRoom(subscription.qos)) break
         const message = replay.next()
         if (message === undefined) {
-          this.#replays.delete(filter)
+          if (replay.isWaiting?.() === true) this.#retryReplayLater()
+          else this.#replays.delete(filter)
           break
         }
         this.transmit(deliveryOf(message, [subscription], true))
       }
     }
+  }
+
+  #retryReplayLater(): void {
+    const { clock } = this.#options
+    this.#replayRetry ??= clock.at(clock.monotonic() + REPLAY_RETRY_MS, () => {
+      this.#replayRetry = null
+      this.progress()
+    })
   }
 
   /** Sends a message for which there is room, unless it has expired or may not be read any more. */

@@ -8,6 +8,7 @@ import type { TopicRights } from './guard.ts'
 import type { Places, Subscriber, Subscription } from './inbox.ts'
 import { MAX_KEPT_SESSIONS } from './limits.ts'
 import { FOR_EVER } from './properties.ts'
+import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { Session, type SessionOptions } from './session.ts'
 import { Share } from './share.ts'
 import { StateTopic, type StateTopicOptions } from './state-topic.ts'
@@ -28,7 +29,7 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly deadlines: Deadlines
   readonly feed: Feed
   /** The retained messages that a new subscription gets. */
-  readonly replay: (filter: string) => Parameters<Session['replay']>[1]
+  readonly replay: (request: ReplayRequest) => RetainedReplay
   readonly subscriptions: SubscriptionTree<Subscription>
   /** Records are retained whether a session is kept or not. */
   readonly hasRetainingRoutes: boolean
@@ -193,19 +194,26 @@ export class Sessions {
   /** Settles when nothing more is missed of what the filters match, over a restart too. */
   async subscribe(session: Session, grants: ReadonlyMap<string, Grant>): Promise<void> {
     const { feed, replay } = this.#options
+    const { clientId } = session
     const owed = [...session.owed().keys()]
     const here = owed.length === 0 ? NOWHERE : new Map(owed.map((source) => [source, source.next]))
+    const replays: RetainedReplay[] = []
     const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
-      const { since = here, isRestored = false } = old ?? {}
-      const subscription = { ...options, subscriber: session, filter, since, isRestored }
+      const { since = here, isRestored = false, replayed = new Map() } = old ?? {}
+      const subscription = { ...options, subscriber: session, filter, since, isRestored, replayed }
       if (old === undefined) this.#unsettled.add(subscription)
       this.#add(session, subscription)
       const getsRetained = retainHandling === 0 || (retainHandling === 1 && old === undefined)
-      if (getsRetained && !isShared(filter)) session.replay(subscription, replay(filter))
+      if (getsRetained && !isShared(filter)) {
+        const retained = replay({ subscription, clientId, isNew: old === undefined })
+        session.replay(subscription, retained)
+        replays.push(retained)
+      }
       return subscription
     })
     await feed.subscribed([...grants.keys()].map(withoutShare))
+    for (const retained of replays) retained.start?.()
     for (const subscription of made) this.#unsettled.delete(subscription)
     await this.#changed(session)
   }
@@ -328,7 +336,7 @@ export class Sessions {
     for (const [source, offset] of this.#placesOf(owed)) session.inbox.unread.set(source, offset)
     for (const one of stored.subscriptions) {
       const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = one
-      const options = { filter, qos, noLocal, retainAsPublished, id }
+      const options = { filter, qos, noLocal, retainAsPublished, id, replayed: new Map() }
       const since = this.#placesOf(one.since)
       this.#add(session, { ...options, subscriber: session, since, isRestored: true })
     }

@@ -28,7 +28,14 @@ export class Share implements Subscriber {
     this.#options = options
     this.inbox = new Inbox(options.memory, () => this.#hasConnection())
     const plain = { noLocal: false, retainAsPublished: false, id: 0, since: new Map() }
-    this.subscription = { ...plain, subscriber: this, filter, qos: 2, isRestored }
+    this.subscription = {
+      ...plain,
+      subscriber: this,
+      filter,
+      qos: 2,
+      isRestored,
+      replayed: new Map(),
+    }
   }
 
   offer(message: OutgoingMessage): void {

@@ -5,7 +5,7 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 import type { OutgoingMessage, Subscriber, Subscription } from './inbox.ts'
 import type { LinkCounts } from './packet-link.ts'
 import { NO_PROPERTIES } from './properties.ts'
-import type { Replay } from './retained.ts'
+import type { RetainedReplay } from './replay.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
 import { matchTopic } from './topic-filter.ts'
 
@@ -73,7 +73,7 @@ export class Statistics {
   }
 
   /** The numbers of this moment, for a new subscription. */
-  replay(filter: string): Pick<Replay, 'next' | 'take'> {
+  replay(filter: string): RetainedReplay {
     const levels = filter.split('/')
     const left = this.#values()
     for (const topic of left.keys()) {
@@ -85,7 +85,7 @@ export class Statistics {
       left.delete(topic!)
       return messageOf(topic!, value)
     }
-    return { take, next: () => take(left.keys().next().value) }
+    return { take: ({ topic }) => take(topic), next: () => take(left.keys().next().value) }
   }
 
   close(): void {

@@ -27,7 +27,10 @@ const mosquitto = (tool: 'pub' | 'sub', line: string): Promise<string> =>
 
 await mosquitto('sub', '-i old -c -q 1 -t a/# -t d/old/cmd -E')
 await mosquitto('sub', '-i two -c -q 2 -t a/# -E')
-await mosquitto('sub', '-i five -V 5 -c -x 86400 -q 1 -t a/# -E -D subscribe subscription-identifier 7')
+await mosquitto(
+  'sub',
+  '-i five -V 5 -c -x 86400 -q 1 -t a/# -E -D subscribe subscription-identifier 7',
+)
 await mosquitto('sub', '-i worker -c -q 1 -t $share/workers/jobs/+ -E')
 await mosquitto('pub', '-q 1 -t a/1 -m delivered')
 await mosquitto('sub', '-i old -c -q 1 -t a/# -C 1')

@@ -5,9 +5,11 @@ import { requireInstalled, requireKcat, requirePython } from '../prepare.ts'
 import type { Check, Trial } from '../trial.ts'
 import { clients } from './clients.ts'
 import { ALL_MESSAGES, answering, behindMosquitto, onOwnPort, sending } from './fleet.ts'
+import { mosquittoBridge } from './mosquitto-bridge.ts'
 
 const PARTS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   clients,
+  'a Mosquitto bridge': mosquittoBridge,
   'messages through the own port': (trial) => onOwnPort(trial, sending),
   'messages through Mosquitto in 3.1.1': (trial) => behindMosquitto(trial, sending, '3.1.1'),
   'commands through the own port': (trial) => onOwnPort(trial, answering),
