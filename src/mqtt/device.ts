@@ -113,7 +113,7 @@ export class Device implements Occupant {
       format: around.format,
       counts: around.counts,
       maxPacketBytes: MAX_PACKET_BYTES,
-      received: (packet, bytes) => this.#received(packet, bytes),
+      received: (packet) => this.#received(packet),
       malformed: (error) => this.#malformed(error),
       closed: (reason) => {
         this.#closed(reason)
@@ -185,10 +185,10 @@ export class Device implements Occupant {
     )
   }
 
-  #received(packet: ReceivedPacket, bytes: Buffer): void {
+  #received(packet: ReceivedPacket): void {
     if (this.#state === 'refused') return
     this.lastActiveMs = this.#around.clock.monotonic()
-    const violation = violationOf(packet, bytes)
+    const violation = violationOf(packet)
     if (violation !== undefined) {
       this.#disconnect(REASONS.PROTOCOL_ERROR, violation)
       return

@@ -5,6 +5,7 @@ import { Client, Producer } from '../client/index.ts'
 import type { Address, Network } from '../net/network.ts'
 import { PeerLog } from '../net/peer-log.ts'
 import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
+import { routeWarnings } from './route-warnings.ts'
 import { type AnyRoute, inward } from './routes.ts'
 
 type Level = 'info' | 'warn' | 'error'
@@ -67,10 +68,7 @@ export class KafkaSide {
       refused: (topic, reason) =>
         letters.line('warn', deadLetterTopic, `${topic} goes to ${deadLetterTopic}: ${reason}`),
     })
-    for (const { text, filter } of inward(routes)) {
-      if (!/\{(key|header\..+)\}/.test(filter)) continue
-      say('warn', `The route ${text} takes its braces literally: a route to devices has <=`)
-    }
+    for (const warning of routeWarnings(routes)) say('warn', warning)
     this.#reportLater()
   }
 

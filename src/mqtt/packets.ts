@@ -3,6 +3,7 @@
 // memory. PUBLISH and the properties of MQTT 5 are read by files of our own.
 import type * as Mqtt from 'mqtt-packet'
 import * as library from './bundled-mqtt-packet.ts'
+import { checkLayout } from './packet-layout.ts'
 import { FieldReader, type Properties } from './properties.ts'
 import { type Publish, readPublish, type Version } from './publish.ts'
 import { MalformedPacket, REASONS } from './reasons.ts'
@@ -28,20 +29,6 @@ export interface PacketFormat {
 
 const CONNECT = 1
 const PUBLISH = 3
-/** How many bytes stand before the properties of each packet. */
-const BEFORE_PROPERTIES: Readonly<Record<string, number>> = {
-  connack: 2,
-  puback: 3,
-  pubrec: 3,
-  pubrel: 3,
-  pubcomp: 3,
-  subscribe: 2,
-  suback: 2,
-  unsubscribe: 2,
-  unsuback: 2,
-  disconnect: 1,
-  auth: 1,
-}
 
 export function loadPacketFormat(): PacketFormat {
   // A parser goes over to the version of the last CONNECT that it has seen: others have their own.
@@ -55,14 +42,8 @@ export function loadPacketFormat(): PacketFormat {
       return checkedConnect(connect(bytes) as Mqtt.IConnectPacket, bytes)
     }
     const packet = others[version](bytes) as Exclude<Mqtt.Packet, Mqtt.IPublishPacket>
-    const before = BEFORE_PROPERTIES[packet.cmd]
-    if (version === 4 || before === undefined) return packet
-    const reader = new FieldReader(bytes, 1)
-    reader.varint()
-    reader.at += before
-    return reader.isAtEnd()
-      ? packet
-      : Object.assign(packet, { ofFive: reader.properties(packet.cmd) })
+    const ofFive = checkLayout(packet.cmd, bytes, version)
+    return ofFive === undefined ? packet : Object.assign(packet, { ofFive })
   }
   const generate = (packet: Mqtt.Packet, protocolVersion: Version = 4): Buffer =>
     library.generate(packet, { protocolVersion })
@@ -93,7 +74,7 @@ function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPack
   const isFive = packet.protocolVersion === 5
   const reader = new FieldReader(bytes, 1)
   const found: { ofFive?: Properties; ofWill?: Properties } = {}
-  reader.varint()
+  reader.varint(isFive)
   reader.text()
   // Level, flags and keep-alive.
   reader.skip(4)
@@ -110,13 +91,16 @@ function checkedConnect(packet: Mqtt.IConnectPacket, bytes: Buffer): ConnectPack
   return Object.assign(packet, found)
 }
 
+const LEVELS: readonly number[] = [3, 4, 5]
+const BRIDGE_FLAG = 0x80
 const NAME = Buffer.from([0, 4, ...Buffer.from('MQTT')])
 
-/** A CONNECT of a later MQTT is answered before the connection is closed [MQTT-3.1.2-2]. */
+/** An unknown protocol level gets a CONNACK before the connection is closed [MQTT-3.1.2-2]. */
 function refuseLevel(bytes: Buffer): void {
   const name = bytes.indexOf(NAME)
   const level = bytes[name + NAME.length]
-  if (name < 2 || name > 5 || level === undefined || level <= 5 || level >= 0x80) return
+  if (name < 2 || name > 5 || level === undefined) return
+  if (LEVELS.includes(level & ~BRIDGE_FLAG)) return
   throw new MalformedPacket(
     `protocol level ${level} is not served`,
     REASONS.UNSUPPORTED_PROTOCOL_VERSION,

@@ -111,11 +111,21 @@ export class FieldReader {
     return this.#bytes.readUIntBE(this.skip(size), size)
   }
 
-  varint(): number {
+  packetId(): number {
+    const id = this.number(2)
+    if (id === 0) throw protocolError('the packet identifier must not be 0 [MQTT-2.3.1-1]')
+    return id
+  }
+
+  /** Only MQTT 5 requires the shortest encoding [MQTT-1.5.5-1]. */
+  varint(mustBeShortest = true): number {
     let value = 0
     for (let index = 0; index < 4; index++) {
       const byte = this.number(1)
       value += (byte & 0x7f) * 128 ** index
+      if (byte === 0 && index > 0 && mustBeShortest) {
+        throw new MalformedPacket('a variable byte integer must use its shortest encoding')
+      }
       if (byte < 0x80) return value
     }
     throw new MalformedPacket('a number has more than four bytes')
@@ -129,9 +139,9 @@ export class FieldReader {
   text(): string {
     const from = this.skip(this.number(2))
     const text = this.#bytes.toString('utf8', from, this.at)
-    if (text.includes('\0')) throw new MalformedPacket('text holds no null character')
+    if (text.includes('\0')) throw new MalformedPacket('a string contains a null character')
     if (!text.includes('\uFFFD') || isUtf8(this.#bytes.subarray(from, this.at))) return text
-    throw new MalformedPacket('text is well-formed UTF-8')
+    throw new MalformedPacket('a string is not valid UTF-8')
   }
 
   /** `place` is the name of the packet, or `will`. Nothing in the result is a view. */

@@ -36,9 +36,9 @@ export function readPublish(bytes: Buffer, version: Version): Publish {
   const qos = (head >>> 1) & 3
   if (qos === 3) throw new MalformedPacket('there is no QoS 3')
   const reader = new FieldReader(bytes, 1)
-  reader.varint()
+  reader.varint(version === 5)
   const topic = reader.text()
-  const messageId = qos === 0 ? 0 : reader.number(2)
+  const messageId = qos === 0 ? 0 : reader.packetId()
   const ofFive = version === 5 ? reader.properties('publish') : NO_PROPERTIES
   return {
     cmd: 'publish',

@@ -243,6 +243,8 @@ export class RemoteBroker {
         topic,
         qos: 1 as const,
         nl: !isShared(topic),
+        // Without Retain As Published, the broker clears the flag of live messages.
+        rap: true,
         rh: 1,
       }))
       link.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })

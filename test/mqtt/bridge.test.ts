@@ -207,9 +207,21 @@ test('connections that keep ending at once are made slowly, and the client id is
   expect(said.join('\n')).toContain('another client may have the id bridge too')
 })
 
-test('a route to devices with the wrong arrow is named', async () => {
-  const { said } = await start(['devices/{key}/cmd => commands', 'a/{b} => c'])
-  expect(said.filter((line) => line.includes('<='))).toEqual([
-    'The route devices/{key}/cmd => commands takes its braces literally: a route to devices has <=',
+test('warns about a likely typo in a route', async () => {
+  const { said } = await start(['a/* => c', 'b/+ => c'])
+  expect(said.filter((line) => line.startsWith('Route'))).toEqual([
+    "Route 'a/* => c': '*' is matched literally. The MQTT wildcards are + for one level and # for the rest",
+  ])
+})
+
+test('a live retained message gets the header mqtt.retain in MQTT 5', async () => {
+  const { bench, mqtt, texts } = await start(['a => t'], (broker) => (broker.five = 'speaks'))
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  mqtt.publish('a', 'passing')
+  mqtt.publish('a', 'kept', {}, true)
+  await until(bench, () => mqtt.waiting.length === 0)
+  expect((await texts('t')).map(({ headers }) => headers)).toEqual([
+    ['mqtt.topic=a'],
+    ['mqtt.topic=a', 'mqtt.retain=1'],
   ])
 })

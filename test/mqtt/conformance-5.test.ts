@@ -499,7 +499,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
         publish('a', 8, ...text(badText)),
         publish('a', 0x26, ...text('n'), ...text(badText)),
       ),
-      closes(0x82, subscribe(badText), packet(0xa2, 0, 7, 0, ...text(badText))),
+      closes(0x81, subscribe(badText), packet(0xa2, 0, 7, 0, ...text(badText))),
       refuses(
         packet(0x10, ...head(2), ...text(badText)),
         connect(0x06, 0, ...text(badText), 0, 0),

@@ -35,10 +35,13 @@ export class FakeMqttBroker {
     readonly topic: string
     payload: string
     properties: object
+    retain: boolean
   }[] = []
   #link: PacketLink | null = null
   #nextId = 1
   #hasSession = false
+  /** A subscription has the option Retain As Published. */
+  #keepsRetainFlag = false
 
   static async start(clock: Clock, network: Network, port: number): Promise<FakeMqttBroker> {
     const broker = new FakeMqttBroker()
@@ -56,12 +59,13 @@ export class FakeMqttBroker {
     return broker
   }
 
-  publish(topic: string, payload: string, properties = {}): void {
+  publish(topic: string, payload: string, properties = {}, isRetained = false): void {
     const levels = topic.split('/')
     const isWanted = (filter: string) =>
       matchTopic(filter.replace(/^\$share\/\w+\//, '').split('/'), levels) !== undefined
     if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
-    const message = { messageId: this.#nextId++, topic, payload, properties }
+    const retain = isRetained && this.#keepsRetainFlag
+    const message = { messageId: this.#nextId++, topic, payload, properties, retain }
     this.waiting.push(message)
     if (this.#link !== null) this.#send(message, false)
   }
@@ -117,6 +121,7 @@ export class FakeMqttBroker {
     } else if (packet.cmd === 'subscribe') {
       const { messageId } = packet
       for (const { topic } of packet.subscriptions) this.subscribed.add(topic)
+      this.#keepsRetainFlag = packet.subscriptions.some(({ rap }) => rap)
       const granted = packet.subscriptions.map(() => this.granted)
       link.send({ cmd: 'suback', messageId: messageId!, granted })
     } else if (packet.cmd === 'unsubscribe') {
@@ -131,6 +136,6 @@ export class FakeMqttBroker {
   }
 
   #send(message: (typeof this.waiting)[number], dup: boolean): void {
-    this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup, retain: false })
+    this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
   }
 }

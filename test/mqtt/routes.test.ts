@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { topicOfRecord } from '../../src/mqtt/outward-routes.ts'
+import { routeWarnings } from '../../src/mqtt/route-warnings.ts'
 import {
   fillTemplate,
   findRoutes,
@@ -124,4 +125,29 @@ test.each([
 
 test('a filter before => may hold <=', () => {
   expect(parseAnyRoute('a<=b => t', '--route')).toMatchObject({ direction: 'in', filter: 'a<=b' })
+})
+
+const warningsOf = (...routes: string[]) =>
+  routeWarnings(routes.map((route) => parseAnyRoute(route, '--route')))
+
+test.each([
+  [['a/+ => t key=id'], "the same key 'id'. Use key=$.id for a field of the payload"],
+  [['a/+ => t key=$id'], 'Use key=$.id for'],
+  [['a/+ => t key=$1'], 'Use key={1} for'],
+  [['a/# => t key=topic'], 'Use key={topic} for'],
+  [['a/* => t'], "'*' is matched literally"],
+  [['a/** => t'], "'**' is matched literally"],
+  [['a/> => t'], "'>' is matched literally"],
+  [['a/*/cmd <= t'], "'*' is published literally"],
+  [['devices/{key}/cmd => t'], 'A route to devices uses <='],
+  [['devices/{id}/up => t'], "'{id}' is matched literally. Use + for one level"],
+  [['a/# => t', 'a/b => u'], "it never applies, because 'a/# => t' comes first"],
+])('warns about %j', (routes, warning) => {
+  expect(warningsOf(...routes)).toEqual([expect.stringContaining(warning)])
+})
+
+test('does not warn about ordinary routes', () => {
+  const routes = ['a/b => t key=hall', 'a/+ => t key=v-{1} continue', 'a/c => t key=$.id']
+  routes.push('d/{key} <= t', 'e/2*3 => t', '# => all', '$SYS/# => system')
+  expect(warningsOf(...routes)).toEqual([])
 })
