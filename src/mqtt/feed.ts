@@ -28,6 +28,8 @@ export interface Progress {
 interface Reading {
   readonly topicId: string
   readonly sources: Map<number, Source>
+  /** At the last look. `sources` can be ahead of it, since they are created on demand. */
+  partitionCount?: number
   /** 'restored': it was read in an earlier run, and its end of today is not known yet. */
   state: 'restored' | 'waiting' | 'followed'
 }
@@ -200,7 +202,8 @@ export class Feed {
       appearances.isWanted(topic, isFirstLook ? this.#restoredFilters : subscriptions.filters())
     const old = this.#readings.get(topic)
     if (old?.topicId === topicId && (!isFirstLook || isWanted())) {
-      if (partitions.length > old.sources.size) this.#options.reading.forget(topic)
+      if (partitions.length !== old.partitionCount) this.#options.reading.forget(topic)
+      old.partitionCount = partitions.length
       for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
       return old
     }

@@ -1,6 +1,7 @@
 // The MQTT port of `samsa start` on a node of a cluster.
 import { expect, onTestFinished, test } from 'vitest'
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
+import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
 import { takeMqttPort } from '../../src/cli/start-mqtt.ts'
 import { loadConfig } from '../../src/config/load.ts'
@@ -67,6 +68,22 @@ test('messages go to and come from partitions that other nodes lead', async () =
   expect(bench.valuesOnDisk(2, 'here-0')).toEqual(['here/x'])
   expect(bench.valuesOnDisk(1, 'there-0')).toEqual(['there/x'])
   expect(bench.valuesOnDisk(1, 'mqtt-retained-0')).toEqual(['there/x'])
+})
+
+test('subscribers read a new partition on a node that led none of the topic before', async () => {
+  const bench = await ClusterBench.start({ nodes: 2, voters: 1 })
+  await bench.createTopic('grown', [2])
+  const port = await take(bench)
+  await port.serve()
+  const alice = await port.device().connect('a', as('alice'))
+  await alice.subscribe('grown/#')
+  const topics = [{ name: 'grown', count: 2, assignments: [{ brokerIds: [1] }] }]
+  bench.link(1).send(CreatePartitions, 3, { topics, timeoutMs: 30_000, validateOnly: false })
+  await bench.pass(2000)
+  for (let i = 0; i < 10; i++) await publish(bench, alice, `grown/${i}`)
+  await bench.pass(2000)
+  expect(bench.valuesOnDisk(1, 'grown-1').length).toBeGreaterThan(0)
+  expect(alice.messages).toHaveLength(10)
 })
 
 test('the port waits for the leader of the retained messages', async () => {

@@ -1,5 +1,6 @@
 // Records of Kafka to an MQTT broker that is there already.
 import { describe, expect, test } from 'vitest'
+import { growTopics } from '../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../src/client/index.ts'
 import { startBridge } from '../../src/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../src/mqtt/routes.ts'
@@ -32,6 +33,7 @@ async function start(routes = [OUT], version?: 4 | 5) {
   }
   return {
     bench,
+    client,
     mqtt,
     said,
     run,
@@ -233,4 +235,16 @@ describe('connections that end without an acknowledgement', () => {
     await pass(2000)
     expect([bridge.traffic().refused, await committed()]).toEqual([0, 1])
   })
+})
+
+test('records of a partition that is added later are published', async () => {
+  const { bench, client, mqtt, run, write, pass } = await start()
+  await write(['a before'])
+  run()
+  await until(bench, () => mqtt.published.length === 1)
+  await passing(bench, growTopics(client, ['commands'], 3))
+  const record = { ...recordsFrom(['a after'])[0]!, partition: 2 }
+  await passing(bench, produce(client, 'commands', [record]))
+  await pass(3000)
+  expect(mqtt.published).toEqual(['d/a/cmd before', 'd/a/cmd after'])
 })
