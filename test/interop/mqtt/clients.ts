@@ -1,6 +1,7 @@
 // Real MQTT clients on Samsa's own port, in 3.1.1 and 5. Each program is run twice. `before`: its clients
 // connect with a kept session, subscribe to clients/NAME/cmd, publish `hello` with QoS 2 to clients/NAME/up,
 // and leave. `after`, when Samsa was killed and kcat has written a command: they connect again and take it.
+// Subscription and command have QoS 2, so each client first responds to the PUBREL packets of a restored session.
 // In MQTT 5 both messages have a user property `trace`. Each client prints a line of JSON.
 import path from 'node:path'
 import { requireTool } from '../../apache/libs.ts'
@@ -59,11 +60,11 @@ export async function clients(trial: Trial): Promise<void> {
   }))
   for (const { name, run } of tools) {
     await run('pub', `-q 2 -t clients/${name}/up -m hello`)
-    await run('sub', `-c -q 1 -t clients/${name}/cmd -E`)
+    await run('sub', `-c -q 2 -t clients/${name}/cmd -E`)
   }
   await samsa.killAndStart()
   const all = [...NAMES, ...Object.keys(MOSQUITTO)]
-  await kcat('-P -t commands -K = -H trace=down', all.map((name) => `${name}=open\n`).join(''))
+  await kcat('-P -t commands -K = -H trace=down -H mqtt.qos=2', all.map((name) => `${name}=open\n`).join(''))
   const hellos = (await kcat('-C -t hellos -e -f %k=%s,%h\n')).split('\n')
   const after = await play('after')
   for (const name of NAMES) {
@@ -80,7 +81,7 @@ export async function clients(trial: Trial): Promise<void> {
     )
   }
   for (const { name, run } of tools) {
-    const command = await run('sub', `-c -q 1 -t clients/${name}/cmd -C 1 -W 60`)
+    const command = await run('sub', `-c -q 2 -t clients/${name}/cmd -C 1 -W 60`)
     const hello = `${name}=hello,mqtt.topic=clients/${name}/up,mqtt.qos=2`
     trial.equal(
       `${name}: _pub, and _sub after a kill`,

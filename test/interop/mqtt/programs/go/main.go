@@ -35,7 +35,7 @@ func playThree(name, address string, isBefore bool) said {
 	defer client.Disconnect(1000)
 	result := said{Client: name, Present: connected.SessionPresent()}
 	if isBefore {
-		finished(client.Subscribe("clients/"+name+"/cmd", 1, nil))
+		finished(client.Subscribe("clients/"+name+"/cmd", 2, nil))
 		finished(client.Publish("clients/"+name+"/up", 2, false, "hello"))
 	} else {
 		result.Payload = string((<-messages).Payload())
@@ -58,7 +58,7 @@ func playFive(name, address string, isBefore bool) said {
 	connack := must(client.Connect(background, &five.Connect{ClientID: name, KeepAlive: 60, Properties: session}))
 	result := said{Client: name, Present: connack.SessionPresent}
 	if isBefore {
-		wanted := []five.SubscribeOptions{{Topic: "clients/" + name + "/cmd", QoS: 1}}
+		wanted := []five.SubscribeOptions{{Topic: "clients/" + name + "/cmd", QoS: 2}}
 		must(client.Subscribe(background, &five.Subscribe{Subscriptions: wanted}))
 		own := &five.PublishProperties{User: five.UserProperties{{Key: "trace", Value: "up"}}}
 		hello := &five.Publish{Topic: "clients/" + name + "/up", QoS: 2, Payload: []byte("hello"), Properties: own}

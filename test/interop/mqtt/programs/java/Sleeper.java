@@ -1,6 +1,5 @@
 // Sleeper PORT before|after, with the clients of paho and HiveMQ: see clients.ts.
 import static com.hivemq.client.mqtt.MqttGlobalPublishFilter.ALL;
-import static com.hivemq.client.mqtt.datatypes.MqttQos.AT_LEAST_ONCE;
 import static com.hivemq.client.mqtt.datatypes.MqttQos.EXACTLY_ONCE;
 
 import com.hivemq.client.mqtt.MqttClientBuilder;
@@ -54,7 +53,7 @@ public class Sleeper {
         options.setMqttVersion(MqttConnectOptions.MQTT_VERSION_3_1_1);
         boolean isPresent = client.connectWithResult(options).getSessionPresent();
         if (isBefore) {
-            client.subscribe("clients/" + name + "/cmd", 1);
+            client.subscribe("clients/" + name + "/cmd", 2);
             client.publish("clients/" + name + "/up", HELLO, 2, false);
         }
         say(name, isPresent, isBefore ? null : payload.get(), null);
@@ -77,7 +76,7 @@ public class Sleeper {
         options.setSessionExpiryInterval(3600L);
         boolean isPresent = client.connectWithResult(options).getSessionPresent();
         if (isBefore) {
-            client.subscribe("clients/" + name + "/cmd", 1);
+            client.subscribe("clients/" + name + "/cmd", 2);
             var own = new MqttProperties();
             own.setUserProperties(List.of(new UserProperty("trace", "up")));
             client.publish("clients/" + name + "/up", new MqttMessage(HELLO, 2, false, own));
@@ -98,7 +97,7 @@ public class Sleeper {
         var messages = client.publishes(ALL);
         boolean isPresent = client.connectWith().cleanSession(false).send().isSessionPresent();
         if (isBefore) {
-            client.subscribeWith().topicFilter("clients/" + name + "/cmd").qos(AT_LEAST_ONCE).send();
+            client.subscribeWith().topicFilter("clients/" + name + "/cmd").qos(EXACTLY_ONCE).send();
             client.publishWith().topic("clients/" + name + "/up").qos(EXACTLY_ONCE).payload(HELLO).send();
         }
         say(name, isPresent, isBefore ? null : messages.receive().getPayloadAsBytes(), null);
@@ -110,7 +109,7 @@ public class Sleeper {
         var messages = client.publishes(ALL);
         boolean isPresent = client.connectWith().cleanStart(false).sessionExpiryInterval(3600).send().isSessionPresent();
         if (isBefore) {
-            client.subscribeWith().topicFilter("clients/" + name + "/cmd").qos(AT_LEAST_ONCE).send();
+            client.subscribeWith().topicFilter("clients/" + name + "/cmd").qos(EXACTLY_ONCE).send();
             client.publishWith().topic("clients/" + name + "/up").qos(EXACTLY_ONCE).payload(HELLO)
                 .userProperties().add("trace", "up").applyUserProperties().send();
             say(name, isPresent, null, null);

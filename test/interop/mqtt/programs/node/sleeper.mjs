@@ -21,7 +21,7 @@ for (const scheme of ['mqtt', 'ws']) {
     const { sessionPresent } = await new Promise((resolve) => client.once('connect', resolve))
     const said = { client: name, present: sessionPresent }
     if (phase === 'before') {
-      await client.subscribeAsync(`clients/${name}/cmd`, { qos: 1 })
+      await client.subscribeAsync(`clients/${name}/cmd`, { qos: 2 })
       const properties = { userProperties: { trace: 'up' } }
       await client.publishAsync(`clients/${name}/up`, 'hello', { qos: 2, properties })
     } else {

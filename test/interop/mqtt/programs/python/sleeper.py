@@ -28,7 +28,7 @@ def play(name, is_five, transport):
     client.loop_start()
     said = {"client": name, "present": bool(events.get(timeout=60)["session present"])}
     if phase == "before":
-        client.subscribe(f"clients/{name}/cmd", qos=1)
+        client.subscribe(f"clients/{name}/cmd", qos=2)
         events.get(timeout=60)
         client.publish(f"clients/{name}/up", "hello", qos=2, properties=own).wait_for_publish()
     else:
