@@ -1,5 +1,6 @@
 // The sets of characters that Java's regular expressions name (`\d`, `\p{Alnum}`), and what ignoring
 // case means there. Unlike JavaScript's they are of ASCII only, unless their name is Unicode's.
+import { isError } from './built-in-types.ts'
 
 /** Of a code point. */
 export type CharacterSet = (code: number) => boolean
@@ -79,7 +80,7 @@ export function namedSet(name: string, letterCase: Case): CharacterSet | undefin
     return setOf(!isExact && /^L[ult]$/.test(category) ? '\\p{LC}' : `\\p{${category}}`)
   } catch (error) {
     // Unicode has no category or script of that name.
-    if (error instanceof SyntaxError) return undefined
+    if (isError(error, SyntaxError)) return undefined
     throw error
   }
 }

@@ -1,5 +1,6 @@
 // Long work in small pieces, so that no turn of the event loop gets long: each step of an iterator
 // is a piece that cannot be divided. Knows nothing of what is done.
+import { isError } from './built-in-types.ts'
 import type { Clock } from './clock.ts'
 
 /** So long a slice goes on taking steps; the last one may take it beyond. */
@@ -23,7 +24,7 @@ export function inSlices(
       }
     } while (clock.monotonic() < end)
   } catch (error) {
-    done(error instanceof Error ? error : new Error('a step failed', { cause: error }))
+    done(isError(error) ? error : new Error('a step failed', { cause: error }))
     return
   }
   if (steps === NO_STEPS) done(undefined)

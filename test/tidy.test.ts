@@ -309,6 +309,28 @@ describe('the four seams', () => {
   })
 })
 
+describe("Jest's sandbox", () => {
+  /** These files test for the Maps that our own JSON parser creates, in their own realm. */
+  const parsedJson = /^src\/(registry\/(formats|serde)|rest-proxy)\//
+  const errors = '(?:Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error'
+  const bytes = '\\w*Array|\\w*Buffer|DataView'
+  const builtIn = new RegExp(
+    `\\binstanceof (${errors}|${bytes}|Promise|Map|Set|Date|RegExp|Object|Function)\\b`,
+    'g',
+  )
+
+  test('built-in types are checked with base/built-in-types.ts, not with instanceof', () => {
+    const wrong = sources
+      .filter((file) => file.path !== 'base/built-in-types.ts' && !OF_A_PAGE.test(file.path))
+      .flatMap((file) =>
+        [...file.code.matchAll(builtIn)]
+          .filter(([, type]) => type !== 'Map' || !parsedJson.test(file.path))
+          .map(([check]) => `${file.path}: ${check}`),
+      )
+    expect(wrong).toEqual([])
+  })
+})
+
 describe('sizes', () => {
   test('files have at most 800 lines', () => {
     const wrong = [...sources.filter((file) => !isTable(file.path)), ...tests]

@@ -1,6 +1,7 @@
 // Readers and writers of messages. They are compiled at first use for each message and version, and
 // interpreted where the process may not create code from strings.
 import { assert } from '../../base/assert.ts'
+import { isError } from '../../base/built-in-types.ts'
 import { Reader } from '../wire/reader.ts'
 import { Writer } from '../wire/writer.ts'
 import { compileReader, compileWriter } from './compile.ts'
@@ -79,7 +80,7 @@ function orInterpreted<F>(compile: () => F, interpret: () => F): F {
   try {
     return compile()
   } catch (error) {
-    if (error instanceof EvalError) return interpret()
+    if (isError(error, EvalError)) return interpret()
     throw error
   }
 }

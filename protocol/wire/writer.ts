@@ -2,6 +2,7 @@
 // bytes written so far, which stay valid; the writer continues after them. Record parts (memory
 // slices, file regions) are referenced, never copied.
 import { assert } from '../../base/assert.ts'
+import { isBytes } from '../../base/built-in-types.ts'
 import { EncodedItems, type Part, type RecordParts } from './part.ts'
 import { MAX_STRING_BYTES } from './reader.ts'
 
@@ -270,7 +271,7 @@ export class Writer {
 }
 
 function isBytesOrParts(value: Uint8Array | RecordParts | undefined): boolean {
-  return value instanceof Uint8Array || (value !== undefined && 'kind' in value)
+  return isBytes(value) || (value !== undefined && 'kind' in value)
 }
 
 function uvarintBytes(value: number): number {

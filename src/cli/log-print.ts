@@ -1,5 +1,6 @@
 // How `samsa log` prints: lines that leave in pieces, so that a log of any size is printed in
 // little memory; bytes as text where they are text; JSON that holds every number a log can.
+import { isBytes } from '../../base/built-in-types.ts'
 import type { CommandContext } from './context.ts'
 
 const CHUNK_CHARACTERS = 64 * 1024
@@ -72,7 +73,7 @@ export function json(value: unknown): string {
     const one = this[key]
     if (typeof one === 'bigint') return one.toString()
     if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
-    return one instanceof Uint8Array ? jsonBytes(one) : one
+    return isBytes(one) ? jsonBytes(one) : one
   })
 }
 

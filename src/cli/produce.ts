@@ -2,6 +2,7 @@
 // as soon as it is there, so a person typing sees each line arrive; the next part is read when the
 // brokers have it, so a large file needs no memory. A line that is refused is named, and costs the
 // others nothing; a broker that is away is waited for.
+import { isError } from '../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { withCommandConfig } from './command-config.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../protocol/records/index.ts'
@@ -118,8 +119,8 @@ class Sender {
       let left = records.length
       for (const record of records) {
         const line = ++this.#line
-        if (record instanceof Error) this.#refuse(line, record)
-        if (record === undefined || record instanceof Error) {
+        if (isError(record)) this.#refuse(line, record)
+        if (record === undefined || isError(record)) {
           if (--left === 0) resolve()
           continue
         }

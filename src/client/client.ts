@@ -1,5 +1,6 @@
 // A small client: finds brokers, speaks the versions they have, and knows who leads what. For the
 // command line, tests and tools. Consumer and Producer are built on it.
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { Deadlines } from '../../base/deadlines.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
@@ -123,7 +124,7 @@ export class Client {
           if (!(error.cause instanceof LoginUnanswered)) break
         }
         if (isTurnedAway(error)) turnedAway ??= error
-        failures.push(error instanceof Error ? error.message : String(error))
+        failures.push(isError(error) ? error.message : String(error))
       }
     }
     if (refusal !== undefined) throw refusal

@@ -1,5 +1,6 @@
 // Consuming without a group: offsets are explicit, partitions are all of the topic or a few. Reads
 // uncommitted records too, unless asked for committed ones; commits nothing.
+import { isMap } from '../../base/built-in-types.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import { type DecodedPart, decodeParts } from '../../protocol/records/decode-pieces.ts'
@@ -147,7 +148,7 @@ export async function startingOffsets(
   options: Pick<ConsumeOptions, 'from' | 'committed'>,
 ): Promise<Map<number, number>> {
   const from = options.from ?? 'earliest'
-  if (from instanceof Map) return new Map(from)
+  if (isMap(from)) return new Map(from)
   if (from === 'earliest') return listOffsets(client, topic, partitions, EARLIEST)
   // The records of an open transaction are still to come for a reader of committed ones.
   const end = options.committed === true ? LAST_STABLE : LATEST
@@ -270,6 +271,6 @@ async function recover(
 
 function resetOf({ from, reset }: ConsumeOptions): StartingPoint | undefined {
   if (reset !== undefined) return reset()
-  if (from instanceof Map) return undefined
+  if (isMap(from)) return undefined
   return from === 'latest' ? 'latest' : 'earliest'
 }

@@ -1,5 +1,6 @@
 // What a client can fail with beyond the connection itself (PeerError): an answer that is an error
 // code, or no broker that can be asked.
+import { isError } from '../../base/built-in-types.ts'
 import { errorFacts, errorName } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
@@ -67,5 +68,5 @@ export function hasCode(error: unknown, ...codes: readonly number[]): error is K
 }
 
 export function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
+  return isError(error) ? error : new Error(String(error))
 }

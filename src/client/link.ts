@@ -1,4 +1,5 @@
 // A connection to one broker whose versions are known: the first exchange is ApiVersions.
+import { isError } from '../../base/built-in-types.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
@@ -121,7 +122,7 @@ function exchange<Q extends Shape, R extends Shape>(
 ): Promise<Read<R>> {
   return new Promise((resolve, reject) => {
     peer.call(call, (result) => {
-      if (result instanceof Error) reject(result)
+      if (isError(result)) reject(result)
       else resolve(result.reply)
     })
   })

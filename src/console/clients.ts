@@ -1,5 +1,6 @@
 // Who is connected to the brokers that this console belongs to, and what clients were refused.
 // Kafka's protocol tells neither.
+import { isBytes } from '../../base/built-in-types.ts'
 import type { ConnectionReport, PushedReport } from '../telemetry/report.ts'
 import { adviceOn } from './advice.ts'
 import type { Around } from './around.ts'
@@ -78,7 +79,7 @@ function metricsOf(
     .flatMap(({ compressionType, metrics }) => {
       const bytes = Buffer.from(metrics, 'base64')
       const plain = around.codecs.decompress(compressionType, bytes, MOST_METRIC_BYTES)
-      if (!(plain instanceof Uint8Array)) return []
+      if (!isBytes(plain)) return []
       try {
         return metricsIn(plain)
       } catch {

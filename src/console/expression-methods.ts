@@ -1,5 +1,6 @@
 // The functions of a search expression, by what they are called on. Called on anything else, such
 // as a field that a record does not have, they give undefined.
+import { isRegExp } from '../../base/built-in-types.ts'
 
 type Callable = Readonly<Record<string, (...given: readonly unknown[]) => unknown>>
 
@@ -20,7 +21,7 @@ const OF_ARRAYS = ['some', 'every', 'filter', 'map', 'find', 'join', ...COMMON] 
 export const CALLABLE: ReadonlySet<string> = new Set([...OF_TEXT, ...OF_ARRAYS, 'test'])
 
 export function callMethod(on: unknown, name: string, given: readonly unknown[]): unknown {
-  if (on instanceof RegExp) return name === 'test' ? isFound(on, given[0]) : undefined
+  if (isRegExp(on)) return name === 'test' ? isFound(on, given[0]) : undefined
   const known = typeof on === 'string' ? OF_TEXT : Array.isArray(on) ? OF_ARRAYS : []
   if (!(known as readonly string[]).includes(name)) return undefined
   // JavaScript would look for the word 'undefined'.

@@ -1,4 +1,5 @@
 // What went wrong as a sentence for the person who looks at the page, with what to do about it.
+import { isError } from '../../base/built-in-types.ts'
 import { errorName } from '../../protocol/errors.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { PeerError } from '../net/peer.ts'
@@ -44,7 +45,7 @@ export function statusOf(error: unknown): number {
   if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
   if (isAboutSchemas(error)) return 400
   // The page sent something that has not the form of its contract.
-  return error instanceof TypeError || error instanceof RangeError ? 400 : 500
+  return isError(error, TypeError) || isError(error, RangeError) ? 400 : 500
 }
 
 export function sentenceOf(error: unknown): string {

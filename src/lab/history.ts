@@ -1,5 +1,6 @@
 // What was committed in one log of the cluster: every batch that some replica knew to be below its
 // high watermark. It never changes, and each replica holds the same.
+import { isBytes } from '../../base/built-in-types.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { LogSlice } from '../../storage/log/log-slice.ts'
 import { FileRegion } from '../../storage/segment/file-region.ts'
@@ -132,7 +133,7 @@ export function bytesOf(slice: LogSlice): Buffer {
   try {
     return Buffer.concat(
       slice.parts.map((part) => {
-        if (part instanceof Uint8Array) return part
+        if (isBytes(part)) return part
         const bytes = Buffer.alloc(part.byteLength)
         if (part instanceof FileRegion) part.readInto(bytes, 0, 0, part.byteLength)
         return bytes

@@ -1,5 +1,6 @@
 // Lessons as text: how a file is read, and what its lines ask the lab to do. docs/learning.md
 // describes the form for teachers.
+import { isError } from '../../base/built-in-types.ts'
 import { holds } from './conditions.ts'
 import type { Setup, TopicSetup } from './events.ts'
 import { actOf } from './instructions.ts'
@@ -41,9 +42,7 @@ export function readLesson(text: string): Lesson {
     try {
       reader.read(line)
     } catch (error) {
-      throw new BadLesson(
-        `Line ${i + 1}: ${error instanceof Error ? error.message : String(error)}`,
-      )
+      throw new BadLesson(`Line ${i + 1}: ${isError(error) ? error.message : String(error)}`)
     }
   }
   return reader.done()

@@ -2,6 +2,7 @@
 // scene, and outages. It has rounds: some acts and faults in quick succession, then a calm in which
 // everything has to recover by itself. Without the calm the next act would mend what is stuck.
 // Replicas are not compared and disks do not fail; simulation.ts does that, at many times the cost.
+import { isError } from '../../base/built-in-types.ts'
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { SimulatedClient } from './client.ts'
 import { Cluster } from './cluster.ts'
@@ -34,7 +35,7 @@ export async function playShortRun(seed: number, scene = sceneOf(seed)): Promise
     return { failure: undefined, timeline: run.timeline }
   } catch (error) {
     run.describe()
-    const failure = error instanceof Error ? error : new Error(String(error))
+    const failure = isError(error) ? error : new Error(String(error))
     return { failure, timeline: run.timeline }
   }
 }

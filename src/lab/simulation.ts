@@ -1,6 +1,7 @@
 // One run of the simulation: a cluster of real brokers on virtual time, clients that write and
 // commit, and faults, all from one seed. The same seed plays the same run, however often it is
 // looked at; each actor draws from random numbers of its own.
+import { isError } from '../../base/built-in-types.ts'
 import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
@@ -69,7 +70,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
     await run.play()
     return { failure: undefined, records: run.records, timeline: run.timeline }
   } catch (error) {
-    const failure = error instanceof Error ? error : new Error(String(error))
+    const failure = isError(error) ? error : new Error(String(error))
     run.describe()
     return { failure, records: run.records, timeline: run.timeline }
   }

@@ -3,6 +3,7 @@
 // link is cut arrives, in order, when it is whole again or some time later, as TCP sends again what
 // was lost after growing pauses. A connection that died so may close long after its successor
 // opened.
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { memoryNetwork } from '../net/memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
@@ -163,7 +164,7 @@ export class NodeNetwork implements Network {
       if (broken !== undefined) return wires.whenWhole(...broken, dial)
       const socket = new NodeSocket(this.#clock, wires, own)
       wires.shared.connect(address, socket.told(events), (result) => {
-        if (result instanceof Error) return connected(result)
+        if (isError(result)) return connected(result)
         wires.owners.set(result.local.port, own)
         socket.over(result)
         connected(this.#kept(socket))

@@ -1,5 +1,6 @@
 // Where the messages of an MQTT topic go: worked out once for each topic, since devices send to
 // few. Takes key and value out of a payload too.
+import { isError } from '../../base/built-in-types.ts'
 import type { RecordHeader } from '../../protocol/records/index.ts'
 import { COPY, TOPIC_HEADER } from './headers.ts'
 import { fieldText } from './json-text.ts'
@@ -83,7 +84,7 @@ export function readPayload(
   try {
     JSON.parse(text)
   } catch (error) {
-    return `the payload is not JSON: ${error instanceof Error ? error.message : String(error)}`
+    return `the payload is not JSON: ${isError(error) ? error.message : String(error)}`
   }
   const foundKey = keyField === null ? key : fieldOf(text, keyField)
   if (typeof foundKey === 'string') return foundKey

@@ -1,5 +1,6 @@
 // The Kafka side of the bridge, the same whichever way messages come: client, producer and
 // forwarder, and the lines that say what goes on.
+import { isError } from '../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { Client, Producer } from '../client/index.ts'
 import type { Address, Network } from '../net/network.ts'
@@ -81,7 +82,7 @@ export class KafkaSide {
         return true
       } catch (error) {
         if (this.#isClosed) break
-        this.#troubled(error instanceof Error ? error : new Error(String(error)))
+        this.#troubled(isError(error) ? error : new Error(String(error)))
         await this.client.sleep(ASK_AGAIN_MS)
       }
     }

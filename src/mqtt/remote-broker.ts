@@ -1,6 +1,7 @@
 // The connection to an MQTT broker that is there already: subscribes to what the routes name, hands
 // on what comes, and connects again for as long as it takes. Its session at the broker is kept
 // (clean session = 0), so what comes while nobody is connected waits there.
+import { isError } from '../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Address, Network } from '../net/network.ts'
 import type { Echoes } from './echoes.ts'
@@ -146,7 +147,7 @@ export class RemoteBroker {
     }
     const call = webSocket && new Call(link, webSocket)
     network.connect(address, call ?? link, (result) => {
-      if (result instanceof Error) link.closed(result)
+      if (isError(result)) link.closed(result)
       else if (call !== undefined) call.begin(result, opened)
       else {
         opened()

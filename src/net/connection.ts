@@ -6,6 +6,7 @@
 // (Apache Kafka mutes the channel), except a Produce behind Produce requests whose order their
 // append has fixed. What is behind waits here as bytes.
 import { assert } from '../../base/assert.ts'
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import { MalformedFrame } from '../../protocol/wire/reader.ts'
@@ -343,7 +344,7 @@ export class Connection implements SocketEvents, Holder {
   /** Bad bytes are the peer's fault; anything else is ours, and worth its stack. */
   #reasonOf(error: unknown): string {
     if (error instanceof MalformedFrame) return error.message
-    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+    const stack = isError(error) ? (error.stack ?? error.message) : String(error)
     this.#context.log.line('error', this.socket.remote.host, `a request failed: ${stack}`)
     return 'its request failed'
   }

@@ -1,6 +1,7 @@
 // The network inside one process: the same contract as TCP, windows and back-pressure included.
 // Bytes move at the end of a turn, connections are made and closed there too, so that with a
 // virtual clock everything happens in one known order. Lost and late messages are not its affair.
+import { isBytes, isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type {
@@ -225,7 +226,7 @@ class MemorySocket implements Socket {
   #handOver(part: Part, length: number): boolean {
     if (length === 0) return true
     let piece: Buffer
-    if (part instanceof Uint8Array) {
+    if (isBytes(part)) {
       piece = Buffer.from(part.subarray(this.#partFrom, this.#partFrom + length))
     } else {
       piece = Buffer.allocUnsafe(length)
@@ -301,7 +302,7 @@ function readPiece(region: ReadableRegion, piece: Buffer, from: number): Error |
     region.readInto(piece, 0, from, piece.length)
     return null
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error))
+    return isError(error) ? error : new Error(String(error))
   }
 }
 

@@ -3,6 +3,7 @@
 // API; whom to ask, and what to do when the peer is gone, is the owner's affair: a Peer connects
 // once.
 import { assert } from '../../base/assert.ts'
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../base/deadlines.ts'
 import { reader, writer } from '../../protocol/schema/codec.ts'
@@ -220,7 +221,7 @@ export class Peer implements SocketEvents {
       this.#fail('CONNECT_FAILED', `no connection within ${requestTimeoutMs} ms`),
     )
     network.connect(address, this, (result) => {
-      if (result instanceof Error) this.#fail('CONNECT_FAILED', result.message, result)
+      if (isError(result)) this.#fail('CONNECT_FAILED', result.message, result)
       else if (this.#state === 'closed') result.destroy()
       else this.#connected(result)
     })
@@ -260,7 +261,7 @@ export class Peer implements SocketEvents {
     this.#options.deadlines.cancel(pending.deadline)
     const reply = this.#decode(pending, buffer, start, end)
     pending.done(reply)
-    if (reply instanceof Error) this.#fail('MALFORMED_REPLY', reply.message, reply)
+    if (isError(reply)) this.#fail('MALFORMED_REPLY', reply.message, reply)
   }
 
   #decode(

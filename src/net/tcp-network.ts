@@ -5,6 +5,7 @@ import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
 import { hostname } from 'node:os'
 import type { TLSSocket } from 'node:tls'
+import { isError } from '../../base/built-in-types.ts'
 import { type Clock, systemClock } from '../../base/clock.ts'
 import { BufferPool } from './buffer-pool.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from './network.ts'
@@ -119,7 +120,7 @@ class TcpNetwork implements Network {
       // Loaded where it is used: node:tls costs each start some milliseconds.
       void import('./tls-network.ts').then(({ openTls }) =>
         openTls(address, tls, (raw) => {
-          if (raw instanceof Error) return connected(raw)
+          if (isError(raw)) return connected(raw)
           const socket = this.#overTls(raw)
           this.#begin(socket, raw, events)
           connected(socket)

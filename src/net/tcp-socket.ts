@@ -4,6 +4,7 @@
 // (read-pace.ts), else in the background (region-reader.ts).
 import { accelerator } from '../../base/accelerator.ts'
 import type { Socket as NodeSocket } from 'node:net'
+import { isBytes, isError } from '../../base/built-in-types.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { BufferPool } from './buffer-pool.ts'
 import type { Address, ReadableRegion, Socket, SocketEvents } from './network.ts'
@@ -143,7 +144,7 @@ export class TcpSocket implements Socket {
     }
     for (const part of parts) this.#queuedBytes += part.byteLength
     const first = parts[0]
-    if (parts.length === 1 && first instanceof Uint8Array && this.#isFree()) {
+    if (parts.length === 1 && isBytes(first) && this.#isFree()) {
       // Nearly every reply: neither a queue nor a cork.
       this.#write(first, sent)
       if (this.unsent > 0) this.#owesDrained = true
@@ -220,7 +221,7 @@ export class TcpSocket implements Socket {
     const { parts, sent } = this.#queue[0]!
     while (this.#partIndex < parts.length) {
       const part = parts[this.#partIndex]!
-      if (part instanceof Uint8Array) {
+      if (isBytes(part)) {
         if (this.#isHead(parts)) return false
         this.#writeBytes(parts)
       } else if (this.#writeRegion(part as ReadableRegion)) this.#partIndex++
@@ -239,7 +240,7 @@ export class TcpSocket implements Socket {
     let bytes = 0
     for (let index = this.#partIndex; index < parts.length; index++) {
       const part = parts[index]!
-      if (!(part instanceof Uint8Array)) return !this.#isFirstPieceRead(part as ReadableRegion)
+      if (!isBytes(part)) return !this.#isFirstPieceRead(part as ReadableRegion)
       bytes += part.byteLength
       if (bytes > COALESCE_BYTES) return false
     }
@@ -260,7 +261,7 @@ export class TcpSocket implements Socket {
     let next = first
     for (; next < parts.length; next++) {
       const part = parts[next]!
-      if (!(part instanceof Uint8Array) || bytes + part.byteLength > COALESCE_BYTES) break
+      if (!isBytes(part) || bytes + part.byteLength > COALESCE_BYTES) break
       bytes += part.byteLength
     }
     const after = Math.max(next, first + 1)
@@ -375,7 +376,7 @@ export class TcpSocket implements Socket {
       region.readInto(buffer, 0, this.#regionFrom, length)
     } catch (error) {
       this.#pool.give(buffer)
-      this.#socket.destroy(error instanceof Error ? error : new Error(String(error)))
+      this.#socket.destroy(isError(error) ? error : new Error(String(error)))
       return undefined
     }
     this.#pace?.now(this.#monotonic() - beganAt)

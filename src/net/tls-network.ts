@@ -7,6 +7,7 @@ import {
   type ConnectionOptions,
   type TLSSocket,
 } from 'node:tls'
+import { isError } from '../../base/built-in-types.ts'
 import { type Clock, systemClock } from '../../base/clock.ts'
 import { BufferPool } from './buffer-pool.ts'
 import type { Address, Network } from './network.ts'
@@ -47,7 +48,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
     connect(address, events, connected) {
       const trusted = ca === undefined ? undefined : [typeof ca === 'string' ? ca : ca()]
       openTls(address, { trusted, checksHost: true }, (raw) => {
-        if (raw instanceof Error) return connected(raw)
+        if (isError(raw)) return connected(raw)
         const socket = new TcpSocket(nextId++, raw, around)
         socket.attach(events)
         raw.on('data', (chunk: Buffer) => socket.receive(chunk))

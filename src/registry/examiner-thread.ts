@@ -1,6 +1,7 @@
 // Parses and compares schemas in a thread, so that a large one holds up neither look-ups nor the
 // broker of the same process. The thread is started for the first job and ends when it is idle.
 import { Worker } from 'node:worker_threads'
+import { isError } from '../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Examiner, Job, Outcome } from './examination.ts'
 import { messageOf, refusal } from './refusals.ts'
@@ -41,7 +42,7 @@ export class ExaminerThread implements Examiner {
         this.#worker.postMessage(job)
       })
       this.#endAfter(IDLE_MS, 'its thread was idle')
-      if (result instanceof Error) throw result
+      if (isError(result)) throw result
       return result
     })
   }

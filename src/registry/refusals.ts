@@ -1,5 +1,6 @@
 // Error codes of Confluent's registry, by which its clients decide, and the refusals that several
 // routes share.
+import { isError } from '../../base/built-in-types.ts'
 import { RestError } from '../rest/exchange.ts'
 
 export const CODES = {
@@ -48,5 +49,5 @@ export function noSchema(id?: number | string): RestError {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return isError(error) ? error.message : String(error)
 }

@@ -1,5 +1,6 @@
 // One request over HTTP on a connection of its own, through the network seam.
 import { type OutgoingHttpHeaders, request } from 'node:http'
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Address, Network } from '../net/network.ts'
 import type { ClientTls } from '../net/tls-network.ts'
@@ -31,7 +32,7 @@ export function callRest(
   return new Promise<Required<RestReply>>((resolve, reject) => {
     stream.on('error', reject)
     const connected: Parameters<Network['connect']>[2] = (result) => {
-      if (result instanceof Error) return reject(result)
+      if (isError(result)) return reject(result)
       stream.connected(result)
       if (!stream.destroyed) exchange(stream, call).then(resolve, reject)
     }

@@ -1,6 +1,7 @@
 // A port that speaks REST: connections, logins by Basic, limits of bodies, and the form of errors.
 // It refuses web pages of other sites, and does not know what is served.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import { httpServer } from '../net/http-server.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
@@ -163,8 +164,8 @@ export class RestPort<User = RestUser> {
 
   #asRestError(error: unknown): RestError {
     // By name: a guard may come from another built file, with a class of its own.
-    if (error instanceof Error && error.name === 'RestError') return error as RestError
-    const stack = error instanceof Error ? error.stack : String(error)
+    if (isError(error) && error.name === 'RestError') return error as RestError
+    const stack = isError(error) ? error.stack : String(error)
     this.#options.log.error('A request over HTTP failed', { error: stack })
     return new RestError(500, "The request failed: the server's log says why.")
   }

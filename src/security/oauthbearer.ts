@@ -1,5 +1,6 @@
 // SASL/OAUTHBEARER (RFC 7628): the client shows a token that another server gave it. Who checks the
 // token is passed in. Messages are those of Apache Kafka's OAuthBearerSaslServer.
+import { isPromise } from '../../base/built-in-types.ts'
 import { type Exchange, failed, NO_TOKEN, refused, type Step } from './exchange.ts'
 import { InvalidToken, type ValidToken } from './jwt.ts'
 
@@ -57,7 +58,7 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
       } catch (error) {
         return refuse(error)
       }
-      if (result instanceof Promise) result.then(told, refuse)
+      if (isPromise(result)) result.then(told, refuse)
       else told(result)
     },
   }

@@ -1,5 +1,6 @@
 // One line of the log when another node is there and lets no connection of this one through its
 // handshake or login. The links themselves try again silently, as for a node that is down.
+import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Network, Socket, SocketEvents } from '../net/network.ts'
 
@@ -54,7 +55,7 @@ export function withRefusalLog(
         lacked: (error) => failed(name, error),
       })
       inner.connect(address, watched.events, (result) => {
-        if (result instanceof Error) failed(name, result)
+        if (isError(result)) failed(name, result)
         else watched.socket = result
         connected(result)
       })

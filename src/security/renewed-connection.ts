@@ -1,6 +1,7 @@
 // A connection whose login ends after a while: its owner sends requests and gets replies as on any
 // other, and the login is renewed in between, before the next request (KIP-368). Requests wait
 // meanwhile; replies to earlier ones still arrive.
+import { isError } from '../../base/built-in-types.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from '../net/network.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
@@ -182,7 +183,7 @@ export class RenewedConnection implements Socket, SocketEvents {
     try {
       step = this.#exchange!.next(Buffer.concat(pieces))
     } catch (error) {
-      return this.#refuse(error instanceof Error ? error.message : String(error))
+      return this.#refuse(isError(error) ? error.message : String(error))
     }
     if ('send' in step) this.#socket.send(step.send)
     else this.#renewed(step.sessionLifetimeMs)

@@ -1,5 +1,6 @@
 // A network whose connections have logged in before their owner gets them, so that clients,
 // followers and the controller's links need not know of SASL.
+import { isError } from '../../base/built-in-types.ts'
 import type { Alarm } from '../../base/clock.ts'
 import type { Address, Network, Socket, SocketEvents } from '../net/network.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
@@ -45,7 +46,7 @@ export function securedNetwork(
 
 /** A certificate that is not accepted is no missing broker. */
 function asRefusal(result: Socket | Error): Socket | Error {
-  if (!(result instanceof Error) || result instanceof LoginRefused) return result
+  if (!isError(result) || result instanceof LoginRefused) return result
   const code = tlsCodeOf(result)
   if (code === undefined) return result
   return new LoginRefused(`${result.message} (${code})`, { cause: result })
@@ -78,7 +79,7 @@ class Login implements SocketEvents {
   }
 
   begin(result: Socket | Error): void {
-    if (result instanceof Error) {
+    if (isError(result)) {
       this.#state = 'failed'
       return this.#connected(result)
     }
@@ -104,7 +105,7 @@ class Login implements SocketEvents {
     try {
       step = this.#exchange.next(frame)
     } catch (error) {
-      return this.#fail(error instanceof Error ? error.message : String(error))
+      return this.#fail(isError(error) ? error.message : String(error))
     }
     if ('send' in step) this.#socket!.send(step.send)
     else this.#open(step.sessionLifetimeMs)

@@ -1,5 +1,6 @@
 // Checks what a program gives to operators. Plain JavaScript has no compiler that refuses it, and
 // later errors would not name the operator.
+import { isPromise, isRegExp as isPattern } from '../../base/built-in-types.ts'
 import { StreamsError } from './errors.ts'
 import type { Serde } from './serdes.ts'
 import type { ErrorPolicy } from './task.ts'
@@ -26,14 +27,7 @@ export function callable<F extends Work>(operator: string, work: F): F {
   throw invalid(`${operator} needs a function, not ${kindOf(work)}`)
 }
 
-export function isPromise(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as { then?: unknown } | null | undefined)?.then === 'function'
-}
-
-/** Also one of another realm, such as a test of Jest. */
-export function isPattern(value: unknown): value is RegExp {
-  return Object.prototype.toString.call(value) === '[object RegExp]'
-}
+export { isPattern, isPromise }
 
 /** An error in the topology itself, whatever the record. */
 export function invalid(what: string): StreamsError {

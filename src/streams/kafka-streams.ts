@@ -1,6 +1,7 @@
 // KafkaStreams: runs a topology on a cluster. Instances with the same application id form a
 // consumer group and share the partitions. One loop polls the consumer and has the worker process
 // what came.
+import { isError } from '../../base/built-in-types.ts'
 import { type Alarm, type Clock, staysAwake, systemClock } from '../../base/clock.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
@@ -556,7 +557,7 @@ export class KafkaStreams {
   }
 
   #warn(message: string, error: unknown): void {
-    const why = error instanceof Error ? `: ${error.message}` : ''
+    const why = isError(error) ? `: ${error.message}` : ''
     this.#options.warn?.(message + why)
   }
 }

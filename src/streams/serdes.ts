@@ -1,5 +1,6 @@
 // Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
 // A null key or value is null on the wire too and never reaches a serde.
+import { isBytes } from '../../base/built-in-types.ts'
 import { invalid, isPromise } from './arguments.ts'
 import type { Change, Windowed } from './record.ts'
 
@@ -167,7 +168,7 @@ export const Serdes = {
  * promise. */
 export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
   const bytes: unknown = serde.serialize(value)
-  if (bytes instanceof Uint8Array) return bytes
+  if (isBytes(bytes)) return bytes
   throw refused('serialize', isPromise(bytes) ? 'a promise' : typeof bytes)
 }
 

@@ -1,6 +1,7 @@
 // One sub-topology at work on one partition of each of its topics: takes records in the order of
 // their timestamps, runs the processors, keeps the stores. It knows neither brokers nor groups.
 // What it sends is collected by its output. Only `release` waits, for asynchronous functions.
+import { isError } from '../../base/built-in-types.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
 import { StreamsError, type StreamsErrorCode } from './errors.ts'
@@ -331,7 +332,7 @@ function isFinal(error: unknown): boolean {
 
 /** The headers of Kafka Streams' dead letter queues (KIP-1034). */
 function errorHeaders(raw: RawRecord, error: StreamsError): Headers {
-  const cause = error.cause instanceof Error ? error.cause : error
+  const cause = isError(error.cause) ? error.cause : error
   const texts = {
     exception: cause.name,
     message: cause.message,
@@ -351,7 +352,7 @@ function placeOf({ topic, partition, offset }: RawRecord): string {
 }
 
 function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return isError(error) ? error.message : String(error)
 }
 
 function isMissing(value: unknown): boolean {

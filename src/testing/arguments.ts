@@ -1,5 +1,6 @@
 // What a test passes to the fixture, checked: plain JavaScript and other languages have no types
 // that would say it. Each function throws StartFailure, whose sentence names the wrong value.
+import { isPromise } from '../../base/built-in-types.ts'
 import { apis } from '../../protocol/api/index.ts'
 import { nearest } from '../config/nearest.ts'
 import { usageFailure } from '../config/start-failure.ts'
@@ -148,10 +149,6 @@ export function checkMatch(result: unknown): boolean {
   throw usageFailure(
     'The function of waitFor returned a promise, which would match every record: it cannot be async.',
   )
-}
-
-function isPromise(value: unknown): boolean {
-  return typeof (value as { readonly then?: unknown } | null | undefined)?.then === 'function'
 }
 
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {

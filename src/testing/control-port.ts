@@ -2,6 +2,7 @@
 // machine and no web page that happens to be open in a browser here: such a page can send requests
 // to localhost too, but it cannot hide from where it comes.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { isError } from '../../base/built-in-types.ts'
 import { systemClock } from '../../base/clock.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { StartFailure } from '../config/start-failure.ts'
@@ -194,12 +195,12 @@ function statusOf(error: unknown): number {
   if (error instanceof BadRequest) return error.status
   if (error instanceof WaitTimeout) return 408
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
-  return error instanceof StartFailure || error instanceof URIError ? 400 : 500
+  return error instanceof StartFailure || isError(error, URIError) ? 400 : 500
 }
 
 function sentenceOf(error: unknown): string {
   const isOurs = error instanceof ClientError || statusOf(error) !== 500
-  return error instanceof Error && isOurs ? error.message : `The request failed: ${String(error)}`
+  return isError(error) && isOurs ? error.message : `The request failed: ${String(error)}`
 }
 
 const HEADERS = { 'x-content-type-options': 'nosniff', 'cache-control': 'no-store' }

@@ -2,6 +2,7 @@
 // the background, and checks each first: a damaged batch must not be copied with a new checksum,
 // nor decide which other records are deleted.
 import { assert } from '../../base/assert.ts'
+import { isError } from '../../base/built-in-types.ts'
 import {
   BatchView,
   LENGTH_AT,
@@ -103,7 +104,7 @@ export class CleaningFault extends Error {
   readonly position: number | undefined
 
   constructor(file: string, cause: unknown, position?: number) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = isError(cause) ? cause.message : String(cause)
     const where = position === undefined ? file : `${file} at byte ${position}`
     super(`${where} could not be cleaned: ${reason}`, { cause })
     this.file = file

@@ -1,5 +1,6 @@
 // Inspects what only the metadata log's directory has: its snapshots (KIP-630: batches between a
 // header and a footer) and `quorum-state`. Knows the framing, no record.
+import { isError } from '../../base/built-in-types.ts'
 import { CONTROL_TYPES, controlType } from '../../protocol/records/control.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { headerFault } from './batch-checks.ts'
@@ -41,7 +42,7 @@ export function checkQuorumState(bytes: Uint8Array, report: Report): void {
   try {
     state = JSON.parse(Buffer.from(bytes).toString())
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
   }
   const { leaderEpoch, leaderId } = (state ?? {}) as { leaderEpoch?: unknown; leaderId?: unknown }
   if (Number.isSafeInteger(leaderEpoch) && Number.isSafeInteger(leaderId)) return

@@ -1,5 +1,6 @@
 // Errors and reports of a log. A LogFailure takes the partition offline (KAFKA_STORAGE_ERROR) until
 // its log is opened again. A LogReport is information for the operator.
+import { isError } from '../../base/built-in-types.ts'
 
 export type LogOperation =
   | 'open'
@@ -38,7 +39,7 @@ export class LogFailure extends Error {
   readonly damage: LogDamage | undefined
 
   constructor(directory: string, operation: LogOperation, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = isError(cause) ? cause.message : String(cause)
     super(`${operation} failed in ${directory}: ${reason}`, { cause })
     this.directory = directory
     this.operation = operation

@@ -2,6 +2,7 @@
 // synced, truncated and scanned. Owns its length, and how much of it and of its name is durable.
 // Does not interpret the batches.
 import { assert } from '../../base/assert.ts'
+import { isError } from '../../base/built-in-types.ts'
 import { join } from '../fs/path.ts'
 import { type VisitBatch, scanBatches, scanHeaders } from './batch-scan.ts'
 import { type FileCut, FileRegion } from './file-region.ts'
@@ -247,5 +248,5 @@ export class LogFile implements FileOwner {
 
 function asError(thrown: unknown): Error | null {
   if (thrown === undefined) return null
-  return thrown instanceof Error ? thrown : new Error('it was not opened', { cause: thrown })
+  return isError(thrown) ? thrown : new Error('it was not opened', { cause: thrown })
 }

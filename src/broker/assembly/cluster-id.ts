@@ -2,6 +2,7 @@
 // the id that one of their controllers names; or, for the nodes of a new cluster, one that each of
 // them makes from controller.quorum.voters. `kafka-storage.sh format` says it beforehand.
 import { createHash } from 'node:crypto'
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -121,8 +122,8 @@ function findListener(
   const deaf = { bytes: () => undefined, drained: () => undefined, closed: () => undefined }
   network.connect(address, deaf, (result) => {
     deadlines.cancel(patience)
-    if (!(result instanceof Error)) result.destroy()
-    end(!(result instanceof Error))
+    if (!isError(result)) result.destroy()
+    end(!isError(result))
   })
 }
 

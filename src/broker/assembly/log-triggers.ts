@@ -1,5 +1,6 @@
 // Log work on demand: rolls, retention, compaction and reopening, for programs that embed a broker
 // and tests that do not wait for its timers. Concerns topics only, never the metadata log.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { isInternalTopic } from '../handlers/internal-topics.ts'
@@ -41,7 +42,7 @@ export function logTriggers(parts: TriggeredParts): LogTriggers {
         }
         return new Promise((resolve, reject) => {
           parts.care.cleaner.compact(partitions, (round) => {
-            if (round instanceof Error) reject(round)
+            if (isError(round)) reject(round)
             else resolve(round)
           })
         })

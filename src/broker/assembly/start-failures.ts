@@ -1,5 +1,6 @@
 // Why a listener could not be bound, the controller did not take the broker in, or there was no
 // room to start in, as one sentence for the person at the terminal.
+import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -28,7 +29,7 @@ export function bindFailure(
       ? 'that port needs more rights'
       : code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND'
         ? 'that is no address of this machine'
-        : cause instanceof Error
+        : isError(cause)
           ? cause.message
           : String(cause)
   return new StartFailure(`Listener ${name} cannot listen on ${where}: ${why}.`, 1, cause)
@@ -36,7 +37,7 @@ export function bindFailure(
 
 /** `cause` is why the controller itself failed, if it did. */
 export function registrationFailure(errorCode: number, cause: unknown): StartFailure {
-  const why = cause instanceof Error ? `it failed, ${cause.message}` : errorName(errorCode)
+  const why = isError(cause) ? `it failed, ${cause.message}` : errorName(errorCode)
   return new StartFailure(`The controller refused this broker: ${why}.`, 1, cause)
 }
 

@@ -2,6 +2,7 @@
 // each; loading reads and decodes in slices of a few milliseconds, so that nothing else waits for
 // it. What holds the bytes (a partition of an internal topic) is behind ShardLog, what they mean
 // behind ShardCodec.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -97,7 +98,7 @@ function replaySlice<Stored>(
       offset = end
     }
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!isError(error)) throw error
     options.failed(error)
     return
   }

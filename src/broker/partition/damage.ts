@@ -1,4 +1,5 @@
 // What the log says of files that were repaired, and of those that only a person may decide on.
+import { isError } from '../../../base/built-in-types.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { type LogDamage, LogFailure, type LogReport } from '../../../storage/segment/log-failure.ts'
@@ -8,7 +9,7 @@ import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
 export function reportLine({ file, what, position, lostBytes, cause }: LogReport): string {
   const where = position === undefined ? file : `${file} at byte ${position}`
   const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes cut off`
-  const reason = cause instanceof Error ? cause.message : cause
+  const reason = isError(cause) ? cause.message : cause
   const why = typeof reason === 'string' ? ` (${reason})` : ''
   return `${what}: ${where}${lost}${why}`
 }

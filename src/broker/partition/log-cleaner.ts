@@ -4,6 +4,7 @@
 // to log.cleaner.io.max.bytes.per.second. A log that cannot be cleaned serves on and is tried again
 // later and later. Knows no file; what remains of a log is storage/cleaner's affair.
 import { assert } from '../../../base/assert.ts'
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
@@ -281,7 +282,7 @@ export class LogCleaner {
     const at = this.#orders.indexOf(order)
     assert(at >= 0, 'an order is there until it is answered')
     this.#orders.splice(at, 1)
-    order.answer(fault instanceof Error ? fault : new Error(String(fault)))
+    order.answer(isError(fault) ? fault : new Error(String(fault)))
     this.#lookForOrders()
   }
 
@@ -298,7 +299,7 @@ export class LogCleaner {
     const least = Math.max(LEAST_RETRY_MS, settings().backoffMs)
     const delayMs = Math.min(MOST_RETRY_MS, least * 2 ** (attempts - 1))
     this.#failures.set(partition, { attempts, retryAt: clock.monotonic() + delayMs })
-    const reason = fault instanceof Error ? fault.message : String(fault)
+    const reason = isError(fault) ? fault.message : String(fault)
     const again = `it serves on, and is tried again in ${Math.round(delayMs / 1000)} s`
     note('warn', `${partition.name} was not compacted: ${reason}; ${again}`)
   }

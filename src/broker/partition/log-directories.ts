@@ -1,6 +1,7 @@
 // The log directories of a broker (log.dirs, KIP-112 and KIP-858): in which of them each partition
 // is or will be, and which have failed. With one directory nothing is looked up or remembered.
 // Opens no log.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -298,6 +299,6 @@ export class LogDirectories {
 
 /** The file system has refused, and not for want of space or descriptors. */
 export function isOfDisk(error: unknown): boolean {
-  if (!(error instanceof Error) || shortageOf(error) !== undefined) return false
+  if (!isError(error) || shortageOf(error) !== undefined) return false
   return /^E[A-Z]+$/.test(codeOf(error)) || isOfDisk(error.cause)
 }

@@ -2,6 +2,7 @@
 // from time to time whether there is room, by taking some and giving it back, and lets all go on
 // when there is. Says when the room ran out and when it is back. Knows no log: whoever waits knows
 // how to go on.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
@@ -176,5 +177,5 @@ export class Reopening {
 }
 
 function reasonOf(failure: unknown): string {
-  return failure instanceof Error ? failure.message : 'it does not say why'
+  return isError(failure) ? failure.message : 'it does not say why'
 }

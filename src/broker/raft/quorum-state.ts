@@ -1,6 +1,7 @@
 // The quorum-state file: which epoch this node knows, who leads it and whom it voted for. JSON, as
 // Apache Kafka writes it; replaced as a whole before anything is said or written in a new epoch.
 // Until the records of the epoch are synced, a power loss may bring the former one back.
+import { isError } from '../../../base/built-in-types.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -32,7 +33,7 @@ export function readQuorumState(
   try {
     json = JSON.parse(bytes.toString())
   } catch (error) {
-    if (error instanceof SyntaxError) return 'garbled'
+    if (isError(error, SyntaxError)) return 'garbled'
     throw error
   }
   if (typeof json !== 'object' || json === null) return 'garbled'

@@ -1,5 +1,6 @@
 // The batches of a read of a log, by their headers alone: the leader of a share partition has to
 // know where batches begin and end, and sends them without looking at their records.
+import { isBytes } from '../../../base/built-in-types.ts'
 import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import type { Part, RecordParts } from '../../../protocol/wire/part.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
@@ -88,7 +89,7 @@ class Headers {
   at(position: number): BatchView | undefined {
     const { byteLength } = this.#part
     if (byteLength - position < RECORD_BATCH_OVERHEAD) return undefined
-    if (this.#part instanceof Uint8Array) {
+    if (isBytes(this.#part)) {
       if (nextBatch(this.#part, position, byteLength) === 0) return undefined
       return this.#view.at(this.#part, position)
     }

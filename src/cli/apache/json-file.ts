@@ -1,4 +1,5 @@
 // The JSON files that some of Apache's tools read: partitions with something to each.
+import { isError } from '../../../base/built-in-types.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { ToolRefusal } from './options.ts'
@@ -19,7 +20,7 @@ export function entriesOf(
     content = JSON.parse(readText(context, file))
   } catch (error) {
     if (error instanceof StartFailure) throw new ToolRefusal(`Unable to read file ${file}`)
-    if (error instanceof SyntaxError) throw new ToolRefusal(`${file} is no JSON: ${error.message}`)
+    if (isError(error, SyntaxError)) throw new ToolRefusal(`${file} is no JSON: ${error.message}`)
     throw error
   }
   const entries = (content as Readonly<Record<string, unknown>> | null)?.[name]

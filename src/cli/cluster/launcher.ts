@@ -1,6 +1,7 @@
 // `samsa cluster start`: runs the nodes as processes of their own, says who listens where, and does
 // what other terminals ask for until it is stopped. Nodes of Apache Kafka need no launcher: when it
 // runs all of them, the launcher ends and they go on.
+import { isError } from '../../../base/built-in-types.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -417,7 +418,7 @@ export class Launcher {
       const text = `min.insync.replicas is ${minimum} now, in the metadata of the cluster (before: ${before}).`
       this.#tell({ event: 'altered', 'min.insync.replicas': minimum, before }, text)
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error)
+      const why = isError(error) ? error.message : String(error)
       const text = `min.insync.replicas could not be set to ${minimum} (${why}).`
       this.#tell({ event: 'not altered', why }, text)
     }
@@ -448,7 +449,7 @@ export class Launcher {
       const text = `The ${count} partitions that node ${first} had alone have ${nodes.length} replicas now.`
       this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error)
+      const why = isError(error) ? error.message : String(error)
       const text = `Topics of node ${first} have no other replicas yet (${why}): the next start tries again.`
       this.#tell({ event: 'not grown', why }, text)
     }

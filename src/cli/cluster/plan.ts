@@ -4,6 +4,7 @@
 // A node that was handed over to Apache Kafka has node1.apache.properties and node1.apache.sh
 // besides, which no start writes again.
 import path from 'node:path'
+import { isError } from '../../../base/built-in-types.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
@@ -114,7 +115,7 @@ export function readPlan(fs: FileSystem, directory: string): ClusterPlan | undef
     const numbers = [first, port, voters, nodes].every((value) => Number.isSafeInteger(value))
     if (numbers && typeof clusterId === 'string' && Array.isArray(set)) return plan as ClusterPlan
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, SyntaxError)) throw error
   }
   throw new StartFailure(
     `${join(directory, CLUSTER_FILE)} is damaged and does not say what nodes there are: restore ` +

@@ -1,5 +1,6 @@
 // Parallel test workers of `samsa run`: they inherit one address, and behind it each finds a broker
 // of its own. The program that connects tells to which worker it belongs.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/clusters.ts'
 import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
@@ -101,7 +102,7 @@ export class Workers implements Porter {
     this.#homes.set(id, home)
     home.catch((error: unknown) => {
       this.#homes.delete(id)
-      this.#options.say(error instanceof Error ? error.message : String(error))
+      this.#options.say(isError(error) ? error.message : String(error))
     })
     return home
   }

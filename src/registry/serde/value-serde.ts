@@ -1,6 +1,7 @@
 // JavaScript's values to and from Confluent's wire format, without waiting: `prepare` fetches the
 // schema of a record beforehand. A value is what its JSON would be, but an integer beyond 2^53 is
 // a bigint, and a decimal with more digits than a number holds is a string.
+import { isMap } from '../../../base/built-in-types.ts'
 import { InvalidRecord } from '../formats/bytes.ts'
 import { type Json, JsonNumber } from '../formats/json.ts'
 import { identityOf } from '../formats/json-schema/values.ts'
@@ -94,7 +95,7 @@ function jsonOf(value: unknown, depth: number): Json {
   if (Array.isArray(value)) return Array.from(value, (each) => jsonOf(each, depth + 1))
   if ('toJSON' in value && typeof value.toJSON === 'function')
     return jsonOf(value.toJSON(), depth + 1)
-  const entries: [unknown, unknown][] = value instanceof Map ? [...value] : Object.entries(value)
+  const entries: [unknown, unknown][] = isMap(value) ? [...value] : Object.entries(value)
   const given = entries.filter(([, each]) => each !== undefined)
   return new Map(given.map(([key, each]) => [String(key), jsonOf(each, depth + 1)]))
 }

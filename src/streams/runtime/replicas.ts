@@ -2,6 +2,7 @@
 // or in the state directory. They outlive a task, so that one that is opened again, or was a
 // standby, reads only what is new. Entries with a change that may not be in the changelog are never
 // saved or used again.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
@@ -168,7 +169,7 @@ export class Replicas {
       if (problem === null) return replica
     } catch (error) {
       const cause = (error as Error).cause as Error | undefined
-      if (!(cause instanceof RangeError) && codeOf(cause) !== 'ENOENT') throw error
+      if (!isError(cause, RangeError) && codeOf(cause) !== 'ENOENT') throw error
       problem = `it is damaged (${cause!.message})`
     }
     this.#options.warn(`the state of ${name} is read anew: ${problem}`, null)

@@ -1,4 +1,5 @@
 // Reads changelogs into stores, and keeps the tables that every instance has whole.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../client/index.ts'
 import { StreamsError } from '../errors.ts'
@@ -55,7 +56,7 @@ export function apply(
       if (key !== null) store.restore(key, value, timestamp)
     }
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error
+    if (!isError(error, RangeError)) throw error
     const what = `the changelog of ${store.name} has a record that does not fit: ${error.message}`
     const hint = 'a store that has changed its kind needs another name'
     throw new StreamsError('CHANGELOG', `${what}; ${hint}`, error)

@@ -2,6 +2,7 @@
 // log. Changes gather in memory until `save` writes them as a run. The file `checkpoint` names the
 // runs and their place in the changelog, and is replaced in one step, so after any crash the two
 // belong together. Runs of like size are merged in the background.
+import { isError } from '../../../../base/built-in-types.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { inSlices } from '../../../../base/slices.ts'
 import { crc32c } from '../../../../protocol/records/crc32c.ts'
@@ -290,7 +291,7 @@ export class DiskEntries implements Entries {
   #failed(error: unknown): StreamsError {
     if (error instanceof StreamsError) return error
     const what = `the state in ${this.#directory}`
-    if (!(error instanceof RangeError)) {
+    if (!isError(error, RangeError)) {
       return new StreamsError('STATE', `${what} failed: ${(error as Error).message}`, error)
     }
     let next = 'the next start makes it anew from the changelog'
