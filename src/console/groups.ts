@@ -79,10 +79,11 @@ export async function figuresOfGroups(
     around,
     found.flatMap(({ topics }) => topics),
   )
-  return found.map(({ own, ...group }) => ({
+  const figures = found.map(async ({ own, ...group }) => ({
     ...group,
-    ...totalOf(lagsIn(group.topics, own, logs)),
+    ...totalOf(await lagsIn(around, group.topics, own, logs)),
   }))
+  return Promise.all(figures)
 }
 
 function topicsOf(places: GroupPlaces, members: readonly DescribedMember[] = []): string[] {
@@ -105,7 +106,8 @@ export async function describeGroup(
   const own: GroupPlaces = found.get(name) ?? new Map()
   const readers = readersOf(members)
   const topics = topicsOf(own, about?.members)
-  const offsets = lagsIn(topics, own, await logsOf(around, topics)).map((row): GroupOffset => {
+  const lags = await lagsIn(around, topics, own, await logsOf(around, topics))
+  const offsets = lags.map((row): GroupOffset => {
     return { ...row, member: readers.get(`${row.topic} ${row.partition}`)?.join(', ') ?? null }
   })
   const { group, type, state, protocol, node: coordinator } = listed
@@ -150,10 +152,12 @@ export async function groupsOfTopic(
     placesOf(client, groups, { name, partitions }),
     logsOf(around, [name]),
   ])
-  return groups.flatMap(({ group, state }) => {
+  const rows = groups.map(async ({ group, state }) => {
     const here = places.get(group)?.get(name)
     if (here === undefined || here.size === 0) return []
     const committed = Object.fromEntries(Array.from(here, ([index, { offset }]) => [index, offset]))
-    return [{ group, state, committed, ...totalOf(lagsIn([name], new Map([[name, here]]), logs)) }]
+    const lags = await lagsIn(around, [name], new Map([[name, here]]), logs)
+    return [{ group, state, committed, ...totalOf(lags) }]
   })
+  return (await Promise.all(rows)).flat()
 }

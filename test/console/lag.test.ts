@@ -1,6 +1,7 @@
 // What is left for a group to read, and where a reset takes it: only from what is known.
 import { expect, test } from 'vitest'
 import { commitOffsets } from '../../src/client/index.ts'
+import { TxnProducer } from '../support/txn-producer.ts'
 import { ConsoleBench, record } from './console-bench.ts'
 
 /** Two partitions of 100 records; the group has read 10 of the first, and never seen the second. */
@@ -72,4 +73,26 @@ test('records that were deleted are not left to read', async () => {
     [0, 0],
     [0, 0],
   ])
+})
+
+test('transaction markers and aborted records are not lag', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1)
+  const producer = new TxnProducer(bench.broker.link(), 'payments')
+  producer.findCoordinator()
+  producer.init()
+  for (const isCommit of [true, false]) {
+    producer.add('t')
+    producer.produce('t', ['a', 'b'])
+    expect(producer.end(isCommit)).toBe('NONE')
+    bench.broker.clock.advance(100)
+  }
+  const client = await bench.run(bench.around.client())
+  for (const [offset, lag] of [
+    [1, 1],
+    [2, 0],
+  ]) {
+    await bench.run(commitOffsets(client, 'g', new Map([['t', new Map([[0, offset]])]])))
+    expect(await lags(bench)).toEqual(Array.from({ length: 3 }, () => [lag, 0]))
+  }
 })
