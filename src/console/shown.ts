@@ -2,6 +2,7 @@
 // what it keeps, so that a record of 10 MB does not stay in memory for its first line.
 import { isUtf8 } from 'node:buffer'
 import type { PlacedRecord } from '../client/index.ts'
+import { looksBinary } from './binary-content.ts'
 import type { Content, Decoded, RecordRow, Shown } from './contract.ts'
 import type { Decoding } from './decoding.ts'
 import { bufferOf } from './plain-codecs.ts'
@@ -37,17 +38,20 @@ export function rowOf(record: PlacedRecord, decoding?: Decoding): RecordRow {
 
 function shownAs(bytes: Uint8Array | null, decoded: Decoded | undefined): Shown | null {
   if (bytes === null || decoded === undefined) return shown(bytes)
-  if ('problem' in decoded) {
-    // A prefix of zero bytes is valid UTF-8, and invisible.
-    return { ...(bytes[0] === 0 ? inHex(bytes) : shown(bytes)!), problem: decoded.problem }
-  }
+  if ('problem' in decoded) return { ...shown(bytes)!, problem: decoded.problem }
   // A character more than fits, so that the cut is noticed.
   const head = Buffer.from(decoded.text.slice(0, MOST_TEXT_BYTES + 1))
-  return { ...shown(head)!, bytes: bytes.length, format: decoded.format }
+  return { ...(inText(head) ?? inHex(head)), bytes: bytes.length, format: decoded.format }
 }
 
 export function shown(bytes: Uint8Array | null): Shown | null {
   if (bytes === null) return null
+  const text = inText(bytes)
+  return text === undefined || looksBinary(text.text) ? inHex(bytes) : text
+}
+
+/** Returns undefined if the bytes are not valid UTF-8. */
+function inText(bytes: Uint8Array): Shown | undefined {
   const { length } = bytes
   if (length <= MOST_TEXT_BYTES) {
     if (isUtf8(bytes)) return { text: textOf(bytes), bytes: length }
@@ -57,7 +61,7 @@ export function shown(bytes: Uint8Array | null): Shown | null {
       if (isUtf8(head)) return { text: textOf(head), bytes: length, isCut: true }
     }
   }
-  return inHex(bytes)
+  return undefined
 }
 
 function inHex(bytes: Uint8Array): Shown {

@@ -33,7 +33,7 @@ export const ADMIN_CHECKS: Readonly<Record<string, Check>> = {
       await visitor.button('Search')
       await page.getByText('1 record found in 1').waitFor()
       await page.reload()
-      assert.deepEqual(await visitor.column(3), ['of prod'])
+      assert.deepEqual(await visitor.column(4), ['of prod'])
       const links = await page
         .locator('a')
         .evaluateAll((all) => all.map((a) => a.getAttribute('href')))
@@ -124,7 +124,7 @@ export const ADMIN_CHECKS: Readonly<Record<string, Check>> = {
     assert.deepEqual(settings, { 'segment.ms': '3600000' })
     // The live view follows the new partitions too.
     await send(scene.kafka, 'tuned', [{ partition: 4, value: 'in a new one' }])
-    assert.deepEqual(await visitor.column(3), ['in a new one'])
+    assert.deepEqual(await visitor.column(4), ['in a new one'])
   },
 
   'admin: a record is sent again to another topic': async (visitor, scene) => {
@@ -201,7 +201,7 @@ export const ADMIN_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('Named filters')
     await page.getByRole('menuitem', { name: 'Forget' }).click()
     await visitor.open('/topics/named')
-    await visitor.column(3, 2)
+    await visitor.column(4, 2)
     assert.equal(await page.getByRole('button', { name: 'Named filters' }).count(), 0)
   },
 }

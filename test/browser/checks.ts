@@ -40,7 +40,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
           : await page.getByText(/^echo hello/).textContent()
       execFileSync('sh', ['-c', command!], { stdio: 'ignore' })
       await page.getByRole('link', { name: 'greetings' }).click()
-      assert.deepEqual(await at.column(3), ['hello'])
+      assert.deepEqual(await at.column(4), ['hello'])
       await page.getByRole('searchbox').fill('ell')
       await at.button('Search')
       await page.getByText('1 record found in 1').waitFor()
@@ -50,7 +50,9 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await at.button('Produce')
       await page.getByText('Written to partition 0 at offset 1').waitFor()
       await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
-      assert.deepEqual(await at.column(3, 2), ['from the page', 'hello'])
+      assert.deepEqual(await at.column(4, 2), ['from the page', 'hello'])
+      assert.deepEqual(await at.column(1, 2), ['0', '0'])
+      assert.deepEqual(await at.column(2, 2), ['1', '0'])
       const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING })
       await readAll(kafka, 'greeters', 'greetings', 2)
       await page.getByRole('link', { name: 'Groups' }).first().click()
@@ -86,7 +88,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByLabel('With its records').check()
     await visitor.button('Create')
     await page.getByRole('heading', { name: 'made-here-copy' }).waitFor()
-    assert.equal((await visitor.column(3, 30)).length, 30)
+    assert.equal((await visitor.column(4, 30)).length, 30)
     await visitor.open('/topics')
     await page.getByLabel('Filter by name').fill('made-h')
     await until('records of both', async () => {
@@ -119,7 +121,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await send(scene.kafka, 'places', messages)
     const first = async (query: string): Promise<string[]> => {
       await visitor.open(`/topics/places?${query}`)
-      return (await visitor.column(3, 5)).slice(0, 5)
+      return (await visitor.column(4, 5)).slice(0, 5)
     }
     const names = (...numbers: number[]): string[] => numbers.map((n) => `n ${n}`)
     assert.deepEqual(await first(''), names(199, 198, 197, 196, 195))
@@ -129,11 +131,11 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const time = new Date(1_700_000_100_000).toISOString()
     assert.deepEqual(await first(`from=time:${time}`), names(100, 101, 102, 103, 104))
     await visitor.open('/topics/places')
-    await visitor.column(3, 5)
+    await visitor.column(4, 5)
     // To the oldest, whatever lies between.
     await until('the oldest record', async () => {
       await visitor.page.locator('.rows').evaluate((list) => list.scrollTo(0, list.scrollHeight))
-      return (await visitor.column(3)).at(-1) === 'n 0'
+      return (await visitor.column(4)).at(-1) === 'n 0'
     })
     await visitor.page.getByText('These are all').waitFor()
   },
@@ -147,7 +149,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     const list = visitor.page.getByRole('table', { name: 'Records' })
     await until('300 rows', async () => (await list.getAttribute('aria-rowcount')) === '301')
     await send(scene.kafka, 'burst', [{ value: 'the last' }])
-    await until('the last on top', async () => (await visitor.column(3))[0] === 'the last')
+    await until('the last on top', async () => (await visitor.column(4))[0] === 'the last')
   },
 
   'a search finds the same each time, by text and by expression': async (visitor, scene) => {
@@ -162,11 +164,11 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       await field.fill('nr-4711')
       await field.press('Enter')
       await visitor.page.getByText('1 record found in 5,000').waitFor()
-      assert.deepEqual(await visitor.column(3), ['{"n":4711,"name":"Nr-4711"}'])
+      assert.deepEqual(await visitor.column(4), ['{"n":4711,"name":"Nr-4711"}'])
       await field.fill("value.n >= 4990 && key.startsWith('k3')")
       await field.press('Enter')
       await visitor.page.getByText('1 record found in 5,000').waitFor()
-      await until('record 4993', async () => (await visitor.column(3))[0]!.includes('4993'))
+      await until('record 4993', async () => (await visitor.column(4))[0]!.includes('4993'))
     }
     await field.fill('value.nn > 3')
     await field.press('Enter')
@@ -193,7 +195,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('Produce')
     await page.getByText('Written to').waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
-    assert.deepEqual(await visitor.column(2), ['a key'])
+    assert.deepEqual(await visitor.column(3), ['a key'])
     await page.locator('.rows [role=rowgroup] [role=row]').first().click()
     await page.getByText('Header from').waitFor()
     await visitor.button('Send again')
@@ -206,8 +208,8 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await page.getByText('Written to').waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click()
     await visitor.open('/topics/made')
-    await until('a tombstone', async () => (await visitor.column(3, 2))[0] === 'tombstone')
-    assert.deepEqual(await visitor.column(2, 2), ['a key', 'a key'])
+    await until('a tombstone', async () => (await visitor.column(4, 2))[0] === 'tombstone')
+    assert.deepEqual(await visitor.column(3, 2), ['a key', 'a key'])
   },
 
   'what is exported is imported as the same records': async (visitor, scene) => {
@@ -266,7 +268,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
       { key: SCRIPT, value: SCRIPT, headers: { [SCRIPT]: SCRIPT } },
     ])
     await visitor.open('/topics/hostile')
-    assert.equal((await visitor.column(3, 2))[0], SCRIPT)
+    assert.equal((await visitor.column(4, 2))[0], SCRIPT)
     await visitor.page.locator('.rows [role=rowgroup] [role=row]').first().click()
     await visitor.page.getByText(`Header ${SCRIPT}`).waitFor()
     await visitor.page.locator('.rows [role=rowgroup] [role=row]').nth(1).click()
@@ -326,7 +328,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     await visitor.open('/topics')
     await page.getByLabel('Filter by name').fill('shared')
     await page.getByLabel('Filter by name').press('Enter')
-    await visitor.column(3, 2)
+    await visitor.column(4, 2)
     await page.keyboard.press('ArrowDown')
     await page.keyboard.press('ArrowDown')
     const panel = page.getByRole('complementary', { name: 'Record' })

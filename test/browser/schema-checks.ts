@@ -35,10 +35,10 @@ async function useSchemas(visitor: Visitor, kafka: Kafka, registry: string): Pro
   await create(kafka, 'avro', 1)
   await send(kafka, 'avro', [{ value: framed(id, '8280808080808020 04 4c69') }])
   await visitor.open('/topics/avro')
-  assert.deepEqual(await visitor.column(3), ['{"id":9007199254740993,"who":"Li"}'])
+  assert.deepEqual(await visitor.column(4), ['{"id":9007199254740993,"who":"Li"}'])
   // The live view meets a schema that it does not know yet.
   await send(kafka, 'avro', [{ value: framed(events, '0202 0a 02 4c69') }])
-  assert.equal((await visitor.column(3, 2))[0], '{"by":"Li"}')
+  assert.equal((await visitor.column(4, 2))[0], '{"by":"Li"}')
   await page.getByRole('searchbox').fill('value.id == 9007199254740993')
   await visitor.button('Search')
   await page.getByText('1 record found in 2').waitFor()
@@ -113,11 +113,11 @@ export const SCHEMA_CHECKS: Readonly<Record<string, Check>> = {
     await visitor.button('Apply')
     await until(
       'a decoded value',
-      async () => `${await visitor.column(3)}` === '{"least":150,"tags":[]}',
+      async () => `${await visitor.column(4)}` === '{"least":150,"tags":[]}',
     )
     await visitor.open('/topics/rules?q=key == 9007199254740993 %26%26 value.least > 100')
     await page.getByText('1 record found in 1').waitFor()
-    assert.deepEqual(await visitor.column(2), ['9007199254740993'])
+    assert.deepEqual(await visitor.column(3), ['9007199254740993'])
     await visitor.button('More')
     await page.getByRole('menuitem', { name: 'Export' }).click()
     await page.getByLabel('Decoded, as the list shows them').check()

@@ -71,7 +71,7 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
     await typeSlowly(own, offset, 'topic', ['1', '65'])
     assert.equal(await offset.inputValue(), '165')
     await page.keyboard.press('Enter')
-    await until('from 165 on', async () => (await own.column(3))[0] === '165')
+    await until('from 165 on', async () => (await own.column(4))[0] === '165')
     await page.getByLabel('From where').selectOption('time')
     const time = page.locator('input[type=datetime-local]')
     await time.focus()
@@ -83,7 +83,7 @@ export const TYPING_CHECKS: Readonly<Record<string, Check>> = {
       assert.equal(page.url(), before)
     }
     await own.button('Go')
-    await until('from 10:30 on', async () => (await own.column(3))[0] === '30')
+    await until('from 10:30 on', async () => (await own.column(4))[0] === '30')
     await own.leave()
   },
 

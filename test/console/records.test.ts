@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
+import { integerText } from '../../src/console/binary-content.ts'
+import { shown } from '../../src/console/shown.ts'
 import { ConsoleBench, record } from './console-bench.ts'
 
 const NEWEST = { partitions: null, place: { at: 'newest' } } as const
@@ -197,4 +199,24 @@ test('a record of the future holds back no older ones, and brings none to the to
     const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, 7)
     expect(textsOf(rows).join('')).toBe(order)
   }
+})
+
+test.each([
+  ['0000000000000005', true],
+  ['00000041', true],
+  ['0805', true],
+  ['610962', false],
+  ['383d4649582e342e320133353d4401', false],
+])('the bytes %s are shown as hex: %s', (hex, isHex) => {
+  const bytes = Buffer.from(hex, 'hex')
+  expect(shown(bytes).text).toBe(isHex ? hex : bytes.toString())
+})
+
+test.each([
+  ['0000000000000371', 'int64 881'],
+  ['7fffffffffffffff', 'int64 9223372036854775807'],
+  ['ffffffff', 'int32 -1'],
+  ['000001', undefined],
+])('the binary content %s is read as %s', (hex, text) => {
+  expect(integerText(Buffer.from(hex, 'hex'))).toBe(text)
 })

@@ -1,5 +1,6 @@
 // Key, value or header of an open record: JSON that folds, text, or bytes.
 import { useMemo, useState } from 'preact/hooks'
+import { integerText, looksBinary } from '../binary-content.ts'
 import type { Content, Decoded } from '../contract.ts'
 import { parseExact } from '../exact-json.ts'
 import { byteLengthOf, count, size } from './format.ts'
@@ -21,7 +22,8 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
   const isText = text !== undefined
   const forms: Form[] = [...(json === undefined ? [] : ['JSON' as const]), 'Text', 'Hex']
   const [chosen, setChosen] = useState<Form>()
-  const form = chosen ?? (isText ? forms[0]! : 'Hex')
+  const isBinary = !isText || (!(decoded && 'text' in decoded) && looksBinary(text))
+  const form = chosen ?? (isBinary ? 'Hex' : forms[0]!)
   if (content === null) {
     return (
       <section class="content">
@@ -48,7 +50,9 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
             {each}
           </button>
         ))}
-        <CopyButton text={() => (isText ? text : hexOf(bytesOf(content)))} />
+        <CopyButton
+          text={() => (isText && (!isBinary || form !== 'Hex') ? text : hexOf(bytesOf(content)))}
+        />
       </header>
       {decoded === undefined ? null : 'problem' in decoded ? (
         <p class="notice warn">{decoded.problem}</p>
@@ -60,7 +64,7 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
       ) : form === 'Text' && isText ? (
         <Long text={text} />
       ) : (
-        <Hex content={content} />
+        <Hex content={content} showsInteger={isBinary} />
       )}
     </section>
   )
@@ -107,9 +111,15 @@ function Long({ text }: { readonly text: string }) {
 const HEX_ROW = 16
 const MOST_HEX_BYTES = 4096
 
-function Hex({ content }: { readonly content: Exclude<Content, null> }) {
+interface HexProps {
+  readonly content: Exclude<Content, null>
+  readonly showsInteger: boolean
+}
+
+function Hex({ content, showsInteger }: HexProps) {
   const [most, setMost] = useState(MOST_HEX_BYTES)
   const bytes = useMemo(() => bytesOf(content), [content])
+  const integer = showsInteger ? integerText(bytes) : undefined
   const lines: string[] = []
   for (let at = 0; at < Math.min(bytes.length, most); at += HEX_ROW) {
     const row = bytes.subarray(at, Math.min(at + HEX_ROW, bytes.length))
@@ -121,6 +131,11 @@ function Hex({ content }: { readonly content: Exclude<Content, null> }) {
   }
   return (
     <>
+      {integer === undefined ? null : (
+        <p class="mono" title="The bytes as a big-endian integer">
+          {integer}
+        </p>
+      )}
       <pre class="hex">{lines.join('\n')}</pre>
       {bytes.length > most ? (
         <button class="button" onClick={() => setMost(most + 4 * MOST_HEX_BYTES)}>

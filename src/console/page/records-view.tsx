@@ -179,9 +179,8 @@ function Heads() {
       <span role="columnheader" class="zone" title={`All times are those of ${ZONE}`}>
         Time, {ZONE_NAME}
       </span>
-      <span role="columnheader" title="Partition and offset">
-        Offset
-      </span>
+      <span role="columnheader">Partition</span>
+      <span role="columnheader">Offset</span>
       <span role="columnheader">Key</span>
       <span role="columnheader">Value</span>
     </>
@@ -207,7 +206,10 @@ function Row({ row, isOpen, show }: RowProps) {
         {time(row.timestamp)}
       </span>
       <span role="cell" class="faint">
-        {row.partition}:{row.offset}
+        {row.partition}
+      </span>
+      <span role="cell" class="faint">
+        {row.offset}
       </span>
       <span role="cell" class="key">
         <Brief shown={row.key} none="null" />
