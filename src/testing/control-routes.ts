@@ -226,7 +226,7 @@ export const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/brokers/{id}/stop',
-    summary: 'Stops one of several brokers; others take over what it leads',
+    summary: 'Stops a broker; in a cluster, other brokers take over its partitions',
     run: (kafka, { path }) => kafka.stopBroker(Number(path['id'])),
   },
   {

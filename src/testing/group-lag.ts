@@ -2,13 +2,17 @@
 // its members read already.
 import type { Uuid } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
+import type { Codecs } from '../../protocol/records/index.ts'
 import { coordinatorOf } from '../client/admin.ts'
-import type { Client } from '../client/client.ts'
-import { EARLIEST, LATEST, listOffsets } from '../client/consume.ts'
+import type { Client, TopicMetadata } from '../client/client.ts'
+import { consume, EARLIEST, LATEST, listOffsets } from '../client/consume.ts'
 import { type DescribedGroup, describeGroup, describeGroups } from '../client/describe-groups.ts'
 import { committedOffsets } from '../client/group-offsets.ts'
 import { sharePlaces } from '../client/share-offsets.ts'
+import { countReadable, type UnreadRange } from '../console/readable-records.ts'
 import type { GroupMembers } from './group-members.ts'
+import { readerKey, type Readers } from './readers.ts'
+import { KafkaRecord } from './record.ts'
 import type { ShareReaders } from './share-readers.ts'
 
 interface TopicPartition {
@@ -16,12 +20,14 @@ interface TopicPartition {
   readonly partition: number
 }
 
-export interface PartitionLag extends TopicPartition {
+export interface PartitionLag extends TopicPartition, UnreadRange {
   /** null where the group has committed nothing that still counts. In a share group everything
    * below it is done. */
   readonly committed: number | null
-  readonly end: number
+  /** The number of records that the group can still read. */
   readonly lag: number
+  /** A member has fetched up to the end of the partition. */
+  readonly isFetched: boolean
 }
 
 export interface GroupProgress {
@@ -37,20 +43,33 @@ export interface GroupProgress {
 /** What requests of clients have shown of groups. */
 export interface SeenGroups {
   readonly members: GroupMembers
+  readonly readers: Readers
   readonly shares: ShareReaders
 }
+
+export interface LagSource {
+  readonly client: Client
+  readonly codecs: Codecs
+  readonly seen: SeenGroups
+}
+
+/** An exact lag requires reading the whole backlog. An upper bound is 0 only if the lag is 0. */
+export type Precision = 'exact' | 'upper bound'
+
+const FETCH_BYTES = { exact: 1024 * 1024, 'upper bound': 16 * 1024 } as const
 
 /** undefined as long as there is no such group, or its members have not shared the partitions yet:
  * what it is behind is not known. */
 export async function progressOf(
-  client: Client,
+  source: LagSource,
   group: string,
-  seen: SeenGroups,
+  precision: Precision,
 ): Promise<GroupProgress | undefined> {
+  const { client, seen } = source
   const [classic] = await describeGroups(client, 'classic', [group], 'any')
   const found = classic!.errorCode === errors.NONE ? classic : await describeGroup(client, group)
   if (found === undefined || SHARING_OUT.has(found.state)) return undefined
-  if (found.type === 'share') return progressOfShareGroup(client, found, seen.shares)
+  if (found.type === 'share') return progressOfShareGroup(source, found, precision)
   const committed = await committedOffsets(client, group)
   if (found.state === 'Dead' && committed.size === 0) return undefined
   const { members } = found
@@ -62,7 +81,14 @@ export async function progressOf(
   ])
   const lags = await Promise.all(
     Array.from(topics, async (topic) => {
-      return lagIn(topic, await boundsOf(client, topic), committed.get(topic))
+      const bounds = await boundsOf(client, topic)
+      if (bounds === undefined) return []
+      const fetchesOf = (partition: number) =>
+        members.flatMap(({ clientId }) =>
+          seen.readers.fetchesOf(readerKey(clientId, topic, partition)),
+        )
+      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf)
+      return readableLags(source, bounds.metadata, byOffsets, precision)
     }),
   )
   return {
@@ -106,7 +132,7 @@ function assignedTo({ members }: Pick<DescribedGroup, 'members'>): TopicPartitio
 }
 
 interface Bounds {
-  readonly topicId: Uuid
+  readonly metadata: TopicMetadata
   readonly starts: ReadonlyMap<number, number>
   readonly ends: ReadonlyMap<number, number>
 }
@@ -115,13 +141,13 @@ interface Bounds {
 async function boundsOf(client: Client, topic: string): Promise<Bounds | undefined> {
   try {
     client.forget(topic)
-    const { topicId, partitions } = await client.topic(topic)
-    const indexes = partitions.map((one) => one.partitionIndex)
+    const metadata = await client.topic(topic)
+    const indexes = metadata.partitions.map((one) => one.partitionIndex)
     const [starts, ends] = await Promise.all([
       listOffsets(client, topic, indexes, EARLIEST),
       listOffsets(client, topic, indexes, LATEST),
     ])
-    return { topicId, starts, ends }
+    return { metadata, starts, ends }
   } catch (error) {
     const { errorCode } = error as { readonly errorCode?: number }
     if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
@@ -129,26 +155,69 @@ async function boundsOf(client: Client, topic: string): Promise<Bounds | undefin
   }
 }
 
-function lagIn(
+/** Returns the lag as a difference of offsets. */
+function offsetLags(
   topic: string,
-  bounds: Bounds | undefined,
-  committed: ReadonlyMap<number, number> | undefined,
+  bounds: Bounds,
+  offsets: ReadonlyMap<number, number> | undefined,
+  fetchesOf: (partition: number) => ReturnType<Readers['fetchesOf']>,
 ): PartitionLag[] {
-  if (bounds === undefined) return []
   return Array.from(bounds.ends, ([partition, end]) => {
-    const offset = committed?.get(partition) ?? -1
+    const offset = offsets?.get(partition) ?? -1
     // A commit beyond the end is of records that a reset has removed.
-    const isValid = offset >= 0 && offset <= end
-    const from = isValid ? offset : bounds.starts.get(partition)!
-    return { topic, partition, committed: isValid ? offset : null, end, lag: end - from }
+    const committed = offset >= 0 && offset <= end ? offset : null
+    const from = Math.max(committed ?? 0, bounds.starts.get(partition)!)
+    // Several groups may use the same client id. If one of them reads only committed records,
+    // counting aborted records could make its wait time out.
+    const fetches = fetchesOf(partition)
+    const readsAborted = fetches.length > 0 && fetches.every((fetch) => fetch.readsAborted)
+    const isFetched = fetches.some((fetch) => fetch.from >= end)
+    return { topic, partition, committed, from, end, lag: end - from, readsAborted, isFetched }
   })
 }
 
+/** Lowers each lag to the number of records that the group can read. */
+async function readableLags(
+  { client, codecs }: LagSource,
+  topic: TopicMetadata,
+  lags: readonly PartitionLag[],
+  precision: Precision,
+): Promise<PartitionLag[]> {
+  const behind = lags.filter(({ lag }) => lag > 0)
+  const counts = await countReadable(client, topic, behind, {
+    codecs,
+    fetchBytes: FETCH_BYTES[precision],
+    isEnough: ({ records }) => precision === 'upper bound' && records > 0,
+  })
+  return lags.map((one) => ({ ...one, lag: Math.min(one.lag, counts.get(one.partition) ?? 0) }))
+}
+
+/** Returns the first record that the group has not committed, or undefined if an open transaction
+ * keeps the group from reading it. */
+export async function nextRecord(
+  { client, codecs }: LagSource,
+  { topic, partition, from, readsAborted }: PartitionLag,
+): Promise<KafkaRecord | undefined> {
+  const options = {
+    codecs,
+    partitions: [partition],
+    from: new Map([[partition, from]]),
+    reset: () => 'earliest' as const,
+    committed: !readsAborted,
+  }
+  for await (const [record] of consume(client, topic, options)) {
+    if (record !== undefined) return new KafkaRecord(topic, record)
+  }
+  return undefined
+}
+
 async function progressOfShareGroup(
-  client: Client,
+  source: LagSource,
   found: DescribedGroup,
-  seen: ShareReaders,
+  precision: Precision,
 ): Promise<GroupProgress> {
+  const { client } = source
+  const seen = source.seen.shares
   const { groupId, members } = found
   const coordinator = await coordinatorOf(client, groupId)
   const written = (await sharePlaces(client, [groupId], coordinator)).get(groupId)
@@ -158,17 +227,24 @@ async function progressOfShareGroup(
   const lagOf = async (topic: string): Promise<PartitionLag[]> => {
     const bounds = await boundsOf(client, topic)
     if (bounds === undefined) return []
-    const { topicId, ends } = bounds
+    const { metadata, starts, ends } = bounds
+    const { topicId } = metadata
+    const readsAborted = seen.readsAborted(groupId)
     ids.set(topic, topicId)
-    return Array.from(ends, ([partition, end]) => {
+    const byOffsets = Array.from(ends, ([partition, end]) => {
       // It is written with the first record that is done.
       const place = written?.get(topic)?.get(partition)
       const here = seen.placeOf({ groupId, topic, topicId, partition })
       const start = place?.start ?? here?.start ?? 0
       const hasBegun = place !== undefined || here?.hasBegun === true
       const lag = place?.lag ?? Math.max(0, end - start)
-      return { topic, partition, committed: hasBegun ? start : null, end, lag }
+      // The stored start offset trails the leader's.
+      const current = here?.hasBegun === true ? here.start : start
+      const from = Math.max(start, current, starts.get(partition)!)
+      const committed = hasBegun ? start : null
+      return { topic, partition, committed, from, end, lag, readsAborted, isFetched: false }
     })
+    return readableLags(source, metadata, byOffsets, precision)
   }
   const lags = await Promise.all(Array.from(topics, lagOf))
   const unread = members.flatMap((member) =>

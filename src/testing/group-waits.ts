@@ -1,18 +1,28 @@
 // Waiting for a group, and the sentence for a test that waited in vain.
-import { type GroupProgress, isUpToDate, totalOf } from './group-lag.ts'
+import {
+  type GroupProgress,
+  isUpToDate,
+  type PartitionLag,
+  type Precision,
+  totalOf,
+} from './group-lag.ts'
+import type { KafkaRecord } from './record.ts'
+import { recordLine } from './timeout-report.ts'
 import { until, type WaitOptions } from './waits.ts'
 
 export interface AwaitedGroup {
   readonly name: string
   /** undefined as long as what it is behind is not known. */
-  readonly progress: () => Promise<GroupProgress | undefined>
+  readonly progress: (precision: Precision) => Promise<GroupProgress | undefined>
+  /** Resolves with undefined if an open transaction blocks the group. */
+  readonly nextRecord: (lag: PartitionLag) => Promise<KafkaRecord | undefined>
   /** Its members lived through a reset. */
   readonly isSurvivor: boolean
 }
 
 /** How far the group is behind, when its members have shared the partitions; else a sentence. */
 export async function lagOf(group: AwaitedGroup, options: WaitOptions): Promise<number | string> {
-  const { isDone, last } = await watch(group, () => true, options)
+  const { isDone, last } = await watch(group, () => true, options, 'exact')
   return isDone ? totalOf(last!.lags) : noGroup(group)
 }
 
@@ -39,32 +49,49 @@ export async function untilUpToDate(
   const { isDone, last } = await watch(group, isUpToDate, options)
   if (isDone) return undefined
   if (last === undefined) return noGroup(group)
-  const behind = last.lags
-    .filter(({ lag }) => lag > 0)
-    .map(({ topic, partition, committed, end, lag }) => {
-      const done = last.isSharing ? `${lag} not done` : `committed ${committed ?? 'nothing'}`
-      return `${topic}-${partition} (${done}, end ${end})`
-    })
+  // The message of a share group states numbers of records, so they must be exact.
+  const { lags, isSharing } = (last.isSharing ? await group.progress('exact') : last) ?? last
+  const behind = lags.filter(({ lag }) => lag > 0)
   if (behind.length === 0) {
     return `Consumers of the group ${group.name} have not begun to read all their partitions.`
   }
-  const hint = group.isSurvivor && !last.isSharing ? SURVIVORS : ''
-  return `The group ${group.name} is behind in ${behind.join(', ')}.${hint}`
+  const places = behind.map(({ topic, partition, committed, end, lag }) => {
+    const done = isSharing ? `${lag} not done` : `committed ${committed ?? 'nothing'}`
+    return `${topic}-${partition} (${done}, end ${end})`
+  })
+  const next = behind.slice(0, MAX_NEXT_RECORDS).map(async (lag) => {
+    const record = await group.nextRecord(lag)
+    if (record !== undefined) return recordLine(record)
+    return `  ${lag.topic}-${lag.partition}: blocked by an open transaction`
+  })
+  const hasSkippedCommit = behind.some(
+    ({ committed, isFetched }) => committed === null && isFetched,
+  )
+  return [
+    `The group ${group.name} is behind in ${places.join(', ')}.`,
+    `The first record that it has not ${isSharing ? 'acknowledged' : 'committed'}:`,
+    ...(await Promise.all(next)),
+    ...(group.isSurvivor && hasSkippedCommit ? [SKIPPED_COMMIT_HINT] : []),
+  ].join('\n')
 }
 
-const SURVIVORS =
-  ' Its members lived through a reset. Some clients (franz-go, librdkafka with auto commit) do ' +
-  'not commit an offset again that they had committed before: start them anew for each test.'
+const MAX_NEXT_RECORDS = 10
+
+const SKIPPED_COMMIT_HINT =
+  'Its consumers have fetched these records but have committed nothing since the last reset. ' +
+  'Some clients (franz-go, librdkafka with auto commit) do not commit an offset that they ' +
+  'committed before the reset. Start such a consumer in each test.'
 
 /** Asks for its progress until that `isEnough`. */
 async function watch(
   { progress }: AwaitedGroup,
   isEnough: (progress: GroupProgress) => boolean,
   options: WaitOptions,
+  precision: Precision = 'upper bound',
 ): Promise<{ readonly isDone: boolean; readonly last: GroupProgress | undefined }> {
   let last: GroupProgress | undefined
   const isDone = await until(async () => {
-    last = await progress()
+    last = await progress(precision)
     return last !== undefined && isEnough(last) ? true : undefined
   }, options)
   return { isDone: isDone === true, last }

@@ -18,9 +18,8 @@ import { tcpNetwork } from '../net/tcp-network.ts'
 import { createLogger, type Logger } from '../telemetry/log.ts'
 import { InsideNetwork } from './inside-network.ts'
 import { MovingClock } from './moving-clock.ts'
+import { FoldedLines } from './timeout-report.ts'
 import { Traffic } from './traffic.ts'
-
-const MOST_LINES = 20
 
 export class Instruments {
   /** For whoever waits here: a test that moves the broker's time does not move its own. */
@@ -28,8 +27,8 @@ export class Instruments {
   readonly clock = new MovingClock(this.machineClock)
   readonly network: InsideNetwork
   readonly traffic = new Traffic((socket) => this.network.isInside(socket))
-  /** The last lines of the broker's log. */
-  readonly lines: string[] = []
+  /** The last lines of the broker's log since the last reset. */
+  readonly lines = new FoldedLines()
 
   /** `network` leads to other processes. */
   constructor(network: Network = tcpNetwork()) {
@@ -72,8 +71,8 @@ export class Instruments {
     const own = createLogger({
       clock: this.clock,
       write: (line) => {
-        this.lines.push(line.trimEnd())
-        if (this.lines.length > MOST_LINES) this.lines.shift()
+        const withoutTime = line.slice(line.indexOf(' ') + 1)
+        this.lines.add(line.trimEnd(), !withoutTime.startsWith('INFO'), withoutTime)
       },
     })
     const both =

@@ -24,14 +24,16 @@ import {
   refuseValue,
 } from './arguments.ts'
 import type { Faults } from './faults.ts'
-import { type GroupProgress, progressOf } from './group-lag.ts'
+import { nextRecord, progressOf } from './group-lag.ts'
 import { type AwaitedGroup, lagOf, untilReading, untilUpToDate } from './group-waits.ts'
 import { moveLeader } from './move-leader.ts'
 import type { Nodes } from './nodes.ts'
 import { KafkaRecord, outgoing, type RecordToSend } from './record.ts'
 import type { ApiName, SeenRequest, SeenRequestOf } from './request-log.ts'
-import type { Started } from './started.ts'
+import type { SingleBroker } from './single-broker.ts'
+import { runningBrokers, type Started, stopBrokers } from './started.ts'
 import { TestClock } from './test-clock.ts'
+import { activityReport, recordsReport } from './timeout-report.ts'
 import { Patience, type WaitOptions, WaitTimeout } from './waits.ts'
 
 /** A topic as a test declares it: its partitions, or with Kafka's configuration keys. */
@@ -42,18 +44,13 @@ export type TopicDeclaration =
 type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
 
 const REQUEST_TIMEOUT_MS = 30_000
-/** Of the records that a failed wait shows. */
-const MOST_SHOWN = 10
 
 /** A Kafka broker in the process of a test. `startKafka` makes one. */
 export class TestKafka {
   /** The broker's time. */
   readonly clock = new TestClock(
     () => this.#running(),
-    async () => {
-      await this.#client?.close()
-      this.#client = this.#connect()
-    },
+    () => this.#reconnect(),
   )
   readonly #start: () => Promise<Started>
   readonly #topics: Readonly<Record<string, TopicDeclaration>>
@@ -114,16 +111,19 @@ export class TestKafka {
     return settingsOf(this.#running().access, this.bootstrapServers, login)
   }
 
-  /** Stops one of several brokers. Others take over what it leads. */
+  /** Stops a broker. In a cluster, other brokers take over its partitions. */
   async stopBroker(id: number): Promise<void> {
     checkWhole('The broker', id, 1)
-    await this.#call(`stopBroker(${id})`, () => this.#nodes().stop(id))
+    await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
   /** Stops a broker, unless it is stopped, and starts it again with what it had. */
   async restartBroker(id: number): Promise<void> {
     checkWhole('The broker', id, 1)
-    await this.#call(`restartBroker(${id})`, () => this.#nodes().restart(id))
+    await this.#call(`restartBroker(${id})`, async () => {
+      await this.#brokers().restart(id)
+      if (this.#running().single !== undefined) await this.#reconnect()
+    })
   }
 
   /** Makes a broker the leader of a partition of which it has a replica. */
@@ -131,7 +131,7 @@ export class TestKafka {
     checkTopicName(topic)
     checkWhole('The partition', partition)
     checkWhole('The broker', to)
-    await this.#call(`moveLeader('${topic}', ...)`, () =>
+    await this.#request(`moveLeader('${topic}', ...)`, () =>
       moveLeader(this.#ownClient(), { topic, partition, to }),
     )
   }
@@ -152,7 +152,7 @@ export class TestKafka {
   /** Creates a topic; `reset` deletes it again. Rejects where it exists. */
   async createTopic(name: string, topic: TopicDeclaration = 1): Promise<void> {
     checkTopicName(name)
-    await this.#call(`createTopic('${name}')`, () => this.#createTopics({ [name]: topic }))
+    await this.#request(`createTopic('${name}')`, () => this.#createTopics({ [name]: topic }))
   }
 
   /** Appends records, in their order where they go to the same partition. Text and bytes are sent
@@ -160,7 +160,7 @@ export class TestKafka {
   async produce(topic: string, ...records: readonly (string | RecordToSend)[]): Promise<void> {
     checkTopicName(topic)
     const checked = records.map(checkRecord)
-    await this.#call(`produce('${topic}', ...)`, async () => {
+    await this.#request(`produce('${topic}', ...)`, async () => {
       const client = this.#ownClient()
       // Its leader may have been stopped.
       if (this.#running().nodes !== undefined) client.forget(topic)
@@ -179,7 +179,7 @@ export class TestKafka {
    * are committed. */
   async records(topic: string): Promise<KafkaRecord[]> {
     checkTopicName(topic)
-    return this.#call(`records('${topic}')`, () => this.#records(topic))
+    return this.#request(`records('${topic}')`, () => this.#records(topic))
   }
 
   async #records(topic: string): Promise<KafkaRecord[]> {
@@ -218,12 +218,13 @@ export class TestKafka {
     patience.whenOver(() => void client.close())
     try {
       while (!patience.isOver) {
+        const hadOutage = this.#started?.single?.watchOutage()
         const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
           // A broker was stopped: the topic is read again, from its next leaders.
-          const isLost = error instanceof PeerError || error instanceof ClientError
-          const hasOthers = this.#started?.nodes !== undefined
+          const mayReturn = this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
           client.forget(topic)
-          if (patience.isOver || isMissingTopic(error) || (isLost && hasOthers)) return undefined
+          if (patience.isOver || isMissingTopic(error)) return undefined
+          if (mayReturn && isDisconnect(error)) return undefined
           throw error
         })
         if (found !== undefined) return found
@@ -233,6 +234,8 @@ export class TestKafka {
       patience.end()
       await client.close()
     }
+    const noMatch = `No record of ${topic} matched within ${patience.timeoutMs} ms.`
+    if (this.#running().single?.isStopped === true) throw this.#timeout(noMatch)
     // On a machine that is busy the wait may have been over before it had read anything.
     const all = await this.#records(topic).catch((error: unknown) => {
       if (isMissingTopic(error)) return undefined
@@ -240,9 +243,7 @@ export class TestKafka {
     })
     const last = all?.find((record, i) => matches(record, all.slice(0, i + 1)))
     if (last !== undefined) return last
-    throw this.#timeout(
-      `No record of ${topic} matched within ${patience.timeoutMs} ms. ${shown(topic, all)}`,
-    )
+    throw this.#timeout(`${noMatch} ${recordsReport(topic, all)}`)
   }
 
   async #follow(client: Client, topic: string, matches: Matches): Promise<KafkaRecord | undefined> {
@@ -290,11 +291,22 @@ export class TestKafka {
   ): Promise<Answer> {
     checkGroupName(name)
     checkWait(options)
-    const { traffic } = this.#running().instruments
-    const progress = (): Promise<GroupProgress | undefined> =>
-      progressOf(this.#ownClient(), name, traffic)
-    const isSurvivor = this.#survivors.has(name)
-    return this.#call(call, () => ask({ name, progress, isSurvivor }, options))
+    const { instruments, single } = this.#running()
+    const seen = instruments.traffic
+    const source = () => ({ client: this.#ownClient(), codecs: this.#codecs, seen })
+    const group: AwaitedGroup = {
+      name,
+      progress: (precision) => {
+        const hadOutage = single?.watchOutage()
+        return progressOf(source(), name, precision).catch((error: unknown) => {
+          if (this.#isOutage(hadOutage) && isDisconnect(error)) return undefined
+          throw error
+        })
+      },
+      nextRecord: (lag) => nextRecord(source(), lag),
+      isSurvivor: this.#survivors.has(name),
+    }
+    return this.#call(call, () => ask(group, options))
   }
 
   /**
@@ -308,11 +320,13 @@ export class TestKafka {
   }
 
   async #reset(): Promise<void> {
-    const { broker, nodes, instruments } = this.#running()
+    const { nodes, single, instruments } = this.#running()
     const { traffic } = instruments
-    const client = this.#ownClient()
     traffic.faults.clear()
-    await nodes?.restartStopped()
+    const hadOutage = single?.watchOutage()
+    await (nodes ?? single)?.restartStopped()
+    if (this.#isOutage(hadOutage)) await this.#reconnect()
+    const client = this.#ownClient()
     const [{ topics }, groups] = await Promise.all([
       client.metadata(null),
       listGroups(client),
@@ -332,12 +346,13 @@ export class TestKafka {
       this.#deleteGroups(empty.map(({ groupId }) => groupId)),
     ])
     traffic.outdate()
-    if (nodes === undefined) await broker.logs.clear()
+    if (nodes === undefined) await runningBrokers(this.#running())[0]!.logs.clear()
     const missing = Object.entries(this.#topics).filter(([name]) => !left.has(name))
     await this.#createTopics(Object.fromEntries(missing))
     this.#running().registry?.reset()
     traffic.hasChangedTopics = false
     traffic.requests.clear()
+    instruments.lines.clear()
     this.#turn = 0
   }
 
@@ -350,7 +365,7 @@ export class TestKafka {
       await this.#client?.close()
       this.#client = undefined
       await started.registry?.stop()
-      await (started.nodes?.stopAll() ?? started.broker.stop())
+      await stopBrokers(started)
       started.instruments.clock.stop()
     })
   }
@@ -378,6 +393,20 @@ export class TestKafka {
     }
   }
 
+  /** Like `#call`, for a call that needs a running broker now. */
+  #request<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
+    const { single } = this.#running()
+    if (single?.isStopped !== true) return this.#call(call, run)
+    throw usageFailure(
+      `${call} failed: the only broker is stopped. Call restartBroker(${single.id}) first.`,
+    )
+  }
+
+  /** Whether the test has stopped its only broker, as opposed to the whole fixture. */
+  #isOutage(hadOutage: (() => boolean) | undefined): boolean {
+    return this.#started !== undefined && hadOutage?.() === true
+  }
+
   #running(): Started {
     if (this.#started !== undefined) return this.#started
     throw new Error(
@@ -385,10 +414,14 @@ export class TestKafka {
     )
   }
 
-  #nodes(): Nodes {
-    const { nodes } = this.#running()
-    if (nodes !== undefined) return nodes
-    throw usageFailure('There is one broker: startKafka({ brokers: 3 }) starts several.')
+  #brokers(): Nodes | SingleBroker {
+    const { nodes, single } = this.#running()
+    const brokers = nodes ?? single
+    if (brokers !== undefined) return brokers
+    throw usageFailure(
+      'The control port cannot stop the broker of `samsa start`. Use `samsa run`, or start ' +
+        'another broker with POST /clusters.',
+    )
   }
 
   #ports(): readonly number[] {
@@ -399,6 +432,13 @@ export class TestKafka {
   #ownClient(): Client {
     this.#running()
     return this.#client!
+  }
+
+  /** Replaces the fixture's client, whose connections may have failed or be about to. */
+  async #reconnect(): Promise<void> {
+    const old = this.#client
+    this.#client = this.#connect()
+    await old?.close()
   }
 
   #connect(): Client {
@@ -448,20 +488,16 @@ export class TestKafka {
   }
 
   #timeout(sentence: string): WaitTimeout {
-    const { lines, traffic } = this.#running().instruments
-    const requests = traffic.requests.all().slice(-MOST_SHOWN)
-    const parts = [sentence]
-    if (requests.length > 0) {
-      const texts = requests.map(
-        ({ api, clientId, topics, error }) =>
-          `  ${api} of ${clientId ?? 'a client without id'} ${topics.join(',')} ${error ?? ''}`,
-      )
-      parts.push('The last requests of clients:', ...texts.map((text) => text.trimEnd()))
-    } else parts.push('No client has sent a request.')
-    if (lines.length === 0) parts.push('The broker has logged nothing.')
-    else parts.push("The broker's last log lines:", ...lines.map((line) => `  ${line}`))
-    return new WaitTimeout(parts.join('\n'))
+    const { instruments, single } = this.#running()
+    const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
+    const activity = activityReport(instruments.traffic.requests.all(), instruments.lines)
+    return new WaitTimeout(`${outage}${sentence}\n${activity}`)
   }
+}
+
+function isDisconnect(error: unknown): boolean {
+  if (error instanceof KafkaError) return error.isRetriable
+  return error instanceof PeerError || error instanceof ClientError
 }
 
 function isMissingTopic(error: unknown): boolean {
@@ -475,15 +511,4 @@ function unfinished(call: string, place: Error, cause: unknown): Error {
   const lines = (place.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))
   error.stack = [`Error: ${sentence}`, ...lines].join('\n')
   return error
-}
-
-/** The last records that were seen, for people. */
-function shown(topic: string, seen: readonly KafkaRecord[] | undefined): string {
-  if (seen === undefined) return `There is no topic ${topic}.`
-  if (seen.length === 0) return 'It has no records.'
-  const lines = seen.slice(-MOST_SHOWN).map(({ partition, offset, key, value }) => {
-    const text = `  ${topic}-${partition}@${offset} key=${key} value=${value}`
-    return text.length > 200 ? `${text.slice(0, 200)}...` : text
-  })
-  return `It has these${seen.length > MOST_SHOWN ? `, the last of ${seen.length}` : ''}:\n${lines.join('\n')}`
 }

@@ -17,6 +17,8 @@ interface Reader {
   from: number
   /** Offset that it may have reached since. */
   to: number
+  /** It fetches with isolation.level=read_uncommitted. */
+  readsAborted: boolean
   /** When it fetched last, counted in requests. */
   at: number
   /** When it was told that its position is out of range. */
@@ -106,6 +108,11 @@ export class Readers {
     return readers.filter(({ at, connection }) => at > moment && connection.isServing()).length
   }
 
+  /** The last fetch of each open connection on which the client reads the partition. */
+  fetchesOf(key: string): readonly Readonly<Pick<Reader, 'from' | 'readsAborted'>>[] {
+    return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
+  }
+
   /** Sees a request before it is served. Returns what changes its reply. */
   look(arrived: ArrivedRequest): ((reply: unknown) => unknown) | undefined {
     this.#requests++
@@ -137,11 +144,12 @@ export class Readers {
 
   #fetch(arrived: ArrivedRequest): (reply: unknown) => unknown {
     const { connection, request } = arrived
+    const { isolationLevel } = request as { readonly isolationLevel: number }
     for (const topic of (request as { topics: readonly Topics<AskedPartition>[] }).topics) {
       for (const partition of topic.partitions) {
         const key = keyOf(arrived, topic, partition.partition)
         if (this.#isCurrent(key, connection, partition.fetchOffset)) {
-          this.#move(key, connection, partition.fetchOffset)
+          this.#move(key, connection, partition.fetchOffset, isolationLevel === 0)
           continue
         }
         partition.fetchOffset = Number.MAX_SAFE_INTEGER
@@ -178,17 +186,17 @@ export class Readers {
     return false
   }
 
-  #move(key: string, connection: Connection, offset: number): void {
+  #move(key: string, connection: Connection, offset: number, readsAborted: boolean): void {
     let readers = this.#current.get(key)
     if (readers === undefined) this.#current.set(key, (readers = []))
-    const at = this.#requests
+    const reader = { connection, from: offset, to: offset, readsAborted, at: this.#requests }
     const known = indexOfReader(readers, connection)
     if (known === -1) {
-      readers.push({ connection, from: offset, to: offset, at })
+      readers.push(reader)
       const outdated = this.#outdated.get(key) ?? []
       const old = indexOfReader(outdated, connection)
       if (old !== -1) outdated.splice(old, 1)
-    } else readers[known] = { connection, from: offset, to: offset, at }
+    } else readers[known] = reader
   }
 
   #tell(arrived: ArrivedRequest, reply: OffsetsReply): OffsetsReply {

@@ -92,6 +92,13 @@ export class ShareReaders {
     return undefined
   }
 
+  /** Whether the group's share.isolation.level is read_uncommitted. */
+  readsAborted(groupId: string): boolean {
+    return Array.from(this.#nodes.values()).every(
+      (node) => node.groupConfig(groupId)['share.isolation.level'] === 'read_uncommitted',
+    )
+  }
+
   #openSessions(memberId: string): Sessions {
     const sessions: Sessions = this.#sessions.get(memberId) ?? new Map()
     this.#sessions.set(memberId, sessions)

@@ -20,6 +20,39 @@ export function sharedPorts(inner: Network, porter: Porter): Network {
   }
 }
 
+/**
+ * Returns `inner` with ports that stay open until `release`. A listener that closes only stops
+ * accepting connections, and the next listener on its port takes over.
+ */
+export function keptPorts(inner: Network): Network & { release(): Promise<void> } {
+  const ports = new Map<number, { readonly listening: Listening; accept: Accept | undefined }>()
+  return {
+    ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
+    listen: async (address, accept, tls) => {
+      const listening: Listening =
+        ports.get(address.port)?.listening ??
+        (await inner.listen(address, (socket) => ports.get(port)?.accept?.(socket), tls))
+      const { port } = listening.address
+      const kept = { listening, accept: accept as Accept | undefined }
+      ports.set(port, kept)
+      return {
+        address: listening.address,
+        close: () => {
+          kept.accept = undefined
+          return Promise.resolve()
+        },
+        unref: () => listening.unref(),
+        renew: (changed) => listening.renew?.(changed),
+      }
+    },
+    connect: (address, events, connected, tls) => inner.connect(address, events, connected, tls),
+    release: async () => {
+      await Promise.all(Array.from(ports.values(), ({ listening }) => listening.close()))
+      ports.clear()
+    },
+  }
+}
+
 class Arrival implements SocketEvents {
   readonly #socket: Socket
   readonly #porter: Porter

@@ -9,8 +9,10 @@ import { isTestRunner } from '../test-runner.ts'
 import { Access, CLIENTS } from './access.ts'
 import { Instruments } from './instruments.ts'
 import { Nodes } from './nodes.ts'
+import { keptPorts } from './shared-port.ts'
+import { SingleBroker } from './single-broker.ts'
 import type { StartKafkaOptions } from './start-kafka.ts'
-import type { Started } from './started.ts'
+import { type Started, stopBrokers } from './started.ts'
 
 /** Of use to a test: fewer logs to open, and every Fetch says whole what it asks for. */
 const DEFAULTS = [
@@ -25,7 +27,8 @@ const DEFAULTS = [
   'log.message.timestamp.after.max.ms=9223372036854775807',
 ]
 
-/** `network` is the way for clients; default: TCP. Rejects with StartFailure. */
+/** Clients connect through `network` (default: TCP). A given network may share its ports with other
+ * brokers, so they stay open while the only broker is stopped. Rejects with StartFailure. */
 export async function startBrokers(
   options: StartKafkaOptions,
   network?: Network,
@@ -36,22 +39,23 @@ export async function startBrokers(
     const { startRegistry } = await import('./start-registry.ts')
     return { ...started, registry: await startRegistry(started, options, network) }
   } catch (error) {
-    await (started.nodes?.stopAll() ?? started.broker.stop())
+    await stopBrokers(started)
     throw error
   }
 }
 
 async function startCluster(options: StartKafkaOptions, network?: Network): Promise<Started> {
   const { brokers: count = 1, port = 0, log = silentLogger } = options
-  const given = Object.entries(options.config ?? {}).map(([name, value]) => `${name}=${value}`)
-  const configOf = (more: readonly string[], port?: number): BrokerConfig => {
+  const configOf = (more: readonly string[], port?: number, own = options.config): BrokerConfig => {
+    const given = Object.entries(own ?? {}).map(([name, value]) => `${name}=${value}`)
     const set = [...DEFAULTS, ...more, ...given]
     const config = loadConfig(port === undefined ? { set } : { set, port })
     refuseUnsupported(config)
     for (const warning of config.warnings) log.warn(warning)
     return config
   }
-  const instruments = new Instruments(network)
+  const kept = count === 1 && network !== undefined ? keptPorts(network) : undefined
+  const instruments = new Instruments(kept ?? network)
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {
     throw usageFailure('users and tls choose the listeners: leave `listeners` out of config.')
@@ -60,14 +64,33 @@ async function startCluster(options: StartKafkaOptions, network?: Network): Prom
     if (isTestRunner()) broker.unref()
   }
   if (count === 1) {
-    const config = access === undefined ? configOf([], port) : configOf(secured(access, port))
-    const broker = await instruments.startBroker({ config, log, memory: true })
-    started(broker)
-    return { broker, instruments, access, port: broker.listeners[0]!.port }
+    const config = (bound: RunningBroker['listeners'] = []): BrokerConfig => {
+      const first = bound[0]?.port ?? port
+      if (access !== undefined) return configOf(secured(access, first))
+      const listeners = options.config?.['listeners']
+      if (listeners === undefined || bound.length === 0) return configOf([], first)
+      return configOf([], undefined, { ...options.config, listeners: withPorts(listeners, bound) })
+    }
+    const released = async (): Promise<void> => kept?.release()
+    const starting = SingleBroker.start({ instruments, log, config, started, released })
+    const single = await starting.catch(async (error: unknown) => {
+      await released()
+      throw error
+    })
+    const broker = single.running()[0]!
+    return { broker, single, instruments, access, port: broker.listeners[0]!.port }
   }
   const config = (settings: readonly string[]): BrokerConfig => configOf(settings)
   const nodes = await Nodes.start({ count, instruments, access, log, config, started })
   return { broker: nodes.running()[0]!, nodes, instruments, access, port: nodes.ports()[0]! }
+}
+
+/** Returns the value of `listeners` with the ports that were bound, in place of port 0. */
+function withPorts(listeners: string, bound: RunningBroker['listeners']): string {
+  return listeners.replaceAll(/(\w+)(:\/\/[^,]*:)\d+/g, (listener, name: string, host: string) => {
+    const found = bound.find((each) => each.name.toUpperCase() === name.toUpperCase())
+    return found === undefined ? listener : `${name}${host}${found.port}`
+  })
 }
 
 function secured(access: Access, port: number): string[] {

@@ -5,9 +5,13 @@ import type { Socket, SocketEvents } from '../net/network.ts'
 import type { Access } from './access.ts'
 import type { Instruments } from './instruments.ts'
 import type { Nodes } from './nodes.ts'
+import type { SingleBroker } from './single-broker.ts'
 
 export interface Started {
+  /** As it was first started. `runningBrokers` returns the current ones. */
   readonly broker: RunningBroker
+  /** Present if there is one broker and the fixture has started it. */
+  readonly single?: SingleBroker
   /** Of a cluster of several brokers; `broker` is the first of them. */
   readonly nodes?: Nodes
   readonly instruments: Instruments
@@ -26,4 +30,12 @@ export interface StartedRegistry {
   /** Called when the topics have been deleted. */
   reset(): void
   stop(): Promise<void>
+}
+
+export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {
+  return (nodes ?? single)?.running() ?? [broker]
+}
+
+export function stopBrokers({ broker, nodes, single }: Started): Promise<void> {
+  return (nodes ?? single)?.stopAll() ?? broker.stop()
 }

@@ -3,7 +3,7 @@ import { staysAwake } from '../../base/clock.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { checkFields, refuseValue } from './arguments.ts'
 import { type Duration, milliseconds } from './duration.ts'
-import type { Started } from './started.ts'
+import { runningBrokers, type Started } from './started.ts'
 
 /** Options of advance. */
 export interface AdvanceOptions {
@@ -43,8 +43,8 @@ export class TestClock {
   }
 
   async #advance(ms: number, sessions: boolean): Promise<void> {
-    const { broker, nodes, instruments } = this.#running()
-    const brokers = nodes?.running() ?? [broker]
+    const { instruments } = this.#running()
+    const brokers = runningBrokers(this.#running())
     const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
     // In so much time a broker begins new segments, and only closed ones are compacted. What is
     // compacted before the move begins to age as a tombstone does.

@@ -40,10 +40,7 @@ test('records survive the loss of any broker, and clients find the next leader',
   await kafka.stop()
 })
 
-test('one broker has no others to take over', async () => {
-  const kafka = await startKafka()
-  await expect(kafka.stopBroker(1)).rejects.toThrow('startKafka({ brokers: 3 }) starts several')
-  await kafka.stop()
+test('rejects too many brokers', async () => {
   await expect(startKafka({ brokers: 9 })).rejects.toThrow('allowed is a whole number from 1 to 7')
 })
 

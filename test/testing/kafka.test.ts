@@ -109,7 +109,7 @@ describe('waitFor', () => {
     expect(error).toBeInstanceOf(WaitTimeout)
     expect(error.message).toMatch(/^No record of orders matched within 50 ms\. It has these:\n/)
     expect(error.message).toContain('orders-0@0 key=null value=other')
-    expect(error.message).toContain('Produce of shop orders')
+    expect(error.message).toContain('Produce from shop: orders')
     await expect(kafka.waitFor('odrers', () => true, { timeoutMs: 1 })).rejects.toThrow(
       'There is no topic odrers.',
     )

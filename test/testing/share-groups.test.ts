@@ -1,4 +1,5 @@
 // The fixture with share groups: how far they are, what a reset leaves, and what moved time takes.
+import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
@@ -150,4 +151,22 @@ test('moved time removes members, which join again', async () => {
   await kafka.produce('work', 'a')
   await kafka.waitForNoLag('workers')
   expect(taken).toEqual(['a x1'])
+})
+
+test('a transaction marker is not lag of a group whose members have left', async () => {
+  const worker = await join('one', { topics: ['job'] })
+  await kafka.waitForGroup('workers')
+  await kafka.produce('job', 'first')
+  await kafka.waitForNoLag('workers')
+  open.splice(0)
+  await worker.leave()
+  const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
+  const producer = client.producer({ transactionalId: 'pay', retry: { initialRetryTime: 10 } })
+  await producer.connect()
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'job', messages: [{ value: 'a' }] })
+  await transaction.commit()
+  await producer.disconnect()
+  await kafka.waitFor('job', ({ value }) => value === 'a')
+  expect(await kafka.lag('workers')).toBe(1)
 })

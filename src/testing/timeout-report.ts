@@ -1,0 +1,88 @@
+// The details in the message of a wait that timed out: records, the requests of clients and the
+// broker's log. Repeated lines are folded, so that polling does not hide what happened.
+import type { KafkaRecord } from './record.ts'
+import type { SeenRequest } from './request-log.ts'
+
+const MAX_RECORDS = 10
+const MAX_RECORD_CHARACTERS = 200
+const MAX_REQUEST_LINES = 15
+const MAX_LOG_LINES = 20
+
+/** Requests that write records or save a group's progress. */
+const WRITES: ReadonlySet<string> = new Set([
+  'EndTxn',
+  'OffsetCommit',
+  'Produce',
+  'ShareAcknowledge',
+  'TxnOffsetCommit',
+])
+
+interface Line {
+  readonly text: string
+  readonly isImportant: boolean
+  readonly count: number
+}
+
+/** The most recent distinct lines. When it is full, unimportant lines are dropped first. */
+export class FoldedLines {
+  /** Ordered by last occurrence. */
+  readonly #lines = new Map<string, Line>()
+  readonly #maxLines: number
+
+  constructor(maxLines = MAX_LOG_LINES) {
+    this.#maxLines = maxLines
+  }
+
+  /** Lines with the same `key` are folded into the latest of them. */
+  add(text: string, isImportant: boolean, key = text): void {
+    const count = (this.#lines.get(key)?.count ?? 0) + 1
+    this.#lines.delete(key)
+    if (this.#lines.size >= this.#maxLines) {
+      const all = [...this.#lines]
+      const [dropped] = all.find(([, line]) => !line.isImportant) ?? all[0]!
+      this.#lines.delete(dropped)
+    }
+    this.#lines.set(key, { text, isImportant, count })
+  }
+
+  clear(): void {
+    this.#lines.clear()
+  }
+
+  /** Indented, oldest first. */
+  texts(): string[] {
+    return Array.from(this.#lines.values(), ({ text, count }) =>
+      count === 1 ? `  ${text}` : `  ${text} (${count} times)`,
+    )
+  }
+}
+
+export function activityReport(requests: readonly SeenRequest[], log: FoldedLines): string {
+  const folded = new FoldedLines(MAX_REQUEST_LINES)
+  for (const { api, clientId, topics, error } of requests) {
+    const about = topics.length === 0 ? '' : `: ${topics.join(', ')}`
+    const failure = error === null ? '' : ` failed with ${error}`
+    const text = `${api} from ${clientId ?? 'a client without an id'}${about}${failure}`
+    folded.add(text, error !== null || WRITES.has(api))
+  }
+  const logLines = log.texts()
+  return [
+    requests.length === 0 ? 'No client has sent a request.' : 'The last requests of clients:',
+    ...folded.texts(),
+    logLines.length === 0 ? 'The broker has logged nothing.' : "The broker's last log lines:",
+    ...logLines,
+  ].join('\n')
+}
+
+/** Lists the last records of a topic. `seen` is undefined if the topic does not exist. */
+export function recordsReport(topic: string, seen: readonly KafkaRecord[] | undefined): string {
+  if (seen === undefined) return `There is no topic ${topic}.`
+  if (seen.length === 0) return 'It has no records.'
+  const part = seen.length > MAX_RECORDS ? `, the last of ${seen.length}` : ''
+  return [`It has these${part}:`, ...seen.slice(-MAX_RECORDS).map(recordLine)].join('\n')
+}
+
+export function recordLine({ topic, partition, offset, key, value }: KafkaRecord): string {
+  const text = `  ${topic}-${partition}@${offset} key=${key} value=${value}`
+  return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}...` : text
+}
