@@ -1,7 +1,7 @@
 // What a lesson can ask for: its `do:` lines, as acts. docs/learning.md lists them.
 import { type Act, type NodeAct, USUAL_PACE } from './acts.ts'
 import { controllerOf, holds, isAnswerToProducer } from './conditions.ts'
-import { consumersOf, homeOf, isAlive } from './group-facts.ts'
+import { consumersOf, groupsIn, homeOf, isAlive } from './group-facts.ts'
 import type { View } from './tables.ts'
 
 /** undefined: not yet. */
@@ -177,6 +177,17 @@ export function actOf(line: string, view: View): Act | undefined {
   }
   if (rest !== undefined && typeof verdict === 'object') throw new Error(verdict.problem)
   throw new Error(`Nobody knows how to “${line}”.`)
+}
+
+/**
+ * Returns the group to offer for a new consumer during a step with these `do:` lines. If the step
+ * adds consumers to several groups, it is the first one that has none yet. If the step adds no
+ * consumer, it is the newest group.
+ */
+export function suggestedGroup(does: readonly string[], view: View): string {
+  const named = does.flatMap((line) => ADD.exec(CONDITION.exec(line)?.[1] ?? line)?.[2] ?? [])
+  const unused = named.find((group) => !consumersOf(view, group).some(isAlive))
+  return unused ?? named.at(-1) ?? groupsIn(view).at(-1) ?? 'readers'
 }
 
 /** consumer-1, consumer-2 ... */

@@ -24,11 +24,16 @@ export function isOf(write: WriteRow, record: RecordRow): boolean {
   return record.value === value && record.key === key && record.timestamp === timestamp
 }
 
-/** Those of one partition, by the offset that they had. */
-export function lostFrom(name: string, view: View): Map<number, WriteRow> {
+/** Returns the lost writes of a partition by their former offset. With `node`, it returns only those
+ * that this node's log once had. */
+export function lostFrom(name: string, view: View, node?: number): Map<number, WriteRow> {
+  const dropped = view.logs.get(`${node}/${name}`)?.dropped ?? []
+  const wasHere = (write: WriteRow): boolean =>
+    node === undefined ||
+    dropped.some(({ offset, record }) => offset === write.offset && isOf(write, record))
   const lost = new Map<number, WriteRow>()
   for (const write of view.writes.values()) {
-    if (`${write.topic}-${write.partition}` === name && isLost(write, view)) {
+    if (`${write.topic}-${write.partition}` === name && wasHere(write) && isLost(write, view)) {
       lost.set(write.offset, write)
     }
   }

@@ -8,12 +8,14 @@ import type { Cluster, SimulatedNode } from './cluster.ts'
 import { endOnDisk } from './disk-end.ts'
 import { bytesOf } from './history.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
-import type { Book, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
+import type { Book, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
 
 /** The metadata log stands among the others by this name. */
 export const METADATA = '__cluster_metadata-0'
 const GROUPS = '__consumer_offsets-'
 const READ_BYTES = 1 << 20
+/** For each log. */
+const MAX_DROPPED = 200
 
 /** A log as it was when it was read. */
 interface Known {
@@ -38,6 +40,8 @@ export class Observer {
   readonly #book: Book
   readonly #nodes: readonly number[]
   readonly #known = new Map<string, Known>()
+  /** By the key of the log. */
+  readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
   /** By member id, in the consumer protocol. */
   readonly #clientIds = new Map<string, string>()
   /** By node: when its present round of asking for votes ends. */
@@ -68,11 +72,19 @@ export class Observer {
       for (let offset = end; offset < log.end; offset++) {
         const record = this.#book.get('records', `${key}/${offset}`)
         if (record !== undefined) unsynced[offset] = record
+        this.#noteDropped(key, offset)
         this.#book.set('records', `${key}/${offset}`, undefined)
       }
       const highWatermark = Math.min(end, log.highWatermark)
       const segments = log.segments.filter((base) => base <= end)
-      this.#book.set('logs', key, { ...log, end, highWatermark, segments, unsynced })
+      this.#book.set('logs', key, {
+        ...log,
+        ...this.#dropped.get(key),
+        end,
+        highWatermark,
+        segments,
+        unsynced,
+      })
       Object.assign(known, { end, bytes: 0, signature: '' })
     }
   }
@@ -176,7 +188,7 @@ export class Observer {
     if (!this.#hasChanged(`${id}/${name}`, signature, { start, end, bytes, isLed, read })) return
     const segments = Array.from(log.segments(), ({ baseOffset }) => baseOffset)
     const row = { state, epoch, start, end, highWatermark, lastStable: lastStableOffset, segments }
-    this.#book.set('logs', `${id}/${name}`, row)
+    this.#book.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
   }
 
   /** Reads what is new. */
@@ -191,11 +203,20 @@ export class Observer {
     const from = Math.max(log.start, isSame ? known.end : 0)
     for (let offset = known.start; offset < known.end; offset++) {
       const isGone = offset < log.start || offset >= log.end
+      if (offset >= log.end) this.#noteDropped(key, offset)
       if (isGone) this.#book.set('records', `${key}/${offset}`, undefined)
     }
     if (from < log.end) this.#readFrom(key, from, log)
     Object.assign(known, { start: log.start, end: log.end, bytes: log.bytes, signature })
     return true
+  }
+
+  /** Remembers the record at the offset, if there is one, before it is removed or replaced. */
+  #noteDropped(key: string, offset: number): void {
+    const record = this.#book.get('records', `${key}/${offset}`)
+    if (record === undefined || kindOf(key) !== 'clients') return
+    const { dropped = [] } = this.#dropped.get(key) ?? {}
+    this.#dropped.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
   }
 
   /** False when the last record that was read is another one now. */
@@ -218,6 +239,8 @@ export class Observer {
       if (rows.length === 0) this.#book.set('records', `${key}/${next++}`, undefined)
       for (const { offset, row, change } of rows) {
         for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
+        const before = this.#book.get('records', `${key}/${offset}`)
+        if (before?.epoch !== row.epoch) this.#noteDropped(key, offset)
         this.#book.set('records', `${key}/${offset}`, row)
         next = offset + 1
         // A follower that catches up would turn the groups back.

@@ -44,6 +44,8 @@ export interface LogRow {
   readonly segments: readonly number[]
   /** After a power loss: the records from `end` on that were in memory only, by offset. */
   readonly unsynced?: Readonly<Record<number, RecordRow>>
+  /** The latest records that this log had, and lost by truncation or a power loss. */
+  readonly dropped?: readonly { readonly offset: number; readonly record: RecordRow }[]
 }
 
 export interface RecordRow {

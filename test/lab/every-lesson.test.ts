@@ -42,6 +42,10 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
     },
   },
   '03-groups.md': {
+    'A third one': (view) => {
+      for (const name of ['orders-0', 'orders-1']) expect(valuesOf(view, name)).not.toEqual([])
+      expect(seenBy(view, 'readers')[0]).not.toEqual([])
+    },
     'One of them dies': (view) => {
       const shares = Object.values(view.groups.get('readers')!.members)
       expect(shares.map(String).toSorted()).toEqual(['orders-0', 'orders-1'])

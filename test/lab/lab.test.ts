@@ -121,6 +121,8 @@ test('a record that the only copy had is lost with its leader, and the story say
   expect(epoch).toBeGreaterThan(0)
   for (const node of [1, 2, 3]) expect(lab.view.records.has(`${node}/orders-0/0`)).toBe(false)
   expect([...lostFrom('orders-0', lab.view).values()]).toMatchObject([{ value: 'only here' }])
+  // The page draws it only in the log that had it.
+  expect([1, 2, 3].map((node) => lostFrom('orders-0', lab.view, node).size)).toEqual([1, 0, 0])
   expect(news).toEqual([
     `Node 1 is dead, so the controller makes node ${leader} the leader of orders-0, in epoch ${epoch}`,
     `“only here” is lost: the producer was told that it is written, and node ${leader}, which leads now, never got it`,

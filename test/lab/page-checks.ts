@@ -36,6 +36,54 @@ const CHECKS: Record<string, Check> = {
     await page.keyboard.press('Space')
     await page.locator('.writes b').nth(2).waitFor()
   },
+  async 'a lost record is drawn only on the node that had it'(page, visit) {
+    await visit('lesson=08&step=5')
+    await page.locator('[data-node="1"] .cell.lost').waitFor()
+    assert.equal(await page.locator('.cell.lost').count(), 1)
+  },
+  async 'the lesson on groups has records, and a line for each assignment'(page, visit) {
+    await visit('lesson=03&step=4')
+    await page.locator('.caption progress').waitFor({ state: 'detached' })
+    await page.locator('.cell.committed').first().waitFor()
+    for (const partition of ['orders-0', 'orders-1']) {
+      const line = page.locator(`[data-assignment$=" ${partition}"][d^="M"]`)
+      await line.waitFor({ state: 'attached' })
+    }
+  },
+  async 'the labels of offsets are whole and do not overlap'(page, visit) {
+    await visit('lesson=14&step=6')
+    await page.locator('.cell.older .sign.committed').first().waitFor()
+    await page.locator('.caption progress').waitFor({ state: 'detached' })
+    await page.keyboard.press('Space')
+    for (const width of [1440, 390]) {
+      await page.setViewportSize({ width, height: 900 })
+      await page.waitForTimeout(500)
+      const problems = await page.locator('.cell .sign').evaluateAll((signs) =>
+        signs.flatMap((sign) => {
+          const own = sign.getBoundingClientRect()
+          const row = sign.closest('.records').getBoundingClientRect()
+          const isCut =
+            sign.scrollWidth > sign.clientWidth || own.left < row.left || own.right > row.right
+          const isCovered = signs.some((other) => {
+            const { top, left, right } = other.getBoundingClientRect()
+            return other !== sign && top === own.top && left < own.right && own.left < right
+          })
+          return isCut || isCovered ? [sign.textContent] : []
+        }),
+      )
+      assert.deepEqual(problems, [])
+    }
+  },
+  async 'the form for a consumer offers the group that the step names'(page, visit) {
+    for (const [query, group] of [
+      ['lesson=13&step=2', 'shop'],
+      ['lesson=14&step=4', 'pool'],
+    ]) {
+      await visit(query)
+      await page.click('[data-open="consumer"]')
+      assert.equal(await page.inputValue('[name="group"]'), group)
+    }
+  },
   async 'another lesson begins with empty forms'(page, visit) {
     await visit('lesson=01&step=2')
     await page.fill('[name="key"]', 'anna')

@@ -1,8 +1,8 @@
 // The forms that start a consumer, and that change the pace of a whole group.
-import { useState } from 'preact/hooks'
+import { createContext } from 'preact'
+import { useContext, useState } from 'preact/hooks'
 import { type Act, type Commits, type Pace, USUAL_PACE } from '../acts.ts'
-import { groupsIn } from '../group-facts.ts'
-import { nextName } from '../instructions.ts'
+import { nextName, suggestedGroup } from '../instructions.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
@@ -12,6 +12,9 @@ type Draft = Required<Omit<Extract<Act, { readonly do: 'consume' }>, 'do' | 'nam
 
 const WORK_MS = [100, 300, 1000, 2000]
 
+/** The `do:` lines of the lesson's current step. */
+export const StepInstructions = createContext<readonly string[] | undefined>(undefined)
+
 interface NewConsumerProps {
   readonly view: View
   readonly act: (act: Act) => void
@@ -20,9 +23,10 @@ interface NewConsumerProps {
 
 export function NewConsumer({ view, act, close }: NewConsumerProps) {
   const topics = topicsOf(view)
+  const does = useContext(StepInstructions) ?? []
   const [draft, setDraft] = useState<Draft>({
     ...USUAL_PACE,
-    group: groupsIn(view).at(-1) ?? 'readers',
+    group: suggestedGroup(does, view),
     topic: topics[0] ?? '',
     commits: 'after',
     onlyCommitted: true,

@@ -35,3 +35,33 @@ export function pointAt({ from, bend, to }: Curve, part: number): Point {
 export function pathOf({ from, bend, to }: Curve): string {
   return `M${from.x} ${from.y} Q${bend.x} ${bend.y} ${to.x} ${to.y}`
 }
+
+const LANES = 4
+const LANE_PX = 6
+
+/**
+ * Returns the SVG path from a consumer to a log. On a narrow stage the consumers are below the
+ * nodes, and the path runs up the left margin in one of several lanes.
+ */
+export function connector(from: Point, to: Point, index: number): string {
+  if (from.x < to.x) {
+    const middle = (from.x + to.x) / 2
+    return `M${from.x} ${from.y} C${middle} ${from.y} ${middle} ${to.y} ${to.x} ${to.y}`
+  }
+  const lane = to.x - LANE_PX * (2 + (index % LANES))
+  return `M${from.x} ${from.y} v-4 H${lane} V${to.y} H${to.x}`
+}
+
+/** Returns the centres of the elements with the attribute `data-NAME`, by its value. */
+export function centresIn(stage: Element, name: string): Map<string, Point> {
+  const origin = stage.getBoundingClientRect()
+  // Rectangles are enlarged in full screen, and lengths in styles are not.
+  const scale = origin.width / stage.clientWidth || 1
+  const centres = new Map<string, Point>()
+  for (const element of stage.querySelectorAll<HTMLElement>(`[data-${name}]`)) {
+    const { left, top, width, height } = element.getBoundingClientRect()
+    const x = (left - origin.left + width / 2) / scale
+    centres.set(element.dataset[name]!, { x, y: (top - origin.top + height / 2) / scale })
+  }
+  return centres
+}

@@ -5,9 +5,13 @@ import { groupsIn } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { lostFrom } from '../loss.ts'
 import type { LogRow, RecordRow, View } from '../tables.ts'
+import { assignmentsIn } from './assignments.tsx'
 import { colourOf } from './colours.ts'
 import { Word } from './lesson-text.tsx'
-import { mishapOf, type Sign, signsOf } from './log-signs.ts'
+import { mishapOf, type PlacedSign, placeSigns, signsOf } from './log-signs.ts'
+
+/** A longer note leaves no room for the offset above a narrow record. */
+const MAX_SHORT_NOTE = 4
 
 interface LogProps {
   readonly view: View
@@ -18,6 +22,8 @@ interface LogProps {
   readonly to: number
   /** Some node has records before them. */
   readonly hasOlder: boolean
+  /** How many records fit into the row. */
+  readonly fitting: number
   /** Narrow records, so that more of them fit. */
   readonly isDense: boolean
   readonly isDown: boolean
@@ -32,15 +38,18 @@ export function LogView(props: LogProps) {
   if (log === undefined) return null
   const partition = view.partitions.get(name)
   const isMetadata = partition === undefined
-  const lost = lostFrom(name, view)
+  const lost = lostFrom(name, view, node)
   // Consumers read from the leader.
   const isRead = partition?.leader === node
-  const signs = isRead ? signsOf(view, name) : []
+  const signs = placeSigns(isRead ? signsOf(view, name) : [], props)
+  const isAssigned = isRead && assignmentsIn(view).some((assignment) => assignment.log === key)
+  const lanes = Math.max(0, ...signs.map(({ lane }) => lane + 1))
   const groups = isRead ? groupsIn(view) : []
   const offsets = Array.from({ length: Math.max(0, to - from) }, (_, i) => from + i)
   return (
     <div class={`log ${isMetadata ? 'metadata' : ''}`} data-log={key}>
       <div class="log-name">
+        {isAssigned && <span class="socket" data-socket={key} />}
         <span class="mono">{isMetadata ? t`metadata` : name}</span>
         <Role
           leads={log.state === 'leader'}
@@ -49,7 +58,10 @@ export function LogView(props: LogProps) {
         />
         <span class="epoch">{isMetadata ? t`term ${log.epoch}` : t`epoch ${log.epoch}`}</span>
       </div>
-      <ol class={`records ${props.isDense ? 'dense' : ''} ${groups.length > 0 ? 'is-read' : ''}`}>
+      <ol
+        class={`records ${props.isDense ? 'dense' : ''} ${groups.length > 0 ? 'is-read' : ''}`}
+        style={{ '--lanes': lanes }}
+      >
         {hasOlder && (
           <Older
             count={Math.max(0, Math.min(from, log.end) - log.start)}
@@ -98,45 +110,41 @@ function Role({ leads, isInSync, isDown }: RoleProps) {
 }
 
 /** Stands for the records that do not fit, with the consumers that are still there. */
-function Older({ count, signs }: { readonly count: number; readonly signs: readonly Sign[] }) {
+function Older({
+  count,
+  signs,
+}: {
+  readonly count: number
+  readonly signs: readonly PlacedSign[]
+}) {
   return (
     <li class="cell older">
       <span class="offset">{count > 0 && '…'}</span>
       <span class="value">{count > 0 && t`${count} older`}</span>
-      <Signs signs={signs} showsOffsets />
+      <Signs signs={signs} />
     </li>
   )
 }
 
-interface SignsProps {
-  readonly signs: readonly Sign[]
-  readonly showsOffsets?: boolean
-}
-
-function Signs({ signs, showsOffsets = false }: SignsProps) {
+function Signs({ signs }: { readonly signs: readonly PlacedSign[] }) {
   return (
     <>
-      {signs.map(({ kind, name, offset }) => (
+      {signs.map(({ kind, name, offset, text, lane, isFlipped }) => (
         <span
           key={`${kind} ${name}`}
-          class={`sign ${kind}`}
+          class={`sign ${kind} ${isFlipped ? 'flipped' : ''}`}
+          style={{ '--lane': lane }}
           title={
             kind === 'reads'
               ? t`${name} reads offset ${offset} next`
               : t`the group ${name} has committed offset ${offset}`
           }
         >
-          {showsOffsets && `${offset} `}
-          {kind === 'reads' ? shortName(name) : name}
+          {text}
         </span>
       ))}
     </>
   )
-}
-
-/** c2 for consumer-2: a sign is as narrow as a record. */
-function shortName(name: string): string {
-  return name.replace(/^(\w)\w*-(?=\d+$)/, '$1')
 }
 
 interface CellProps {
@@ -151,7 +159,7 @@ interface CellProps {
   readonly isAborted: boolean
   /** What a group has done wrong with it, in a word. */
   readonly mishap: string | undefined
-  readonly signs: readonly Sign[]
+  readonly signs: readonly PlacedSign[]
   readonly isSelected: boolean
   readonly select: () => void
 }
@@ -180,7 +188,7 @@ function Cell(props: CellProps) {
       style={{ '--colour': colourOf(record.key, record.value) }}
     >
       <span class="offset">
-        {offset}
+        <span class={(note?.length ?? 0) > MAX_SHORT_NOTE ? 'beside-word' : ''}>{offset}</span>
         {isNewEpoch && <b> e{record.epoch}</b>}
         {note !== undefined && <b class="note"> {note}</b>}
       </span>

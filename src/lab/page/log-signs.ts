@@ -2,6 +2,7 @@
 // stands, what each group has committed, and which work went wrong.
 import { fateOfWork } from '../group-facts.ts'
 import { t } from '../language.ts'
+import { type LabelPlace, placeLabels } from '../sign-layout.ts'
 import type { View } from '../tables.ts'
 
 export interface Sign {
@@ -22,6 +23,37 @@ export function signsOf(view: View, partition: string): Sign[] {
     if (own === partition) signs.push({ kind: 'committed', name, offset })
   }
   return signs
+}
+
+export interface PlacedSign extends Sign, LabelPlace {
+  readonly text: string
+}
+
+interface Row {
+  readonly from: number
+  readonly to: number
+  readonly hasOlder: boolean
+  readonly fitting: number
+}
+
+/** Signs before `from` share the cell of the older records, so their text includes the offset. */
+export function placeSigns(signs: readonly Sign[], row: Row): PlacedSign[] {
+  const { from, to, hasOlder, fitting } = row
+  const labels = signs
+    .filter(({ offset }) => hasOlder || offset >= from)
+    .map((sign) => {
+      const name = sign.kind === 'reads' ? shortName(sign.name) : sign.name
+      if (sign.offset < from) return { ...sign, column: 0, text: `${name} @${sign.offset}` }
+      const column = Math.min(sign.offset, to - 1) - from + Number(hasOlder)
+      return { ...sign, column, text: name }
+    })
+  const places = placeLabels(labels, fitting)
+  return labels.map((label, i) => ({ ...label, ...places[i]! }))
+}
+
+/** Shortens consumer-2 to c2. */
+function shortName(name: string): string {
+  return name.replace(/^(\w)\w*-(?=\d+$)/, '$1')
 }
 
 /** The worst that one of the groups has done with a record. */

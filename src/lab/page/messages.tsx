@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { translated } from '../language.ts'
 import type { Message, View } from '../tables.ts'
 import { colourOf } from './colours.ts'
-import { arc, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
+import { arc, centresIn, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
 import { isMain } from './pace.ts'
 import { PRODUCER } from './writer.tsx'
 
@@ -140,16 +140,7 @@ function drawLinks(stage: Element, places: ReadonlyMap<number, Point>): void {
 }
 
 function placesIn(stage: Element): Map<number, Point> {
-  const origin = stage.getBoundingClientRect()
-  // Rectangles are enlarged in full screen, and lengths in styles are not.
-  const scale = origin.width / stage.clientWidth || 1
-  const places = new Map<number, Point>()
-  for (const element of stage.querySelectorAll<HTMLElement>('[data-place]')) {
-    const { left, top, width, height } = element.getBoundingClientRect()
-    const x = (left - origin.left + width / 2) / scale
-    places.set(Number(element.dataset['place']), { x, y: (top - origin.top + height / 2) / scale })
-  }
-  return places
+  return new Map(Array.from(centresIn(stage, 'place'), ([id, point]) => [Number(id), point]))
 }
 
 function curveOf(

@@ -90,6 +90,9 @@ function Legend({ view }: { readonly view: View }) {
             <span class="sign reads" /> {t`a consumer reads this next`}
           </li>
           <li>
+            <i class="assignment" /> {t`assigned partition`}
+          </li>
+          <li>
             <span class="sign committed" /> <Word name="committed offset" />
           </li>
         </>
@@ -177,7 +180,7 @@ function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   const to = Math.max(0, ...ends) + (isMetadata ? 0 : 1)
   if (isMetadata) {
     const from = Math.max(0, to - Math.max(1, Math.floor(usual / 2.1)))
-    return { from, to, hasOlder: false, isDense: false }
+    return { from, to, hasOlder: false, isDense: false, fitting: to - from }
   }
   const isDense = to + Number(logs.some(({ segments }) => segments.length > 1)) > usual
   const columns = isDense ? dense : usual
@@ -186,5 +189,5 @@ function rangeOf(name: string, view: View, { usual, dense }: Columns) {
   )
   const most = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_A_CELL))
   const hasOlder = logs.some(({ start }) => start < to - most)
-  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder, isDense }
+  return { from: Math.max(0, to - most + Number(hasOlder)), to, hasOlder, isDense, fitting: most }
 }

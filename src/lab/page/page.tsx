@@ -3,6 +3,7 @@ import type { ComponentChild } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { t } from '../language.ts'
 import { ComparisonView } from './comparison-view.tsx'
+import { StepInstructions } from './consumer-form.tsx'
 import type { Course } from './course.ts'
 import { MessageView, RecordView } from './details.tsx'
 import { Glossary } from './glossary.tsx'
@@ -69,7 +70,9 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
       {bar}
       <main>
         {steps}
-        <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+        <StepInstructions.Provider value={lesson?.steps[step]?.does}>
+          <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+        </StepInstructions.Provider>
       </main>
       <Timeline player={player} />
     </div>

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Act, wordsOf } from '../acts.ts'
 import { t } from '../language.ts'
 import type { Moment } from '../story.ts'
+import { Assignments } from './assignments.tsx'
 import { Consumers, Producers } from './clients.tsx'
 import { Messages } from './messages.tsx'
 import { Nodes } from './nodes.tsx'
@@ -35,6 +36,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
         <Producers view={view} act={act} />
         <Nodes {...{ view, act, columns, showsQuorum, selected, select }} />
         <Consumers view={view} act={act} />
+        <Assignments view={view} />
       </>
     ),
     [run, shown, columns, showsQuorum, selected],
