@@ -1,0 +1,93 @@
+// The data directory that docker/bin/samsa-volume selects, in a folder that stands in for the
+// container's file system. volumes.ts runs the same layouts in containers.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, describe, expect, test } from 'vitest'
+
+const script = path.resolve(import.meta.dirname, '../../docker/bin/samsa-volume')
+const home = mkdtempSync(path.join(tmpdir(), 'samsa-volume-'))
+afterAll(() => rmSync(home, { recursive: true }))
+
+interface Layout {
+  /** Mount points besides / and /data. The suffix `:ro` makes one read-only. */
+  readonly mounts: readonly string[]
+  readonly files?: Readonly<Record<string, string>>
+  readonly variables?: Readonly<Record<string, string>>
+}
+
+function select({ mounts, files = {}, variables }: Layout) {
+  const root = mkdtempSync(path.join(home, 'root-'))
+  const lines = ['/', '/data', ...mounts].map((mount) => {
+    const [point, mode = 'rw'] = mount.split(':')
+    return `36 35 98:0 / ${point} ${mode},relatime - ext4 /dev/sda1 rw\n`
+  })
+  for (const [file, text] of Object.entries({ ...files, '/proc/self/mountinfo': lines.join('') })) {
+    mkdirSync(path.dirname(root + file), { recursive: true })
+    writeFileSync(root + file, text)
+  }
+  const settings = Object.keys(files).filter((file) => file.endsWith('server.properties'))
+  const command = ['sh', '-c', 'printf %s "${KAFKA_LOG_DIR-/data}"', 'sh']
+  const { stdout, stderr } = spawnSync(script, [...command, ...settings.map((it) => root + it)], {
+    env: { PATH: process.env['PATH'], TEST_IMAGE_ROOT: root, ...variables },
+    encoding: 'utf8',
+  })
+  return { directory: stdout, warning: stderr }
+}
+
+describe.skipIf(process.platform === 'win32')('the data directory of a container', () => {
+  test.each([
+    ['/bitnami', '/bitnami/kafka/data'],
+    ['/bitnami/kafka', '/bitnami/kafka/data'],
+    ['/bitnami/kafka/data', '/bitnami/kafka/data'],
+    ['/var/lib/kafka', '/var/lib/kafka/data'],
+    ['/var/lib/kafka/data', '/var/lib/kafka/data'],
+    ['/tmp/kraft-combined-logs', '/tmp/kraft-combined-logs'],
+    ['/tmp/kafka-logs', '/tmp/kafka-logs'],
+    ['/bitnami/kafka/config', '/data'],
+    ['/bitnami:ro', '/data'],
+    ['/tmp', '/data'],
+  ])('with a new volume at %s is %s', (mount, directory) => {
+    expect(select({ mounts: [mount] })).toEqual({ directory, warning: '' })
+  })
+
+  test("is data/ on a volume that has Bitnami's data/ and config/", () => {
+    const files = {
+      '/bitnami/kafka/data/meta.properties': '',
+      '/bitnami/kafka/config/server.properties': '',
+    }
+    expect(select({ mounts: ['/bitnami/kafka'], files }).directory).toBe('/bitnami/kafka/data')
+  })
+
+  test.each(['meta.properties', '__cluster_metadata-0/quorum-state', 'orders-0/0.log'])(
+    'stays /bitnami/kafka if an earlier image left %s there',
+    (name) => {
+      const files = { [`/bitnami/kafka/${name}`]: '' }
+      const selected = select({ mounts: ['/bitnami/kafka'], files })
+      expect(selected).toEqual({ directory: '/bitnami/kafka', warning: '' })
+    },
+  )
+
+  test('stays /data if an earlier image wrote there, with a warning that names the volume', () => {
+    const files = { '/data/meta.properties': '', '/bitnami/kafka/data/meta.properties': '' }
+    const { directory, warning } = select({ mounts: ['/bitnami'], files })
+    expect(directory).toBe('/data')
+    expect(warning).toMatch(/WARN.* \/data.* \/bitnami\/kafka\/data/s)
+  })
+
+  test('is the volume that holds data if there are two volumes', () => {
+    const mounts = ['/bitnami', '/var/lib/kafka/data']
+    for (const directory of ['/bitnami/kafka/data', '/var/lib/kafka/data']) {
+      const files = { [`${directory}/meta.properties`]: '' }
+      expect(select({ mounts, files }).directory).toBe(directory)
+    }
+  })
+
+  test('is not changed if a variable or the properties file sets it', () => {
+    const mounts = ['/bitnami']
+    expect(select({ mounts, variables: { KAFKA_LOG_DIR: '/own' } }).directory).toBe('/own')
+    const files = { '/bitnami/kafka/config/server.properties': 'log.dir = /own\n' }
+    expect(select({ mounts, files }).directory).toBe('/data')
+  })
+})
