@@ -1,6 +1,6 @@
 // `samsa storage`, behind bin/kafka-storage.sh: gives a data directory its identity before the
 // first start. A broker does the same by itself, so this is for scripts that expect the step.
-import { parseUuid, randomUuid } from '../../base/uuid.ts'
+import { randomUuid } from '../../base/uuid.ts'
 import { join } from '../../storage/fs/path.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { META_PROPERTIES } from '../../storage/directory/identity.ts'
@@ -186,9 +186,11 @@ function format(context: CommandContext, options: Options): number {
   const config = configOf(context, options)
   const clusterId = options['cluster-id']
   if (clusterId === undefined) throw usageFailure('samsa storage format needs --cluster-id ID.')
-  if (parseUuid(clusterId) === undefined) {
+  // Any name is a cluster id, provided that meta.properties can hold it without escapes.
+  if (!/^[ -~]+$/.test(clusterId) || clusterId.includes('\\') || clusterId !== clusterId.trim()) {
     throw usageFailure(
-      `--cluster-id is '${clusterId}': allowed is what samsa storage random-uuid prints.`,
+      `Invalid value ${JSON.stringify(clusterId)} for --cluster-id: expected printable ASCII ` +
+        'without backslashes or surrounding spaces. samsa storage random-uuid generates an id.',
     )
   }
   const voter = voterOf(config, options)

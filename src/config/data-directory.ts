@@ -5,6 +5,7 @@ import type { DirectoryLock, FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { join } from '../../storage/fs/path.ts'
 import { removeFile, writeFile } from '../../storage/fs/whole-file.ts'
+import { META_PROPERTIES, removeCleanShutdown } from '../../storage/directory/identity.ts'
 import { RESERVE_FILE } from '../../storage/directory/reserve.ts'
 import { shortageOf } from '../../storage/fs/shortage.ts'
 import { StartFailure } from './start-failure.ts'
@@ -24,6 +25,8 @@ export async function claimDataDirectory(
     probeWrite(fs, directory)
     // A data directory inside a checkout is nobody's to commit.
     if (!wasThere) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
+    // `rm -rf DIR/*` leaves the marker, which would tell the controller that nothing was lost.
+    if (fs.stat(join(directory, META_PROPERTIES)) === undefined) removeCleanShutdown(fs, directory)
     const lock = await fs.lock(directory)
     if (lock !== undefined) return lock
   } catch (error) {

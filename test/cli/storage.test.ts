@@ -6,6 +6,7 @@ import { isFeatureSupported } from '../../src/broker/controller/features.ts'
 import { loadDirectory } from '../../src/broker/controller/load.ts'
 import { saltedPassword } from '../../src/security/scram.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
+import { readMetaProperties } from '../../storage/directory/identity.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { BrokerBench, DATA } from '../support/broker-bench.ts'
 import { fakeContext } from './fake-context.ts'
@@ -136,7 +137,6 @@ test('levels of features lie in the directory, by name', async () => {
 
 test.each([
   [['format', '-c', FILE], /needs --cluster-id/],
-  [['format', '-t', 'x', '-c', FILE], /--cluster-id is 'x'/],
   [['format', '-t', ID], /needs the file of the broker/],
   [
     [...FORMAT, '-r', '3.2'],
@@ -266,4 +266,32 @@ test.each([
   const formatted = storage(prepared(), [...FORMAT, '--add-scram', user])
   await expect(formatted).rejects.toThrow(sentence)
   await expect(formatted).rejects.not.toThrow(/hidden/)
+})
+
+test.each(['my-cluster', '3f2b8c1e-5a47-4d09-9c6b-7e1f0a2d4b58', 'a b=c:#'])(
+  'format accepts the cluster id %s',
+  async (clusterId) => {
+    const context = prepared()
+    expect(await storage(context, ['format', '-t', clusterId, '-c', FILE])).toBe(0)
+    expect(readMetaProperties(context.fs, '/a')).toMatchObject({ clusterId })
+  },
+)
+
+test.each(['', ' a', 'a\nnode.id=9', 'a\\b', 'zürich'])(
+  'format rejects the cluster id %j, which meta.properties would not preserve',
+  async (clusterId) => {
+    const context = prepared()
+    await expect(storage(context, ['format', '-t', clusterId, '-c', FILE])).rejects.toThrow(
+      'Invalid value',
+    )
+    expect(context.fs.stat('/a')).toBeUndefined()
+  },
+)
+
+test('format removes the clean shutdown marker of deleted data', async () => {
+  const context = prepared('log.dirs=/a,/b\n')
+  const markers = ['/a/.kafka_cleanshutdown', '/b/.kafka_cleanshutdown']
+  for (const marker of markers) context.addFile(marker, '{"version":0,"brokerEpoch":7}')
+  expect(await storage(context, FORMAT)).toBe(0)
+  for (const marker of markers) expect(context.fs.stat(marker)).toBeUndefined()
 })

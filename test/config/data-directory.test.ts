@@ -47,3 +47,16 @@ test('a read-only file system is named, a bug is passed through', () => {
   const bug = new TypeError('x is undefined')
   expect(directoryFailure('/d', bug)).toBe(bug)
 })
+
+test('removes the clean shutdown marker only if the directory is not formatted', async () => {
+  const fs = memory()
+  for (const directory of ['/emptied', '/formatted']) {
+    fs.mkdir(directory)
+    writeFile(fs, `${directory}/.kafka_cleanshutdown`, Buffer.from('{"brokerEpoch":7}'))
+  }
+  writeFile(fs, '/formatted/meta.properties', Buffer.from('version=1'))
+  await claimDataDirectory(fs, '/emptied')
+  await claimDataDirectory(fs, '/formatted')
+  expect(fs.readdir('/emptied')).toEqual([])
+  expect(fs.readdir('/formatted')).toContain('.kafka_cleanshutdown')
+})

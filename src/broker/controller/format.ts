@@ -7,14 +7,17 @@ import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { replaceFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import {
+  CLEAN_SHUTDOWN,
   META_PROPERTIES,
   type MetaProperties,
   readCleanShutdown,
   readMetaProperties,
+  removeCleanShutdown,
   writeMetaProperties,
 } from '../../../storage/directory/identity.ts'
+import { RESERVE_FILE } from '../../../storage/directory/reserve.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { KRAFT_VERSIONS, type Voter, type VoterEndpoint } from '../raft/control-records.ts'
 import { BOOTSTRAP_SNAPSHOT, snapshotBytes, snapshotFile } from '../raft/snapshot.ts'
@@ -61,8 +64,7 @@ export interface DirectoryIdentity {
 /** Makes a directory ours; a crash at any point leaves one that can be formatted again. */
 export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   const { fs, clock, random, directory, clusterId, nodeId } = options
-  refuseForeignFiles(fs, directory)
-  makeDirectory(fs, directory)
+  prepareDirectory(fs, directory)
   const directoryId = options.directoryId ?? randomUuid(random)
   const levels = firstLevels(options.features ?? DEFAULT_FEATURES).map(([name, featureLevel]) =>
     newRecord('FeatureLevelRecord', 0, { name, featureLevel }),
@@ -85,9 +87,15 @@ export function formatLogDirectory(
   options: Pick<FormatOptions, 'fs' | 'random' | 'directory' | 'clusterId' | 'nodeId'>,
 ): void {
   const { fs, random, directory, clusterId, nodeId } = options
+  prepareDirectory(fs, directory)
+  writeMetaProperties(fs, directory, { clusterId, nodeId, directoryId: randomUuid(random) })
+}
+
+function prepareDirectory(fs: FileSystem, directory: string): void {
   refuseForeignFiles(fs, directory)
   makeDirectory(fs, directory)
-  writeMetaProperties(fs, directory, { clusterId, nodeId, directoryId: randomUuid(random) })
+  // A marker that outlived its data would tell the controller that this broker lost nothing.
+  removeCleanShutdown(fs, directory)
 }
 
 const DEFAULT_FEATURES: ReadonlyMap<string, number> = featuresAtStart(NEWEST_RELEASED_LEVEL)
@@ -165,7 +173,14 @@ export function identityOf(
 ): MetaProperties | undefined {
   const found = readMetaProperties(fs, directory)
   if (found === 'garbled') {
-    throw new StartFailure(`${join(directory, META_PROPERTIES)} is not a meta.properties file.`)
+    const path = join(directory, META_PROPERTIES)
+    const isOfZooKeeper = /^version=0\s*$/m.test(readFile(fs, path)?.toString() ?? '')
+    throw new StartFailure(
+      isOfZooKeeper
+        ? `${directory} was written by Apache Kafka in ZooKeeper mode, and its metadata is in ` +
+            'ZooKeeper. Use an empty directory, or migrate that cluster to KRaft first.'
+        : `${path} is not a meta.properties file.`,
+    )
   }
   if (found === undefined || nodeId === undefined || nodeId === found.nodeId) return found
   throw new StartFailure(
@@ -180,6 +195,22 @@ const HARMLESS = new Set([
   '.samsa-lock',
   '.lock',
   'lost+found',
+  // `rm -rf DIR/*` leaves hidden files behind.
+  CLEAN_SHUTDOWN,
+  `${CLEAN_SHUTDOWN}.tmp`,
+  RESERVE_FILE,
+  // Placeholders for version control, and files that file managers and file systems create.
+  '.gitkeep',
+  '.keep',
+  '.DS_Store',
+  '.fseventsd',
+  '.Spotlight-V100',
+  '.Trashes',
+  '.snapshot',
+  'Thumbs.db',
+  'desktop.ini',
+  '$RECYCLE.BIN',
+  'System Volume Information',
   BOOTSTRAP_CHECKPOINT,
   `${BOOTSTRAP_CHECKPOINT}.tmp`,
   `${META_PROPERTIES}.tmp`,
@@ -206,6 +237,8 @@ export function refuseForeignFiles(fs: FileSystem, directory: string): void {
 
 function mayStand(fs: FileSystem, directory: string, name: string): boolean {
   if (HARMLESS.has(name) || name.startsWith('.samsa-lock')) return true
+  // macOS stores the extended attributes of NAME in ._NAME on foreign file systems.
+  if (name.startsWith('._')) return true
   if (name !== METADATA_DIRECTORY) return false
   // An interrupted format: nothing but the voters of a quorum that never started.
   const first = snapshotFile(BOOTSTRAP_SNAPSHOT)

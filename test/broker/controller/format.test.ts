@@ -50,6 +50,36 @@ describe('a new directory', () => {
     expect(readFile(kit.fs, join(DATA, 'bootstrap.checkpoint'))!.length).toBe(411)
   })
 
+  test.each([
+    ['.kafka_cleanshutdown', '.samsa-reserve', '.gitignore'],
+    ['.gitkeep'],
+    ['.DS_Store', '._.DS_Store'],
+    ['Thumbs.db', 'desktop.ini'],
+  ])('is formatted if it holds only leftovers such as %s', (...names) => {
+    const kit = new MetadataKit()
+    kit.fs.mkdir(DATA)
+    for (const name of names) writeFile(kit.fs, join(DATA, name), Buffer.from('x'))
+    kit.start()
+    expect(readMetaProperties(kit.fs, DATA)).toMatchObject({ nodeId: 1 })
+    const kept = names.filter((name) => name !== '.kafka_cleanshutdown')
+    expect(kit.fs.readdir(DATA)).toEqual(expect.arrayContaining(kept))
+  })
+
+  test.each(['.env', '.git', 'orders-0'])('is not formatted if it holds %s too', (name) => {
+    const kit = new MetadataKit()
+    kit.fs.mkdir(join(DATA, name))
+    writeFile(kit.fs, join(DATA, '.kafka_cleanshutdown'), Buffer.from('x'))
+    expect(() => kit.open()).toThrow(`holds ${name}: choose an empty directory`)
+    expect(kit.fs.readdir(DATA).toSorted()).toEqual(['.kafka_cleanshutdown', name].toSorted())
+  })
+
+  test('is not formatted over data from ZooKeeper mode, and the error says so', () => {
+    const kit = new MetadataKit()
+    kit.fs.mkdir(DATA)
+    writeFile(kit.fs, join(DATA, 'meta.properties'), Buffer.from('version=0\nbroker.id=1001\n'))
+    expect(() => kit.open()).toThrow('ZooKeeper mode')
+  })
+
   test('holding foreign files is refused by name and left alone', () => {
     const kit = new MetadataKit()
     kit.fs.mkdir(join(DATA, 'photos'))
