@@ -18,19 +18,6 @@ case ${1-} in
 --version) exec node "$bin/samsa" --version ;;
 esac
 
-# --override key=value becomes --set key=value; every argument moves once through the list.
-left=$#
-while [ "$left" -gt 0 ]; do
-  argument=$1
-  shift
-  left=$((left - 1))
-  case $argument in
-  --override) set -- "$@" --set ;;
-  --override=*) set -- "$@" "--set=${argument#--override=}" ;;
-  *) set -- "$@" "$argument" ;;
-  esac
-done
-
 if [ -z "$daemon" ]; then exec node "$bin/samsa" start "$@"; fi
 logs=${LOG_DIR:-$(dirname -- "$bin")/logs}
 mkdir -p "$logs"

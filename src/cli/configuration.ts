@@ -23,6 +23,12 @@ export const CONFIGURATION_OPTIONS = {
     value: 'KEY=VALUE',
     doc: 'Sets a configuration key, over file and environment.',
   },
+  override: {
+    type: 'string',
+    multiple: true,
+    value: 'KEY=VALUE',
+    doc: 'Like --set, but only warn about an unknown key, as for the file',
+  },
   'strict-config': { type: 'boolean', doc: 'Makes an unknown key in the file an error.' },
 } as const
 
@@ -37,6 +43,7 @@ export interface ConfigurationOptions {
   readonly port: string | undefined
   readonly 'data-dir': string | undefined
   readonly set: readonly string[]
+  readonly override?: readonly string[]
   readonly 'strict-config': boolean
   readonly defaultListeners?: string | undefined
 }
@@ -57,6 +64,7 @@ export function loadConfiguration(
   }
   return loadConfig({
     environment: environmentOf(context),
+    overrides: options.override ?? [],
     set,
     defaultListeners: options.defaultListeners,
     strict: options['strict-config'],

@@ -6,6 +6,7 @@ import { brokerKey } from '../config/keys/index.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { EXIT_FAILURE } from '../config/start-failure.ts'
 import { refuseUnsupported } from '../config/supported.ts'
+import { zooKeeperNotice } from '../config/zookeeper.ts'
 import { NEWEST_RELEASED_LEVEL } from '../broker/controller/releases.ts'
 import type { Question, Reports } from '../telemetry/report.ts'
 import type { Telemetry } from '../telemetry/telemetry.ts'
@@ -160,6 +161,7 @@ export async function start(
   }
   announce(context, config, broker, { log, others: ports, console: console?.port, token })
   secure?.announce(broker.listeners, log)
+  warnOfZooKeeper(config, log)
   context.ready?.((question) => reportOf(broker, question))
   const signal = await Promise.race([stopSignal, failure])
   log.info('Stopping', { signal })
@@ -176,6 +178,13 @@ function remarkOn(config: BrokerConfig, log: Logger): void {
   for (const remark of config.remarks) log.debug(remark)
   const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
   if (idle.length > 0) log.debug('Settings that have no effect here', { keys: idle.join(' ') })
+}
+
+/** Called after the start message, so that the notice is the last thing in the log. */
+function warnOfZooKeeper(config: BrokerConfig, log: Logger): void {
+  const notice = zooKeeperNotice(config)
+  if (notice === undefined) return
+  for (const line of notice.lines) log[notice.level](line)
 }
 
 async function reportOf(

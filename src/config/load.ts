@@ -34,6 +34,8 @@ export interface ConfigInput {
   /** A server.properties file; `name` is what messages call it. */
   readonly file?: { readonly name: string; readonly text: string }
   readonly environment?: Environment
+  /** key=value of `--override`, in order. As in a file, an unknown or removed key only warns. */
+  readonly overrides?: readonly string[]
   /** key=value of the command line, in order. */
   readonly set?: readonly string[]
   /** Port of the first listener that is not the controller's, over all sources. */
@@ -63,6 +65,8 @@ export interface BrokerConfig {
   readonly warnings: readonly string[]
   /** Remarks for the debug level. */
   readonly remarks: readonly string[]
+  /** The key or variable that set zookeeper.connect, which has no effect. */
+  readonly zooKeeperSetting?: string | undefined
 }
 
 interface Setting {
@@ -75,6 +79,7 @@ interface Gathered {
   readonly settings: Map<string, Setting>
   readonly warnings: string[]
   readonly remarks: string[]
+  zooKeeperSetting?: string
 }
 
 /** Throws StartFailure (exit code 2) with one sentence for the first thing that is wrong. */
@@ -82,6 +87,10 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const gathered: Gathered = { settings: new Map(), warnings: [], remarks: [] }
   if (input.file) gatherFile(gathered, input.file, input.strict ?? false)
   gatherEnvironment(gathered, input.environment ?? {})
+  for (const text of input.overrides ?? []) {
+    const entry = { ...splitAssignment(text, '--override'), place: '--override' }
+    gatherProperty(gathered, entry, 'command line', input.strict ?? false)
+  }
   for (const assignment of input.set ?? []) gatherAssignment(gathered, assignment)
   if (input.defaultListeners !== undefined && !gathered.settings.has('listeners')) {
     gathered.settings.set('listeners', { text: input.defaultListeners, source: 'default' })
@@ -106,21 +115,34 @@ function gatherFile(
   isStrict: boolean,
 ): void {
   for (const { name, value, line } of parseProperties(file.text)) {
-    const place = `${file.name}, line ${line}`
-    if (isKnown(name)) {
-      checkValue(name, value, place)
-      gathered.settings.set(name, { text: value, source: 'file' })
-      continue
-    }
-    const advice = removedAdvice(name)
-    if (advice !== undefined) {
-      gathered.warnings.push(`${name} (${place}) is ignored: ${advice}.`)
-      continue
-    }
-    const sentence = unknownSentence(name, place)
-    if (isStrict) throw usageFailure(sentence)
-    gathered.warnings.push(sentence)
+    gatherProperty(gathered, { name, value, place: `${file.name}, line ${line}` }, 'file', isStrict)
   }
+}
+
+function gatherProperty(
+  gathered: Gathered,
+  { name, value, place }: { readonly name: string; readonly value: string; readonly place: string },
+  source: Source,
+  isStrict: boolean,
+): void {
+  if (isKnown(name)) {
+    checkValue(name, value, place)
+    gathered.settings.set(name, { text: value, source })
+    return
+  }
+  if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = name
+  const advice = removedAdvice(name)
+  if (advice !== undefined) {
+    gathered.warnings.push(`${name} (${place}) is ignored: ${advice}.`)
+    return
+  }
+  const sentence = unknownSentence(name, place)
+  if (isStrict) throw usageFailure(sentence)
+  gathered.warnings.push(sentence)
+}
+
+function namesZooKeeper(name: string, value: string): boolean {
+  return name === 'zookeeper.connect' && value.trim() !== ''
 }
 
 function gatherEnvironment(gathered: Gathered, environment: Environment): void {
@@ -134,6 +156,7 @@ function gatherEnvironment(gathered: Gathered, environment: Environment): void {
     } else if (isForJava(variable)) {
       gathered.remarks.push(`Environment variable ${variable} names no known key; it is ignored.`)
     } else {
+      if (namesZooKeeper(name, value)) gathered.zooKeeperSetting = variable
       ignored.push(`${variable}${ignoredBecause(name)}`)
     }
   }
@@ -148,13 +171,16 @@ function ignoredBecause(name: string): string {
   return near === undefined ? '' : ` (did you mean ${variableOf(near)}?)`
 }
 
-function gatherAssignment(gathered: Gathered, assignment: string): void {
+function splitAssignment(assignment: string, option: string): { name: string; value: string } {
   const equals = assignment.indexOf('=')
   if (equals < 1) {
-    throw usageFailure(`--set is given '${assignment}': allowed is key=value.`)
+    throw usageFailure(`${option} is given '${assignment}': allowed is key=value.`)
   }
-  const name = assignment.slice(0, equals).trim()
-  const value = assignment.slice(equals + 1)
+  return { name: assignment.slice(0, equals).trim(), value: assignment.slice(equals + 1) }
+}
+
+function gatherAssignment(gathered: Gathered, assignment: string): void {
+  const { name, value } = splitAssignment(assignment, '--set')
   const advice = removedAdvice(name)
   if (advice !== undefined) throw usageFailure(`${name} (--set) is not supported: ${advice}.`)
   if (!isKnown(name)) throw usageFailure(unknownSentence(name, '--set'))
@@ -356,6 +382,7 @@ function brokerConfig(gathered: Gathered, origin: ListenersOrigin): BrokerConfig
     explicit,
     warnings: gathered.warnings,
     remarks: gathered.remarks,
+    zooKeeperSetting: gathered.zooKeeperSetting,
   }
   const ofListeners = {
     protocolMap: get('listener.security.protocol.map'),

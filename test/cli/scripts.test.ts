@@ -30,7 +30,7 @@ function run(script: string, words: readonly string[], more: Record<string, stri
   return { status, stderr, words: stdout.trimEnd().split('\n') }
 }
 
-test('kafka-server-start.sh passes the file on and turns --override into --set', () => {
+test('kafka-server-start.sh passes the file and its options on', () => {
   const { words } = run('kafka-server-start.sh', [
     'my config/server.properties',
     '--override',
@@ -43,9 +43,9 @@ test('kafka-server-start.sh passes the file on and turns --override into --set',
     path.join(bin, 'samsa'),
     'start',
     'my config/server.properties',
-    '--set',
+    '--override',
     'a=1 2',
-    '--set=b=3',
+    '--override=b=3',
     '--port',
     '0',
   ])

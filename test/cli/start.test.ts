@@ -136,3 +136,28 @@ test.each([
   await expect(start(fakeContext(), words, startBroker)).rejects.toThrow(text)
   expect(seen.options).toBeUndefined()
 })
+
+test('starts one broker of a ZooKeeper cluster, and logs an error with the KRaft variables', async () => {
+  const environment = { KAFKA_BROKER_ID: '2', KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' }
+  const context = fakeContext({ environment })
+  context.signal('SIGTERM')
+  expect(await start(context, [], fakeBroker(9092).startBroker)).toBe(0)
+  expect(context.printed.out).toMatch(
+    /is ready after.*ERROR NOT ONE CLUSTER.*ERROR +KAFKA_CONTROLLER_QUORUM_VOTERS=1@/s,
+  )
+})
+
+test('--override only warns about removed and unknown keys, and rejects invalid values', async () => {
+  const context = fakeContext({ environment: { KAFKA_NUM_PARTITIONS: '2' } })
+  const { seen, startBroker } = fakeBroker(9092)
+  const overrides = ['zookeeper.connect=localhost:2181', 'confluent.x=1', 'num.partitions=3']
+  const words = overrides.flatMap((text) => ['--override', text])
+  context.signal('SIGTERM')
+  expect(await start(context, words, startBroker)).toBe(0)
+  expect(seen.options!.config.get('num.partitions')).toBe(3)
+  expect(context.printed.out).toMatch(/WARN +zookeeper.connect \(--override\) is ignored/)
+  expect(context.printed.out).toMatch(/WARN +confluent.x \(--override\) is not a known key/)
+  await expect(start(context, ['--override', 'num.partitions=x'], startBroker)).rejects.toThrow(
+    "num.partitions is 'x' (--override)",
+  )
+})

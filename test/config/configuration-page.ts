@@ -61,6 +61,8 @@ prints the outcome and where each value came from.
 - \`--set key=value\` can be given several times. \`--port\` and \`--data-dir\` are short for the port of the
   first client listener and for \`log.dirs\`. If clients are told that port by \`advertised.listeners\`, it
   moves there too.
+- \`--override key=value\`, the option of \`kafka-server-start.sh\`, is like \`--set\`, but an unknown or removed key is
+  only a warning, as in the file.
 
 A known key with a bad value stops the start with exit code 2 and one sentence.
 `

@@ -1,0 +1,67 @@
+// The notice for a configuration that expects ZooKeeper to join its brokers into one cluster. Samsa
+// never contacts ZooKeeper, so each such broker is a separate cluster. A broker cannot tell for
+// certain that it has siblings, and a single one must work, so the notice never stops the start.
+import { variableOf } from './environment.ts'
+import type { BrokerKeyName } from './keys/index.ts'
+import type { BrokerConfig } from './load.ts'
+
+export interface ZooKeeperNotice {
+  /** 'error' if the configuration implies other brokers. */
+  readonly level: 'warn' | 'error'
+  readonly lines: readonly string[]
+}
+
+/** A value above 1 for any of these keys implies other brokers. */
+const CLUSTER_KEYS: readonly BrokerKeyName[] = [
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+  'default.replication.factor',
+  'min.insync.replicas',
+  'broker.id',
+]
+const CONTROLLER_PORT = 29_093
+
+/** Returns undefined if zookeeper.connect is not set, or if the KRaft controllers are set too. */
+export function zooKeeperNotice(config: BrokerConfig): ZooKeeperNotice | undefined {
+  const { zooKeeperSetting: setting, explicit } = config
+  const quorum = ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']
+  if (setting === undefined || quorum.some((key) => explicit.get(key)?.trim())) return undefined
+  const spell = spellingOf(setting)
+  const problem = `${setting} is ignored, so this broker is a separate cluster of one node`
+  const evidence = CLUSTER_KEYS.find((key) => Number(explicit.get(key)) > 1)
+  if (evidence === undefined) {
+    const voters = spell('controller.quorum.voters')
+    return { level: 'warn', lines: [`${problem}. A cluster of several brokers needs ${voters}.`] }
+  }
+  const lines = [
+    `NOT ONE CLUSTER: ${problem}.`,
+    `${spell(evidence)}=${explicit.get(evidence)!.trim()} suggests that there are other brokers. ` +
+      'They do not share topics, records or groups with this one.',
+    'To form one cluster, give each broker an empty data directory and these KRaft settings, ' +
+      'with the ids and host names of your brokers as the voters:',
+    ...kraftSettings(config).map(([key, value]) => `    ${spell(key)}=${value}`),
+    `If this is the only broker, it works as it is: remove ${setting} to silence this error.`,
+  ]
+  return { level: 'error', lines }
+}
+
+/** Returns a function that writes a key in the style of `setting`: as a key or as a variable. */
+function spellingOf(setting: string): (key: string) => string {
+  const prefix = /^KAFKA_(CFG_)?/.exec(setting)?.[0]
+  return (key) => (prefix === undefined ? key : variableOf(key).replace('KAFKA_', prefix))
+}
+
+function kraftSettings(config: BrokerConfig): (readonly [BrokerKeyName, string])[] {
+  const { nodeId, listeners } = config
+  const ids = nodeId > 3 ? [1, 2, nodeId] : nodeId === 0 ? [0, 1, 2] : [1, 2, 3]
+  // The ports differ, because the brokers may share a host.
+  const portOf = (id: number): number => CONTROLLER_PORT + ids.indexOf(id)
+  const protocols = listeners.map(({ name, protocol }) => `${name}:${protocol}`)
+  return [
+    ['process.roles', 'broker,controller'],
+    ['controller.quorum.voters', ids.map((id) => `${id}@HOST${id}:${portOf(id)}`).join(',')],
+    ['controller.listener.names', 'CONTROLLER'],
+    ['listeners', [...config.get('listeners'), `CONTROLLER://:${portOf(nodeId)}`].join(',')],
+    ['listener.security.protocol.map', [...protocols, 'CONTROLLER:PLAINTEXT'].join(',')],
+  ]
+}
