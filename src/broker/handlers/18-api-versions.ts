@@ -5,6 +5,7 @@ import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { KRAFT_VERSION } from '../controller/features.ts'
+import { withoutIdleTelemetry } from './client-subscription.ts'
 import { handle, type Handler, type RequestContext } from './handler.ts'
 
 type Request = RequestOf<typeof ApiVersions>
@@ -35,7 +36,7 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
   connection.session?.versionsTold()
   return {
     errorCode: errors.NONE,
-    apiKeys: advertised(node.handlersOn(connection.listenerName)),
+    apiKeys: advertised(withoutIdleTelemetry(node.handlersOn(connection.listenerName), image)),
     throttleTimeMs: 0,
     // Clients before version 4 cannot read a range that starts at 0 (KAFKA-17011).
     supportedFeatures: node.supportedFeatures

@@ -1,11 +1,14 @@
 // Which metrics a client should push (KIP-714): those of the subscriptions whose patterns fit it.
-// As long as nobody has made a subscription, all of them, for the console shows them.
+// Without any subscription the APIs are not advertised; a client that still asks pushes all metrics.
+import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
+import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { crc32c } from '../../../protocol/records/crc32c.ts'
 import { fitsClient } from '../../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../../config/describe.ts'
 import { type MetadataImage, RESOURCE_CLIENT_METRICS } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
+import type { Handler } from './handler.ts'
 
 export interface Subscription {
   readonly id: number
@@ -18,6 +21,17 @@ const ALL = '*'
 const USUAL_INTERVAL_MS = 10_000
 /** Of interval.ms. */
 const LONGEST_INTERVAL_MS = 300_000
+
+/** Returns the handlers to advertise. The telemetry APIs are left out until a subscription exists,
+ * because librdkafka prints a line on standard error in every client that finds them. */
+export function withoutIdleTelemetry(
+  handlers: readonly Handler[],
+  image: MetadataImage,
+): readonly Handler[] {
+  if ([...image.configNames(RESOURCE_CLIENT_METRICS)].length > 0) return handlers
+  const keys: readonly number[] = [GetTelemetrySubscriptions.key, PushTelemetry.key]
+  return handlers.filter(({ api }) => !keys.includes(api.key))
+}
 
 export function subscriptionOf(
   image: MetadataImage,

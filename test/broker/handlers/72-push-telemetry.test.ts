@@ -79,10 +79,22 @@ test('a client that ends is forgotten', async () => {
   expect(await kept()).toEqual([])
 })
 
+test('the APIs are advertised only after a subscription is created', () => {
+  const advertised = () => {
+    const { apiKeys } = bench.link().ask(ApiVersions, 0, {})
+    return apiKeys.map(({ apiKey }) => apiKey).filter((key) => key === 71 || key === 72)
+  }
+  expect(advertised()).toEqual([])
+  subscribe('all', { metrics: '*' })
+  expect(advertised()).toEqual([71, 72])
+})
+
 test.each([{ isWatched: false }, { isWatched: true, set: ['samsa.profile=kafka'] }])(
   'as in Apache Kafka without a plug-in there is no such request (%j)',
   async (options) => {
     bench = await BrokerBench.start(options)
+    link = bench.link()
+    subscribe('all', { metrics: '*' })
     const keys = bench
       .link()
       .ask(ApiVersions, 0, {})
