@@ -14,17 +14,18 @@ export function withCommandConfig(
 ): CommandContext {
   if (path === undefined && !given.has('security.protocol')) return context
   const text = path === undefined ? '' : readText(context, path)
+  const first = propertiesOf(text)
+  const properties = new Map([...first, ...given])
   return {
     ...context,
+    clientProperties: properties,
     network: async () => {
       const [{ clientSecurity }, { storeReader }, { securedNetwork }] = await Promise.all([
         import('../security/client-security.ts'),
         import('../security/configured-stores.ts'),
         import('../security/secured-network.ts'),
       ])
-      const first = propertiesOf(text)
       const ofFile = path === undefined ? () => first : latestProperties(context, path, first)
-      const properties = new Map([...first, ...given])
       const latest = (): ClientProperties => new Map([...ofFile(), ...given])
       try {
         return securedNetwork(

@@ -1,10 +1,11 @@
 // How the commands that talk to a broker reach it, and one sentence for what a broker or the way to
 // it can answer instead.
 import { errors } from '../../protocol/errors.ts'
-import { type Client, ClientError, connectClient, KafkaError } from '../client/index.ts'
+import { Client, ClientError, KafkaError } from '../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { Address } from '../net/network.ts'
 import { PeerError } from '../net/peer.ts'
+import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
 
 export const CONNECTION_OPTIONS = {
@@ -25,32 +26,33 @@ const DEFAULT_PORT = 9092
 /** Their messages say all. */
 const REFUSALS: readonly string[] = ['UNREACHABLE', 'LOGIN_REFUSED']
 
+interface ClientSettings {
+  readonly clientId?: string | undefined
+  /** Retries the first connection. By default it is tried once. */
+  readonly wait?: BrokerWait
+}
+
 /** Runs `use` with a connected client and closes it. Throws StartFailure for what a person can
  * mend. */
 export async function withClient<Result>(
   context: CommandContext,
   servers: string | undefined,
   use: (client: Client) => Promise<Result>,
-  clientId = 'samsa-cli',
+  { clientId = 'samsa-cli', wait }: ClientSettings = {},
 ): Promise<Result> {
   const bootstrap = bootstrapOf(servers)
   const network = await context.network()
-  let client: Client | undefined
+  const client = new Client({ network, clock: context.clock, bootstrap, clientId })
   // While no broker can be reached nothing else keeps the process, which tries again.
   const awake = setInterval(() => undefined, 60_000)
   try {
-    client = await connectClient({
-      network,
-      clock: context.clock,
-      bootstrap,
-      clientId,
-    })
+    await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
     return await use(client)
   } catch (error) {
     throw asSentence(error, bootstrap)
   } finally {
     clearInterval(awake)
-    await client?.close()
+    await client.close()
   }
 }
 
@@ -94,7 +96,14 @@ export function asSentence(
   if (error instanceof PeerError && error.code === 'CONNECT_FAILED') {
     return new StartFailure(`The broker is gone: ${error.message}.`, EXIT_FAILURE, error)
   }
-  if (error instanceof KafkaError || error instanceof ClientError || error instanceof PeerError) {
+  if (error instanceof PeerError) {
+    const message = `The connection to the broker failed: ${error.message}.`
+    return new StartFailure(message, EXIT_FAILURE, error)
+  }
+  if (error instanceof ClientError) {
+    return new StartFailure(`The request failed: ${error.message}.`, EXIT_FAILURE, error)
+  }
+  if (error instanceof KafkaError) {
     return new StartFailure(`The broker refused: ${error.message}.`, EXIT_FAILURE, error)
   }
   return error

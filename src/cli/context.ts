@@ -21,6 +21,8 @@ export interface CommandContext {
   readonly fs: FileSystem
   /** Loaded when asked for: not every command talks. */
   readonly network: () => Promise<Network>
+  /** The Java client properties of --command-config, with which `network` is secured. */
+  readonly clientProperties?: ReadonlyMap<string, string>
   readonly clock: Clock
   readonly random: Random
   /** Settles after so many milliseconds, for which it keeps the process alive. */

@@ -13,12 +13,15 @@ export const brokerApiVersionsTool = {
   },
 } as const satisfies ToolDeclaration
 
+/** Short, because health checks call this tool and Apache's does not retry at all. */
+const TIMEOUT_MS = 5000
+
 export async function brokerApiVersions(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
-  return withToolClient(context, servers, async (client) => {
+  return withToolClient(context, { servers, timeoutMs: TIMEOUT_MS }, async (client) => {
     const { brokers } = await client.metadata([])
     for (const { nodeId, host, port, rack } of brokers) {
       const link = await client.link(nodeId)

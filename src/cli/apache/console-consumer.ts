@@ -68,7 +68,9 @@ export async function consoleConsumer(
   const from = options.has('partition') ? offsetOf(options) : undefined
   const printing = new Printing(context, options, printerOf(context, options))
   const clientId = properties.get('client.id') ?? 'console-consumer'
-  return withToolClient(context, { servers, clientId }, async (client) => {
+  // --timeout-ms and Ctrl-C end the wait for a broker through the signal.
+  const connection = { servers, clientId, timeoutMs: Infinity, signal: printing.signal }
+  return withToolClient(context, connection, async (client) => {
     const reading = { signal: printing.signal, take: printing.take.bind(printing) }
     try {
       if (from !== undefined) {

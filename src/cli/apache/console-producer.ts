@@ -5,7 +5,13 @@ import type { CommandContext } from '../context.ts'
 import { Lines } from '../lines.ts'
 import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { clientProperties, propertiesIn, serversOf, withToolClient } from './tool-client.ts'
+import {
+  clientProperties,
+  maxBlockMs,
+  propertiesIn,
+  serversOf,
+  withToolClient,
+} from './tool-client.ts'
 
 export const consoleProducerTool = {
   name: 'kafka-console-producer',
@@ -24,13 +30,13 @@ export const consoleProducerTool = {
     'line-reader': ['value', 'LineMessageReader, the only one here.'],
     'compression-codec': ['optional', 'none, gzip, snappy, lz4 or zstd; gzip without a value.'],
     'request-required-acks': ['value', 'all, -1, 1 or 0.'],
+    'max-block-ms': ['value', 'Wait this many milliseconds for a broker (default: 60000)'],
     'command-property': ['value', 'acks=..., compression.type=...'],
     'producer-property': ['value', 'The same, by its old name.'],
     'command-config': ['value', 'A file with such properties, and with how to log in.'],
   },
   ignored: {
     'batch-size': 'value',
-    'max-block-ms': 'value',
     'max-memory-bytes': 'value',
     'max-partition-memory-bytes': 'value',
     'message-send-max-retries': 'value',
@@ -78,7 +84,8 @@ export async function consoleProducer(
     codecs: new Codecs(),
   }
   const clientId = settings.get('client.id') ?? 'console-producer'
-  return withToolClient(context, { servers, clientId }, async (client) => {
+  const timeoutMs = options.number('max-block-ms') ?? maxBlockMs(settings)
+  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const lines = new Lines()
     let count = 0
     const send = async (texts: readonly Uint8Array[]): Promise<void> => {

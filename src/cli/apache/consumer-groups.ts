@@ -9,7 +9,13 @@ import { failureOf } from './group-failure.ts'
 import { CONSUMER_TYPES, groupNames, listedText, wantedOnes } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { RESET_OPTIONS, resetOffsets } from './reset-offsets.ts'
-import { onlyAction, refuseBeside, serversOf, withToolClient } from './tool-client.ts'
+import {
+  groupToolTimeoutMs,
+  onlyAction,
+  refuseBeside,
+  serversOf,
+  withToolClient,
+} from './tool-client.ts'
 
 export const consumerGroupsTool = {
   name: 'kafka-consumer-groups',
@@ -35,8 +41,8 @@ export const consumerGroupsTool = {
     ],
     'all-topics': ['flag', '--reset-offsets: every topic that the group has offsets of.'],
     ...RESET_OPTIONS,
+    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
   },
-  ignored: { timeout: 'value' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS = [
@@ -61,7 +67,8 @@ export async function consumerGroups(
     context.out(regexText(options.one(action)!))
     return 0
   }
-  return withToolClient(context, servers, async (client) => {
+  const timeoutMs = groupToolTimeoutMs(options)
+  return withToolClient(context, { servers, timeoutMs }, async (client) => {
     if (action === 'list') {
       await list(client, options, context.out)
       return 0

@@ -54,7 +54,7 @@ export async function consumerPerformance(
   const settings = consumerSettings(context, new Map([...properties, ['auto.offset.reset', from]]))
   const groupId = options.one('group')
   const clientId = properties.get('client.id') ?? 'perf-consumer-client'
-  return withToolClient(context, { servers, clientId }, async (client) => {
+  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const { clock } = client
     const end = new AbortController()
     const [start, startTime] = [clock.monotonic(), clock.now()]

@@ -5,7 +5,7 @@ import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, type NamedPartition, partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
-import { serversOf, withToolClient } from './tool-client.ts'
+import { apiTimeoutMs, serversOf, withToolClient } from './tool-client.ts'
 
 export const leaderElectionTool = {
   name: 'kafka-leader-election',
@@ -26,6 +26,8 @@ export const leaderElectionTool = {
 
 const TYPES: readonly string[] = ['preferred', 'unclean']
 
+const DEFAULT_TIMEOUT_MS = 30_000
+
 export async function leaderElection(
   context: CommandContext,
   options: ToolOptions,
@@ -37,7 +39,8 @@ export async function leaderElection(
     throw new ToolFailure(`Invalid election type ${type}: allowed is ${TYPES.join(' or ')}`)
   }
   const wanted = wantedOf(context, options)
-  return withToolClient(context, servers, async (client) => {
+  const timeoutMs = apiTimeoutMs(context, DEFAULT_TIMEOUT_MS)
+  return withToolClient(context, { servers, timeoutMs }, async (client) => {
     const topicPartitions =
       wanted === null
         ? null

@@ -5,7 +5,7 @@ import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protoc
 import { type Client, Producer } from '../../client/index.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolRefusal } from './options.ts'
-import { propertiesIn, withToolClient } from './tool-client.ts'
+import { maxBlockMs, propertiesIn, withToolClient } from './tool-client.ts'
 
 export const producerPerformanceTool = {
   name: 'kafka-producer-perf-test',
@@ -60,7 +60,8 @@ export async function producerPerformance(
   const acks = ownValue(ACKS, properties.get('acks') ?? 'all')
   if (acks === undefined) throw new ToolFailure('acks is one of all, -1, 0 and 1')
   const clientId = properties.get('client.id') ?? 'perf-producer-client'
-  return withToolClient(context, { servers, clientId }, async (client) => {
+  const timeoutMs = maxBlockMs(properties)
+  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const sending = { compression: compression as CompressionType, codecs: new Codecs(), acks }
     const producer = new Producer({ client, ...sending })
     const interval = options.number('reporting-interval') ?? 5000

@@ -8,7 +8,7 @@ import { failureOf } from './group-failure.ts'
 import { listedGroups, wantedOnes } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { refuseTwoTargets } from './reset-targets.ts'
-import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
+import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const shareGroupsTool = {
   name: 'kafka-share-groups',
@@ -33,8 +33,8 @@ export const shareGroupsTool = {
     'to-datetime': ['value', 'To the first record from then on: 2026-12-24T18:00:00.000.'],
     'dry-run': ['flag', '--reset-offsets: prints and changes nothing.'],
     execute: ['flag', '--reset-offsets: does it.'],
+    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
   },
-  ignored: { timeout: 'value' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
@@ -50,7 +50,8 @@ export async function shareGroups(context: CommandContext, options: ToolOptions)
     '--delete-offsets.'
   const action = onlyAction(options, ACTIONS, sentence)
   const states = wantedOnes(options, 'state', ['Dead', 'Empty', 'Stable'])
-  return withToolClient(context, servers, async (client) => {
+  const timeoutMs = groupToolTimeoutMs(options)
+  return withToolClient(context, { servers, timeoutMs }, async (client) => {
     try {
       const listed = await listedGroups(client, SHARE)
       if (action === 'list') {

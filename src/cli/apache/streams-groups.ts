@@ -11,7 +11,7 @@ import { groupNames, listedGroups, wantedOnes } from './list-groups.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
 import { RESET_OPTIONS } from './reset-offsets.ts'
 import { inputOffsets, resetStreamsGroups } from './reset-streams-groups.ts'
-import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
+import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const streamsGroupsTool = {
   name: 'kafka-streams-groups',
@@ -34,8 +34,8 @@ export const streamsGroupsTool = {
     'delete-internal-topic': ['value', '--reset-offsets: deletes this internal topic.'],
     'delete-all-internal-topics': ['flag', '--delete, --reset-offsets: deletes them all.'],
     ...RESET_OPTIONS,
+    timeout: ['value', 'Wait this many milliseconds for a broker (default: 30000)'],
   },
-  ignored: { timeout: 'value' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
@@ -51,7 +51,8 @@ export async function streamsGroups(
   checkStreamsOptions(options)
   const names = '--list, --describe, --delete, --reset-offsets, or --delete-offsets.'
   const action = onlyAction(options, ACTIONS, `Command must include exactly one action: ${names}`)
-  return withToolClient(context, servers, async (client) => {
+  const timeoutMs = groupToolTimeoutMs(options)
+  return withToolClient(context, { servers, timeoutMs }, async (client) => {
     const ids = options.has('all-groups')
       ? await groupNames(client, TYPES)
       : [...new Set(options.all('group'))]

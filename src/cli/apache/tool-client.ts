@@ -23,20 +23,59 @@ export function onlyAction<Name extends string>(
   return name
 }
 
-interface NamedClient {
+interface ToolConnection {
   readonly servers: string
   /** By which quotas and lists of members know the tool. */
-  readonly clientId: string
+  readonly clientId?: string
+  /** How long to wait for the first broker. Default: default.api.timeout.ms. */
+  readonly timeoutMs?: number
+  /** Ends that wait early. */
+  readonly signal?: AbortSignal
 }
 
-/** Like withClient, which turns what the connection can fail with into a sentence. */
+/** The default of default.api.timeout.ms and of max.block.ms in Java's clients. */
+const DEFAULT_TIMEOUT_MS = 60_000
+const GROUP_TOOL_TIMEOUT_MS = 30_000
+
+/** Like withClient, but waits for a broker that is still starting, as Apache's tools do. */
 export async function withToolClient<Result>(
   context: CommandContext,
-  to: string | NamedClient,
+  to: string | ToolConnection,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
-  const { servers, clientId } = typeof to === 'string' ? { servers: to, clientId: undefined } : to
-  return withClient(context, servers.replace(/\b[A-Z_]+:\/\//g, ''), use, clientId)
+  const connection: ToolConnection = typeof to === 'string' ? { servers: to } : to
+  const { clientId, signal, timeoutMs = apiTimeoutMs(context) } = connection
+  const servers = connection.servers.replace(/\b[A-Z_]+:\/\//g, '')
+  const limit = timeoutMs === Infinity ? '' : ` up to ${Math.ceil(timeoutMs / 1000)} s`
+  const onWaiting = ({ message }: Error): void => {
+    context.error(`Waiting${limit} for a broker at ${servers} - ${message}\n`)
+  }
+  return withClient(context, servers, use, { clientId, wait: { timeoutMs, signal, onWaiting } })
+}
+
+/** Returns default.api.timeout.ms of --command-config. Throws ToolFailure if it is invalid. */
+export function apiTimeoutMs(context: CommandContext, defaultMs = DEFAULT_TIMEOUT_MS): number {
+  return millisecondsOf(context.clientProperties, 'default.api.timeout.ms') ?? defaultMs
+}
+
+/** Returns a producer's max.block.ms. Throws ToolFailure if it is invalid. */
+export function maxBlockMs(properties: ReadonlyMap<string, string>): number {
+  return millisecondsOf(properties, 'max.block.ms') ?? DEFAULT_TIMEOUT_MS
+}
+
+/** Returns --timeout of the tools for consumer, share and streams groups. */
+export function groupToolTimeoutMs(options: ToolOptions): number {
+  return options.number('timeout') ?? GROUP_TOOL_TIMEOUT_MS
+}
+
+function millisecondsOf(
+  properties: ReadonlyMap<string, string> | undefined,
+  key: string,
+): number | undefined {
+  const text = properties?.get(key)?.trim()
+  if (text === undefined) return undefined
+  if (/^\d+$/.test(text)) return Number(text)
+  throw new ToolFailure(`Invalid value ${text} for configuration ${key}: expected milliseconds`)
 }
 
 /** The properties in the files that these options name. Throws StartFailure. */
