@@ -117,7 +117,10 @@ export function helpOf(declaration: CommandDeclaration): string {
     const names = `${short ? `-${short}, ` : ''}--${option}`
     return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc] as const
   })
-  const usage = ['samsa', name, ...operands, rows.length > 0 ? '[OPTIONS]' : ''].join(' ').trim()
+  // Words after `--` are not options of this command.
+  const optionsAt = operands.includes('--') ? operands.indexOf('--') : operands.length
+  const shown = rows.length > 0 ? operands.toSpliced(optionsAt, 0, '[OPTIONS]') : operands
+  const usage = ['samsa', name, ...shown].join(' ')
   const usageLines = wrapped(usage, TERMINAL_COLUMNS - USAGE.length)
   const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
   const parts = [`${wrapped(summary).join('\n')}\n\n${USAGE}${usageText}\n`]

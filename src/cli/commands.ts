@@ -1,9 +1,10 @@
 // The commands of `samsa`, each loaded when it is called: `start` must not wait for the others.
-import { columns } from './arguments.ts'
+import { columns, type CommandDeclaration, helpOf } from './arguments.ts'
 import type { CommandContext } from './context.ts'
 import { asTyped } from './hints.ts'
 import { nearest } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
+import { RUN_SERVERS, withRunDefaults } from './run/enclosing-run.ts'
 import { nameAndVersion } from './version.ts'
 
 interface Command {
@@ -11,7 +12,8 @@ interface Command {
   readonly summary: string
   /** Settles with the exit code. */
   readonly run: (context: CommandContext, words: readonly string[]) => Promise<number>
-  readonly help: () => Promise<string>
+  /** Missing for `kafka`, whose tools have their own options. */
+  readonly declaration?: () => Promise<CommandDeclaration>
 }
 
 const COMMANDS: readonly Command[] = [
@@ -25,43 +27,43 @@ const COMMANDS: readonly Command[] = [
       ])
       return start(context, words, startBroker)
     },
-    help: async () => helpText((await import('./start.ts')).startDeclaration),
+    declaration: async () => (await import('./start.ts')).startDeclaration,
   },
   {
     name: 'cluster',
     summary: 'Runs several brokers as one cluster, and kills or pauses them',
     run: async (context, words) => (await import('./cluster.ts')).cluster(context, words),
-    help: async () => helpText((await import('./cluster.ts')).clusterDeclaration),
+    declaration: async () => (await import('./cluster.ts')).clusterDeclaration,
   },
   {
     name: 'run',
     summary: 'Runs your tests, or another command, with a broker of its own',
     run: async (context, words) => (await import('./run.ts')).run(context, words),
-    help: async () => helpText((await import('./run.ts')).runDeclaration),
+    declaration: async () => (await import('./run.ts')).runDeclaration,
   },
   {
     name: 'ready',
     summary: 'Says whether a broker answers, or waits until it does',
     run: async (context, words) => (await import('./ready.ts')).ready(context, words),
-    help: async () => helpText((await import('./ready.ts')).readyDeclaration),
+    declaration: async () => (await import('./ready.ts')).readyDeclaration,
   },
   {
     name: 'topics',
     summary: 'Lists, creates, describes and deletes topics',
     run: async (context, words) => (await import('./topics.ts')).topics(context, words),
-    help: async () => helpText((await import('./topics.ts')).topicsDeclaration),
+    declaration: async () => (await import('./topics.ts')).topicsDeclaration,
   },
   {
     name: 'produce',
     summary: 'Sends lines as records',
     run: async (context, words) => (await import('./produce.ts')).produce(context, words),
-    help: async () => helpText((await import('./produce.ts')).produceDeclaration),
+    declaration: async () => (await import('./produce.ts')).produceDeclaration,
   },
   {
     name: 'consume',
     summary: 'Prints records as lines',
     run: async (context, words) => (await import('./consume.ts')).consume(context, words),
-    help: async () => helpText((await import('./consume.ts')).consumeDeclaration),
+    declaration: async () => (await import('./consume.ts')).consumeDeclaration,
   },
   {
     name: 'transactions',
@@ -69,82 +71,75 @@ const COMMANDS: readonly Command[] = [
     run: async (context, words) => {
       return (await import('./transactions.ts')).transactions(context, words)
     },
-    help: async () => helpText((await import('./transactions.ts')).transactionsDeclaration),
+    declaration: async () => (await import('./transactions.ts')).transactionsDeclaration,
   },
   {
     name: 'schema-registry',
     summary: 'Runs a schema registry for any Kafka cluster',
     run: async (context, words) =>
       (await import('./schema-registry.ts')).schemaRegistry(context, words),
-    help: async () => helpText((await import('./schema-registry.ts')).schemaRegistryDeclaration),
+    declaration: async () => (await import('./schema-registry.ts')).schemaRegistryDeclaration,
   },
   {
     name: 'rest-proxy',
     summary: 'Runs a REST proxy for any Kafka cluster',
     run: async (context, words) => (await import('./rest-proxy.ts')).restProxy(context, words),
-    help: async () => helpText((await import('./rest-proxy.ts')).restProxyDeclaration),
+    declaration: async () => (await import('./rest-proxy.ts')).restProxyDeclaration,
   },
   {
     name: 'console',
     summary: 'Shows any Kafka cluster in the browser',
     run: async (context, words) => (await import('./console.ts')).runConsole(context, words),
-    help: async () => helpText((await import('./console.ts')).consoleDeclaration),
+    declaration: async () => (await import('./console.ts')).consoleDeclaration,
   },
   {
     name: 'learn',
     summary: 'Opens lessons with a cluster that runs in the browser',
     run: async (context, words) => (await import('./learn.ts')).learn(context, words),
-    help: async () => helpText((await import('./learn.ts')).learnDeclaration),
+    declaration: async () => (await import('./learn.ts')).learnDeclaration,
   },
   {
     name: 'mqtt',
     summary: 'Carries messages between an MQTT broker and Kafka',
     run: async (context, words) => (await import('./mqtt.ts')).mqtt(context, words),
-    help: async () => helpText((await import('./mqtt.ts')).mqttDeclaration),
+    declaration: async () => (await import('./mqtt.ts')).mqttDeclaration,
   },
   {
     name: 'mirror',
     summary: 'Runs a broker with a copy of any Kafka cluster',
     run: async (context, words) => (await import('./mirror.ts')).mirror(context, words),
-    help: async () => helpText((await import('./mirror.ts')).mirrorDeclaration),
+    declaration: async () => (await import('./mirror.ts')).mirrorDeclaration,
   },
   {
     name: 'config',
     summary: 'Prints the effective configuration',
     run: async (context, words) => (await import('./config.ts')).config(context, words),
-    help: async () => helpText((await import('./config.ts')).configDeclaration),
+    declaration: async () => (await import('./config.ts')).configDeclaration,
   },
   {
     name: 'protocol',
     summary: 'Prints the messages of the protocol',
     run: async (context, words) => (await import('./protocol.ts')).protocol(context, words),
-    help: async () => helpText((await import('./protocol.ts')).protocolDeclaration),
+    declaration: async () => (await import('./protocol.ts')).protocolDeclaration,
   },
   {
     name: 'log',
     summary: 'Prints and checks the files of logs',
     run: async (context, words) => (await import('./log.ts')).log(context, words),
-    help: async () => helpText((await import('./log.ts')).logDeclaration),
+    declaration: async () => (await import('./log.ts')).logDeclaration,
   },
   {
     name: 'kafka',
     summary: "Takes the options of Apache Kafka's own tools",
     run: async (context, words) => (await import('./apache/tools.ts')).apacheTool(context, words),
-    help: async () => 'samsa kafka topics --help prints the options of a tool.\n',
   },
   {
     name: 'storage',
     summary: 'Prepares data directories as kafka-storage.sh does',
     run: async (context, words) => (await import('./storage.ts')).storage(context, words),
-    help: async () => helpText((await import('./storage.ts')).storageDeclaration),
+    declaration: async () => (await import('./storage.ts')).storageDeclaration,
   },
 ]
-
-async function helpText(
-  declaration: Parameters<(typeof import('./arguments.ts'))['helpOf']>[0],
-): Promise<string> {
-  return (await import('./arguments.ts')).helpOf(declaration)
-}
 
 /** Runs one command line, without the program's own name. Settles with the exit code. */
 export async function runCommand(
@@ -174,7 +169,9 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
   const wantsHelp = own.includes('--help') || own.includes('-h')
   // Apache's tools have an option of this name, and print something else for each tool.
   if (wantsHelp && name !== 'kafka') return help(context, name)
-  return command.run(context, rest)
+  const { environment } = context
+  const declaration = environment[RUN_SERVERS] ? await command.declaration?.() : undefined
+  return command.run(context, declaration ? withRunDefaults(declaration, rest, environment) : rest)
 }
 
 function commandNamed(name: string): Command {
@@ -189,7 +186,10 @@ function commandNamed(name: string): Command {
 }
 
 async function help(context: CommandContext, name: string): Promise<number> {
-  const text = await commandNamed(name).help()
+  const declaration = await commandNamed(name).declaration?.()
+  const text = declaration
+    ? helpOf(declaration)
+    : 'samsa kafka topics --help prints the options of a tool.\n'
   const examples = text.indexOf('\nExamples:')
   const end = examples < 0 ? text.length : examples
   context.out(text.slice(0, end) + asTyped(text.slice(end), context.program))

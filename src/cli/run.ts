@@ -10,6 +10,7 @@ import { CONFIGURATION_OPTIONS } from './configuration.ts'
 import type { CommandContext } from './context.ts'
 import { asTyped } from './hints.ts'
 import { brokerForEach } from './run/broker-for-each.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './run/enclosing-run.ts'
 import { loginVariables, type LoginVariables } from './run/login-variables.ts'
 import { version } from './version.ts'
 
@@ -94,6 +95,8 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
         BOOTSTRAP_SERVERS: servers,
         KAFKA_BROKERS: servers,
         ...login.variables,
+        [RUN_SERVERS]: servers,
+        [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
         ...(options['schema-registry'] && registryVariables(kafka)),
         SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
       })

@@ -66,6 +66,8 @@ const OF_CLIENTS = [
   'KAFKA_SSL_CA_LOCATION',
   'KAFKA_CLIENT_PROPERTIES',
   'SAMSA_CONTROL_URL',
+  'SAMSA_RUN_BOOTSTRAP_SERVERS',
+  'SAMSA_RUN_COMMAND_CONFIG',
 ]
 
 /** Kubernetes and Docker's links describe every service `samsa` or `kafka-x` to all containers

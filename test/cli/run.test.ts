@@ -1,5 +1,7 @@
 // `samsa run`: what the command finds, and what becomes of its end.
 import { expect, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { environmentEntries } from '../../src/config/environment.ts'
 import { runCommand } from '../../src/cli/commands.ts'
 import { fakeContext } from './fake-context.ts'
@@ -74,4 +76,49 @@ test('a command that has to log in finds how, and nothing of it stays', async ()
   expect(removed).toEqual(['/tmp/samsa-1'])
   expect(await runCommand(context, ['run', '--user', 'secret', '--', 'x'])).toBe(2)
   expect(context.printed.error).toMatch(/^samsa: --user is a name and a password with a colon/)
+})
+
+test("Samsa's commands inside samsa run use its broker, user and CA", async () => {
+  const inner = fakeContext()
+  const machine = {
+    names: () => ['localhost'],
+    absolute: (path) => path,
+    keepSecret: inner.addFile,
+    temporary: () => ({ path: '/secrets', remove: () => undefined }),
+  }
+  const outer = fakeContext({
+    machine,
+    run: (words, environment) => {
+      const tcp = tcpNetwork()
+      const connect: typeof tcp.connect = (address, ...rest) => {
+        // Never the default port, where a developer's broker may run.
+        expect(environment['KAFKA_BROKERS']).toContain(`:${address.port}`)
+        tcp.connect(address, ...rest)
+      }
+      const seams = { network: async () => ({ ...tcp, connect }), clock: systemClock() }
+      return runCommand({ ...inner, ...seams, environment }, words)
+    },
+  })
+  const options = ['--shared', '--user', 'alice:secret', '--tls', '--topic', 'only-in-this-run']
+  expect(await runCommand(outer, ['run', ...options, '--', 'topics', 'list'])).toBe(0)
+  expect(inner.printed).toEqual({ out: 'only-in-this-run\n', error: '' })
+})
+
+test('a nested samsa run does not pass on the credentials of the outer one', async () => {
+  let seen
+  const context = fakeContext({
+    environment: { SAMSA_RUN_COMMAND_CONFIG: '/outer/client.properties' },
+    run: async (_, environment) => {
+      seen = environment
+      return 0
+    },
+  })
+  await runCommand(context, ['run', '--', 'x'])
+  expect(seen.SAMSA_RUN_COMMAND_CONFIG).toBeUndefined()
+})
+
+test('run --help shows the options before --', async () => {
+  const context = fakeContext()
+  await runCommand(context, ['run', '--help'])
+  expect(context.printed.out).toContain('Usage: samsa run [OPTIONS] -- COMMAND...\n')
 })
