@@ -2,7 +2,8 @@
 #   docker build -f docker/Dockerfile -t samsa .
 #   docker run --rm -p 9092:9092 samsa
 # Configure it with the variables of those images: KAFKA_NUM_PARTITIONS=3 is num.partitions=3.
-# With those of confluentinc/cp-schema-registry it is a schema registry (docs/schema-registry.md).
+# With those of confluentinc/cp-schema-registry it is a schema registry (docs/schema-registry.md),
+# and with those of confluentinc/cp-kafka-rest a REST proxy (docs/rest-proxy.md).
 ARG NODE_IMAGE=node:22-bookworm-slim
 FROM ${NODE_IMAGE} AS build
 WORKDIR /build

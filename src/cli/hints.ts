@@ -46,7 +46,7 @@ export function bootstrapOption(config: BrokerConfig, bound: readonly BoundListe
 
 export const DEFAULT_ADDRESS = 'localhost:9092'
 
-/** Where a client on this machine reaches the broker. */
+/** Where a client on this machine reaches the broker, or the controller if the node is no broker. */
 export function localAddress(config: BrokerConfig, bound: readonly BoundListener[]): string {
   const forClients = bound.flatMap((listener) => {
     const known = config.listeners.find((one) => one.name === listener.name)
@@ -54,8 +54,9 @@ export function localAddress(config: BrokerConfig, bound: readonly BoundListener
   })
   const best =
     forClients.find(({ listener, known }) => leadsBack(known, listener.port)) ?? forClients[0]
-  if (best === undefined) return DEFAULT_ADDRESS
-  const { host, port } = best.listener
+  const listener = best?.listener ?? bound[0]
+  if (listener === undefined) return DEFAULT_ADDRESS
+  const { host, port } = listener
   return `${isHere(host) ? 'localhost' : bracketed(host)}:${port}`
 }
 

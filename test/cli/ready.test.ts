@@ -41,3 +41,37 @@ test('ready asks without a login where clients have to log in', async () => {
   expect(context.printed.out).toBe('ready at localhost:9094\n')
   await bench.stop()
 })
+
+test('ready asks the controller listener of a node that is no broker', async () => {
+  const listeners = 'PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093'
+  const bench = await BrokerBench.start({
+    set: [`listeners=${listeners}`, 'controller.listener.names=CONTROLLER'],
+  })
+  const context = fakeContext({
+    network: async () => bench.network,
+    clock: bench.clock,
+    environment: {
+      KAFKA_PROCESS_ROLES: 'controller',
+      KAFKA_LISTENERS: 'CONTROLLER://:9093',
+      KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+    },
+  })
+  expect(await bench.settled(ready(context, []))).toBe(0)
+  expect(await bench.settled(ready(context, ['-b', 'localhost:9093']))).toBe(0)
+  expect(context.printed.out).toBe('ready at localhost:9093\n'.repeat(2))
+  await bench.stop()
+})
+
+test('ready takes --port as start does, and --brokers as the minimum cluster size', async () => {
+  const bench = await BrokerBench.start()
+  const context = fakeContext({
+    network: async () => bench.network,
+    clock: bench.clock,
+    environment: { KAFKA_LISTENERS: 'PLAINTEXT://127.0.0.1:1' },
+  })
+  expect(await bench.settled(ready(context, ['--port', '9092', '--brokers', '1']))).toBe(0)
+  await expect(bench.settled(ready(context, ['--port', '9092', '--brokers', '3']))).rejects.toThrow(
+    'Only 1 of 3 brokers are ready at localhost:9092.',
+  )
+  await bench.stop()
+})

@@ -11,6 +11,8 @@ export interface Service {
   /** undefined: that of the image. */
   readonly command?: readonly string[]
   readonly entrypoint?: string
+  /** Folders of the host that it shares: their content outlives the container. */
+  readonly binds?: readonly { readonly from: string; readonly to: string }[]
   /** Folders of the image that are mount points, as those of named volumes are. */
   readonly volumes?: readonly string[]
 }

@@ -10,7 +10,7 @@ import type { Networks, Side } from './networks.ts'
 const START_MS = 60_000
 
 export interface Container {
-  line(pattern: RegExp): Promise<void>
+  line(pattern: RegExp): Promise<RegExpMatchArray>
   /** Puts an executable file into it, as `docker cp` does. */
   write(file: string, text: string): Promise<void>
   /** A shell command inside, such as a health check; rejects when it fails. */
@@ -43,6 +43,9 @@ export function startContainer(
     `mount -t proc proc ${root}/proc`,
     `mount --rbind /dev ${root}/dev`,
     ...(service.volumes ?? []).map((folder) => `mount -t tmpfs volume ${root}${folder}`),
+    ...(service.binds ?? []).map(
+      ({ from, to }) => `mkdir -p ${root}${to} && mount --bind ${from} ${root}${to}`,
+    ),
   ].join(' && ')
   const isolate = ['unshare', '--mount', '--pid', '--fork', '--kill-child']
   // Not sh, which may drop variables on their way.
@@ -55,16 +58,22 @@ export function startContainer(
     return program.ended
   }
   return {
-    async line(pattern) {
-      await program.line(pattern, START_MS)
-    },
+    line: (pattern) => program.line(pattern, START_MS),
     async write(file, text) {
       writeFileSync(path.join(root, file), text)
       chmodSync(path.join(root, file), 0o777)
     },
     async run(line) {
-      const check = [...enter, ...inside, ...environment, 'sh', '-c', line]
-      await programOutput('ip', check, { timeoutMs: START_MS })
+      // Like `docker exec`, it sees the processes and the mounts of the container.
+      const namespaces = [
+        '--target',
+        String(childrenOf(program.pid)[0]),
+        '--mount',
+        '--pid',
+        '--net',
+      ]
+      const check = [...namespaces, ...inside, ...environment, 'sh', '-c', line]
+      await programOutput('nsenter', check, { timeoutMs: START_MS })
     },
     stop: () => end('SIGTERM'),
     kill: () => end('SIGKILL'),

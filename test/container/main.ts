@@ -3,13 +3,15 @@
 // of theirs. kcat reaches each broker from its host and from another container. Needs root, buildah,
 // debootstrap, iproute2, kcat and python3-yaml.
 import assert from 'node:assert/strict'
-import { readdirSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pythonOf } from '../interop/matrix/clients/python.ts'
 import { type Service, readCompose } from './compose.ts'
 import { type Container, startContainer } from './container.ts'
 import { buildImage } from './image.ts'
 import { Networks } from './networks.ts'
+import { type Engine, SCENARIOS } from './scenarios.ts'
 import { MODULES } from './testcontainers.ts'
 
 /** Where another container reaches the service `broker` of a file; 9092 where nothing is said. */
@@ -49,7 +51,19 @@ const image = buildImage()
 const networks = new Networks()
 let running: Container | undefined
 let registry: Container | undefined
+const ofScenarios: Container[] = []
+const engine: Engine = {
+  image,
+  scratch: mkdtempSync(path.join(tmpdir(), 'samsa-volumes-')),
+  start(service) {
+    const defaults = { environment: {}, ports: [], healthcheck: undefined }
+    ofScenarios.push(startContainer(image, networks, { ...defaults, ...service }))
+    return ofScenarios.at(-1)!
+  },
+}
 process.on('exit', () => {
+  for (const container of ofScenarios) void container.kill()
+  rmSync(engine.scratch, { recursive: true, force: true })
   void running?.kill()
   void registry?.kill()
   networks.remove()
@@ -74,6 +88,12 @@ for (const { name, service, start, ready, afterwards, inside = 9092 } of MODULES
   await reached(name, service, inside)
   await running.kill()
   done(name)
+}
+for (const [name, scenario] of Object.entries(SCENARIOS)) {
+  if (!isWanted(name)) continue
+  await scenario(engine)
+  ofScenarios.length = 0
+  done(name, 'passed')
 }
 process.stdout.write(`${passed} passed, 0 failed\n`)
 
@@ -172,9 +192,9 @@ function clientOf(login: readonly string[]): Client {
   }
 }
 
-function done(name: string): void {
+function done(name: string, result = 'reached from its host and from another container'): void {
   running = undefined
   image.reset()
   passed++
-  process.stdout.write(`${name}: reached from its host and from another container\n`)
+  process.stdout.write(`${name}: ${result}\n`)
 }

@@ -1,7 +1,7 @@
 // The scripts of the image, without an image: programs that say what they were given stand in for
 // those that they start. main.ts runs them in containers.
 import { spawnSync } from 'node:child_process'
-import { appendFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -60,6 +60,101 @@ test.each([
     'broker',
   ],
   [{ SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'broker:9092', KAFKA_NODE_ID: '1' }, 'broker'],
+  [{ KAFKA_REST_BOOTSTRAP_SERVERS: 'broker:9092' }, 'rest-proxy'],
+  [{ KAFKA_REST_BOOTSTRAP_SERVERS: 'broker:9092', KAFKA_CFG_NODE_ID: '1' }, 'broker'],
 ])('with %j a container is a %s', (variables, role) => {
   expect(run(path.join(bin, 'samsa-role'), [], variables).stdout).toBe(`${role}\n`)
+})
+
+/** Creates a folder that stands in for the container's file system. */
+function imageRoot(files: Record<string, string>, executable: string[] = []) {
+  const root = mkdtempSync(path.join(home, 'root-'))
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(root + file), { recursive: true })
+    writeFileSync(root + file, text, { mode: executable.includes(file) ? 0o755 : 0o644 })
+  }
+  return { TEST_IMAGE_ROOT: root }
+}
+
+test.each([
+  ['-z -w 2 broker 29092', '2'],
+  ['-zvw3 broker 29092', '3'],
+  ['broker 29092 -z -w 4', '4'],
+  ['-z broker 29092', '0'],
+])('nc %s connects to broker:29092 with timeout %s', (line, seconds) => {
+  program('timeout', 'echo "$1 $6 $7"')
+  expect(run(path.join(bin, 'nc'), line.split(' ')).stdout).toBe(`${seconds} broker 29092\n`)
+})
+
+test.each([
+  ['kafka-ready -b a:1 3 20', '--bootstrap-server a:1 --brokers 3 --wait 20'],
+  [
+    'kafka-ready 1 5 --bootstrap_broker_list=SSL://a:1,SSL://b:2 -c /dev/null',
+    '--bootstrap-server a:1,b:2 --command-config /dev/null --brokers 1 --wait 5',
+  ],
+  ['kafka-ready -c FILE 1 5', '--bootstrap-server c:3 --command-config FILE --brokers 1 --wait 5'],
+  ['kafka-ready -z zookeeper:2181 1 5', '--brokers 1 --wait 5'],
+])('cub %s', (line, expected) => {
+  program('samsa', 'echo "$@"')
+  const file = path.join(home, 'client.properties')
+  writeFileSync(file, 'bootstrap.servers = c:3\r\n')
+  const { stdout } = run(path.join(bin, 'cub'), line.replace('FILE', file).split(' '))
+  expect(stdout).toBe(`ready ${expected.replace('FILE', file)}\n`)
+})
+
+test('the REST proxy of a container waits for its broker', () => {
+  program('samsa', 'echo "$@"')
+  const PATH = `${home}:${bin}:${process.env['PATH']}`
+  const { stdout } = run(path.join(bin, 'samsa-entrypoint'), ['rest-proxy', '-b', 'a:1'], { PATH })
+  expect(stdout).toBe('rest-proxy --wait 120 -b a:1\n')
+})
+
+test("the health check passes the broker's own file and listener options to samsa ready", () => {
+  program('samsa', 'echo "$@"')
+  const words =
+    'node /usr/local/bin/samsa start --memory /s.properties -p 1 --set=a=b --rest-port 2 '
+  const root = imageRoot({ '/proc/7/cmdline': words.replaceAll(' ', '\0') })
+  expect(run(path.join(bin, 'samsa-health'), [], root).stdout).toBe(
+    'ready /s.properties -p 1 --set=a=b\n',
+  )
+})
+
+test.each([
+  ['0A', 0],
+  ['01', 1],
+])(
+  'the health check of a REST proxy whose socket is in state %s exits with %i',
+  (state, status) => {
+    program('samsa', 'exit 9')
+    const row = (own: string, inode: number) => `0: 0:1F92 0:0 ${own} 0:0 0:0 0 1000 0 ${inode} 1\n`
+    const root = imageRoot({
+      '/proc/1/cmdline': 'node\0/usr/local/bin/samsa\0rest-proxy\0',
+      '/proc/1/fd/0': '',
+      '/proc/net/tcp': row('0A', 11),
+      '/proc/net/tcp6': row(state, 42),
+    })
+    symlinkSync('socket:[42]', `${root.TEST_IMAGE_ROOT}/proc/1/fd/20`)
+    expect(run(path.join(bin, 'samsa-health'), [], root).status).toBe(status)
+  },
+)
+
+test('init scripts run in order before the first start only, and may set variables', () => {
+  const files = {
+    '/docker-entrypoint-initdb.d/1.sh': '#!/bin/sh\necho executed\n',
+    '/docker-entrypoint-initdb.d/2.sh': 'export NAME=sourced$UNSET\n',
+    '/docker-entrypoint-initdb.d/notes.txt': 'exit 1\n',
+    '/bitnami/kafka/data/.keep': '',
+  }
+  const root = imageRoot(files, ['/docker-entrypoint-initdb.d/1.sh'])
+  const start = () => run(path.join(bin, 'samsa-init'), ['sh', '-c', 'echo started $NAME'], root)
+  expect(start()).toEqual({ status: 0, stdout: 'executed\nstarted sourced\n' })
+  expect(start()).toEqual({ status: 0, stdout: 'started\n' })
+})
+
+test('a failed init script does not stop the start, and runs again at the next one', () => {
+  const script = '/docker-entrypoint-initdb.d/1.sh'
+  const files = { [script]: '#!/bin/sh\necho tried\nexit 3\n', '/bitnami/kafka/data/.keep': '' }
+  const root = imageRoot(files, [script])
+  const start = () => run(path.join(bin, 'samsa-init'), ['echo', 'started'], root).stdout
+  expect([start(), start()]).toEqual(['tried\nstarted\n', 'tried\nstarted\n'])
 })

@@ -1,5 +1,5 @@
 // The data directory that docker/bin/samsa-volume selects, in a folder that stands in for the
-// container's file system. volumes.ts runs the same layouts in containers.
+// container's file system. scenarios.ts runs such layouts in containers.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
