@@ -1,6 +1,6 @@
 // `npx tsx test/scripts/main.ts [LIST [WORDS]]`: each command of the lists of cases, or each with these words, is given to
 // Apache Kafka's tool on one broker and to the script of bin/ on another, and what they print is compared line by line.
-// The lists are clients, console, admin, features, security, groups, shares and streams. Needs Java 17 and Maven.
+// The lists are clients, console, admin, features, security, groups, shares and streams; startup runs startup.ts. Needs Java 17 and Maven.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -16,6 +16,7 @@ import { GROUP_CASES } from './group-cases.ts'
 import { startMembers } from './group-members.ts'
 import { SECURITY_CASES } from './security-cases.ts'
 import { SHARE_CASES } from './share-cases.ts'
+import { checkStartup } from './startup.ts'
 import { STREAMS_CASES } from './streams-cases.ts'
 import { startStreamsMembers } from './streams-members.ts'
 
@@ -111,12 +112,13 @@ const LISTS = {
   shares: { cases: SHARE_CASES, broker: plain },
   streams: { cases: STREAMS_CASES, broker: withStreams },
 }
-const wanted = process.argv[2] as keyof typeof LISTS | undefined
-const lists = wanted === undefined ? Object.values(LISTS) : [LISTS[wanted]]
+const wanted = process.argv[2] as keyof typeof LISTS | 'startup' | undefined
+const lists = wanted === undefined ? Object.values(LISTS) : wanted === 'startup' ? [] : [LISTS[wanted]]
 
 let passed = 0
 let failed = 0
 const [, , , words = ''] = process.argv
+if (wanted === undefined || wanted === 'startup') passed += await checkStartup(scratch, words)
 for (const { cases, broker } of lists) {
   const [apaches, ours] = await Promise.all([broker('apache'), broker('samsa')])
   for (const one of cases.filter((each) => each.words.join(' ').includes(words))) {
