@@ -15,8 +15,8 @@ export interface BrokerWait {
 const RETRY_MS = 100
 const QUIET_MS = 2000
 
-/** Resolves when a controller responds, or a broker that knows a live broker. Rejects with the
- * latest error on timeout or abort, and at once if a retry cannot help, as with a wrong password. */
+/** Resolves when a controller responds or Metadata lists a live broker. Rejects with the latest
+ * error on timeout or abort, and at once if a retry cannot help, as with a wrong password. */
 export async function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
   const start = client.clock.monotonic()
   let hasReported = false

@@ -46,7 +46,7 @@ export function bootstrapOption(config: BrokerConfig, bound: readonly BoundListe
 
 export const DEFAULT_ADDRESS = 'localhost:9092'
 
-/** Where a client on this machine reaches the broker, or the controller if the node is no broker. */
+/** Where a client on this machine reaches the broker, or a controller-only node. */
 export function localAddress(config: BrokerConfig, bound: readonly BoundListener[]): string {
   const forClients = bound.flatMap((listener) => {
     const known = config.listeners.find((one) => one.name === listener.name)

@@ -113,7 +113,8 @@ const LISTS = {
   streams: { cases: STREAMS_CASES, broker: withStreams },
 }
 const wanted = process.argv[2] as keyof typeof LISTS | 'startup' | undefined
-const lists = wanted === undefined ? Object.values(LISTS) : wanted === 'startup' ? [] : [LISTS[wanted]]
+const lists =
+  wanted === undefined ? Object.values(LISTS) : wanted === 'startup' ? [] : [LISTS[wanted]]
 
 let passed = 0
 let failed = 0

@@ -77,7 +77,9 @@ export async function checkStartup(scratch: string, only: string): Promise<numbe
     if (!name.includes(only)) continue
     for (let round = 0; round < side.rounds; round++) await startsLate(side, scratch, round === 0)
     await neverStarts(side, scratch)
-    process.stdout.write(`${name}: the tools wait for a starting broker, and time out without one\n`)
+    process.stdout.write(
+      `${name}: the tools wait for a starting broker, and time out without one\n`,
+    )
     passed += side.rounds + 1
   }
   return passed

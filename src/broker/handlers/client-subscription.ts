@@ -1,5 +1,5 @@
 // Which metrics a client should push (KIP-714): those of the subscriptions whose patterns fit it.
-// Without any subscription the APIs are not advertised; a client that still asks pushes all metrics.
+// Without a subscription the APIs are not advertised; a client that still asks pushes all metrics.
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { crc32c } from '../../../protocol/records/crc32c.ts'
