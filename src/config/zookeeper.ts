@@ -56,12 +56,15 @@ function kraftSettings(config: BrokerConfig): (readonly [BrokerKeyName, string])
   const ids = nodeId > 3 ? [1, 2, nodeId] : nodeId === 0 ? [0, 1, 2] : [1, 2, 3]
   // The ports differ, because the brokers may share a host.
   const portOf = (id: number): number => CONTROLLER_PORT + ids.indexOf(id)
+  const addresses = listeners.map(({ name, host, port }) => {
+    return `${name}://${host.includes(':') ? `[${host}]` : host}:${port}`
+  })
   const protocols = listeners.map(({ name, protocol }) => `${name}:${protocol}`)
   return [
     ['process.roles', 'broker,controller'],
     ['controller.quorum.voters', ids.map((id) => `${id}@HOST${id}:${portOf(id)}`).join(',')],
     ['controller.listener.names', 'CONTROLLER'],
-    ['listeners', [...config.get('listeners'), `CONTROLLER://:${portOf(nodeId)}`].join(',')],
+    ['listeners', [...addresses, `CONTROLLER://:${portOf(nodeId)}`].join(',')],
     ['listener.security.protocol.map', [...protocols, 'CONTROLLER:PLAINTEXT'].join(',')],
   ]
 }
