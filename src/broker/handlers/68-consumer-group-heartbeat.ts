@@ -2,15 +2,15 @@
 // leave.
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { GROUP_VERSION } from '../controller/features.ts'
 import { checkHeartbeat } from '../coordinator/group/consumer/check-heartbeat.ts'
+import { servesConsumerGroups } from './consumer-groups.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { has, may, splitTopics } from './rights.ts'
 
 export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (context, request) => {
   const { node, version } = context
-  if (!node.metadata.image().features.has(GROUP_VERSION)) {
+  if (!servesConsumerGroups(node)) {
     return refused({ errorCode: errors.UNSUPPORTED_VERSION })
   }
   if (!may(context, 'READ', 'GROUP', request.groupId)) {

@@ -1,8 +1,8 @@
 // ConsumerGroupDescribe: groups of the consumer protocol, with epochs and assignments (KIP-848).
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
-import { GROUP_VERSION } from '../controller/features.ts'
 import type { DescribedConsumerGroup } from '../coordinator/group/messages.ts'
 import { blankDescription } from '../coordinator/group/modern/description.ts'
+import { servesConsumerGroups } from './consumer-groups.ts'
 import { describeOwnGroups } from './described-groups.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
@@ -11,7 +11,7 @@ export const consumerGroupDescribe = handle(ConsumerGroupDescribe, '0-1', (conte
   const { node } = context
   const caller = callerOf(context)
   return describeOwnGroups<DescribedConsumerGroup>(context, request, {
-    isServed: node.metadata.image().features.has(GROUP_VERSION),
+    isServed: servesConsumerGroups(node),
     blank: blankDescription,
     ask: (groupId, found) => {
       const question = { caller, request: { groups: [groupId] } }

@@ -8,6 +8,9 @@ import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { servesStreamsGroups } from './streams-topics.ts'
 
+/** Only a plug-in stores descriptions of topologies (KIP-1331), and Samsa has none. */
+const NOT_STORED = 1
+
 export const streamsGroupDescribe = handle(StreamsGroupDescribe, '0-1', (context, request) => {
   const { node } = context
   const caller = callerOf(context)
@@ -18,7 +21,9 @@ export const streamsGroupDescribe = handle(StreamsGroupDescribe, '0-1', (context
       if (groupId === '') return found(errors.INVALID_GROUP_ID, null)
       const question = { caller, request: { groups: [groupId] } }
       node.groups.ask('streams-describe', groupId, question, ({ errorCode, reply }) => {
-        found(errorCode, reply?.[0] ?? null)
+        const group = reply?.[0] ?? null
+        const isAsked = request.includeTopologyDescription && group?.errorCode === errors.NONE
+        found(errorCode, isAsked ? { ...group, topologyDescriptionStatus: NOT_STORED } : group)
       })
     },
     topicsOf: ({ topology }) =>

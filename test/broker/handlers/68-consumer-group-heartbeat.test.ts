@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { joinGroup } from '../../../src/broker/handlers/11-join-group.ts'
 import { consumerGroupHeartbeat } from '../../../src/broker/handlers/68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribe } from '../../../src/broker/handlers/69-consumer-group-describe.ts'
 import { GroupBench, ORDERS_ID, versionsOf } from './group-bench.ts'
+import { joinBody } from './group-members.ts'
 
 const JOIN = {
   groupId: 'g',
@@ -76,4 +79,23 @@ test('another broker does not know the group', () => {
   const bench = new GroupBench({}, false)
   const reply = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
   expect(reply.errorCode).toBe(errors.NOT_COORDINATOR)
+})
+
+test('the consumer protocol is not served if group.coordinator.rebalance.protocols omits it', () => {
+  const bench = new GroupBench({ 'group.coordinator.rebalance.protocols': ['classic'] })
+  const joined = bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
+  expect(joined.errorCode).toBe(errors.UNSUPPORTED_VERSION)
+  const asked = { groupIds: ['g'], includeAuthorizedOperations: false }
+  const { groups } = bench.now(consumerGroupDescribe, ConsumerGroupDescribe, 1, asked)
+  expect(groups).toMatchObject([{ groupId: 'g', errorCode: errors.UNSUPPORTED_VERSION }])
+})
+
+test('a JoinGroup that a consumer group rejects gets an empty member id', () => {
+  const bench = new GroupBench()
+  bench.now(consumerGroupHeartbeat, ConsumerGroupHeartbeat, 1, JOIN)
+  const request = { ...joinBody('classic'), groupId: 'g', protocolType: 'connect' }
+  expect(bench.now(joinGroup, JoinGroup, 9, request)).toMatchObject({
+    errorCode: errors.INCONSISTENT_GROUP_PROTOCOL,
+    memberId: '',
+  })
 })

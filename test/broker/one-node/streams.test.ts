@@ -146,3 +146,17 @@ test('a member needs rights to the group and its topics, and to create those tha
   expect(codes(beat(alice))).toEqual([])
   await bench.stop()
 })
+
+test('a requested topology description is reported as not stored', async () => {
+  const link = (await BrokerBench.start({ set: FAST })).link()
+  prepare(link)
+  beat(link)
+  const statuses = (includeTopologyDescription: boolean) => {
+    const asked = { groupIds: ['g', 'other'], includeAuthorizedOperations: false }
+    const { groups } = link.ask(StreamsGroupDescribe, 1, { ...asked, includeTopologyDescription })
+    return groups.map(({ topologyDescriptionStatus }) => topologyDescriptionStatus)
+  }
+  const [NOT_REQUESTED, NOT_STORED] = [0, 1]
+  expect(statuses(true)).toEqual([NOT_STORED, NOT_REQUESTED])
+  expect(statuses(false)).toEqual([NOT_REQUESTED, NOT_REQUESTED])
+})

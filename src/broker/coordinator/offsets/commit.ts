@@ -35,9 +35,9 @@ export function commitTxnOffsets(
   request: TxnOffsetCommitRequest,
 ): OffsetCommitResponseTopic[] {
   const found = admitTxnCommit(turn, request)
-  // Version 6 knows epochs of members.
-  const isUnknown = found === errors.STALE_MEMBER_EPOCH && apiVersion < 6
-  const refusal = isUnknown ? errors.ILLEGAL_GENERATION : found
+  // Clients know these two error codes from version 6 on.
+  const isNewCode = found === errors.STALE_MEMBER_EPOCH || found === errors.GROUP_ID_NOT_FOUND
+  const refusal = isNewCode && apiVersion < 6 ? errors.ILLEGAL_GENERATION : found
   if (refusal !== errors.NONE) return answerAll(request, () => refusal)
   const { producerId, producerEpoch } = request
   return write(turn, request, { producerId, producerEpoch, expireTimestamp: -1 })
@@ -145,7 +145,7 @@ function admitTxnCommit(turn: Turn, request: TxnOffsetCommitRequest): number {
   const other = otherProtocolOf(turn.state, groupId)
   if (other !== undefined) return other.admitTxnCommit(turn, request)
   const group = findGroup(turn, groupId)
-  if (group === undefined) return generationId < 0 ? errors.NONE : errors.ILLEGAL_GENERATION
+  if (group === undefined) return generationId < 0 ? errors.NONE : errors.GROUP_ID_NOT_FOUND
   if (generationId < 0 && memberId === '' && groupInstanceId === null) return errors.NONE
   if (generationId < 0 && group.state === 'Empty') return errors.NONE
   const errorCode = validateMember(group, memberId, groupInstanceId)

@@ -52,7 +52,7 @@ export function joinConsumerGroup(
   sighted(turn, caller, request, request.memberId)
   const reply = attempt(turn, () => join(turn, caller, request))
   // MEMBER_ID_REQUIRED is an answer of its own.
-  return 'generationId' in reply ? reply : joinFailure(reply.errorCode, request.memberId)
+  return 'generationId' in reply ? reply : joinFailure(reply.errorCode, '')
 }
 
 function join(turn: Turn, caller: Caller, request: JoinGroupRequest): JoinGroupResponse | Refusal {

@@ -72,6 +72,20 @@ test('standby tasks are in other processes, and take over', () => {
   expect(b.active).toEqual(['0_0', '0_1', '1_0', '1_1'])
 })
 
+test('more standby replicas bring a new assignment once the assignment interval has passed', () => {
+  const clients = ['a', 'b'].map((name) => new StreamsClient(bench, name))
+  const [a, b] = clients as [StreamsClient, StreamsClient]
+  for (const client of clients) client.heartbeat()
+  bench.clock.advance(3_000)
+  for (const client of clients) client.heartbeat()
+  bench.configure({ 'streams.num.standby.replicas': 1, 'streams.assignment.interval.ms': 1000 })
+  expect(statusOf(a)).toEqual([STATUS.ASSIGNMENT_DELAYED])
+  expect(a.standby).toEqual([])
+  bench.clock.advance(1000)
+  for (const client of clients) client.heartbeat()
+  expect([a.standby, b.standby]).toEqual([['1_1'], ['1_0']])
+})
+
 test('a static member comes back to its tasks, and the others keep theirs', () => {
   const [a, b] = [
     new StreamsClient(bench, 'a', { instanceId: 'one', processId: 'p' }),
