@@ -1,4 +1,5 @@
 // DescribeQuorum: voters and observers of the metadata log and how far they are (KIP-595, KIP-836).
+import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
@@ -28,14 +29,28 @@ export const describeQuorum = handle(
     }
     const later = context.later()
     metadata.askQuorum(request, askerOf(context), (reply) => {
-      if ('refused' in reply) later.answer({ errorCode: errors.REQUEST_TIMED_OUT, topics: [] })
-      else later.answer(replyIn(context.version, reply))
+      if (!('refused' in reply)) return later.answer(replyIn(context.version, reply))
+      const hasFailed = reply.refused === errors.UNKNOWN_SERVER_ERROR
+      later.answer({ errorCode: hasFailed ? reply.refused : errors.REQUEST_TIMED_OUT, topics: [] })
     })
     return later
   },
 )
 
-/** Version 2 tells where the nodes listen; before it there is no place for them. */
-function replyIn(version: number, { nodes, ...reply }: DescribeQuorumResponse): Reply {
-  return version >= 2 ? { ...reply, nodes } : reply
+/** Before version 2 a response has neither the listeners of the nodes nor their directory ids. */
+function replyIn(version: number, reply: DescribeQuorumResponse): Reply {
+  if (version >= 2) return reply
+  const topics = reply.topics.map(({ topicName, partitions }) => ({
+    topicName,
+    partitions: partitions.map((partition) => ({
+      ...partition,
+      currentVoters: partition.currentVoters.map(withoutDirectory),
+      observers: partition.observers.map(withoutDirectory),
+    })),
+  }))
+  return { errorCode: reply.errorCode, topics }
+}
+
+function withoutDirectory<Replica>(replica: Replica): Replica {
+  return { ...replica, replicaDirectoryId: ZERO_UUID }
 }

@@ -104,7 +104,14 @@ class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
     if (api === DescribeQuorum && isNotLeader(reply as DescribeQuorumResponse)) return this.close()
     const told = this.meter === null ? reply : this.meter.tell(reply)
     const enclosed = { api, version: this.version }
-    const responseData = encloseReply(enclosed, this.#correlationId, told)
+    let responseData: Uint8Array
+    try {
+      responseData = encloseReply(enclosed, this.#correlationId, told)
+    } catch (error) {
+      // The connection also carries the requests of the broker and of its other clients.
+      this.node.unexpected(error)
+      return this.#later.answer({ errorCode: errors.UNKNOWN_SERVER_ERROR })
+    }
     this.#later.answer({ responseData, errorCode: errors.NONE })
   }
 

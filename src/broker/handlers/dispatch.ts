@@ -25,6 +25,7 @@ import { MOST_REFUSED_BYTES, takeBareToken, withinLogin } from './login.ts'
 import type { Handler, Later, RequestContext } from './handler.ts'
 import type { Interceptor, Intervention } from './interceptor.ts'
 import type { Node } from './node.ts'
+import { failureInPlaceOf } from './whole-refusal.ts'
 
 export interface RequestTrace {
   /** One call per request once its reply is ready; `micros` from the first byte read to then. */
@@ -275,9 +276,9 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
 
   #send(answer: unknown): void {
     this.#state = 'done'
-    const reply = this.meter === null ? answer : this.#throttled(this.meter, answer)
+    let reply = this.meter === null ? answer : this.#throttled(this.meter, answer)
     try {
-      encode(this.#handler, this.version, this.#correlationId, reply)
+      reply = this.#encoded(reply)
     } catch (error) {
       // Whoever answers must not suffer from it: it may be a turn with the answers of others.
       this.node.unexpected(error)
@@ -291,6 +292,21 @@ class PendingRequest implements RequestContext<unknown>, Later<unknown> {
     this.meter?.written()
     if (this.#traced !== null) this.#note(this.#traced, outcomeOf(reply))
     this.node.turn.schedule()
+  }
+
+  /** Encodes the reply and returns it. A reply that cannot be encoded is replaced by an error:
+   * closing the connection would also fail its other requests, which may be those of a node. */
+  #encoded(reply: unknown): unknown {
+    const { version } = this
+    try {
+      encode(this.#handler, version, this.#correlationId, reply)
+      return reply
+    } catch (error) {
+      this.node.unexpected(error)
+      const failure = failureInPlaceOf(this.#handler.api, version, reply)
+      encode(this.#handler, version, this.#correlationId, failure)
+      return failure
+    }
   }
 
   #elapsed({ startedAt }: Timing): number {

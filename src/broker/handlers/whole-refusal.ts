@@ -4,7 +4,7 @@
 // of what a request means.
 import { ERROR_CODES, isPresent, type Kind, type Member } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
-import type { Refusal } from '../controller/refusals.ts'
+import { FAILED, type Refusal } from '../controller/refusals.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -38,6 +38,17 @@ const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new
 const UNKNOWN = /(offset|watermark|epoch|producerId|nodeId|generationId|port)$/i
 
 export function wholeRefusal(api: Api, version: number, request: unknown, why: Refusal): Fields {
+  const results = LISTED.get(api.name)?.(request as Fields)
+  return refusalOf(api, version, results === undefined ? request : { results }, why)
+}
+
+/** UNKNOWN_SERVER_ERROR for everything that a response names. The request is no longer available
+ * when a response turns out to be unencodable, but the response names the same things. */
+export function failureInPlaceOf(api: Api, version: number, response: unknown): Fields {
+  return refusalOf(api, version, response, FAILED)
+}
+
+function refusalOf(api: Api, version: number, subject: unknown, why: Refusal): Fields {
   const repeats = version <= (REPEATING.get(api.name) ?? -1)
   const answer = (struct: Kind, asked: unknown): Fields => {
     const members = struct.members()!.filter((member) => isPresent(member, version))
@@ -61,8 +72,7 @@ export function wholeRefusal(api: Api, version: number, request: unknown, why: R
     if (member.default !== undefined) return member.default
     return typeof kind.zero() === 'number' && UNKNOWN.test(name) ? -1 : kind.zero()
   }
-  const results = LISTED.get(api.name)?.(request as Fields)
-  return answer(api.response.kind, results === undefined ? request : { results })
+  return answer(api.response.kind, subject)
 }
 
 function alike(...names: readonly string[]): [string, readonly string[]][] {
