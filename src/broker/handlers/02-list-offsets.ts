@@ -38,6 +38,8 @@ const SINCE: Record<number, number> = {
 }
 
 const CONSUMER = -1
+/** The replica id of tools that compare replicas. Followers respond to it too. */
+const DEBUGGING_REPLICA = -2
 
 export const listOffsets = handle(ListOffsets, '1-11', (context: Context, request: Request) => {
   const topics = splitTopics(context, 'DESCRIBE', request.topics, ({ name }) => name)
@@ -122,11 +124,15 @@ function* lookUp(
   if (image?.partitions[asked.partitionIndex] === undefined) {
     return refused(asked, errors.UNKNOWN_TOPIC_OR_PARTITION)
   }
-  const partition = node.partitions.get(topic, asked.partitionIndex)
+  const servedBy = request.replicaId === DEBUGGING_REPLICA ? 'any replica' : 'leader'
+  const partition =
+    servedBy === 'leader'
+      ? node.partitions.get(topic, asked.partitionIndex)
+      : node.partitions.held(topic, asked.partitionIndex)
   if (partition === undefined) {
     return refused(asked, node.partitions.absenceForReading(topic, asked.partitionIndex))
   }
-  const failure = partition.checkForReading(asked.currentLeaderEpoch)
+  const failure = partition.checkForReading(asked.currentLeaderEpoch, servedBy)
   if (failure !== errors.NONE) return refused(asked, failure)
   const isConsumer = request.replicaId === CONSUMER
   const lastFetchable = !isConsumer
@@ -161,7 +167,7 @@ function* lookUp(
       break
     }
     yield
-    const changed = partition.check(asked.currentLeaderEpoch)
+    const changed = partition.check(asked.currentLeaderEpoch, servedBy)
     if (changed !== errors.NONE) return refused(asked, changed)
   }
   if (place === undefined || place.offset >= lastFetchable) {

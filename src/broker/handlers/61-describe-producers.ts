@@ -42,9 +42,9 @@ function describe(
     const why = known === undefined ? 'There is no such topic.' : null
     return refuse(errors.UNKNOWN_TOPIC_OR_PARTITION, why)
   }
-  const partition = node.partitions.get(topic, partitionIndex)
+  const partition = node.partitions.held(topic, partitionIndex)
   if (partition === undefined) return refuse(node.partitions.absence(topic, partitionIndex))
-  const errorCode = partition.check(-1)
+  const errorCode = partition.check(-1, 'any replica')
   if (errorCode !== errors.NONE) return refuse(errorCode)
   const activeProducers = Array.from(partition.log.producers.entries(), (producer) => ({
     producerId: producer.producerId,
