@@ -17,6 +17,7 @@ import {
 } from './share-acknowledgements.ts'
 import { ShareRead, type SharedPartition } from './share-read.ts'
 import { byTopic, leadersOf, lockDurationOf } from './share-replies.ts'
+import { waitForSession } from './share-session-wait.ts'
 
 type Request = RequestOf<typeof ShareFetch>
 type Reply = ResponseDraft<typeof ShareFetch>
@@ -27,7 +28,7 @@ export const shareFetch = handle(ShareFetch, '1-2', (context: Context, request: 
   if (refused !== errors.NONE) return failed(refused)
   if (request.isRenewAck && asksForRecords(request)) return failed(errors.INVALID_REQUEST)
   const session = openSession(context, request)
-  if (session === errors.SHARE_SESSION_LIMIT_REACHED) return failedLater(context, request, session)
+  if (session === errors.SHARE_SESSION_LIMIT_REACHED) return fetchWhenThereIsRoom(context, request)
   if (typeof session === 'number') return failed(session)
   return new PendingShareFetch(context, request, session).start()
 })
@@ -42,19 +43,20 @@ function failed(errorCode: number): Reply {
   }
 }
 
-/** The client tries again at once: it has to wait as it would for records. */
-function failedLater(context: Context, request: Request, errorCode: number): Later<Reply> {
+function fetchWhenThereIsRoom(context: Context, request: Request): Later<Reply> {
   const later = context.later()
-  const { clock, deadlines, parked } = context.node
-  const stop = (): void => {
-    deadlines.cancel(timeout)
-    parked.delete(waiting)
-    later.answer(failed(errorCode))
-  }
-  const waiting = { stop }
-  const timeout = deadlines.set(clock.monotonic() + Math.max(0, request.maxWaitMs), stop)
-  later.onAbandoned(stop)
-  parked.add(waiting)
+  waitForSession(context.node, later, {
+    maxWaitMs: request.maxWaitMs,
+    retry(maxWaitMs) {
+      // A later request that exceeded the limit on partitions has lost its session for good.
+      if (request.shareSessionEpoch !== FIRST_EPOCH) return false
+      const session = openSession(context, request)
+      if (typeof session === 'number') return false
+      new PendingShareFetch(context, { ...request, maxWaitMs }, session).start(later)
+      return true
+    },
+    giveUp: () => later.answer(failed(errors.SHARE_SESSION_LIMIT_REACHED)),
+  })
   return later
 }
 
@@ -117,7 +119,9 @@ class PendingShareFetch {
     this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
   }
 
-  start(): Reply | Later<Reply> {
+  /** `later` is given if the request has already waited. */
+  start(later: Later<Reply> | null = null): Reply | Later<Reply> {
+    this.#later = later
     if (hasAcknowledgements(this.#request)) {
       acknowledgeRecords(this.#context, this.#request, (outcomes) => {
         this.#acknowledged = outcomes
@@ -136,7 +140,7 @@ class PendingShareFetch {
     }
     this.#finish()
     if (this.#reply !== undefined) return this.#reply
-    this.#later = this.#context.later()
+    this.#later ??= this.#context.later()
     this.#later.onAbandoned(() => this.#reading?.abandon())
     return this.#later
   }

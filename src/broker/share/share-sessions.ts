@@ -58,6 +58,7 @@ export class ShareSessions {
   readonly #sessions = new Map<string, OpenSession>()
   readonly #byConnection = new Map<number, Set<ShareSession>>()
   readonly #membersOf = new Map<string, number>()
+  readonly #endListeners = new Set<() => void>()
   /** Listed by all sessions. */
   #partitions = 0
 
@@ -108,6 +109,13 @@ export class ShareSessions {
     this.#remove(session)
     this.#events.memberLeft(of.groupId, of.memberId)
     this.#closeEmpty(of.groupId)
+    for (const listener of this.#endListeners) listener()
+  }
+
+  /** Calls `listener` whenever a session has ended, until the returned function is called. */
+  onSessionEnd(listener: () => void): () => void {
+    this.#endListeners.add(listener)
+    return () => void this.#endListeners.delete(listener)
   }
 
   #advance(session: ShareSession | undefined, epoch: number): number {

@@ -144,6 +144,27 @@ test('sessions count their requests, and there are not too many', async () => {
   expect(sharedIn(second.reply).error).toBe('SHARE_SESSION_LIMIT_REACHED')
 })
 
+test.each([0, 500])(
+  'a session takes the place of one whose connection closes at that moment (maxWaitMs %i)',
+  async (maxWaitMs) => {
+    const { bench, link, member } = await setUp({
+      set: ['group.share.max.share.sessions=1', 'group.share.max.size=1'],
+    })
+    append(link, 't', ['one'])
+    const first = bench.link()
+    expect(member('a', first).fetch().values).toEqual(['one'])
+    // The broker reads these requests before it notices the end of the first connection.
+    const [b, c] = [member('b'), member('c')]
+    const [second, third] = [b.send({ maxWaitMs }), c.send({ maxWaitMs })]
+    first.close()
+    bench.advance(1)
+    expect(sharedIn(second.reply).acquired).toEqual(['0-0 x2'])
+    bench.advance(500)
+    expect(sharedIn(third.reply).error).toBe('SHARE_SESSION_LIMIT_REACHED')
+    expect(b.acknowledge(0, 0)).toBe('NONE')
+  },
+)
+
 test('a group of which the coordinator knows nothing is told so', async () => {
   const { bench, link, topicId } = await setUp()
   append(link, 't', ['one'])

@@ -1,0 +1,46 @@
+// A ShareFetch that finds group.share.max.share.sessions reached. The response is delayed, because
+// the client retries at once. Meanwhile the request takes the place of a session that ends: the
+// broker may read the request before it notices that the connection of another session has closed.
+import type { Deadline } from '../../../base/deadlines.ts'
+import type { Later } from './handler.ts'
+import type { Node } from './node.ts'
+
+/** Longer than a connection takes to close after its peer has gone, also with a request waiting. */
+const MIN_WAIT_MS = 250
+
+export interface SessionWait {
+  readonly maxWaitMs: number
+  /** Called after another session has ended. Returns false if there is still no room. */
+  retry(remainingMs: number): boolean
+  giveUp(): void
+}
+
+export function waitForSession(node: Node, later: Later<never>, wait: SessionWait): void {
+  const { clock, deadlines, parked, shareSessions } = node
+  const startedAt = clock.monotonic()
+  let nextAttempt: Deadline | undefined
+  const finish = (): void => {
+    deadlines.cancel(timeout)
+    if (nextAttempt !== undefined) deadlines.cancel(nextAttempt)
+    parked.delete(waiting)
+    stopWatching()
+  }
+  const attempt = (): void => {
+    nextAttempt = undefined
+    if (wait.retry(Math.max(0, startedAt + wait.maxWaitMs - clock.monotonic()))) finish()
+  }
+  const waiting = {
+    stop(): void {
+      finish()
+      wait.giveUp()
+    },
+  }
+  // Not at once: the session may end in the middle of another request.
+  const stopWatching = shareSessions.onSessionEnd(() => {
+    nextAttempt ??= deadlines.set(clock.monotonic(), attempt)
+  })
+  const endsAt = startedAt + Math.max(MIN_WAIT_MS, wait.maxWaitMs)
+  const timeout = deadlines.set(endsAt, () => waiting.stop())
+  later.onAbandoned(() => waiting.stop())
+  parked.add(waiting)
+}
