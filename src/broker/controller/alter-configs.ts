@@ -4,12 +4,14 @@
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
 import { CLUSTER_NAME, type Rights } from './authorizer.ts'
+import type { CallRights } from './call.ts'
 import {
   changeConfigs,
   type ConfigChanges,
   type ConfigResource,
   configsOf,
   DELETE,
+  listAfter,
   SET,
   SUBTRACT,
 } from './configs.ts'
@@ -30,6 +32,8 @@ import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import type { ConfigValidators } from './validators.ts'
 
+const CORDONED = 'cordoned.log.dirs'
+
 export interface ConfigsDecision {
   readonly records: readonly MetadataRecord[]
   readonly reply: AlterConfigsResponse
@@ -37,7 +41,7 @@ export interface ConfigsDecision {
 
 export interface AlterConfigsContext {
   readonly validators: ConfigValidators
-  readonly rights: Pick<Rights, 'may'>
+  readonly rights: Pick<CallRights, 'may' | 'isDirect'>
 }
 
 /** Single values are set, deleted, appended to or subtracted from. */
@@ -100,14 +104,13 @@ function alterResources(
   const records: MetadataRecord[] = []
   const responses = request.resources.map((each) => {
     const { resourceType, resourceName } = each
-    let error =
-      counts.get(keyOf(each))! > 1
-        ? apiError(errors.INVALID_REQUEST, 'Each resource must appear at most once.')
-        : firstError(state, each)
+    const isRepeated = counts.get(keyOf(each))! > 1
+    let error = malformedResource(each.configs, isRepeated) ?? firstError(state, each)
     // What a broker checks of its own configuration comes before the rights, which the controller
     // checks.
     const denial = error === undefined ? rightsError(context.rights, each) : undefined
     if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
+    else if (context.rights.isDirect === true) error ??= denial ?? newCordonError(state, each)
     if (error === undefined) {
       const resource = { type: resourceType, name: resourceName }
       const changes = changesOf(state, each)
@@ -129,11 +132,12 @@ function keyOf({ resourceType, resourceName }: AlteredResource): string {
   return `${resourceType}/${resourceName}`
 }
 
-function firstError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
-  const { resourceType, resourceName, configs } = resource
-  function refuse(text: string): ApiError {
-    return apiError(errors.INVALID_REQUEST, text)
-  }
+/** The checks that apply to every type of resource. `isRepeated`: the request names it twice. */
+export function malformedResource(
+  configs: AlteredResource['configs'],
+  isRepeated: boolean,
+): ApiError | undefined {
+  if (isRepeated) return refuse('Each resource must appear at most once.')
   if (new Set(configs.map(({ name }) => name)).size < configs.length) {
     return refuse('Error due to duplicate config keys')
   }
@@ -141,6 +145,15 @@ function firstError(state: MetadataState, resource: AlteredResource): ApiError |
   if (nulls.length > 0) {
     return refuse(`Null value not supported for : ${nulls.map(({ name }) => name).join(', ')}`)
   }
+  return undefined
+}
+
+function refuse(text: string): ApiError {
+  return apiError(errors.INVALID_REQUEST, text)
+}
+
+function firstError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
+  const { resourceType, resourceName } = resource
   switch (resourceType) {
     case RESOURCE_BROKER: {
       if (resourceName !== '') {
@@ -195,9 +208,27 @@ function controllersError(
   resource: ConfigResource,
   changes: ConfigChanges,
 ): ApiError {
-  const isCordon = resource.type === RESOURCE_BROKER && changes.has('cordoned.log.dirs')
+  const isCordon = resource.type === RESOURCE_BROKER && changes.has(CORDONED)
   if (isCordon && !cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
   return minimumError(state, resource, changes) ?? NO_ERROR
+}
+
+/** A controller does not know the paths of a broker, so it accepts only the removal of cordons. */
+function newCordonError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
+  const change = resource.configs.find(({ name }) => name === CORDONED)
+  if (change === undefined || change.operation === DELETE || change.value === null) return undefined
+  if (!cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
+  const before = configsOf(state, RESOURCE_BROKER, resource.resourceName).get(CORDONED) ?? ''
+  const { operation, value } = change
+  const after = operation === SET ? value : listAfter(before, operation, value)
+  const cordoned = pathsIn(before)
+  if (pathsIn(after).every((path) => cordoned.includes(path))) return undefined
+  const text = `A controller accepts only a subset of the current ${CORDONED}. To cordon a directory, send the request to its broker.`
+  return apiError(errors.INVALID_CONFIG, text)
+}
+
+function pathsIn(list: string): string[] {
+  return list.trim() === '' ? [] : list.split(',').map((path) => path.trim())
 }
 
 const NO_CORDON = apiError(

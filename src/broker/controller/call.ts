@@ -14,6 +14,8 @@ import type { MetadataState } from './state.ts'
 export type CallRights = Pick<Rights, 'may' | 'has'> & {
   /** undefined: the caller may change as many partitions as it likes. */
   readonly mutations?: MutationQuota | undefined
+  /** The client sent the request to a controller listener, so no broker has validated it. */
+  readonly isDirect?: boolean
 }
 
 /** What a decision has beside the metadata and the request. */

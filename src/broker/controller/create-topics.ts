@@ -14,7 +14,7 @@ import type { CreateTopicsRequest, CreateTopicsResponse } from './messages.ts'
 import { type MutationQuota, quotaError } from './mutation-quota.ts'
 import { isActive } from './partition-change.ts'
 import { directoryOf } from './replica-directories.ts'
-import { placeReplicas } from './placement.ts'
+import { isCordoned, placeReplicas } from './placement.ts'
 import { newRecord, type MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import { collisionKey, invalidTopicName } from './topic-name.ts'
@@ -277,8 +277,12 @@ export function manualAssignmentError(
   if (brokerIds.length === 0) return refuse(`${prefix} an empty replica list.`)
   const sorted = brokerIds.toSorted((a, b) => a - b)
   for (const [i, id] of sorted.entries()) {
-    if (!state.brokers.has(id)) {
+    const broker = state.brokers.get(id)
+    if (broker === undefined) {
       return refuse(`${prefix} broker ${id}, but no such broker is registered.`)
+    }
+    if (isCordoned(broker)) {
+      return refuse(`${prefix} broker ${id}, but all its log directories are cordoned.`)
     }
     if (i > 0 && sorted[i - 1] === id) return refuse(`${prefix} the broker ${id} more than once.`)
   }

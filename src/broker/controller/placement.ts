@@ -96,7 +96,7 @@ function rackList(brokers: Iterable<Candidate>, random: Random): Rack[] {
 }
 
 /** All its directories take no new partitions. */
-function isCordoned({ directories = [], cordonedDirectories }: Candidate): boolean {
+export function isCordoned({ directories = [], cordonedDirectories }: Candidate): boolean {
   const isOff = (id: Uuid): boolean => cordonedDirectories?.includes(id) === true
   return directories.length > 0 && directories.every(isOff)
 }

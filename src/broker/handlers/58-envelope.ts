@@ -55,6 +55,7 @@ function orRefused<Value>(read: () => Value, errorCode: number): Value | number 
 
 /** The context that the handler of the enclosed request sees. */
 class EnclosedRequest implements RequestContext<unknown>, Later<unknown> {
+  readonly isForwarded = true
   readonly node: Node
   readonly version: number
   readonly clientId: string | null

@@ -58,7 +58,8 @@ export function askController<Kind extends CallKind, Reply>(
     else refuse(TIMED_OUT)
   }
   const mutations = context.meter?.mutations({ kind, version: context.version })
-  const by = { ...askerOf(context), mutations }
+  const isDirect = isFromBroker && context.isForwarded !== true
+  const by = { ...askerOf(context), mutations, isDirect }
   if (isFromBroker) metadata.callHere(kind, request, answer, by)
   else metadata.call(kind, request, answer, by)
   return later

@@ -16,6 +16,8 @@ export interface RequestContext<Reply> {
   readonly connection: Connection
   /** Who asks; another broker may have passed the request on. */
   readonly client: Client
+  /** Set if a broker has forwarded the request in an Envelope. */
+  readonly isForwarded?: true
   /** What the one who asks may do; null where no authorizer is configured. Handlers ask `rights.ts`,
    * which knows both. */
   readonly rights: Rights | null
