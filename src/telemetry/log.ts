@@ -12,6 +12,10 @@ export type Facts = Readonly<Record<string, string | number | boolean | null | u
 export interface Logger {
   /** Whether debug lines are written. If false, callers need not build them. */
   readonly isDebug: boolean
+  /** The least severe level that is written, if the logger knows it. */
+  readonly level?: LogLevel
+  /** Called when an administrator changes the level of a running broker. */
+  setLevel?(level: LogLevel): void
   debug(message: string, facts?: Facts): void
   info(message: string, facts?: Facts): void
   warn(message: string, facts?: Facts): void
@@ -32,17 +36,31 @@ export interface LogOptions {
 
 const SEVERITY: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 }
 
+/** Whether a line of that level is written by a logger at `threshold`. */
+export function isLogged(level: LogLevel, threshold: LogLevel): boolean {
+  return SEVERITY[level] >= SEVERITY[threshold]
+}
+
 /** Makes a logger that writes to standard error unless `options` say otherwise. */
 export function createLogger(options: LogOptions = {}): Logger {
-  const { level = 'info', format = 'text', clock = systemClock(), write = toStderr } = options
-  const least = SEVERITY[level]
+  const { format = 'text', clock = systemClock(), write = toStderr } = options
+  let { level = 'info' } = options
   const line = format === 'json' ? jsonLine : textLine
   function at(own: LogLevel): Logger['info'] {
-    if (SEVERITY[own] < least) return ignore
-    return (message, facts) => write(line(clock.now(), own, message, facts))
+    return (message, facts) => {
+      if (isLogged(own, level)) write(line(clock.now(), own, message, facts))
+    }
   }
   return {
-    isDebug: least === SEVERITY.debug,
+    get isDebug() {
+      return level === 'debug'
+    },
+    get level() {
+      return level
+    },
+    setLevel(next) {
+      level = next
+    },
     debug: at('debug'),
     info: at('info'),
     warn: at('warn'),

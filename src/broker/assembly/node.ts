@@ -63,6 +63,7 @@ export function nodeOf(
     deadlines: on.deadlines,
     turn,
     unexpected: on.unexpected,
+    logger: on.log,
     notices: on.notices,
     telemetry: on.telemetry,
     partitions,

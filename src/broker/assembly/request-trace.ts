@@ -2,10 +2,9 @@
 import type { RequestTrace } from '../handlers/dispatch.ts'
 import type { Logger } from '../../telemetry/log.ts'
 
-/** null where nobody would read the lines, so that nothing is made for them. */
-export function requestTrace(log: Logger): RequestTrace | null {
-  if (!log.isDebug) return null
+export function requestTrace(log: Logger): RequestTrace {
   return {
+    isEnabled: () => log.isDebug,
     answered: ({ api, version, clientId, subject, connection, micros, outcome }) =>
       log.debug(`${api} v${version}`, { clientId, subject, outcome, micros, connection }),
   }

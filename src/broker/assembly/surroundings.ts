@@ -8,7 +8,7 @@ import { FlushQueue } from '../../net/flush-queue.ts'
 import { type LogLine, PeerLog } from '../../net/peer-log.ts'
 import type { BrokerLimits } from '../partition/limits.ts'
 import { Turn } from '../partition/turn.ts'
-import type { Logger } from '../../telemetry/log.ts'
+import { RootLogger } from '../../telemetry/root-logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Budgets, budgets } from './budgets.ts'
 import { faultReport } from './faults.ts'
@@ -25,7 +25,7 @@ export interface Surroundings extends Seams {
   readonly budgets: Budgets
   readonly flushQueue: FlushQueue
   readonly notices: Notices
-  readonly log: Logger
+  readonly log: RootLogger
   /** Lines about what clients do wrong. */
   readonly peers: PeerLog
   /** undefined where nobody looks at it. */
@@ -40,7 +40,8 @@ export interface Surroundings extends Seams {
 
 export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundings {
   const { clock } = seams
-  const { config, log, givenUp, telemetry } = options
+  const { config, givenUp, telemetry } = options
+  const log = new RootLogger(options.log)
   const note: LogLine = (level, line) => log[level](line)
   const unexpected = faultReport(clock, note)
   const turn = new Turn(clock, unexpected)

@@ -1,16 +1,19 @@
 // DescribeConfigs: values with their sources and synonyms, of topics, brokers, groups (KIP-133,
-// KIP-226, KIP-569). Broker loggers and client metrics are listed as having none of ours.
+// KIP-226, KIP-569), of subscriptions to client metrics, and of the root logger.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import {
+  CONFIG_SOURCE,
   describeBrokerConfigs,
   describeClientMetricsConfigs,
   type DescribedConfig,
   describeGroupConfigs,
   describeTopicConfigs,
 } from '../../config/describe.ts'
+import { throttleKeys } from '../../config/keys/quota.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
+import { ROOT_LOGGER } from '../../telemetry/root-logger.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
 import {
   RESOURCE_BROKER,
@@ -28,6 +31,8 @@ type Reply = ResponseDraft<typeof DescribeConfigs>
 type Result = Reply['results'][number]
 type Entry = Result['configs'][number]
 type Context = RequestContext<Reply>
+/** A logger has a source and a type that no configuration key has. */
+type Described = Omit<DescribedConfig, 'source' | 'type'> & Record<'source' | 'type', number>
 
 export const describeConfigs = handle(
   DescribeConfigs,
@@ -52,7 +57,10 @@ function describe(context: Context, request: Request, resource: Resource): Resul
   // An empty list of keys means all of them, as null does.
   const isAll = keys === null || keys.length === 0
   const wanted = isAll ? found : found.filter(({ name }) => keys.includes(name))
-  const configs = wanted.map((config) => entry(config, request))
+  // Apache Kafka gives a logger an empty documentation, whether or not the request asks for it.
+  const includeDocumentation =
+    request.includeDocumentation || resourceType === RESOURCE_BROKER_LOGGER
+  const configs = wanted.map((config) => entry(config, { ...request, includeDocumentation }))
   return { errorCode: errors.NONE, errorMessage: '', resourceType, resourceName, configs }
 }
 
@@ -78,7 +86,7 @@ interface Fault {
 function describeResource(
   context: Context,
   { resourceType, resourceName }: Resource,
-): DescribedConfig[] | Fault {
+): Described[] | Fault {
   const { node } = context
   const image = node.metadata.image()
   const layers = node.configLayers()
@@ -94,7 +102,8 @@ function describeResource(
     case RESOURCE_BROKER:
       return describeBroker(node.id, layers, resourceName)
     case RESOURCE_BROKER_LOGGER:
-      return isOwnId(node.id, resourceName) ? [] : wrongBroker(node.id, resourceName)
+      if (!isOwnId(node.id, resourceName)) return wrongBroker(node.id, resourceName)
+      return [describeRootLogger(node.logger.rootLevel)]
     case RESOURCE_GROUP:
       if (resourceName === '') return fault(errors.INVALID_REQUEST, 'The group name is empty.')
       return describeGroupConfigs(layers, image.config(RESOURCE_GROUP, resourceName))
@@ -108,7 +117,31 @@ function describeResource(
 
 function describeBroker(id: number, layers: ConfigLayers, name: string): DescribedConfig[] | Fault {
   if (name === '') return describeBrokerConfigs(layers, false)
-  return isOwnId(id, name) ? describeBrokerConfigs(layers, true) : wrongBroker(id, name)
+  if (!isOwnId(id, name)) return wrongBroker(id, name)
+  return describeBrokerConfigs(layers, true).map(withoutThrottleDefault)
+}
+
+/** Apache Kafka does not list the default of a replication throttle among its synonyms. */
+function withoutThrottleDefault(config: DescribedConfig): DescribedConfig {
+  if (!Object.hasOwn(throttleKeys, config.name)) return config
+  const synonyms = config.synonyms.filter(({ source }) => source !== CONFIG_SOURCE.default)
+  return { ...config, synonyms }
+}
+
+const DYNAMIC_BROKER_LOGGER_CONFIG = 6
+const UNKNOWN_TYPE = 0
+
+function describeRootLogger(level: string): Described {
+  return {
+    name: ROOT_LOGGER,
+    value: level,
+    isReadOnly: false,
+    source: DYNAMIC_BROKER_LOGGER_CONFIG,
+    isSensitive: false,
+    synonyms: [],
+    type: UNKNOWN_TYPE,
+    documentation: '',
+  }
 }
 
 function isOwnId(id: number, name: string): boolean {
@@ -123,7 +156,7 @@ function fault(errorCode: number, errorMessage: string): Fault {
   return { errorCode, errorMessage }
 }
 
-function entry(config: DescribedConfig, request: Request): Entry {
+function entry(config: Described, request: Request): Entry {
   return {
     name: config.name,
     value: config.value,

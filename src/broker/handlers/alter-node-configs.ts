@@ -1,13 +1,15 @@
 // AlterConfigs and IncrementalAlterConfigs at the broker that is asked: as in Apache Kafka it
-// refuses changes to the configuration of other brokers and stores that it cannot use itself, and
-// passes the rest on to the controller. The answer holds all results in the order of the request.
+// refuses changes to the configuration of other brokers and stores that it cannot use itself,
+// changes its own logger, and passes the rest on to the controller. The answer holds all results in
+// the order of the request.
 import { errors } from '../../../protocol/errors.ts'
 import { validateBrokerConfigs } from '../../config/dynamic.ts'
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import type { Overrides } from '../../config/layers.ts'
 import { DELETE, listAfter, SET } from '../controller/configs.ts'
 import type { ReplyTo, RequestTo } from '../controller/calls.ts'
-import { RESOURCE_BROKER } from '../controller/image.ts'
+import { RESOURCE_BROKER, RESOURCE_BROKER_LOGGER } from '../controller/image.ts'
+import { alterLogger } from './alter-logger.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import type { Later, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
@@ -31,20 +33,35 @@ export function askToAlterConfigs<K extends Kind>(
   if (isStranger && faults.length === 1 && faults[0] !== undefined) {
     return tellIfEntitled(context, kind, faults[0])
   }
-  const refusals = request.resources.map((resource, i) => {
+  const ownResults = request.resources.map((resource, i) => {
     const fault = faults[i]
     if (fault !== undefined) return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
+    if (kind === 'incrementalAlterConfigs' && resource.resourceType === RESOURCE_BROKER_LOGGER) {
+      return loggerResult(context, request as RequestTo<'incrementalAlterConfigs'>, i)
+    }
     if (isChecked) return undefined
     return refusalOf(resource, node.id) ?? ownRefusal(context, kind, resource)
   })
-  const allowed = request.resources.filter((_, i) => refusals[i] === undefined)
+  const allowed = request.resources.filter((_, i) => ownResults[i] === undefined)
   const merged = ({ responses, ...reply }: Reply): Reply => {
     const decided = responses.values()
-    return { ...reply, responses: refusals.map((refusal) => refusal ?? decided.next().value!) }
+    return { ...reply, responses: ownResults.map((own) => own ?? decided.next().value!) }
   }
-  if (allowed.length === 0 && refusals.length > 0)
+  if (allowed.length === 0 && ownResults.length > 0)
     return merged({ throttleTimeMs: 0, responses: [] })
   return askController(context, kind, { ...request, resources: allowed }, merged)
+}
+
+/** A logger belongs to the node that receives the request, so the controller is not asked. */
+function loggerResult(
+  context: RequestContext<Reply>,
+  request: RequestTo<'incrementalAlterConfigs'>,
+  index: number,
+): Result {
+  const resource = request.resources[index]!
+  const { code: errorCode, message: errorMessage } = alterLogger(context, request, resource)
+  const { resourceType, resourceName } = resource
+  return { errorCode, errorMessage, resourceType, resourceName }
 }
 
 const REASON_WITHHELD =

@@ -28,6 +28,8 @@ import type { Node } from './node.ts'
 import { failureInPlaceOf } from './whole-refusal.ts'
 
 export interface RequestTrace {
+  /** Asked for each request, because the log level can change while the node runs. */
+  isEnabled(): boolean
   /** One call per request once its reply is ready; `micros` from the first byte read to then. */
   answered(request: TracedRequest): void
 }
@@ -63,13 +65,13 @@ export class Dispatch {
   readonly #node: Node
   /** By listener, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
-  readonly #trace: RequestTrace | null
+  readonly #trace: RequestTrace
   readonly #interceptor: Interceptor | null
   /** Of the request that is being started; nobody keeps them. */
   readonly #head: ReusedHead = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
   readonly #input = Reader.remembering()
 
-  constructor(node: Node, trace: RequestTrace | null, interceptor: Interceptor | null = null) {
+  constructor(node: Node, trace: RequestTrace, interceptor: Interceptor | null = null) {
     this.#node = node
     this.#trace = trace
     this.#interceptor = interceptor
@@ -120,7 +122,7 @@ export class Dispatch {
     if (this.#node.telemetry !== undefined) pending.count(this.#node.telemetry, request)
     const { quotas } = this.#node.metadata.image()
     if (quotas.size > 0) pending.measure(end - start)
-    if (this.#trace !== null) pending.trace(this.#trace, request)
+    if (this.#trace.isEnabled()) pending.trace(this.#trace, request)
     if (this.#interceptor !== null) return pending.intercept(this.#interceptor, request)
     return pending.serve(request)
   }

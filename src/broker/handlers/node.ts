@@ -33,6 +33,7 @@ import type { Retention } from '../partition/retention.ts'
 import type { Turn } from '../partition/turn.ts'
 import type { SharePartitions } from '../share/share-partitions.ts'
 import type { ShareSessions } from '../share/share-sessions.ts'
+import type { RootLogger } from '../../telemetry/root-logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { ClientQuotas } from '../quotas/client-quotas.ts'
 import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
@@ -180,6 +181,7 @@ export interface Node {
   answersByConnection(listener: string): boolean
   /** The address that this node registers for one of its listeners. */
   ownEndpoint(listener: string): EndpointImage
+  readonly logger: Pick<RootLogger, 'rootLevel' | 'setRootLevel'>
   readonly notices: Notices
   /** undefined where nobody looks at it. */
   readonly telemetry?: Telemetry | undefined

@@ -43,17 +43,17 @@ export const quotaKeys = {
 export const throttleKeys = {
   'leader.replication.throttled.rate': long(LONG_MAX, {
     min: 0,
-    dynamic: 'per-broker',
+    dynamic: 'cluster-wide',
     doc: 'Most bytes a second this broker sends to throttled followers.',
   }),
   'follower.replication.throttled.rate': long(LONG_MAX, {
     min: 0,
-    dynamic: 'per-broker',
+    dynamic: 'cluster-wide',
     doc: 'Most bytes a second this broker fetches for throttled replicas.',
   }),
   'replica.alter.log.dirs.io.max.bytes.per.second': long(LONG_MAX, {
     min: 0,
-    dynamic: 'per-broker',
+    dynamic: 'cluster-wide',
     doc: 'Most bytes a second that move between log directories.',
   }),
 } as const

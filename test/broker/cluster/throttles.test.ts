@@ -20,7 +20,7 @@ async function alter(bench, resourceType, resourceName, values) {
     value,
   }))
   const resources = [{ resourceType, resourceName, configs }]
-  const to = resourceType === BROKER ? Number(resourceName) : 1
+  const to = resourceType === BROKER && resourceName !== '' ? Number(resourceName) : 1
   const draft = { resources, validateOnly: false }
   const sent = bench.link(to).send(IncrementalAlterConfigs, 1, draft)
   await bench.until(() => sent.reply !== undefined)
@@ -73,6 +73,13 @@ test.each([
     expect(bench.failures).toEqual([])
   },
 )
+
+test.each(['leader', 'follower'])('the %s throttle can be a cluster default', async (side) => {
+  const bench = await ClusterBench.start({ set: ['replica.fetch.max.bytes=20500'] })
+  await alter(bench, BROKER, '', { [`${side}.replication.throttled.rate`]: '10000' })
+  const ms = await moveMs(bench, { [`${side}.replication.throttled.replicas`]: '*' })
+  expect(ms).toBeGreaterThan(25_000)
+})
 
 test('topics that are created too quickly are counted once for the cluster', async () => {
   const bench = await ClusterBench.start()

@@ -1,0 +1,58 @@
+// The logger of a node, with a level that administrators can read and change while the node runs
+// (the BROKER_LOGGER resource, KIP-412). Apache Kafka has a logger for each Java class; Samsa has
+// only `root`.
+import { type Facts, isLogged, type Logger, type LogLevel } from './log.ts'
+
+/** Apache Kafka's level names, each with the least severe lines of Samsa that it lets through. */
+const LEVELS = {
+  TRACE: 'debug',
+  DEBUG: 'debug',
+  INFO: 'info',
+  WARN: 'warn',
+  ERROR: 'error',
+  FATAL: 'error',
+} as const satisfies Record<string, LogLevel>
+
+export type RootLevel = keyof typeof LEVELS
+
+export const ROOT_LOGGER = 'root'
+export const ROOT_LEVELS = Object.keys(LEVELS) as readonly RootLevel[]
+
+export class RootLogger implements Logger {
+  readonly #target: Logger
+  /** undefined until a level is set: the target alone decides which lines it writes. */
+  #level: RootLevel | undefined
+
+  constructor(target: Logger) {
+    this.#target = target
+  }
+
+  get rootLevel(): RootLevel {
+    const { isDebug, level = isDebug ? 'debug' : 'info' } = this.#target
+    return this.#level ?? (level.toUpperCase() as Uppercase<LogLevel>)
+  }
+
+  /** A target without `setLevel` receives the lines of the new level, and may still discard them. */
+  setRootLevel(level: RootLevel): void {
+    this.warn(`The log level changes from ${this.rootLevel} to ${level}`)
+    this.#level = level
+    this.#target.setLevel?.(LEVELS[level])
+  }
+
+  get isDebug(): boolean {
+    return this.#level === undefined ? this.#target.isDebug : LEVELS[this.#level] === 'debug'
+  }
+
+  readonly debug = this.#writer('debug')
+  readonly info = this.#writer('info')
+  readonly warn = this.#writer('warn')
+  readonly error = this.#writer('error')
+
+  #writer(level: LogLevel): Logger['info'] {
+    return (...line: [message: string, facts?: Facts]) => {
+      if (this.#level === undefined || isLogged(level, LEVELS[this.#level])) {
+        this.#target[level](...line)
+      }
+    }
+  }
+}
