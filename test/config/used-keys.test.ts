@@ -9,24 +9,33 @@ const root = path.resolve(import.meta.dirname, '../../src')
 // ask a broker to set them, and the reader of a client's properties, some of which have the same names.
 const NOT_USE =
   /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|apache\/.*)|security\/client-security)\.ts$/
+// The broker and the commands that start it. Clients, tools and the lab name keys only to set them.
+const OF_BROKER = /^(broker\/|config\/|net\/|security\/|cli\/(start|port-token))/
+// These translate environment variables into keys.
+const SETS_KEYS = /^config\/(environment|image-security)\.ts$/
 
 function sources(): string[] {
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' })
-  return names.filter((name) => name.endsWith('.ts') && !NOT_USE.test(name))
+  return names
+    .map((name) => name.replaceAll(path.sep, '/'))
+    .filter((name) => name.endsWith('.ts') && !NOT_USE.test(name))
 }
 
-const named = new Set<string>()
-for (const name of sources()) {
-  const text = readFileSync(path.join(root, name), 'utf8')
-  // The name of a member is a value for somebody else: the settings of an internal topic.
-  for (const [, literal] of text.matchAll(/'([a-z][a-z0-9._]+)'(?!:)/g)) named.add(literal!)
-}
+/** For each source file of the broker, the strings in its code that could be keys or values. */
+const literalsByFile = sources()
+  .filter((name) => OF_BROKER.test(name) && !SETS_KEYS.test(name))
+  .map((name) => {
+    const code = readFileSync(path.join(root, name), 'utf8').replaceAll(/^\s*(\/\/|\/?\*).*$/gm, '')
+    // The name of a member is a value for somebody else: the settings of an internal topic.
+    return new Set(Array.from(code.matchAll(/'([a-z][a-z0-9._]+)'(?!:)/g), (match) => match[1]!))
+  })
+const named = new Set(literalsByFile.flatMap((literals) => [...literals]))
 
-/** A broker key is also used through the topic or group key that falls back to it. */
+/** A broker key is also used through the topic or group key that falls back to it, or that it bounds. */
 function isUsed(name: string): boolean {
   if (named.has(name)) return true
-  // What a group may set for a key that counts.
-  if (named.has(name.replace(/^group\.(\w+)\.(?:min|max)\.(.+)$/, '$1.$2'))) return true
+  const [, kind, rest] = /^group\.(\w+)\.(?:min|max)\.(.+)$/.exec(name) ?? []
+  if (named.has(`${kind}.${rest}`) || named.has(`${kind}.num.${rest}`)) return true
   return [...Object.entries(topicKeys as KeyTable), ...Object.entries(groupKeys as KeyTable)].some(
     ([resource, key]) => named.has(resource) && key.from?.some((one) => one.name === name),
   )
@@ -44,6 +53,28 @@ test.each([
     'used by nothing': [],
     'used after all': [],
   })
+})
+
+/** Elements that a list accepts and that have no effect, as in Apache Kafka. */
+const WITHOUT_EFFECT = [
+  // Cannot be left out.
+  'group.coordinator.rebalance.protocols=classic',
+  // The feature share.version decides.
+  'group.coordinator.rebalance.protocols=share',
+]
+
+test('each element that a used list accepts is looked for where the list is read', () => {
+  const keys = [brokerKeys, topicKeys, groupKeys].flatMap((table) =>
+    Object.entries(table as KeyTable),
+  )
+  const ignored = keys
+    .filter(([name, key]) => key.used && key.kind === 'list' && named.has(name))
+    .flatMap(([name, { oneOf, anyCaseOf }]) =>
+      (oneOf ?? anyCaseOf ?? [])
+        .filter((value) => !literalsByFile.some((file) => file.has(name) && file.has(value)))
+        .map((value) => `${name}=${value}`),
+    )
+  expect(ignored).toEqual(WITHOUT_EFFECT)
 })
 
 test('a broker key that may be altered is read as it is now, never as it was at the start', () => {

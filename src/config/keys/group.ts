@@ -124,7 +124,7 @@ export const groupKeys = {
   'streams.rack.aware.assignment.tags': list('', {
     distinct: true,
     from: [{ name: 'group.streams.rack.aware.assignment.tags', times: 1 }],
-    doc: 'Client tags over which standby copies are spread.',
+    doc: 'Client tags that every member should have; a member that lacks one gets the status MISSING_CLIENT_TAGS, but tags do not affect where tasks are placed.',
   }),
   'streams.session.timeout.ms': int(45000, {
     min: 1,
@@ -238,7 +238,7 @@ export const coordinatorKeys = {
     distinct: true,
     notEmpty: true,
     oneOf: ['consumer', 'classic', 'share', 'streams'],
-    doc: 'Group protocols that are switched on.',
+    doc: 'Group protocols that are enabled; `classic` is required, and `share` has no effect because the feature `share.version` enables share groups.',
   }),
   'group.coordinator.threads': int(4, {
     min: 1,
@@ -419,14 +419,13 @@ export const coordinatorKeys = {
   }),
   'group.streams.max.standby.replicas': int(2, {
     min: 0,
-    used: false,
-    doc: 'Largest `streams.standby.replicas` that a group may set.',
+    doc: 'Largest `streams.num.standby.replicas` that a group may set.',
   }),
   'group.streams.max.warmup.replicas': int(20, {
     min: 0,
     internal: true,
     used: false,
-    doc: 'Largest `streams.warmup.replicas` that a group may set.',
+    doc: 'Largest `streams.num.warmup.replicas` that a group may set.',
   }),
   'group.streams.min.assignment.interval.ms': int(0, {
     min: 0,

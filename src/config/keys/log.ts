@@ -30,7 +30,7 @@ export const logKeys = {
   'cordoned.log.dirs': list('', {
     distinct: true,
     dynamic: 'per-broker',
-    doc: 'Log directories that take no new partitions, or *; from metadata.version 30 on.',
+    doc: 'Log directories that take no new partitions, or *; from metadata.version 30 on, and no assignment may name a broker whose directories are all cordoned.',
   }),
   'log.cleaner.backoff.ms': long(15000, {
     min: 0,

@@ -13,7 +13,7 @@ export const samsaKeys = {
   }),
   'samsa.log.level': string('info', {
     oneOf: ['debug', 'info', 'warn', 'error'],
-    doc: 'Least severe lines that are logged; `debug` has a line for each request.',
+    doc: 'Log level at the start (an embedded broker uses its `log` option instead); `debug` has a line for each request.',
   }),
   'samsa.log.format': string('text', {
     oneOf: ['text', 'json'],

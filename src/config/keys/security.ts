@@ -36,7 +36,7 @@ export const securityKeys = {
     'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
     {
       dynamic: 'per-broker',
-      doc: 'Java class that names the principal of a connection.',
+      doc: "Samsa always behaves like Apache Kafka's default principal builder; a class outside `org.apache.kafka` stops the start.",
     },
   ),
   'sasl.client.callback.handler.class': javaClass(null, {
@@ -240,7 +240,7 @@ export const securityKeys = {
     doc: 'Address of the token server.',
   }),
   'sasl.server.callback.handler.class': javaClass(null, {
-    doc: 'Java class that answers SASL questions on the broker side.',
+    doc: "Selects one of Apache Kafka's own SASL callback handlers, such as the validator of signed OAuth tokens; any other class stops the start.",
   }),
   'sasl.server.max.receive.size': int(524288, {
     doc: 'Most bytes of one SASL message before authentication is complete.',
@@ -277,7 +277,7 @@ export const securityKeys = {
   }),
   'ssl.engine.factory.class': javaClass(null, {
     dynamic: 'per-broker',
-    doc: 'Java class that makes TLS engines.',
+    doc: 'Samsa always uses the TLS of Node.js; a class outside `org.apache.kafka` stops the start.',
   }),
   'ssl.key.password': password({
     dynamic: 'per-broker',

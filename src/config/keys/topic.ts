@@ -99,7 +99,7 @@ export const topicKeys = {
     min: 1,
     max: 2147483639,
     from: [{ name: 'max.decompressed.message.bytes', times: 1 }],
-    doc: 'Most bytes that one compressed batch may unfold to.',
+    doc: 'Maximum uncompressed size of one record in a compressed batch.',
   }),
   'max.message.bytes': int(1048588, {
     min: 0,
