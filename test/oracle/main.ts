@@ -1,8 +1,8 @@
-// `npm run oracle [-- --release 4.4|3.9] [--only NAME] [--seed N] [--sequences N] [--against samsa|apache]
+// `npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N] [--against samsa|apache]
 // [--answers FILE]`: plays every scenario, then random sequences, against Apache Kafka 4.4.0 and the broker
 // under test, both formatted with the feature levels of that release, and fails on a difference that
-// docs/differences.md does not list. The scenarios named `security` and `voters` have pairs of clusters of
-// their own. The file gets Apache Kafka's answers.
+// docs/differences.md does not list. The scenarios named `security`, `voters`, `at-controller` and
+// `two-nodes` have pairs of clusters of their own. The file gets Apache Kafka's answers.
 import { writeFileSync } from 'node:fs'
 import { logTail } from '../apache/program.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
@@ -12,9 +12,11 @@ import { play, type Finding, type Played } from './play.ts'
 import { drawSequence, randomScenario, showDraws, type Draw } from './random.ts'
 import { changingVoters, fixedVoters } from './quorum/voters.ts'
 import { print, printFindings, printTable } from './report.ts'
+import { settingsAtController } from './scenarios/44-broker-settings.ts'
 import { scenarios } from './scenarios/index.ts'
 import { securityScenarios, unlistedScenarios } from './security/index.ts'
 import type { Entry, Scenario } from './trial.ts'
+import { twoNodeScenarios } from './two-nodes/scenarios.ts'
 
 const args = process.argv.slice(2)
 const option = (name: string) => {
@@ -37,13 +39,16 @@ const allowed = new Map<Finding, Difference>()
 const played: Played[] = []
 print(`apache against ${against}, both at ${release}, seed ${seed}`)
 const chosen = (all: readonly Scenario[]) =>
-  all.filter(({ name }) => only === undefined || name.includes(only))
+  all.filter(
+    ({ name }) => only === undefined || only.split(',').some((part) => name.includes(part)),
+  )
 const ranges = [
   await playAll('open', chosen(scenarios), sequences),
   await playAll('secured', chosen(securityScenarios), 0),
   await playAll('unlisted', chosen(unlistedScenarios), 0),
-  await playAll('fixed', chosen([fixedVoters]), 0),
+  await playAll('fixed', chosen([fixedVoters, settingsAtController]), 0),
   await playAll('changing', chosen([changingVoters]), 0),
+  await playAll('two-nodes', chosen(twoNodeScenarios), 0),
 ]
 if (answersFile !== undefined) {
   const entries = played.flatMap((one) => one.entries)

@@ -12,6 +12,7 @@ import { type Door, RawClient } from './raw-client.ts'
 import { type Listeners, securedKeys, securedQuorum, UNLISTED } from './security/listeners.ts'
 import { ANONYMOUS, passwordOf, SUPER_USER } from './security/users.ts'
 import type { VersionRange } from './trial.ts'
+import { launchTwoNodes } from './two-nodes/launch.ts'
 
 /** Given to both, so that what DescribeConfigs shows of them is comparable. */
 const BROKER_CONFIG = {
@@ -49,8 +50,8 @@ interface Launched {
 }
 
 /** Without an authorizer; with one; with one that allows what no ACL speaks of; and the controllers of
- * two clusters, whose voters are fixed or can change. */
-export type PairKind = 'open' | 'secured' | 'unlisted' | 'fixed' | 'changing'
+ * two clusters, whose voters are fixed or can change; and a broker of a two-node cluster. */
+export type PairKind = 'open' | 'secured' | 'unlisted' | 'fixed' | 'changing' | 'two-nodes'
 
 /** Apache Kafka and `other`, with the feature levels of a release. */
 export async function startPair(other: Program, kind: PairKind, release: string): Promise<Pair> {
@@ -60,6 +61,10 @@ export async function startPair(other: Program, kind: PairKind, release: string)
     unlisted: (program: Program) => launchSecured(program, release, UNLISTED),
     fixed: (program: Program) => launchController(program, release, 'fixed'),
     changing: (program: Program) => launchController(program, release, 'changing'),
+    'two-nodes': async (program: Program): Promise<Launched> => {
+      const cluster = await launchTwoNodes(program, release)
+      return { cluster, door: () => cluster.bootstrap }
+    },
   }[kind]
   const launched = await Promise.all([launch('apache'), launch(other)])
   const stop: Pair['stop'] = async ({ keep }) => {
@@ -68,7 +73,10 @@ export async function startPair(other: Program, kind: PairKind, release: string)
   }
   try {
     const ranges = await Promise.all([advertised(launched[0]), advertised(launched[1])])
-    await Promise.all(launched.map(({ door }, i) => warmUp(door(), ranges[i]!)))
+    // The scenarios of two nodes need no coordinator.
+    if (kind !== 'two-nodes') {
+      await Promise.all(launched.map(({ door }, i) => warmUp(door(), ranges[i]!)))
+    }
     const shared = new Map<string, VersionRange>()
     for (const [api, range] of ranges[0]) {
       const its = ranges[1].get(api)

@@ -130,13 +130,20 @@ export class Trial {
     done: (body: Message) => boolean,
   ): Promise<Message> {
     const client = await this.connect()
+    const body = await this.pollOn(client, api, version, request, done)
+    client.close()
+    return body
+  }
+
+  /** As poll, on a connection that the scenario has opened. */
+  async pollOn(
+    client: RawClient,
+    ...[api, version, request, done]: Parameters<Trial['poll']>
+  ): Promise<Message> {
     const deadline = performance.now() + MOST_POLL_MS
     for (;;) {
       const outcome = await client.call(api, version, request)
-      if (outcome.kind === 'reply' && done(outcome.body)) {
-        client.close()
-        return outcome.body
-      }
+      if (outcome.kind === 'reply' && done(outcome.body)) return outcome.body
       if (performance.now() > deadline || outcome.kind !== 'reply') {
         throw new Error(
           `${api} v${version} never became ready: ${show(outcome.kind === 'reply' ? outcome.body : outcome)}`,

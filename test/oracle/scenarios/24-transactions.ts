@@ -221,6 +221,24 @@ export const offsetsInTransactions: Scenario = {
   },
 }
 
+export const offsetsOfUnknownGroup: Scenario = {
+  name: '28-offsets-of-unknown-group',
+  async run(t) {
+    const topic = await makeTopic(t, 'a')
+    for (const version of t.versions('TxnOffsetCommit', CLASSIC.TxnOffsetCommit)) {
+      const id = t.named(`v${version}`)
+      const groupId = t.named(`g${version}`)
+      await ready(t, id)
+      await coordinatorReady(t, groupId)
+      const producer = await init(t, 5, id)
+      await t.call('AddOffsetsToTxn', 4, { ...producer, groupId })
+      const member = { generationId: 3, memberId: 'x' }
+      await t.call('TxnOffsetCommit', version, commitRequest(producer, groupId, topic, member))
+      await end(t, CLASSIC.EndTxn, producer, false)
+    }
+  },
+}
+
 function commitRequest(
   producer: Producer,
   groupId: string,
@@ -231,7 +249,7 @@ function commitRequest(
   return {
     ...producer,
     groupId,
-    topics: [{ name: topic.name, partitions: [partition] }],
+    topics: [{ name: topic.name, topicId: topic.id, partitions: [partition] }],
     ...('generationId' in fields
       ? { generationIdOrMemberEpoch: fields['generationId'], memberId: fields['memberId'] }
       : fields),

@@ -3,8 +3,8 @@
 import { metadataApplied } from '../barriers.ts'
 import type { Message } from '../codec.ts'
 import { withFeature } from '../features.ts'
-import { numberAt } from '../pick.ts'
-import { coordinatorReady, makeTopic, type Topic } from '../steps.ts'
+import { numberAt, textAt } from '../pick.ts'
+import { coordinatorReady, joinRequest, makeTopic, type Topic } from '../steps.ts'
 import type { Scenario, Trial } from '../trial.ts'
 
 const GROUP_RESOURCE = 32
@@ -66,6 +66,7 @@ export const consumerGroups: Scenario = {
       await t.call('IncrementalAlterConfigs', 1, { resources, validateOnly: false })
       await metadataApplied(t)
       await handOver(t, groupId, a, b)
+      await rejectedJoins(t, groupId)
       await epochs(a)
       await statics(t, groupId, topic)
       await others(t, groupId, topic)
@@ -90,6 +91,19 @@ async function handOver(t: Trial, groupId: string, a: Member, b: Member): Promis
   await b.beat('gets them', null)
   await b.beat('has them', [2, 3])
   await describe(t, groupId, 'of two')
+}
+
+/** Members of the classic protocol that the group does not admit. */
+async function rejectedJoins(t: Trial, groupId: string): Promise<void> {
+  for (const [label, fields] of [
+    ['another protocol type', { protocolType: 'connect' }],
+    ['an unknown static member', { groupInstanceId: 'nobody' }],
+    ['a malformed subscription', { protocols: [{ name: 'range', metadata: Buffer.of(0) }] }],
+  ] as const) {
+    const request = joinRequest(groupId, { memberId: 'classic', ...fields })
+    const body = await t.ask('JoinGroup', 9, request, { label })
+    t.fact(`member id after ${label}`, textAt(body, 'memberId'))
+  }
 }
 
 async function epochs(a: Member): Promise<void> {

@@ -98,6 +98,7 @@ export const streamsGroups: Scenario = {
       await handOver(t, groupId, a, b)
       await refusals(a, topology)
       await others(t, groupId, topic.name)
+      await standbys(t, groupId, a, b)
       await a.beat('leaves', null, { memberEpoch: -1 })
       await b.beat('leaves', null, { memberEpoch: -1 })
       await describe(t, groupId, 'of nobody')
@@ -130,6 +131,8 @@ function topologyOf(source: string, changelog: string): Message {
 async function describe(t: Trial, groupId: string, label: string): Promise<void> {
   const request = { groupIds: [groupId], includeAuthorizedOperations: false }
   await t.call('StreamsGroupDescribe', 1, request, { label })
+  const withTopology = { ...request, includeTopologyDescription: true }
+  await t.call('StreamsGroupDescribe', 1, withTopology, { label: `${label}, with description` })
 }
 
 async function handOver(t: Trial, groupId: string, a: Member, b: Member): Promise<void> {
@@ -143,6 +146,23 @@ async function handOver(t: Trial, groupId: string, a: Member, b: Member): Promis
   await b.beat('gets them', null)
   await b.beat('has them', [2, 3])
   await describe(t, groupId, 'of two')
+}
+
+/** A running group gets a new assignment when its number of standby replicas changes, but not before
+ * its assignment interval has passed. */
+async function standbys(t: Trial, groupId: string, a: Member, b: Member): Promise<void> {
+  for (const intervalMs of ['15000', '0']) {
+    const configs = [
+      { name: 'streams.num.standby.replicas', value: '1', configOperation: 0 },
+      { name: 'streams.assignment.interval.ms', value: intervalMs, configOperation: 0 },
+    ]
+    const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }]
+    await t.call('IncrementalAlterConfigs', 1, { resources })
+    await metadataApplied(t)
+    await a.beat(`with standby replicas, interval ${intervalMs}`, null)
+    await b.beat(`with standby replicas, interval ${intervalMs}`, null)
+  }
+  await describe(t, groupId, 'with standby replicas')
 }
 
 async function refusals(a: Member, topology: Message): Promise<void> {

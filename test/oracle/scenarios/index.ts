@@ -14,6 +14,7 @@ import * as transactions from './24-transactions.ts'
 import * as oneBroker from './30-one-broker.ts'
 import * as configs from './32-configs.ts'
 import * as topicSettings from './33-topic-settings.ts'
+import { cordonedBroker, defaultThrottles, rootLogger } from './44-broker-settings.ts'
 import * as quotas from './49-quotas.ts'
 import * as features from './57-update-features.ts'
 import * as cluster from './60-cluster.ts'
@@ -38,6 +39,7 @@ export const scenarios: readonly Scenario[] = [
   oneBroker,
   configs,
   topicSettings,
+  { rootLogger, defaultThrottles, cordonedBroker },
   quotas,
   features,
   cluster,

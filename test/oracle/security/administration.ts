@@ -135,6 +135,15 @@ export const configurations = asksEverybody('security-configurations', (world) =
       }),
     },
     {
+      api: 'IncrementalAlterConfigs',
+      label: 'root logger',
+      request: () => {
+        const configs = [{ name: 'root', configOperation: 0, value: 'WARN' }]
+        const resources = [{ resourceType: BROKER_LOGGER, resourceName: '1', configs }]
+        return { resources, validateOnly: true }
+      },
+    },
+    {
       api: 'ListConfigResources',
       label: 'client metrics',
       request: () => ({}),
