@@ -238,8 +238,10 @@ async function progressOfShareGroup(
       const start = place?.start ?? here?.start ?? 0
       const hasBegun = place !== undefined || here?.hasBegun === true
       const lag = place?.lag ?? Math.max(0, end - start)
-      // The stored start offset trails the leader's.
-      const current = here?.hasBegun === true ? here.start : start
+      // The stored start offset trails the leader's. The leader's is outdated if it is beyond all
+      // completed offsets, because an administrator has moved the group back.
+      const led = seen.lastStartOf({ groupId, topic, topicId, partition }) ?? start
+      const current = led <= end - lag ? led : start
       const from = Math.max(start, current, starts.get(partition)!)
       const committed = hasBegun ? start : null
       return { topic, partition, committed, from, end, lag, readsAborted, isFetched: false }

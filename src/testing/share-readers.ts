@@ -35,6 +35,13 @@ export class ShareReaders {
   readonly #nodes = new Map<number, BrokerParts>()
   /** By member id. */
   readonly #sessions = new Map<string, Sessions>()
+  /** The leader's live state, by partition and group. A broker drops it with the last member. */
+  readonly #states = new Map<string, { readonly startOffset: number }>()
+
+  /** Called on a reset. */
+  outdate(): void {
+    this.#states.clear()
+  }
 
   brokerStarts(parts: BrokerParts): void {
     this.#nodes.set(parts.id, parts)
@@ -43,9 +50,8 @@ export class ShareReaders {
   /** Sees a request before it is served, and its reply. */
   look({ api, request, connection }: ArrivedRequest): ((reply: unknown) => void) | null {
     if (api.name !== 'ShareFetch') return null
-    const { memberId, shareSessionEpoch, topics, forgottenTopicsData } = request as RequestOf<
-      typeof ShareFetch
-    >
+    const { groupId, memberId, shareSessionEpoch, topics, forgottenTopicsData } =
+      request as RequestOf<typeof ShareFetch>
     const asked = topics.flatMap(({ topicId, partitions }) =>
       partitions.map(({ partitionIndex }) => partitionKey(topicId, partitionIndex)),
     )
@@ -58,6 +64,11 @@ export class ShareReaders {
       if (errorCode !== errors.NONE || shareSessionEpoch < FIRST_EPOCH) {
         sessions.delete(connection)
         return
+      }
+      for (const { topicId, partitions } of topics) {
+        for (const { partitionIndex } of partitions) {
+          this.#rememberState(groupId ?? '', topicId, partitionIndex)
+        }
       }
       const before = shareSessionEpoch === FIRST_EPOCH ? [] : (sessions.get(connection) ?? [])
       const listed = new Set([...before, ...asked])
@@ -90,6 +101,20 @@ export class ShareReaders {
       return { start: step.value, hasBegun: false }
     }
     return undefined
+  }
+
+  /** Returns the start offset that the leader last had, also if the group's members have left. */
+  lastStartOf({ groupId, topicId, partition }: AskedPlace): number | undefined {
+    this.#rememberState(groupId, topicId, partition)
+    return this.#states.get(`${partitionKey(topicId, partition)} ${groupId}`)?.startOffset
+  }
+
+  #rememberState(groupId: string, topicId: Uuid, partition: number): void {
+    for (const node of this.#nodes.values()) {
+      const state = node.shares.find(groupId, topicId, partition)?.records
+      if (state === undefined) continue
+      this.#states.set(`${partitionKey(topicId, partition)} ${groupId}`, state)
+    }
   }
 
   /** Whether the group's share.isolation.level is read_uncommitted. */

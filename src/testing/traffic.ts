@@ -40,6 +40,7 @@ export class Traffic implements Interceptor {
   /** From here on what was read before is of other records. */
   outdate(): void {
     this.readers.outdate()
+    this.shares.outdate()
     this.#late.outdate()
   }
 
