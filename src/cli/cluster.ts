@@ -11,6 +11,7 @@ import { asTyped } from './hints.ts'
 import type { Command } from './cluster/control.ts'
 import { type LauncherStatus, launch, obeyed } from './cluster/launcher.ts'
 import { DEFAULT_DIRECTORY, hostIn, MOST_VOTERS, placeOf, withPlace } from './cluster/plan.ts'
+import { withPrivateFiles } from './cluster/private-files.ts'
 import { CONSOLE_OPTIONS } from './start-console.ts'
 import type { ClusterView } from './cluster/view.ts'
 
@@ -95,7 +96,7 @@ export async function cluster(
   words: readonly string[],
 ): Promise<number> {
   const { options, operands } = parseArguments(clusterDeclaration, words)
-  const context = withCommandConfig(unsecured, options['command-config'])
+  const context = withPrivateFiles(withCommandConfig(unsecured, options['command-config']))
   const [action = '', ...nodes] = operands
   const directory = options['data-dir'] ?? DEFAULT_DIRECTORY
   checkWords(action, nodes, options)

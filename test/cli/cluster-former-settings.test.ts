@@ -1,8 +1,13 @@
 // What a broker that ran alone would lose of its settings as a node.
 import { expect, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../protocol/records/builder.ts'
 import { cluster } from '../../src/cli/cluster.ts'
+import { moveIntoNode } from '../../src/cli/cluster/grow.ts'
+import { retentionChangeFindings } from '../../src/cli/cluster/new-settings.ts'
+import { planFor, readPlan, writePlan } from '../../src/cli/cluster/plan.ts'
+import { writeFile } from '../../storage/fs/whole-file.ts'
 import { AclBench, WITH_ACLS } from '../support/acl-bench.ts'
 import { BrokerBench, DATA } from '../support/broker-bench.ts'
 import { codecs, START_TIME } from '../support/batches.ts'
@@ -37,8 +42,11 @@ test('a broker that asked everybody for a login does not become an open one', as
   const logins = [
     'sasl.enabled.mechanisms=SCRAM-SHA-256',
     'sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256',
-    'listener.name.plaintext.scram-sha-256.sasl.jaas.config=' +
-      'org.apache.kafka.common.security.scram.ScramLoginModule required username=a password=b;',
+    ...['plaintext', 'controller'].map(
+      (listener) =>
+        `listener.name.${listener}.scram-sha-256.sasl.jaas.config=` +
+        'org.apache.kafka.common.security.scram.ScramLoginModule required username=a password=b;',
+    ),
     'inter.broker.listener.name=PLAINTEXT',
     'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
   ]
@@ -47,10 +55,17 @@ test('a broker that asked everybody for a login does not become an open one', as
   expect(await checked(bench, ['--force'])).toMatch(
     /^obstacle +The broker listened with SASL_PLAINTEXT.*No node has moved/ms,
   )
-  expect(await checked(bench, set(...logins))).toMatch(
+  expect(await checked(bench, ['--force', ...set(...logins)])).toMatch(
+    /^obstacle +.*--command-config/m,
+  )
+  writeFile(bench.memory, '/client.properties', Buffer.from(''))
+  const client = ['--command-config', '/client.properties']
+  expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
     /^risk +The broker may have had super users.*--force takes the risks/ms,
   )
-  expect(await checked(bench, set(...logins, 'authorizer.class.name='))).toContain('Nothing stands')
+  expect(await checked(bench, [...client, ...set(...logins, 'authorizer.class.name=')])).toContain(
+    'Nothing stands',
+  )
 })
 
 test('variables and log directories that would be left behind are named', async () => {
@@ -137,4 +152,38 @@ test('cluster start leaves a single broker unchanged if it would delete records'
     'would delete records of audit, orders',
   )
   expect(bench.memory.readdir(DATA)).toEqual(before)
+})
+
+/** A stopped cluster of one node with old records, whose stored settings are `settings`. */
+async function clusterWithOldRecords(...settings) {
+  const bench = await brokerWithOldRecords()
+  const { memory: fs } = bench
+  const wishes = { voters: 1, port: undefined, set: settings }
+  const plan = planFor(undefined, wishes, seededRandom(1))
+  await bench.settled(moveIntoNode(fs, DATA, plan, () => writePlan(fs, DATA, plan)))
+  return bench
+}
+
+test('rejects a --set that drops the stored retention of a cluster', async () => {
+  const bench = await clusterWithOldRecords('log.retention.ms=-1')
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  await expect(
+    cluster(context, ['start', '--data-dir', DATA, ...set('num.partitions=3')]),
+  ).rejects.toThrow('would delete records of audit, orders')
+  expect(readPlan(bench.memory, DATA)!.set).toEqual(['log.retention.ms=-1'])
+  expect(await checked(bench, set('num.partitions=3'))).toMatch(/^obstacle +.*audit, orders/m)
+  expect(await checked(bench, set('num.partitions=3', 'log.retention.ms=-1'))).toContain(
+    'Nothing stands',
+  )
+})
+
+test('reports records that only samsa.record.age=arrival keeps, which Apache Kafka lacks', async () => {
+  const bench = await clusterWithOldRecords('samsa.record.age=arrival')
+  const before = readPlan(bench.memory, DATA)!
+  const after = { ...before, set: [...before.set, 'samsa.record.age=timestamp'] }
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  expect(retentionChangeFindings(context, DATA, before, after)).toEqual([
+    { kind: 'obstacle', text: expect.stringContaining('audit, orders') },
+  ])
+  expect(retentionChangeFindings(context, DATA, after, before)).toEqual([])
 })

@@ -113,6 +113,10 @@ describe('settings for Apache Kafka', () => {
 })
 
 describe('the machine', () => {
+  const SIGNED_TOKENS =
+    'listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class=' +
+    'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler'
+
   function checked({
     java = '17.0.2',
     info = 'Found log directory:',
@@ -136,6 +140,18 @@ describe('the machine', () => {
 
   test.each([
     [{}, /^$/],
+    [{ set: [SIGNED_TOKENS] }, /^obstacle: .*expected.audience.*\nobstacle: .*expected.issuer/],
+    [{ set: [SIGNED_TOKENS], release: '4.3.1' }, /^(?!.*obstacle)/s],
+    [
+      {
+        set: [
+          SIGNED_TOKENS,
+          'sasl.oauthbearer.expected.audience=kafka',
+          'sasl.oauthbearer.allow.unverified.issuer=true',
+        ],
+      },
+      /^$/,
+    ],
     [{ java: '' }, /^obstacle: .* needs Java 17 or later, and there is none on the PATH/],
     [{ java: '1.8.0_402' }, /^obstacle: .* and java is 8:/],
     [{ free: 2 ** 31 }, /^risk: .* of memory for 3 nodes/],

@@ -5,6 +5,7 @@ import { seededRandom } from '../../base/random.ts'
 import { AlterPartitionReassignments } from '../../protocol/api/45-alter-partition-reassignments.ts'
 import { installationIn } from '../../src/cli/cluster/hand-over/apache-folder.ts'
 import { toApache, toSamsa } from '../../src/cli/cluster/hand-over/goals.ts'
+import { reportNodesLeft, untilInterrupted } from '../../src/cli/cluster/hand-over/interruption.ts'
 import { reassignmentSteps } from '../../src/cli/cluster/hand-over/reassignments.ts'
 import { clusterFindings, roll } from '../../src/cli/cluster/hand-over/rolling.ts'
 import { standingOf, surveyOf } from '../../src/cli/cluster/hand-over/survey.ts'
@@ -275,4 +276,28 @@ test('a plan counts the replicas that a running reassignment leaves, and keeps i
     reassignmentSteps(moving, ids).map((step) => step.partitions[0]!.replicas)
   expect(goalsOn(101, 102, 103)).toEqual([[101, 102]])
   expect(goalsOn(2, 3)).toEqual([[3, 2]])
+})
+
+test('Ctrl-C finishes the current node, then reports the state and how to resume', async () => {
+  const { state, on, goal, programs } = await scene()
+  let interrupt
+  const signal = new Promise((resolve) => (interrupt = resolve))
+  const send = (command) => {
+    if (command.name === 'swap') interrupt('SIGINT')
+    return on.send(command)
+  }
+  const resumption = { goal, chosen: [], command: 'samsa cluster hand-over --to /kafka' }
+  const work = (through) => roll(through, goal, [])
+  expect(await done(untilInterrupted({ ...on, send }, signal, resumption, work))).toBe(false)
+  expect((await programs()).toSorted()).toEqual([
+    `${APACHE} running`,
+    'Samsa running',
+    'Samsa running',
+  ])
+  expect(reportNodesLeft(on, resumption)).toBe(true)
+  expect(state.told.at(-1)).toMatch(
+    /nodes \d and \d did not move.*node \d {2}Apache Kafka 4.4.0.*To resume, run: samsa cluster hand-over --to \/kafka$/s,
+  )
+  await done(roll(on, goal, []))
+  expect(reportNodesLeft(on, resumption)).toBe(false)
 })

@@ -1,6 +1,6 @@
 // Who may come in through the listeners of a broker: TLS and SASL as the configuration of each
 // listener says; and how the node itself gets into those of others.
-import { staticLayers } from '../../config/layers.ts'
+import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import { textOf } from '../../config/file-text.ts'
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import {
@@ -21,8 +21,8 @@ import {
   type MapName,
   principalMapping,
 } from '../../security/certificate-principal.ts'
-import type { ReadFile } from '../../security/configured-stores.ts'
-import { serverTls } from '../../security/listener-tls.ts'
+import { type ReadFile, storeReader } from '../../security/configured-stores.ts'
+import { serverTls, startingTls } from '../../security/listener-tls.ts'
 import { withRefusalLog } from '../../security/refusal-log.ts'
 import { loginModule, MECHANISMS, SaslError, saslListener } from '../../security/sasl-listener.ts'
 import { type SaslListener, SaslSession } from '../../security/sasl-session.ts'
@@ -56,16 +56,48 @@ export function openDoors(
   const doors = new Map<string, Door>()
   for (const listener of on.config.listeners) {
     if (listener.protocol === 'PLAINTEXT') continue
-    try {
-      doors.set(listener.name, doorOf(on, listener, certificates, image))
-    } catch (error) {
-      const isExpected = error instanceof StoreError || error instanceof SaslError
-      if (!isExpected) throw error
-      const what = `The listener ${listener.name} uses ${listener.protocol}`
-      throw usageFailure(`${what}: ${error.message}${error.message.endsWith('.') ? '' : '.'}`)
-    }
+    doors.set(
+      listener.name,
+      withListenerErrors(listener, () => doorOf(on, listener, certificates, image)),
+    )
   }
   return doors
+}
+
+/** Reads the key stores and SASL settings of all listeners as a start would, without opening a
+ * port. Throws StartFailure. */
+export function checkListeners(
+  { fs, clock, random }: Pick<Surroundings, 'fs' | 'clock' | 'random'>,
+  layers: ConfigLayers,
+): void {
+  const config = layers.broker
+  for (const listener of config.listeners) {
+    const { name, protocol } = listener
+    withListenerErrors(listener, () => {
+      if (protocol.endsWith('SSL')) serverTls(startingTls(layers, name, storeReader(fs)).tls)
+      if (!protocol.startsWith('SASL')) return
+      saslListener(name, listenerValues(staticLayers(config), name), {
+        clock,
+        random,
+        jaasFile: jaasFileOf({ fs, config }),
+        find: () => () => undefined,
+        load: (url) => loadText({ fs }, url),
+        warn: () => undefined,
+      })
+    })
+  }
+}
+
+/** Turns the TLS and SASL errors of `build` into a StartFailure that names the listener. */
+function withListenerErrors<Value>({ name, protocol }: ListenerConfig, build: () => Value): Value {
+  try {
+    return build()
+  } catch (error) {
+    const isExpected = error instanceof StoreError || error instanceof SaslError
+    if (!isExpected) throw error
+    const what = `The listener ${name} uses ${protocol}`
+    throw usageFailure(`${what}: ${error.message}${error.message.endsWith('.') ? '' : '.'}`)
+  }
 }
 
 function doorOf(
@@ -158,11 +190,13 @@ function credentials(
   }
 }
 
-function fileReader({ fs, configFiles = fs }: Surroundings): ReadFile {
+type Files = Pick<Surroundings, 'fs' | 'configFiles'>
+
+function fileReader({ fs, configFiles = fs }: Files): ReadFile {
   return (path) => readFile(configFiles, path)
 }
 
-function jaasFileOf(on: Surroundings): string | undefined {
+function jaasFileOf(on: Files & Pick<Surroundings, 'config'>): string | undefined {
   const path = on.config.get('samsa.jaas.file')
   if (path === null) return undefined
   const bytes = fileReader(on)(path)
@@ -172,7 +206,7 @@ function jaasFileOf(on: Surroundings): string | undefined {
   return text
 }
 
-async function loadText(on: Surroundings, url: string): Promise<string> {
+async function loadText(on: Files & Pick<Surroundings, 'fetchText'>, url: string): Promise<string> {
   if (!url.startsWith('file:')) {
     if (on.fetchText === undefined) throw new Error('this broker reaches no web address')
     return on.fetchText(url)

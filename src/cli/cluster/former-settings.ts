@@ -8,14 +8,28 @@ import { type Environment, environmentEntries } from '../../config/environment.t
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { BrokerConfig } from '../../config/load.ts'
+import { ADD_ON_NOTE } from './add-ons.ts'
 import { type Finding, listed, note, obstacle, risk } from './hand-over/findings.ts'
-import { addressText, clientAddress, type ClusterPlan, configOf, dataDirectory } from './plan.ts'
+import {
+  addressText,
+  clientAddress,
+  type ClusterPlan,
+  configOf,
+  controllerAddress,
+  dataDirectory,
+} from './plan.ts'
 import { retentionFindings } from './retention-check.ts'
 
 /** The broker at its last start. */
 interface Former {
   /** Of the listeners for clients. */
   readonly protocols: readonly string[]
+  /** The listeners with TLS or SASL. */
+  readonly secured: readonly {
+    readonly name: string
+    readonly port: number
+    readonly protocol: string
+  }[]
   readonly directories: number
   readonly hasAcls: boolean
 }
@@ -42,8 +56,16 @@ export function formerFindings(
     )
   }
   const address = addressText(clientAddress(plan, plan.first))
+  if (plan.secure !== undefined) {
+    findings.push(
+      note(
+        `The node keeps the --secure listener on port ${plan.secure.port}, with its certificate and password.`,
+      ),
+    )
+  }
   return [
     ...findings,
+    note(ADD_ON_NOTE),
     note(
       `The node listens at ${address} and has only the settings of --set. Repeat there what the ` +
         'broker had from a file or from variables, such as log.retention.ms.',
@@ -62,28 +84,32 @@ export function formerRetentionFindings(
   const future = path.resolve(dataDirectory(directory, plan.first))
   const others = config.logDirectories.filter((each) => path.resolve(each) !== future)
   const logDirectories = [directory, ...others]
-  return retentionFindings(machine, { config, metadataDirectory: directory, logDirectories })
+  return retentionFindings(machine, [{ config, metadataDirectory: directory, logDirectories }])
 }
 
 function formerIn(fs: FileSystem, directory: string, id: number): Former {
   const acls = new Set<string>()
-  let last = { protocols: [] as string[], directories: 1 }
+  let last: Omit<Former, 'hasAcls'> = { protocols: [], secured: [], directories: 1 }
   for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
     if (record.name === 'AccessControlEntryRecord') acls.add(record.value.id)
     else if (record.name === 'RemoveAccessControlEntryRecord') acls.delete(record.value.id)
     else if (record.name === 'RegisterBrokerRecord' && record.value.brokerId === id) {
       const { endPoints, logDirs } = record.value
       const protocols = endPoints.flatMap((one) => SECURITY_PROTOCOLS[one.securityProtocol] ?? [])
-      last = { protocols: [...new Set(protocols)], directories: logDirs.length }
+      const secured = endPoints.flatMap(({ name, port, securityProtocol }) => {
+        const protocol = SECURITY_PROTOCOLS[securityProtocol] ?? 'PLAINTEXT'
+        return protocol === 'PLAINTEXT' ? [] : { name, port, protocol }
+      })
+      last = { protocols: [...new Set(protocols)], secured, directories: logDirs.length }
     }
   }
   return { ...last, hasAcls: acls.size > 0 }
 }
 
 function listenerFindings(
-  { protocols: before }: Former,
+  { protocols: before, secured }: Former,
   config: BrokerConfig,
-  { set }: ClusterPlan,
+  plan: ClusterPlan,
 ): Finding[] {
   const now: string[] = config.listeners.flatMap((one) => (one.isController ? [] : one.protocol))
   const lost = before.filter((protocol) => protocol !== 'PLAINTEXT' && !now.includes(protocol))
@@ -98,13 +124,33 @@ function listenerFindings(
       ),
     ]
   }
+  // If the broker also had a plain listener, that one must stay plain.
+  const settings = before.includes('PLAINTEXT')
+    ? additionalListeners(secured, plan)
+    : `--set listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first}`
   const advice =
-    `The broker listened with ${listed(lost)}, and the node would not. Give it --set ` +
-    `listener.security.protocol.map=PLAINTEXT:${first},CONTROLLER:${first} and the broker's ` +
-    'keys for TLS and logins'
-  const isChosen = set.some((setting) => /^\s*listeners\s*=/.test(setting))
+    `The broker listened with ${listed(lost)}, and the node would not. Give it ${settings} and ` +
+    "the broker's TLS and SASL keys"
+  const isChosen = plan.set.some((setting) => /^\s*listeners\s*=/.test(setting))
   if (before.includes('PLAINTEXT') || isChosen) return [risk(`${advice}.`)]
   return [obstacle(`${advice}, or name other listeners with --set listeners=.`)]
+}
+
+/** The options that add the broker's secured listeners to the node's two plain ones. */
+function additionalListeners(secured: Former['secured'], plan: ClusterPlan): string {
+  const { host, port: clientPort } = clientAddress(plan, plan.first)
+  const all = [
+    { name: 'PLAINTEXT', protocol: 'PLAINTEXT', port: clientPort },
+    { name: 'CONTROLLER', protocol: 'PLAINTEXT', port: controllerAddress(plan, plan.first).port },
+    // The node needs these two names for its own listeners.
+    ...secured.map((each) => ({
+      ...each,
+      name: each.name.replace(/^(PLAINTEXT|CONTROLLER)$/, '$1_2'),
+    })),
+  ]
+  const listeners = all.map(({ name, port }) => `${name}://${addressText({ host, port })}`)
+  const protocols = all.map(({ name, protocol }) => `${name}:${protocol}`)
+  return `--set listeners=${listeners.join(',')} --set listener.security.protocol.map=${protocols.join(',')}`
 }
 
 const AUTHORIZER = 'authorizer.class.name'

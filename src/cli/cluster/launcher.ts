@@ -11,6 +11,7 @@ import type { Address } from '../../net/network.ts'
 import { asTyped, LEVEL_LINE, shellWord } from '../hints.ts'
 import { type ConsoleWishes, openConsole } from '../start-console.ts'
 import { nameAndVersion } from '../version.ts'
+import { addOnCommands } from './add-ons.ts'
 import { findApache, runningApache, startApache } from './apache-process.ts'
 import { type Command, sendCommand, serveCommands, socketPath } from './control.ts'
 import { ClusterNodes, type ClusterNodesOptions } from './nodes.ts'
@@ -42,6 +43,7 @@ import {
   writePlan,
 } from './plan.ts'
 import { endLeftovers, startProcess } from './process.ts'
+import { rejectIfRetired } from './retirement.ts'
 import { swap, written } from './swap.ts'
 
 export interface LaunchOptions extends PlanWishes {
@@ -132,19 +134,20 @@ function localProcesses(context: CommandContext, directory: string): Processes {
 async function prepared(context: CommandContext, options: LaunchOptions): Promise<ClusterPlan> {
   const { fs, random, program } = context
   const { directory, json } = options
+  rejectIfRetired(fs, directory)
   const alone = planOfNode(fs, directory)
   const before = readPlan(fs, directory)
   let plan = planFor(before, options, random)
-  if (before === undefined && alone !== undefined) plan = { ...plan, ...alone }
+  if (before === undefined && alone !== undefined) {
+    const { withSecureListener } = await import('./secure-listener.ts')
+    plan = withSecureListener(fs, directory, { ...plan, ...alone })
+  }
   const warnings = [...checkPlan(plan, directory), ...warningsOf(plan, options)]
-  // A hand-over has judged these already.
-  if (before === undefined && alone !== undefined && options.whenReady === undefined) {
-    const { formerFindings, formerRetentionFindings } = await import('./former-settings.ts')
-    const deletions = formerRetentionFindings(context, directory, plan)
-    const obstacle = deletions.find(({ kind }) => kind === 'obstacle')
-    if (obstacle !== undefined) throw usageFailure(obstacle.text)
-    const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
-    warnings.push(...[...deletions, ...lost].map(({ text }) => text))
+  // A hand-over has checked these already.
+  const isChanged = before === undefined ? alone !== undefined : options.set.length > 0
+  if (isChanged && options.whenReady === undefined) {
+    const { checkChangedStart } = await import('./new-settings.ts')
+    warnings.push(...checkChangedStart(context, directory, before, plan))
   }
   for (const warning of warnings) {
     context.error(`samsa: ${asTyped(warning, program)}\n`)
@@ -169,7 +172,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
     const { growing: _growing, ...moved } = plan
     plan = plan.voters === 1 ? moved : { ...moved, growing: 'topics' }
   }
-  writePlan(fs, directory, plan)
+  writePlan(fs, directory, plan, { rewritesAll: true })
   return plan
 }
 
@@ -184,6 +187,8 @@ function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): strin
 
 /** Commands that write the plan, or rely on it. */
 const ONE_AT_A_TIME: readonly Command['name'][] = ['swap', 'leave', 'add']
+/** Commands that start a node. */
+const STARTING: readonly Command['name'][] = ['restart', 'swap', 'add']
 
 export class Launcher {
   readonly #context: CommandContext
@@ -293,6 +298,7 @@ export class Launcher {
     if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
       throw usageFailure(`Node ${this.#swapping} is being handed over: wait until it runs again.`)
     }
+    if (STARTING.includes(name)) rejectIfRetired(this.#context.fs, this.#options.directory)
     switch (name) {
       case 'status':
         return this.#status()
@@ -543,7 +549,9 @@ export class Launcher {
     const consolePort = this.#console?.port
     const status = this.#status()
     const took = Math.round(this.#context.uptime())
-    const text = readyText(status, took, consolePort)
+    const addOns =
+      this.#plan.nodes === 1 ? `\n${addOnCommands(this.#plan, status.directory)}\n` : ''
+    const text = readyText(status, took, consolePort) + addOns
     this.#tell({ event: 'ready', ...status, consolePort, took }, text)
   }
 }

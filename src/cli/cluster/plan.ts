@@ -38,6 +38,9 @@ const ABOUT_CLUSTER =
 export const CLUSTER_FILE = 'cluster.json'
 /** Controllers listen so far above the port of their node's clients. */
 export const CONTROLLER_PORTS = 100
+export const SECURE_LISTENER = 'SECURE'
+/** The SECURE listener of every node but the first is this far above its client port. */
+const SECURE_PORT_OFFSET = 200
 export const MOST_NODES = 50
 export const MOST_VOTERS = 9
 
@@ -64,6 +67,9 @@ export interface ClusterPlan {
   readonly hosts?: Readonly<Record<number, string>>
   /** By node id: the nodes that Apache Kafka runs. Samsa runs the others. */
   readonly apache?: Readonly<Record<number, ApacheKafka>>
+  /** The listener that the first node had from `samsa start --secure`: its port there, and its
+   * key=value settings, which every node gets before those of `set`. */
+  readonly secure?: { readonly port: number; readonly set: readonly string[] }
 }
 
 /** An unpacked Apache Kafka. */
@@ -231,7 +237,14 @@ export function namesMinimum(set: readonly string[]): boolean {
   return set.some((setting) => /^\s*min\.insync\.replicas\s*=/.test(setting))
 }
 
-export function writePlan(fs: FileSystem, directory: string, plan: ClusterPlan): void {
+/** With `rewritesAll`, unchanged properties files are replaced too. Earlier releases left them
+ * readable by everyone. */
+export function writePlan(
+  fs: FileSystem,
+  directory: string,
+  plan: ClusterPlan,
+  { rewritesAll = false } = {},
+): void {
   if (fs.stat(directory) === undefined) {
     makeDirectory(fs, directory)
     // A data directory inside a checkout is nobody's to commit.
@@ -239,7 +252,7 @@ export function writePlan(fs: FileSystem, directory: string, plan: ClusterPlan):
   }
   replaceFile(fs, join(directory, CLUSTER_FILE), `${JSON.stringify(plan, null, 2)}\n`)
   for (const id of nodeIds(plan)) {
-    if (hasOtherSettings(fs, directory, plan, id)) {
+    if (rewritesAll || hasOtherSettings(fs, directory, plan, id)) {
       replaceFile(fs, settingsFile(directory, id), settingsOf(plan, directory, id))
     }
   }
@@ -259,8 +272,10 @@ export function nodeIds({ first, nodes }: ClusterPlan): number[] {
   return Array.from({ length: nodes }, (_, i) => first + i)
 }
 
-export function clientPort({ first, port }: ClusterPlan, id: number): number {
-  return port + id - first
+/** Nodes have consecutive ports, except that they skip the first node's SECURE port. */
+export function clientPort({ first, port, secure }: ClusterPlan, id: number): number {
+  const next = port + id - first
+  return secure !== undefined && port < secure.port && secure.port <= next ? next + 1 : next
 }
 
 /** `option` is its name for messages. Throws StartFailure. */
@@ -359,6 +374,10 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
       : [`controller.quorum.voters=${voters.join(',')}`]
   const listeners = [`PLAINTEXT://${addressText(clientAddress(plan, id))}`]
   if (isVoter) listeners.push(`CONTROLLER://${controller(id)}`)
+  if (plan.secure !== undefined) {
+    const port = id === plan.first ? plan.secure.port : clientPort(plan, id) + SECURE_PORT_OFFSET
+    listeners.push(`${SECURE_LISTENER}://:${port}`)
+  }
   const copies = Math.min(3, plan.voters)
   const inSync = Math.max(1, copies - 1)
   const settings = [
@@ -380,7 +399,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     `transaction.state.log.min.isr=${inSync}`,
     `share.coordinator.state.topic.replication.factor=${copies}`,
     `share.coordinator.state.topic.min.isr=${inSync}`,
-    ...plan.set.map(escaped),
+    ...[...(plan.secure?.set ?? []), ...plan.set].map(escaped),
   ]
   return `# Written by samsa cluster start: change it with --set there.\n${settings.join('\n')}\n`
 }

@@ -46,12 +46,22 @@ interface Retention {
 
 const TIME_KEYS = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const
 
+/** The static keys that decide which records retention deletes. */
+export const RETENTION_KEYS: ReadonlySet<string> = new Set([
+  ...TIME_KEYS,
+  'log.retention.bytes',
+  'log.cleanup.policy',
+  'samsa.record.age',
+])
+
 /** Losing records is an obstacle if the retention time is only the default, and a risk if the user
  * has chosen it. Throws StartFailure. */
-export function retentionFindings(machine: Machine, node: NodeData): Finding[] {
-  const topics = topicsLosingRecords(machine, node)
+export function retentionFindings(machine: Machine, nodes: readonly NodeData[]): Finding[] {
+  const topics = [
+    ...new Set(nodes.flatMap((node) => topicsLosingRecords(machine, node))),
+  ].toSorted()
   if (topics.length === 0) return []
-  const { config } = node
+  const { config } = nodes[0]!
   const loss = `The node would delete records of ${listed(topics, MAX_TOPIC_NAMES)} right after it starts`
   const isSet = (key: BrokerKeyName): boolean => config.sourceOf(key) !== 'default'
   if (!TIME_KEYS.some(isSet)) {
@@ -59,7 +69,7 @@ export function retentionFindings(machine: Machine, node: NodeData): Finding[] {
       obstacle(
         `${loss}, because its retention time is the default of 7 days. Use --set ` +
           'log.retention.ms=-1 to keep them, or set the log.retention.* and log.cleanup.policy ' +
-          'values that the broker had. To accept the loss, use --set log.retention.hours=168.',
+          'values that it had before. To accept the loss, use --set log.retention.hours=168.',
       ),
     ]
   }
@@ -70,7 +80,7 @@ export function retentionFindings(machine: Machine, node: NodeData): Finding[] {
 
 const MAX_TOPIC_NAMES = 50
 
-/** Returns the sorted names of the topics that would lose records to the node's static retention
+/** Returns the names of the topics that would lose records to the node's static retention
  * settings. Limits in topic configs and dynamic broker configs are ignored: they are stored in the
  * metadata log and already applied before. Throws StartFailure. */
 function topicsLosingRecords(machine: Machine, node: NodeData): string[] {
@@ -90,7 +100,7 @@ function topicsLosingRecords(machine: Machine, node: NodeData): string[] {
       }
     }
   }
-  return [...losing].toSorted()
+  return [...losing]
 }
 
 /** By name, for each topic whose cleanup.policy includes delete. */

@@ -3,6 +3,7 @@
 import type { Check, Trial } from '../trial.ts'
 import { aloneOnFullDisk, mishaps, thereAndBack, together } from './in-place.ts'
 import { toNewNodes } from './new-nodes.ts'
+import { interrupted, secureSingleBroker } from './safeguards.ts'
 
 const SCENARIOS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   'in-place': (trial) => thereAndBack(trial, {}),
@@ -16,6 +17,8 @@ const SCENARIOS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   together,
   mishaps,
   alone: aloneOnFullDisk,
+  'alone-secure': secureSingleBroker,
+  interrupted,
 }
 
 export const handOver: Check = {

@@ -39,6 +39,9 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   }
   await runScripts(trial, scene, folder, { KAFKA: scene.kafka })
   trial.equal('the launcher has ended', await launcher.ended, 0)
+  const again = scene.begin(['start', '--no-console'])
+  const isRejected = (await again.ended) !== 0 && again.printed().includes('were retired')
+  trial.expect('the retired nodes do not start again', isRejected, again.printed())
   await expectOnly(trial, scene, nodes)
   await clients.mark('to new nodes of Apache Kafka')
 
@@ -139,6 +142,7 @@ async function writeWayBack(scene: Scene, from: Side, to: Side): Promise<void> {
     hasNamedVoters: true,
     canCordon: scene.release !== '4.0.1',
     clientFile: scene.adminFile,
+    retirementMarker: path.join(from.folder, 'RETIRED'),
     end: '',
   })
   mkdirSync(to.folder)

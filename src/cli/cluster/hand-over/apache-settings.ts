@@ -147,6 +147,40 @@ function loginFindings(settings: Settings): Finding[] {
     )
 }
 
+const SIGNED_TOKENS =
+  /^(listener\.name\.[^.]+\.)oauthbearer\.sasl\.server\.callback\.handler\.class$/
+
+/** Apache Kafka 4.4 and later do not start if signed tokens are accepted from any issuer or for any
+ * audience, unless that is allowed explicitly. Its own check of the settings does not notice. */
+export function unverifiedClaimFindings(
+  settings: Settings,
+  finding: (text: string) => Finding,
+): Finding[] {
+  const missing = [...settings].flatMap(([name, handler]) => {
+    const listener = SIGNED_TOKENS.exec(name)?.[1]
+    if (listener === undefined || !handler.trim().endsWith('.OAuthBearerValidatorCallbackHandler'))
+      return []
+    const valueOf = (key: string): string =>
+      (
+        settings.get(`${listener}oauthbearer.${key}`) ??
+        settings.get(listener + key) ??
+        settings.get(key) ??
+        ''
+      ).trim()
+    return ['audience', 'issuer'].filter(
+      (claim) =>
+        valueOf(`sasl.oauthbearer.expected.${claim}`) === '' &&
+        valueOf(`sasl.oauthbearer.allow.unverified.${claim}`).toLowerCase() !== 'true',
+    )
+  })
+  return [...new Set(missing)].map((claim) =>
+    finding(
+      `Apache Kafka 4.4 and later do not start without sasl.oauthbearer.expected.${claim} or ` +
+        `sasl.oauthbearer.allow.unverified.${claim}=true.`,
+    ),
+  )
+}
+
 /** The file that Apache Kafka reads. */
 export function settingsText(
   { settings, ofProfile }: Pick<ApacheSettings, 'settings' | 'ofProfile'>,

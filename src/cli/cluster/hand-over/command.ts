@@ -4,17 +4,20 @@ import path from 'node:path'
 import { removeFile } from '../../../../storage/fs/whole-file.ts'
 import { inspectDirectory } from '../../../broker/assembly/inspect-directory.ts'
 import { directoryFailure } from '../../../config/data-directory.ts'
-import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import { wrapped } from '../../arguments.ts'
 import type { CommandContext } from '../../context.ts'
 import { asTyped, shellWord } from '../../hints.ts'
+import { addOnCommands } from '../add-ons.ts'
 import { runningApache } from '../apache-process.ts'
 import { type Command, sendCommand } from '../control.ts'
 import { formerFindings, formerRetentionFindings } from '../former-settings.ts'
 import { launch, type LauncherStatus, type LaunchOptions, obeyed } from '../launcher.ts'
+import { retentionChangeFindings, startFindings } from '../new-settings.ts'
 import {
   apacheScript,
   type ClusterPlan,
+  configOf,
   hostIn,
   isHandedOver,
   nodeIds,
@@ -25,9 +28,13 @@ import {
   withProgram,
   writePlan,
 } from '../plan.ts'
+import { rejectIfRetired } from '../retirement.ts'
+import { withSecureListener } from '../secure-listener.ts'
 import { installationIn } from './apache-folder.ts'
-import type { Finding } from './findings.ts'
+import { unverifiedClaimFindings } from './apache-settings.ts'
+import { type Finding, obstacle, risk } from './findings.ts'
 import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals.ts'
+import { reportNodesLeft, untilInterrupted } from './interruption.ts'
 import { serversOf, stepsText } from './move-files.ts'
 import { machinesIn, moveFindings, moveOf, newNodesOn, writeMove } from './move-plan.ts'
 import { clusterFindings, nodesLeft, roll, type Rolling, statusOf } from './rolling.ts'
@@ -70,6 +77,7 @@ export async function handOver(
   if (chosen.length > 0 && to === undefined && !back) {
     throw usageFailure('--host and --plan are about all nodes: leave out the ids.')
   }
+  rejectIfRetired(context.fs, launching.directory)
   const run = { context, options, launching, chosen, on: await rollingOf(context, launching) }
   if (machines !== undefined) return writeMovePlan(run, machines)
   const { on } = run
@@ -124,43 +132,85 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     { event: 'checking', nodes: moving },
     `Checking whether ${nodesNamed(moving)} can go to ${goal.name} ...`,
   )
-  const findings = await goal.check(plan, moving)
   const isUp = hasLauncher || nodeIds(plan).every((id) => runningApache(on.directory, id))
+  // The other checks need settings that are valid.
+  if (isAlone || launching.set.length > 0) judge(run, startFindings(context, on.directory, plan))
+  const findings = await goal.check(plan, moving)
   if (isUp) findings.push(...(await clusterFindings(on, goal, moving)))
   else if (isAlone) findings.push(...goal.checkLevels(levelsOnDisk(on)))
-  const ofFormer = () =>
-    isAlone
-      ? [
-          ...formerRetentionFindings(context, on.directory, plan),
-          ...formerFindings(context, on.directory, plan),
-        ]
-      : []
-  findings.push(...ofFormer())
+  findings.push(...settingsFindings(run, plan, isAlone))
   judge(run, findings)
   if (options['dry-run']) {
     const rest = isUp || isAlone ? '' : ' Levels and topics are checked when the cluster runs.'
     on.tell({ event: 'checked' }, `Nothing stands in the way.${rest}`)
     return 0
   }
-  const work = async (): Promise<void> => {
-    if (!isUp && !isAlone) judge(run, await clusterFindings(on, goal, moving))
-    await roll(on, goal, chosen)
+  const work = async (through: Rolling): Promise<void> => {
+    if (!isUp && !isAlone) judge(run, await clusterFindings(through, goal, moving))
+    await roll(through, goal, chosen)
     await finish(run, hasLauncher)
   }
-  if (hasLauncher) return work().then(() => 0)
+  const resumption = { goal, chosen, command: resumeCommand(run, goal) }
+  if (hasLauncher) {
+    if (await untilInterrupted(on, context.stopSignal(), resumption, work)) return 0
+    reportNodesLeft(on, resumption)
+    return EXIT_FAILURE
+  }
   if (isAlone) {
     await untilStopped(run)
     // The metadata log of a running broker may have been unreadable, and may have grown since.
+    const latest = settingsFindings(run, planOf(run, false).plan, true)
     judge(
       run,
-      ofFormer().filter(({ text }) => !findings.some((told) => told.text === text)),
+      latest.filter(({ text }) => !findings.some((told) => told.text === text)),
     )
   }
   if (goal.takesEnded) takeEnded(run, moving)
-  const whenReady = options.back
-    ? () => work().catch((error: unknown) => keepNodes(run, error))
-    : work
-  return launch(context, { ...launching, ...(isAlone && { voters: 1 }), whenReady })
+  let working: Promise<void> | undefined
+  const whenReady = (): Promise<void> => {
+    working = options.back ? work(on).catch((error: unknown) => keepNodes(run, error)) : work(on)
+    return working
+  }
+  const exitCode = await launch(context, { ...launching, ...(isAlone && { voters: 1 }), whenReady })
+  // A swap that Ctrl-C has cut short may still be putting its node back.
+  await working?.catch(() => undefined)
+  return exitCode === 0 && reportNodesLeft(on, resumption) ? EXIT_FAILURE : exitCode
+}
+
+/** What the nodes would lose with the settings that they are about to get. */
+function settingsFindings(
+  { context, on, options }: Run,
+  plan: ClusterPlan,
+  isAlone: boolean,
+): Finding[] {
+  // Apache Kafka always computes the age of a record from its timestamp.
+  const isByArrival = configOf(plan, on.directory, plan.first).get('samsa.record.age') === 'arrival'
+  const set = [...plan.set, 'samsa.record.age=timestamp']
+  const next = options.to !== undefined && isByArrival ? { ...plan, set } : plan
+  if (!isAlone) {
+    return retentionChangeFindings(context, on.directory, readPlan(on.fs, on.directory)!, next)
+  }
+  const findings = [
+    ...formerRetentionFindings(context, on.directory, next),
+    ...formerFindings(context, on.directory, plan),
+  ]
+  const protocol =
+    configOf(plan, on.directory, plan.first).protocols.get('PLAINTEXT') ?? 'PLAINTEXT'
+  if (protocol === 'PLAINTEXT' || options['command-config'] !== undefined) return findings
+  const text = `This command must connect to the node, which will require ${protocol}: pass client properties with --command-config.`
+  return [...findings, obstacle(text)]
+}
+
+/** --set and --port are left out: cluster.json has them by then. */
+function resumeCommand({ options, chosen }: Run, goal: Goal): string {
+  const file = options['command-config']
+  return [
+    'samsa cluster hand-over',
+    goal.words,
+    ...(options.force ? ['--force'] : []),
+    ...(file === undefined ? [] : [`--command-config ${shellWord(file)}`]),
+    ...chosen,
+  ].join(' ')
 }
 
 /** As the launcher has it, or will have it. */
@@ -180,7 +230,7 @@ function planOf({ context, launching }: Run, hasLauncher: boolean) {
     )
   }
   const plan = planFor(undefined, { ...launching, voters: 1 }, context.random)
-  return { plan: { ...plan, ...alone } satisfies ClusterPlan, isAlone: true }
+  return { plan: withSecureListener(context.fs, directory, { ...plan, ...alone }), isAlone: true }
 }
 
 /** Of the directory of `samsa start`, before anything in it moves. */
@@ -232,7 +282,12 @@ async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
 
 async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
   const { nodes } = await statusOf(on)
-  if (isHandedOver(readPlan(on.fs, on.directory)!)) {
+  const plan = readPlan(on.fs, on.directory)!
+  if (plan.nodes === 1) {
+    const text = addOnCommands(plan, on.directory)
+    on.tell({ event: 'add-ons', text }, text)
+  }
+  if (isHandedOver(plan)) {
     const { text } = (await on.send({ name: 'leave' })) as { readonly text: string }
     // A launcher in this terminal says it itself.
     if (hasLauncher) on.tell({ event: 'left', nodes: nodes.map(({ id }) => id) }, text)
@@ -275,8 +330,12 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   }
   const survey = await surveyOf(on, await statusOf(on))
   const newNodes = newNodesOn(plan, addresses)
-  const { findings } = settingsForApache(on, plan, plan.first)
-  judge(run, [...moveFindings(plan, survey, newNodes), ...findings])
+  const { findings, settings } = settingsForApache(on, plan, plan.first)
+  judge(run, [
+    ...moveFindings(plan, survey, newNodes),
+    ...findings,
+    ...unverifiedClaimFindings(settings, risk),
+  ])
   if (options['dry-run']) {
     on.tell({ event: 'checked' }, 'Nothing stands in the way.')
     return 0

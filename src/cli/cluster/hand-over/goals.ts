@@ -35,6 +35,7 @@ import {
   apacheSettings,
   differingKeys,
   settingsIn,
+  unverifiedClaimFindings,
 } from './apache-settings.ts'
 import {
   diskFindings,
@@ -80,6 +81,7 @@ export function settingsForApache(
 
 export function toApache(place: Place, tools: Tools, apache: Installation, words: string): Goal {
   const { folder, release } = apache
+  const requiresExpectedClaims = (levelOfRelease(release) ?? Infinity) >= levelOfRelease('4.4')!
   return {
     name: programName(apache),
     words,
@@ -92,6 +94,7 @@ export function toApache(place: Place, tools: Tools, apache: Installation, words
         ...diskFindings(place.directory, place.fs.space(place.directory).usableBytes),
         ...memoryFindings(heapBytes(apache), moving.length, tools.freeMemory()),
         ...settings.findings,
+        ...(requiresExpectedClaims ? unverifiedClaimFindings(settings.settings, obstacle) : []),
       ]
       if (findings.some(({ kind }) => kind === 'obstacle')) return findings
       const isOlder = (levelOfRelease(release) ?? Infinity) < NEWEST_RELEASED_LEVEL

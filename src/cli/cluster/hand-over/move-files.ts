@@ -37,6 +37,8 @@ export interface Move {
   readonly canCordon: boolean
   /** How the tools log in, as an absolute path. */
   readonly clientFile: string | undefined
+  /** Absolute path of the file that keeps the old nodes from starting again. */
+  readonly retirementMarker: string
   /** A shell command for the very end. */
   readonly end: string
 }
@@ -126,7 +128,8 @@ knows only the old addresses cannot connect: change bootstrap.servers before.
 
 Partitions are copied at 50 MB/s for each node; THROTTLE=BYTES sets another
 rate. Where topics were made or deleted since, write the plan again: it leaves
-out what has moved. Never start the old nodes after the last script.
+out what has moved. Never start the old nodes after the last script: it marks
+their directory, so that samsa cluster start refuses to.
 `
 }
 
@@ -290,7 +293,7 @@ ${moves.join('')}echo 'All partitions have moved.'
   return script(about, '$OLD,$NEW', (canCordon ? cordon : '') + body)
 }
 
-function retireScript({ oldNodes, newNodes, end }: Move): string {
+function retireScript({ oldNodes, newNodes, retirementMarker, end }: Move): string {
   const newVoters = idsOf(newNodes.filter(({ controller }) => controller !== undefined))
   let voting = newVoters.length + oldNodes.filter(({ controller }) => controller).length
   const retired = oldNodes.map(({ id, controller, directoryId, stop }) => {
@@ -314,6 +317,9 @@ patiently find_voters
 for id in ${newVoters.join(' ')}; do
   votes "$id" || { echo "Node $id has no vote yet: run 2-node$id.sh on its machine." >&2; exit 1; }
 done
+
+# samsa cluster does not start nodes in a directory with this file.
+echo 'These nodes were retired by 4-retire.sh. Do not start them again.' >${shellWord(retirementMarker)}
 
 take_vote() {
   find_voters || return 1

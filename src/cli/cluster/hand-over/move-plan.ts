@@ -26,8 +26,10 @@ import {
   isLoopback,
   MOST_NODES,
   nodeIds,
+  SECURE_LISTENER,
   votes,
 } from '../plan.ts'
+import { retirementMarker } from '../retirement.ts'
 import { settingsIn } from './apache-settings.ts'
 import { type Finding, hiddenFindings, note, obstacle, releaseOf, risk } from './findings.ts'
 import { type Place, settingsForApache } from './goals.ts'
@@ -103,6 +105,14 @@ export function moveFindings(
     .flatMap(({ address }) => [address, controllerOn(address)].map(addressText))
     .find((address) => old.some((each) => addressText(each) === address))
   if (taken !== undefined) findings.push(obstacle(`An old node listens at ${taken}.`))
+  if (plan.secure !== undefined) {
+    findings.push(
+      risk(
+        `The new nodes get no ${SECURE_LISTENER} listener, because the certificate of --secure does not ` +
+          'name them. Add it to `listeners` in their properties files, with their own certificates.',
+      ),
+    )
+  }
   if (plan.hosts !== undefined) {
     findings.push(risk('The nodes have different addresses: a change of --host has not ended.'))
   }
@@ -152,6 +162,7 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
     hasNamedVoters: (survey.levels.get(KRAFT_VERSION) ?? 0) > 0,
     canCordon: cordonsDirectories(level),
     clientFile: clientFile === undefined ? undefined : path.resolve(clientFile),
+    retirementMarker: path.resolve(retirementMarker(place.directory)),
     end: stop('stop'),
   }
 }

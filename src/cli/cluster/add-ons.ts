@@ -1,0 +1,28 @@
+// A single broker can serve MQTT, a schema registry and a REST proxy, but a node of a cluster
+// cannot. The data directory does not record which it served, so these messages name all three.
+import { shellWord } from '../hints.ts'
+import { addressText, clientAddress, type ClusterPlan, isHandedOver, settingsFile } from './plan.ts'
+
+export const ADD_ON_NOTE =
+  'The node does not open the ports of --mqtt-port, --schema-registry-port and --rest-port.'
+
+/** Names the commands that serve the add-ons with the program that runs the node now. */
+export function addOnCommands(plan: ClusterPlan, directory: string): string {
+  const server = `-b ${addressText(clientAddress(plan, plan.first))}`
+  const separate = [
+    `  samsa schema-registry ${server} --port 8081`,
+    `  samsa rest-proxy ${server} --port 8082`,
+  ]
+  if (plan.nodes > 1 || isHandedOver(plan)) {
+    return [
+      `${ADD_ON_NOTE}\nIf you used them, run these commands. Devices need a separate MQTT broker, such as Mosquitto.`,
+      ...separate,
+      `  samsa mqtt ${server} --connect mqtt://localhost:1883 --route ROUTE`,
+    ].join('\n')
+  }
+  const file = shellWord(settingsFile(directory, plan.first))
+  return (
+    `${ADD_ON_NOTE}\nIf you used them, stop the cluster and start the node with your former options:\n` +
+    `  samsa start ${file} --mqtt-port 1883 --route ROUTE --schema-registry-port 8081 --rest-port 8082`
+  )
+}

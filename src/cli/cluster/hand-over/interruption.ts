@@ -1,0 +1,59 @@
+// Ctrl-C during a hand-over. The cluster may be left with nodes of both programs, so the command
+// reports which program has which node, and how to resume.
+import { StartFailure } from '../../../config/start-failure.ts'
+import { nodeIds, programName, readPlan } from '../plan.ts'
+import type { Goal } from './goals.ts'
+import { nodesLeft, type Rolling } from './rolling.ts'
+import { nodesNamed } from './survey.ts'
+
+export interface Resumption {
+  readonly goal: Goal
+  readonly chosen: readonly number[]
+  /** The command that resumes the hand-over. */
+  readonly command: string
+}
+
+/** Runs `work` against a launcher in another terminal. After `stopSignal`, the node that is being
+ * swapped finishes its step and no other begins. Returns false if the work was interrupted. */
+export async function untilInterrupted(
+  on: Rolling,
+  stopSignal: Promise<unknown>,
+  { command }: Resumption,
+  work: (on: Rolling) => Promise<void>,
+): Promise<boolean> {
+  const state = { isInterrupted: false, isOver: false }
+  void stopSignal.then(() => {
+    state.isInterrupted = true
+    if (state.isOver) return
+    // A second Ctrl-C ends the process at once, so this message already says how to resume.
+    const text = `Stopping after the current step. To resume, run: ${command}`
+    on.tell({ event: 'interrupting', resume: command }, text)
+  })
+  const send: Rolling['send'] = (each) =>
+    state.isInterrupted ? Promise.reject(new StartFailure('Interrupted.')) : on.send(each)
+  try {
+    await work({ ...on, send })
+    return true
+  } catch (error) {
+    // A step that failed meanwhile is still reported as a failure.
+    if (error instanceof StartFailure && error.sentence.startsWith('Interrupted.')) return false
+    throw error
+  } finally {
+    state.isOver = true
+  }
+}
+
+/** Prints the state and how to resume. Returns false, and prints nothing, if no node is left. */
+export function reportNodesLeft(on: Rolling, { goal, chosen, command }: Resumption): boolean {
+  const plan = readPlan(on.fs, on.directory)
+  const left = plan === undefined ? [] : nodesLeft(plan, goal, chosen)
+  if (plan === undefined || left.length === 0) return false
+  const nodes = nodeIds(plan).map((id) => ({ id, program: programName(plan.apache?.[id]) }))
+  const lines = [
+    `The hand-over is incomplete: ${nodesNamed(left)} did not move to ${goal.name}.`,
+    ...nodes.map(({ id, program }) => `  node ${id}  ${program}`),
+    `To resume, run: ${command}`,
+  ]
+  on.tell({ event: 'interrupted', nodes, left, resume: command }, lines.join('\n'))
+  return true
+}

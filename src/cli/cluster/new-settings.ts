@@ -1,0 +1,77 @@
+// Checks the settings of a start or a hand-over against the directory, before anything in it is
+// changed: the nodes must be able to open their listeners, and must not delete records unasked.
+import { checkListeners } from '../../broker/assembly/listener-security.ts'
+import { layersOnDisk, storedLayers } from '../../broker/assembly/stored-layers.ts'
+import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { CommandContext } from '../context.ts'
+import { addOnCommands } from './add-ons.ts'
+import { formerFindings, formerRetentionFindings } from './former-settings.ts'
+import { type Finding, obstacle } from './hand-over/findings.ts'
+import { checkPlan, type ClusterPlan, configOf, dataDirectory, nodeIds } from './plan.ts'
+import { RETENTION_KEYS, retentionFindings } from './retention-check.ts'
+
+type Machine = Pick<CommandContext, 'fs' | 'clock' | 'random'>
+
+/** For `samsa cluster start` with new settings, or on the directory of a single broker (`before` is
+ * undefined). Returns warnings. Throws StartFailure if the nodes would not start or would lose
+ * records to the default retention. */
+export function checkChangedStart(
+  context: CommandContext,
+  directory: string,
+  before: ClusterPlan | undefined,
+  plan: ClusterPlan,
+): string[] {
+  const findings = [
+    ...startFindings(context, directory, plan),
+    ...(before === undefined
+      ? formerRetentionFindings(context, directory, plan)
+      : retentionChangeFindings(context, directory, before, plan)),
+  ]
+  const fatal = findings.find(({ kind }) => kind === 'obstacle')
+  if (fatal !== undefined) throw usageFailure(fatal.text)
+  if (before !== undefined) return findings.map(({ text }) => text)
+  const lost = formerFindings(context, directory, plan).filter(({ kind }) => kind !== 'note')
+  const warnings = [...findings, ...lost].map(({ text }) => text)
+  // The launcher names them at every start of a cluster with one node.
+  return plan.nodes === 1 ? warnings : [...warnings, addOnCommands(plan, directory)]
+}
+
+/** Returns an obstacle if a node would reject the settings of `plan` at its start. */
+export function startFindings(machine: Machine, directory: string, plan: ClusterPlan): Finding[] {
+  try {
+    checkPlan(plan, directory)
+    const config = configOf(plan, directory, plan.first)
+    const layers =
+      plan.growing === 'files'
+        ? storedLayers(config, inspectDirectory(machine.fs, directory, undefined))
+        : layersOnDisk(machine.fs, config)
+    checkListeners(machine, layers)
+    return []
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    return [obstacle(`The node would not start with these settings. ${error.sentence}`)]
+  }
+}
+
+/** For a cluster whose settings change. --set replaces all earlier settings, so a retention that is
+ * not repeated falls back to the default. Throws StartFailure. */
+export function retentionChangeFindings(
+  machine: Machine,
+  directory: string,
+  before: ClusterPlan,
+  after: ClusterPlan,
+): Finding[] {
+  const retentionOf = ({ set }: ClusterPlan): string =>
+    set
+      .filter((setting) => RETENTION_KEYS.has(setting.split('=')[0]!.trim()))
+      .toSorted()
+      .join('\n')
+  if (retentionOf(before) === retentionOf(after)) return []
+  const nodes = nodeIds(after).map((id) => {
+    const config = configOf(after, directory, id)
+    const metadataDirectory = config.get('metadata.log.dir') ?? dataDirectory(directory, id)
+    return { config, metadataDirectory, logDirectories: config.logDirectories }
+  })
+  return retentionFindings(machine, nodes)
+}

@@ -1,0 +1,60 @@
+// Carries the listener of `samsa start --secure` over to the nodes of a cluster, with its port,
+// certificate and password, so that its clients need no change.
+import path from 'node:path'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { parseProperties } from '../../config/properties.ts'
+import { JaasError, parseJaasConfig } from '../../security/jaas.ts'
+import { type ClusterPlan, SECURE_LISTENER } from './plan.ts'
+
+/** `directory` is still that of the single broker. Returns the plan unchanged if the broker's last
+ * start had no --secure, if its files are gone, or if --set chooses the listeners. */
+export function withSecureListener(
+  fs: FileSystem,
+  directory: string,
+  plan: ClusterPlan,
+): ClusterPlan {
+  const isChosen = plan.set.some((setting) =>
+    /^\s*(listeners|listener\.security\.protocol\.map)\s*=/.test(setting),
+  )
+  const port = isChosen ? undefined : formerPort(fs, directory, plan.first)
+  if (port === undefined) return plan
+  const secrets = `${path.resolve(directory)}-secure`
+  const jaas = serverJaasConfig(fs, join(secrets, 'client.properties'))
+  if (jaas === undefined) return plan
+  const prefix = `listener.name.${SECURE_LISTENER.toLowerCase()}.`
+  const set = [
+    `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,${SECURE_LISTENER}:SASL_SSL`,
+    `${prefix}ssl.keystore.location=${join(secrets, 'broker.pem')}`,
+    `${prefix}sasl.enabled.mechanisms=PLAIN`,
+    `${prefix}plain.sasl.jaas.config=${jaas}`,
+  ]
+  return { ...plan, secure: { port, set } }
+}
+
+function formerPort(fs: FileSystem, directory: string, id: number): number | undefined {
+  let port: number | undefined
+  for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
+    if (record.name !== 'RegisterBrokerRecord' || record.value.brokerId !== id) continue
+    port = record.value.endPoints.find(({ name }) => name === SECURE_LISTENER)?.port
+  }
+  return port
+}
+
+/** The login module that accepts the user of these client properties. */
+function serverJaasConfig(fs: FileSystem, clientFile: string): string | undefined {
+  const properties = parseProperties(readFile(fs, clientFile)?.toString() ?? '')
+  const text = properties.findLast(({ name }) => name === 'sasl.jaas.config')?.value
+  if (text === undefined) return undefined
+  try {
+    const { className, options } = parseJaasConfig(text)
+    const [user, password] = [options.get('username'), options.get('password')]
+    if (user === undefined || password === undefined) return undefined
+    return `${className} required user_${user}=${JSON.stringify(password)};`
+  } catch (error) {
+    if (error instanceof JaasError) return undefined
+    throw error
+  }
+}
