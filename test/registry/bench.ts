@@ -75,8 +75,11 @@ export function inMemory() {
   return served({ clock, network: memoryNetwork(clock) }, memoryStore(clock, 'cluster'), 8081)
 }
 
-export async function onKafka(set: string[] = []) {
-  const broker = await BrokerBench.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] })
+export async function onKafka(set: string[] = [], options = {}) {
+  const broker = await BrokerBench.start({
+    ...options,
+    set: ['group.initial.rebalance.delay.ms=0', ...set],
+  })
   const { clock, network } = broker
   const bootstrap = [{ host: 'localhost', port: 9092 }]
   const client = new Client({ network, clock, bootstrap })

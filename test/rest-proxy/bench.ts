@@ -16,18 +16,26 @@ export const typeOf = (format: string) => `application/vnd.kafka.${format}.v2+js
 export const base64 = (text: string) => Buffer.from(text).toString('base64')
 
 /** Callers are who they say they are. `ask('GET /topics')` resolves with the answer, or with the
- * error's code; `whole` with status, type and text too. `~` stands for the cluster of version 3. */
-export async function proxied({ set = [] as string[], hasRegistry = true } = {}) {
+ * error's code; `whole` with status, type and text too. `~` stands for the cluster of version 3.
+ * `running` is a broker to use in place of a new one, with its own registry on port 8081. */
+export async function proxied({
+  set = [] as string[],
+  hasRegistry = true,
+  running = undefined as BrokerBench | undefined,
+} = {}) {
   await loadFormats()
-  const bench = await BrokerBench.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] })
+  const bench =
+    running ?? (await BrokerBench.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] }))
   const { clock, network } = bench
   const faults = []
   const log = { ...silentLogger, error: (_, facts) => faults.push(facts.error) }
   const seams = { network, clock, log }
-  const examiner = { examine, close: () => undefined }
-  const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1.2.3')
-  const address = { host: '127.0.0.1', port: 8081 }
-  ;(await openRegistryPort({ ...seams, address })).serve((request) => registry.serve(request))
+  if (running === undefined) {
+    const examiner = { examine, close: () => undefined }
+    const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1.2.3')
+    const address = { host: '127.0.0.1', port: 8081 }
+    ;(await openRegistryPort({ ...seams, address })).serve((request) => registry.serve(request))
+  }
   const kafka = { network, bootstrap: [{ host: 'localhost', port: 9092 }] }
   const access = () => ({
     kafka,

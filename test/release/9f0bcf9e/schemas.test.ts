@@ -1,0 +1,59 @@
+// The schemas and records that 9f0bcf9e wrote (see ../write-schemas.py) load with the same ids.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { onKafka } from '../../registry/bench.ts'
+import { proxied } from '../../rest-proxy/bench.ts'
+import { DATA } from '../../support/broker-bench.ts'
+import { copyInto } from '../contents.ts'
+
+const directory = path.join(import.meta.dirname, 'schemas')
+const { writtenAt, registered, responses, records } = JSON.parse(
+  readFileSync(`${directory}.json`, 'utf8'),
+)
+
+async function opened() {
+  const kafka = await onKafka([], {
+    epoch: writtenAt,
+    prepare: (files) => copyInto(files, path.join(directory, 'node1'), DATA),
+  })
+  return { ...kafka, ...(await kafka.start()) }
+}
+
+test('the registry has the same schemas, ids, configuration and soft deletes', async () => {
+  const { ask, lines } = await opened()
+  for (const [target, response] of Object.entries(responses)) {
+    expect({ target, response: await ask(`GET ${target}`) }).toMatchObject({ target, response })
+  }
+  expect(lines.filter((line) => /WARN|ERROR/.test(line))).toEqual([])
+})
+
+test('every schema is found by the request that registered it, and keeps its id', async () => {
+  const { ask, register } = await opened()
+  for (const { subject, query, request, id, version } of registered) {
+    const found = await ask(`POST /subjects/${subject}${query || '?deleted=true'}`, request)
+    expect({ subject, found }).toMatchObject({ subject, found: { id, version } })
+    expect([subject, await register(subject, request, query)]).toEqual([subject, id])
+    // The stored text is parsed for this comparison.
+    const stored = { ...request, schema: found.schema }
+    const verdict = await ask(
+      `POST /compatibility/subjects/${subject}/versions/${subject === 'retired' ? 'latest' : version}`,
+      stored,
+    )
+    expect([subject, verdict]).toEqual([subject, { is_compatible: true }])
+  }
+  const highest = Math.max(...registered.map(({ id }) => id))
+  expect(await register('new', { schema: '"double"' })).toBe(highest + 1)
+})
+
+test.each([
+  ['orders', 'avro'],
+  ['payments', 'protobuf'],
+  ['maps', 'protobuf'],
+  ['people', 'jsonschema'],
+])('the record in %s is read as it was sent', async (topic, format) => {
+  const { ask, instance } = await proxied({ running: (await opened()).broker })
+  const url = await instance({ format }, topic)
+  const [record] = await ask(`GET ${url}/records?timeout=10000`)
+  expect(record.value).toEqual(records[topic])
+})
