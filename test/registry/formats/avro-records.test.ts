@@ -145,3 +145,38 @@ describe('the calendar', () => {
     expect(texts.map(parseDay)).toEqual(days)
   })
 })
+
+describe('a string of digits for a date or time', () => {
+  test.each([
+    ['int', 'date', '20260131'],
+    ['int', 'date', '260131'],
+    ['int', 'date', '2026'],
+    ['int', 'time-millis', '120000'],
+    ['int', 'time-millis', '12.00'],
+    ['long', 'time-micros', '1230'],
+    ['long', 'timestamp-millis', '20260131'],
+    ['long', 'local-timestamp-micros', '20260131120000'],
+  ])('is rejected if it could be a calendar value: %s %s "%s"', (type, name, text) => {
+    for (const isStandard of [false, true]) {
+      expect(() => encode(logical(type, name), `"${text}"`, { isStandard })).toThrow('is ambiguous')
+    }
+  })
+
+  test.each([
+    ['int', 'date', '20484'],
+    ['int', 'time-millis', '43200000'],
+    ['long', 'timestamp-millis', '1769817600000'],
+  ])('is the stored number otherwise: %s %s "%s"', (type, name, text) => {
+    const expected = avsc.Type.forSchema('long').toBuffer(Number(text)).toString('hex')
+    expect(encode(logical(type, name), `"${text}"`)).toBe(expected)
+  })
+
+  test('goes to the string branch of a union if it is ambiguous', () => {
+    expect(
+      decode(
+        [logical('int', 'date'), 'string'],
+        encode([logical('int', 'date'), 'string'], '"20260131"'),
+      ),
+    ).toBe('{"string":"20260131"}')
+  })
+})

@@ -93,7 +93,18 @@ class Encoder {
 
   #integer(type: AvroType, json: Json): bigint {
     const form = this.#isStandard ? undefined : timeFormOf(type)
-    const value = scaledInteger(json) ?? (typeof json === 'string' ? form?.parse(json) : undefined)
+    const number = scaledInteger(json)
+    if (
+      number !== undefined &&
+      typeof json === 'string' &&
+      timeFormOf(type)?.ambiguous.test(json) === true
+    ) {
+      const advice = form === undefined ? '' : `${form.looks} or `
+      this.#walk.fail(
+        `is ambiguous as ${quoted(json)}: expected ${advice}the stored number without quotes`,
+      )
+    }
+    const value = number ?? (typeof json === 'string' ? form?.parse(json) : undefined)
     if (value !== undefined && BigInt.asIntN(type.kind === 'int' ? 32 : 64, value) === value)
       return value
     this.#walk.expected(form?.looks ?? `a whole number (${type.kind})`, json)

@@ -7,22 +7,27 @@ import type { AvroType } from './schema.ts'
 
 export interface TimeForm {
   readonly looks: string
+  /** Numeric strings that could be a date or time without separators, or the stored number. */
+  readonly ambiguous: RegExp
   text(count: bigint): string | undefined
   parse(text: string): bigint | undefined
 }
 
 const instant = (digits: number, zone: string): TimeForm => ({
   looks: `a time such as "2030-01-31T12:00:00${zone}", with at most ${digits} digits behind the second,`,
+  ambiguous: /^(19|2[01])\d\d((0[1-9]|1[0-2])([0-3]\d(\d\d|\d{4}|\d{6}|\d{9})?)?)?$|\./,
   text: (count) => instantText(count, digits)?.concat(zone),
   parse: (text) => parseInstant(text, digits),
 })
 const timeOfDay = (digits: number): TimeForm => ({
   looks: 'a time of day such as "12:00:00"',
+  ambiguous: /^([01]\d|2[0-3])([0-5]\d){1,2}$|\./,
   text: (count) => timeText(count, digits),
   parse: (text) => parseTime(text, digits),
 })
 const DAY: TimeForm = {
   looks: 'a day such as "2030-01-31"',
+  ambiguous: /^((19|2[01])\d\d|\d{6}|\d{8,})$|\./,
   text: (count) => dayText(Number(count)),
   parse: (text) => scaledInteger(String(parseDay(text))),
 }
