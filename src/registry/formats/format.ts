@@ -111,14 +111,14 @@ function avro(text: string, references: readonly ResolvedReference[], isNew: boo
 
 function json(text: string, references: readonly ResolvedReference[], isNew: boolean): Schema {
   const model = new JsonSchema(text, references, isNew)
-  const canonical = jsonText(model.root)
+  const canonical = jsonText(model.written())
   const title = model.root instanceof Map ? model.root.get('title') : undefined
   return {
     type: 'JSON',
     model,
     canonical,
     name: typeof title === 'string' ? title : undefined,
-    normalized: () => jsonText(model.root, { isSorted: true }),
+    normalized: () => jsonText(model.written(), { isSorted: true }),
     formatted: () => canonical,
   }
 }

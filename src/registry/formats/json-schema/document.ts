@@ -1,8 +1,10 @@
 // A JSON Schema (drafts 4 to 2020-12) with its references: checks the kind of each keyword and
 // finds the target of each `$ref`, among these texts and nowhere else.
-import { JavaPattern, PatternError } from '../../../../base/java-pattern.ts'
+import { PatternError } from '../../../../base/java-pattern.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
 import { InvalidSchema, quoted, shortened } from '../refusal.ts'
+import { declaredDraft, type Draft, isModern, isUnknownIn } from './drafts.ts'
+import { compilePattern, type Pattern } from './pattern.ts'
 
 export type Subschema = boolean | JsonObject
 
@@ -29,51 +31,77 @@ interface Resource {
   readonly address: string
   readonly schema: Json
   readonly anchors: Map<string, JsonObject>
+  readonly draft: Draft
+  /** Set if the draft ignores the identifier of this resource. A `$ref` is then resolved against
+   * this base, and against the resource itself only if that fails, as earlier releases did. */
+  readonly base?: Resource | undefined
 }
 
 export class JsonSchema {
+  /** Without the keywords that its draft ignores. */
   readonly root: Subschema
-  /** From 2019-09 on, the keywords beside a `$ref` count. */
-  readonly isModern: boolean
+  readonly #text: string
+  /** The keywords that were removed from each schema. A `$ref` may still point into them. */
+  readonly #ignored = new Map<JsonObject, JsonObject>()
+  /** The members of ignored `$defs`. They are read only if a `$ref` is not found otherwise. */
+  readonly #unread: { schema: JsonObject; resource: Resource; place: string }[] = []
+  readonly #modern = new Set<JsonObject>()
   readonly #resources = new Map<string, Resource>()
   readonly #targets = new Map<JsonObject, Subschema>()
   readonly #visited = new Set<JsonObject>()
   readonly #referring: { from: JsonObject; to: string; resource: Resource }[] = []
-  readonly #patterns = new Map<string, JavaPattern | undefined>()
+  readonly #patterns = new Map<string, Pattern | undefined>()
 
   /** A schema that Confluent's registry stored may refer to the web. Any value fits there. */
   constructor(text: string, references: readonly { name: string; text: string }[], isNew: boolean) {
     const root = read(text)
-    const draft = root instanceof Map ? root.get('$schema') : undefined
-    this.isModern = typeof draft === 'string' && /\/draft\/20\d\d-\d\d\//.test(draft)
-    const home = this.#add(root, HOME)
+    const home = this.#add(root, HOME, undefined)
+    this.#text = text
     this.root = root as Subschema
     for (const { name, text: other } of references) {
-      const resource = this.#add(read(other), absolute(name, home.address))
+      const resource = this.#add(read(other), absolute(name, home.address), home.draft)
       this.#resources.set(absolute(name, HOME), resource)
     }
     for (const { from, to, resource } of this.#referring) {
-      const target = this.#find(to, resource)
-      if (target === undefined && isNew && !/^https?:\/\/json-schema\.org\//.test(to)) {
+      const isMetaSchema = /^https?:\/\/json-schema\.org\//.test(to)
+      let target = this.#resolve(to, resource)
+      while (target === undefined && this.#unread.length > 0) {
+        if (isMetaSchema) break
+        for (const each of this.#unread.splice(0))
+          this.#visit(each.schema, each.resource, each.place)
+        target = this.#resolve(to, resource)
+      }
+      if (target === undefined && isNew && !isMetaSchema) {
         fail(`The $ref ${quoted(to)} leads to nothing in the schema or its references`)
       }
       this.#targets.set(from, target ?? true)
     }
   }
 
+  /** Returns the schema as it was written, with all keywords. */
+  written(): Json {
+    return this.#ignored.size === 0 ? this.root : read(this.#text)
+  }
+
+  /** Whether this part is of draft 2019-09 or later, in which the keywords beside a `$ref` apply. */
+  isModern(schema: JsonObject): boolean {
+    return this.#modern.has(schema)
+  }
+
   targetOf(schema: JsonObject): Subschema | undefined {
     return this.#targets.get(schema)
   }
 
-  /** undefined for a pattern that only JavaScript's own engine reads, which cannot be stopped. */
-  pattern(source: string): JavaPattern | undefined {
+  /** undefined for a pattern that is accepted but cannot be matched here, such as `\p{InGreek}`. */
+  pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
     if (this.#patterns.size > MAX_PATTERNS) fail(`There are more than ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
-  #add(schema: Json, address: string): Resource {
-    const resource: Resource = { address, schema, anchors: new Map() }
+  #add(schema: Json, address: string, defaultDraft: Draft): Resource {
+    const draft = declaredDraft(schema) ?? defaultDraft
+    const resource: Resource = { address, schema, anchors: new Map(), draft }
     this.#resources.set(address, resource)
     const own = this.#visit(schema, resource, '#')
     this.#resources.set(address, own)
@@ -90,10 +118,27 @@ export class JsonSchema {
     if (this.#visited.has(schema)) return enclosing
     this.#visited.add(schema)
     const resource = this.#identify(schema, enclosing)
+    if (isModern(resource.draft)) this.#modern.add(schema)
+    this.#removeUnknown(schema, resource, place)
     for (const [key, value] of schema) this.#keyword(key, value, resource, `${place}/${key}`)
     const to = REFERRING.map((key) => schema.get(key)).find((each) => typeof each === 'string')
     if (to !== undefined) this.#referring.push({ from: schema, to, resource })
     return resource
+  }
+
+  #removeUnknown(schema: JsonObject, resource: Resource, place: string): void {
+    for (const [key, value] of schema) {
+      if (!isUnknownIn(resource.draft, key)) continue
+      schema.delete(key)
+      this.#ignored.set(
+        schema,
+        (this.#ignored.get(schema) ?? new Map<string, Json>()).set(key, value),
+      )
+      for (const [name, each] of key === '$defs' && value instanceof Map ? value : []) {
+        if (each instanceof Map)
+          this.#unread.push({ schema: each, resource, place: `${place}/$defs/${name}` })
+      }
+    }
   }
 
   #identify(schema: JsonObject, enclosing: Resource): Resource {
@@ -101,7 +146,17 @@ export class JsonSchema {
     const [path = '', fragment] = typeof id === 'string' ? id.split('#') : []
     let resource = enclosing
     if (path !== '') {
-      resource = { address: absolute(path, enclosing.address), schema, anchors: new Map() }
+      const draft = declaredDraft(schema) ?? enclosing.draft
+      const isOfOtherDraft = draft !== undefined && !schema.has(draft === 4 ? 'id' : '$id')
+      const isIgnored = isOfOtherDraft || (schema.has('$ref') && !isModern(draft))
+      const base = isIgnored ? (enclosing.base ?? enclosing) : undefined
+      resource = {
+        address: absolute(path, enclosing.address),
+        schema,
+        anchors: new Map(),
+        draft,
+        base,
+      }
       const known = this.#resources.get(resource.address)
       if (known === undefined || known.schema === schema)
         this.#resources.set(resource.address, resource)
@@ -145,6 +200,10 @@ export class JsonSchema {
     }
   }
 
+  #resolve(reference: string, from: Resource): Subschema | undefined {
+    return (from.base && this.#find(reference, from.base)) ?? this.#find(reference, from)
+  }
+
   #find(reference: string, from: Resource): Subschema | undefined {
     const hash = reference.includes('#') ? reference.indexOf('#') : reference.length
     const [path, fragment] = [reference.slice(0, hash), decoded(reference.slice(hash + 1))]
@@ -161,7 +220,7 @@ export class JsonSchema {
       const key = part.replaceAll('~1', '/').replaceAll('~0', '~')
       target =
         target instanceof Map
-          ? target.get(key)
+          ? (this.#ignored.get(target)?.get(key) ?? target.get(key))
           : Array.isArray(target)
             ? target[Number(key)]
             : undefined
@@ -198,12 +257,12 @@ function decoded(fragment: string): string {
   }
 }
 
-function compiled(source: string): JavaPattern | undefined {
+function compiled(source: string): Pattern | undefined {
   if (source.length > MAX_PATTERN_LENGTH) {
     fail(`The pattern ${quoted(source)} has more than ${MAX_PATTERN_LENGTH} characters`)
   }
   try {
-    return new JavaPattern(source)
+    return compilePattern(source)
   } catch (error) {
     if (!(error instanceof PatternError)) throw error
     try {

@@ -52,7 +52,7 @@ export class Shapes {
   #sort(keywords: JsonObject): Shape {
     const parts: Shape[] = []
     if (this.schema.targetOf(keywords) !== undefined) parts.push({ kind: 'reference', keywords })
-    if (parts.length > 0 && !this.schema.isModern) return parts[0]!
+    if (parts.length > 0 && !this.schema.isModern(keywords)) return parts[0]!
     for (const kind of ['enum', 'const', 'not'] as const)
       if (keywords.has(kind)) parts.push({ kind, keywords })
     for (const kind of ['allOf', 'anyOf', 'oneOf'] as const) {
@@ -69,7 +69,7 @@ export class Shapes {
       parts.push(Array.isArray(type) ? { kind: 'anyOf', keywords, parts: typed } : typed[0]!)
     for (const [kind, keys] of TELLING) {
       const isTold = keys.some(
-        (key) => keywords.has(key) && !(key === 'format' && this.schema.isModern),
+        (key) => keywords.has(key) && !(key === 'format' && this.schema.isModern(keywords)),
       )
       if (isTold && !typed.some((each) => each.kind === kind)) parts.push({ kind, keywords })
     }

@@ -39,7 +39,7 @@ class Validation {
     const seen: Seen = new Set()
     const target = this.#schema.targetOf(schema)
     let problem = target === undefined ? undefined : this.check(target, value, seen)
-    if (target === undefined || this.#schema.isModern) {
+    if (target === undefined || this.#schema.isModern(schema)) {
       problem ??= this.#plain(schema, value) ?? this.#combined(schema, value, seen)
       if (value instanceof Map) problem ??= this.#object(schema, value, seen)
       if (Array.isArray(value)) problem ??= this.#array(schema, value, seen)
