@@ -7,9 +7,11 @@ import {
   contextOf,
   DEFAULT_CONTEXT,
   GLOBAL_CONTEXT,
+  hasPrefix,
   isInScope,
   joined,
   qualified,
+  split,
 } from './subject-names.ts'
 
 export interface Version extends StoredSchema {
@@ -184,6 +186,18 @@ export class Catalog {
 
   ownMode(scope: string): Mode | undefined {
     return this.#modes.get(scope)
+  }
+
+  /** Returns the aliases whose names start with the prefix, by the subject that they point to. */
+  aliases(prefix: string): Map<string, string[]> {
+    const found = new Map<string, string[]>()
+    for (const [scope, { alias }] of this.#configs) {
+      if (alias === undefined || split(scope).name === '' || !hasPrefix(scope, prefix)) continue
+      const subject = qualified(alias, contextOf(scope))
+      if (found.get(subject)?.push(scope) === undefined) found.set(subject, [scope])
+    }
+    for (const names of found.values()) names.sort()
+    return found
   }
 
   scopesWithMode(): string[] {

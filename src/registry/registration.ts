@@ -12,6 +12,7 @@ import {
   versionIn,
   withVersion,
 } from './contracts.ts'
+import { earlierSpelling } from './earlier-spelling.ts'
 import { optional, whole } from './fields.ts'
 import { refusal } from './refusals.ts'
 import type { SchemaTexts } from './schema-texts.ts'
@@ -66,10 +67,11 @@ export class Registration {
   /** The version that has the schema. Rejects with RestError. */
   async lookUp(offer: Offer, withDeleted: boolean): Promise<Version | undefined> {
     const versions = this.#catalog.versions(offer.subject, withDeleted)
-    const content = await this.#spelled(offer, false)
-    return (
-      (await this.#among(versions, content)) ??
-      (await this.#among(versions, this.#completed(offer.subject, content)))
+    return this.#findBySpelling(
+      offer,
+      async (content) =>
+        (await this.#among(versions, content)) ??
+        (await this.#among(versions, this.#completed(offer.subject, content))),
     )
   }
 
@@ -84,18 +86,21 @@ export class Registration {
     const fitting = wanted
       .slice(version === LATEST ? -1 : 0)
       .filter((one) => id === undefined || one.id === id)
-    const content = await this.#spelled(offer, false)
     const config = this.#catalog.config(subject)
     const { defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet } = config
     const adds = defaultMetadata ?? overrideMetadata ?? defaultRuleSet ?? overrideRuleSet
-    return (
-      (adds === undefined ? await this.#among(fitting, content) : undefined) ??
-      (id === undefined ? await this.#among(fitting, this.#completed(subject, content)) : undefined)
+    return this.#findBySpelling(
+      offer,
+      async (content) =>
+        (adds === undefined ? await this.#among(fitting, content) : undefined) ??
+        (id === undefined
+          ? await this.#among(fitting, this.#completed(subject, content))
+          : undefined),
     )
   }
 
-  /** Rejects with RestError. */
-  async register(offer: Offer): Promise<Registered> {
+  /** `isForced` skips the compatibility check. Rejects with RestError. */
+  async register(offer: Offer, isForced: boolean): Promise<Registered> {
     const { subject } = offer
     const known = await this.existing(offer)
     if (known !== undefined) return unchanged(known)
@@ -113,7 +118,7 @@ export class Registration {
       const versions = this.#catalog.versions(subject)
       const same = offer.version === 0 ? await this.#among(versions, content) : undefined
       if (same !== undefined) return unchanged(same)
-      const reasons = await this.#objections(subject, content, versions)
+      const reasons = isForced ? [] : await this.#objections(subject, content, versions)
       if (reasons.length > 0) {
         const { compatibilityLevel: level } = this.#catalog.config(subject)
         const what = `The schema is incompatible with an earlier schema of '${subject}' (${level})`
@@ -128,6 +133,18 @@ export class Registration {
   async test(offer: Offer, earlier: readonly Version[]): Promise<readonly string[]> {
     const content = this.#completed(offer.subject, await this.#spelled(offer, true))
     return this.#objections(offer.subject, content, earlier)
+  }
+
+  /** Tries today's spelling of the schema, then the one that earlier releases stored. */
+  async #findBySpelling(
+    offer: Offer,
+    find: (content: Content) => Promise<Version | undefined>,
+  ): Promise<Version | undefined> {
+    const content = await this.#spelled(offer, false)
+    const found = await find(content)
+    const schema = found === undefined ? earlierSpelling(offer.content, content.schema) : undefined
+    if (schema === undefined) return found
+    return find(await this.#spelled({ ...offer, content: { ...content, schema } }, false))
   }
 
   /** True: the subject imports. */

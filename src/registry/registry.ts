@@ -46,6 +46,7 @@ export class Registry {
       texts,
       registration: new Registration(catalog, texts),
       about: () => ({ ...store.about(), version }),
+      requireAllPermissions: (request) => refuseUnlessWriter(request, [store.topic]),
       write: async (request, decide, topic) => {
         await refuseUnlessWriter(
           request,

@@ -16,8 +16,8 @@ import { asUuid, isSameContent } from './content.ts'
 import { rulesOf } from './contracts.ts'
 import { clearForImport, deleteContext, deleteSubject, deleteVersion } from './deletion.ts'
 import { unlessEmpty } from './fields.ts'
-import { noSchema, noSubject, noVersion, refusal } from './refusals.ts'
-import { type Offer, readOffer, type Registration } from './registration.ts'
+import { CODES, noSchema, noSubject, noVersion, refusal } from './refusals.ts'
+import { type Offer, readOffer, type Registered, type Registration } from './registration.ts'
 import { isInvalidSchema, type SchemaTexts, TYPES } from './schema-texts.ts'
 import { changedConfig, refuseReadOnly } from './settings.ts'
 import {
@@ -46,6 +46,8 @@ export interface Served {
   readonly texts: SchemaTexts
   readonly registration: Registration
   readonly about: () => { version: string; clusterId: string; groupId: string }
+  /** Rejects with RestError unless the user may make every change. */
+  readonly requireAllPermissions: (request: RestRequest) => Promise<void>
   /** Whoever may write to `topic` may make this change, besides those who may make all. */
   readonly write: (
     request: RestRequest,
@@ -127,9 +129,10 @@ function listSchemas(call: Call): RestReply {
   const { catalog, request, context } = call
   const prefix = qualified(request.query.get('subjectPrefix') ?? '', context)
   const ruleType = request.query.get('ruleType') ?? ''
+  const aliases = flagOf(request, 'aliases') ? catalog.aliases(prefix) : undefined
   const found = catalog
     .subjects()
-    .filter((subject) => hasPrefix(subject, prefix))
+    .filter((subject) => hasPrefix(subject, prefix) || aliases?.has(subject) === true)
     .map((subject) => catalog.versions(subject, flagOf(request, 'deleted')))
     .flatMap((versions) => (flagOf(request, 'latestOnly') ? versions.slice(-1) : versions))
     .filter(({ ruleSet }) => ruleType === '' || rulesOf(ruleSet).some((r) => r.type === ruleType))
@@ -137,7 +140,7 @@ function listSchemas(call: Call): RestReply {
   if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MOST_LISTED_LENGTH) {
     throw new RestError(422, 'These schemas are over 64 MB: ask for fewer, with offset and limit.')
   }
-  return json(listed.map(fieldsOf))
+  return json(listed.map((one) => ({ ...fieldsOf(one), aliases: aliases?.get(one.subject) })))
 }
 
 async function schemaOfId(call: Call): Promise<RestReply> {
@@ -260,8 +263,15 @@ async function register(call: Call): Promise<RestReply> {
     throw error
   })
   if (known !== undefined) return reply(known)
+  const force = async (error: unknown): Promise<Registered> => {
+    const isIncompatible = (error as Partial<RestError>).errorCode === CODES.incompatibleSchema
+    if (!isIncompatible || !flagOf(request, 'force')) throw error
+    // Overriding the compatibility level needs the same permission as changing it.
+    await call.requireAllPermissions(request)
+    return registration.register(offer, true)
+  }
   const decide = async (): Promise<Decision> => {
-    const { version, id, content, changes } = await registration.register(offer)
+    const { version, id, content, changes } = await registration.register(offer, false).catch(force)
     const stored = (): Version => {
       const one = catalog.version(subject, version)
       if (one?.id === id && isSameContent(one, content)) return one

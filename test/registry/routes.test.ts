@@ -363,3 +363,56 @@ test('after a reset there are no subjects, and no id has another meaning', async
   expect((await ask('GET /schemas/ids/2?format=resolved')).schema).toContain('cents')
   expect([await register('a', ONE), await register('b', MONEY)]).toEqual([3, 1])
 })
+
+test('force=true registers an incompatible schema, but not an invalid one', async () => {
+  const { register, ask } = await inMemory()
+  await register('a', { schema: '"int"' })
+  expect(await register('a', { schema: '"string"' }, '?force=false')).toBe(40901)
+  expect(await register('a', { schema: '"string"' }, '?force=true')).toBe(2)
+  expect(await register('a', { schema: '"text"' }, '?force=true')).toBe(42201)
+  await ask('PUT /mode/a', { mode: 'READONLY' })
+  expect(await register('a', { schema: '"long"' }, '?force=true')).toBe(42205)
+})
+
+test('force=true needs the permission that changing the compatibility level needs', async () => {
+  const { registry, register } = await inMemory()
+  await register('a-value', { schema: '"int"' })
+  const force = (schema: string) =>
+    registry.serve({
+      method: 'POST',
+      target: '/subjects/a-value/versions?force=true',
+      path: ['subjects', 'a-value', 'versions'],
+      query: new URLSearchParams('force=true'),
+      headers: {},
+      body: Buffer.from(JSON.stringify({ schema })),
+      user: { mayWrite: (topic) => topic === 'a' },
+    })
+  await expect(force('"string"')).rejects.toMatchObject({ errorCode: 40301 })
+  expect(JSON.parse((await force('"long"')).body)).toMatchObject({ id: 2 })
+})
+
+test('aliases=true lists the subjects that the matching aliases point to', async () => {
+  const { register, ask } = await inMemory()
+  for (const subject of ['orders', 'other', ':.eu:orders'])
+    await register(subject, { schema: '"int"' })
+  for (const subject of ['purchases', 'sales', ':.eu:sales'])
+    await ask(`PUT /config/${subject}`, { alias: 'orders' })
+  const listed = async (query: string) =>
+    (await ask(`GET /schemas?${query}`)).map(({ subject, aliases }) => [subject, aliases])
+  expect(await listed('aliases=true')).toEqual([
+    ['orders', ['purchases', 'sales']],
+    ['other', undefined],
+  ])
+  expect(await listed('aliases=true&subjectPrefix=pur')).toEqual([['orders', ['purchases']]])
+  expect(await listed('aliases=true&subjectPrefix=:.eu:s')).toEqual([
+    [':.eu:orders', [':.eu:sales']],
+  ])
+  expect(await listed('subjectPrefix=pur')).toEqual([])
+})
+
+test('a text that adds only the visibility of edition 2024 is a new version', async () => {
+  const { register } = await inMemory()
+  const proto = (text: string) => ({ schemaType: 'PROTOBUF', schema: `edition = "2024"; ${text}` })
+  expect(await register('a', proto('message A {}'))).toBe(1)
+  expect(await register('a', proto('local message A {}'))).toBe(2)
+})

@@ -1,33 +1,50 @@
-// Protobuf's binary encoding to and from its JSON mapping. Two things differ from what Google's
-// printers do by default, and every parser accepts both: fields have their declared names, and
+// Protobuf's binary encoding to and from its JSON mapping. By default two things differ from what
+// Google's printers do, and every parser accepts both: fields have their declared names, and
 // 64-bit integers are numbers. Fields without presence are shown with their default.
 import { ByteReader, ByteWriter, floatJson, floatOf, fromBase64 } from '../bytes.ts'
 import { integerJson, scaledInteger, Walk } from '../bytes.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { MAX_NESTING, quoted } from '../refusal.ts'
+import { quoted } from '../refusal.ts'
+import { builtInType, serializedIn, typeNameIn } from './any.ts'
 import type { EnumType, LinkedField, MessageType, ProtoSchema } from './link.ts'
 import { mapEntryOf } from './link.ts'
+import { literalOfBytes } from './string-literals.ts'
 import { hasOwnForm, ownForm, plainForm } from './well-known-json.ts'
+import { FIXED32, FIXED64, GROUP, GROUP_END, LENGTH, readField, VARINT } from './wire.ts'
 
 /** What the codec needs of a schema besides the message: extensions, and the types in an Any. */
 export type Surroundings = Pick<ProtoSchema, 'extensions' | 'find'>
 
+export interface ProtobufSpelling {
+  /** Use JSON names (`firstName`) and print 64-bit integers as strings, as Google's printers do. */
+  readonly isStandard?: boolean | undefined
+}
+
 /** Throws InvalidRecord. Fields that the schema does not have are left out. */
-export function decodeProtobuf(schema: Surroundings, type: MessageType, bytes: Uint8Array): Json {
-  return new Decoder(schema, new Walk(type.declaration.name)).message(type, bytes)
+export function decodeProtobuf(
+  schema: Surroundings,
+  type: MessageType,
+  bytes: Uint8Array,
+  { isStandard = false }: ProtobufSpelling = {},
+): Json {
+  return new Decoder(
+    schema,
+    new Walk(type.declaration.name),
+    isStandard ? 'standard' : 'declared',
+  ).message(type, bytes)
 }
 
 /**
  * As the text format has a message, for descriptors: only the fields that are set, no forms of
- * well-known types, a map as its entries, bytes as characters, and a symbol as a bare word, which
- * a JsonNumber holds.
+ * well-known types, a map as its entries, bytes as a string literal, and a symbol as a bare word,
+ * which a JsonNumber holds.
  */
 export function decodeLiterally(
   schema: Surroundings,
   type: MessageType,
   bytes: Uint8Array,
 ): JsonObject {
-  return new Decoder(schema, new Walk(type.declaration.name), true).message(
+  return new Decoder(schema, new Walk(type.declaration.name), 'literal').message(
     type,
     bytes,
   ) as JsonObject
@@ -43,7 +60,6 @@ export function encodeProtobuf(
   return new Encoder(schema, walk).message(type, json)
 }
 
-const [VARINT, FIXED64, LENGTH, GROUP, GROUP_END, FIXED32] = [0, 1, 2, 3, 4, 5]
 const ANY = 'google.protobuf.Any'
 const NULL_VALUE = 'google.protobuf.NullValue'
 
@@ -51,23 +67,29 @@ class Decoder {
   readonly #schema: Surroundings
   readonly #walk: Walk
   readonly #isLiteral: boolean
+  readonly #isStandard: boolean
 
-  constructor(schema: Surroundings, walk: Walk, isLiteral = false) {
+  constructor(schema: Surroundings, walk: Walk, form: 'declared' | 'standard' | 'literal') {
     this.#schema = schema
     this.#walk = walk
-    this.#isLiteral = isLiteral
+    this.#isLiteral = form === 'literal'
+    this.#isStandard = form === 'standard'
   }
 
   message(type: MessageType, bytes: Uint8Array): Json {
     const found = this.#scan(type, new ByteReader(bytes, this.#walk))
     const json: JsonObject = new Map()
+    // Map entries and well-known types are converted afterwards, by their declared names.
+    const hasJsonNames = this.#isStandard && !type.isMapEntry && !hasOwnForm(type.fullName)
     this.#walk.count(type.fields.size)
     for (const field of new Set([...type.fields.values(), ...found.keys()])) {
       const parts = found.get(field)
       if (parts === undefined && (this.#isLiteral || (field.hasPresence && !type.isMapEntry)))
         continue
       this.#walk.enter(field.name)
-      json.set(field.name, this.#field(field, parts ?? []))
+      // Two fields of a proto2 message can have the same JSON name.
+      const isJsonName = hasJsonNames && type.names.get(field.jsonName) === field
+      json.set(isJsonName ? field.jsonName : field.name, this.#field(field, parts ?? []))
       this.#walk.leave()
     }
     if (this.#isLiteral) return json
@@ -80,14 +102,10 @@ class Decoder {
     const chosen = new Map<unknown, LinkedField>()
     const extensions = this.#schema.extensions.get(type.fullName)
     while (reader.left > 0) {
-      const tag = Number(reader.varint())
-      const [number, wire] = [Math.floor(tag / 8), tag % 8]
-      if (number === 0) this.#walk.fail('is not Protobuf: it has a field with the number 0')
-      const bytes = this.#take(reader, wire, 0)
+      const { number, wire, bytes } = readField(reader, this.#walk)
       const field = type.fields.get(number) ?? extensions?.get(number)
       if (field === undefined) continue
-      const expected = wireTypeOf(field)
-      if (wire !== expected && !(wire === LENGTH && field.isRepeated)) {
+      if (!isReadable(field, wire)) {
         this.#walk.fail(`has another type in the field ${field.name} than its schema`)
       }
       const { oneof } = field.declaration
@@ -99,24 +117,6 @@ class Decoder {
       if (found.get(field)?.push(bytes) === undefined) found.set(field, [bytes])
     }
     return found
-  }
-
-  #take(reader: ByteReader, wire: number, depth: number): Buffer {
-    const start = reader.at
-    if (wire === LENGTH) return reader.take(Number(reader.varint()))
-    if (wire === FIXED32 || wire === FIXED64) return reader.take(wire === FIXED32 ? 4 : 8)
-    if (wire === VARINT) {
-      reader.varint()
-      return reader.bytes.subarray(start, reader.at)
-    }
-    if (wire !== GROUP || depth > MAX_NESTING) this.#walk.fail('is not Protobuf')
-    for (;;) {
-      const end = reader.at
-      const inner = Number(reader.varint() & 7n)
-      if (inner === GROUP_END) return reader.bytes.subarray(start, end)
-      this.#walk.count()
-      this.#take(reader, inner, depth + 1)
-    }
   }
 
   #field(field: LinkedField, parts: readonly Buffer[]): Json {
@@ -135,34 +135,52 @@ class Decoder {
       return new Map(items.map((entry) => pairOf(type, entry as JsonObject)))
     }
     if (type === 'string' || type === 'bytes') {
-      const encoding = type === 'string' ? 'utf8' : this.#isLiteral ? 'latin1' : 'base64'
-      const texts = parts.map((bytes) => bytes.toString(encoding))
+      const texts = parts.map((bytes) => {
+        if (type === 'string') return bytes.toString()
+        return this.#isLiteral ? literalOfBytes(bytes) : bytes.toString('base64')
+      })
       return field.isRepeated ? texts : (texts.at(-1) ?? '')
     }
     const values: Json[] = []
     for (const bytes of parts) {
       for (const reader = new ByteReader(bytes, this.#walk); reader.left > 0; this.#walk.count()) {
-        const value = readNumber(type, reader)
-        values.push(this.#isLiteral && typeof value === 'string' ? new JsonNumber(value) : value)
+        values.push(this.#number(type, reader))
       }
     }
     if (field.isRepeated) return values
-    return values.length > 0 ? values.at(-1)! : readNumber(type, new ByteReader(ZEROS, this.#walk))
+    return values.length > 0
+      ? values.at(-1)!
+      : this.#number(type, new ByteReader(ZEROS, this.#walk))
   }
 
-  /** With the fields of its content, if the schema knows that type. */
+  #number(type: string | EnumType, reader: ByteReader): Json {
+    const value = readNumber(type, reader)
+    if (this.#isLiteral && typeof value === 'string') return new JsonNumber(value)
+    const isQuoted = this.#isStandard && typeof type === 'string' && type.endsWith('64')
+    return isQuoted && value instanceof JsonNumber ? value.text : value
+  }
+
+  /** With the fields of its content if the type is known, or else with base64. */
   #any(plain: JsonObject): Json {
     const [url, value] = [plain.get('type_url'), plain.get('value')]
     if (typeof url !== 'string' || typeof value !== 'string') return plain
-    const type = this.#schema.find(url.slice(url.lastIndexOf('/') + 1))
-    const json: JsonObject = new Map([['@type', url]])
-    if (type?.kind !== 'message') return json.set('value', value)
-    this.#walk.enter('value')
-    const content = this.message(type, Buffer.from(value, 'base64'))
-    this.#walk.leave()
-    return hasOwnForm(type.fullName)
-      ? json.set('value', content)
-      : new Map([...json, ...(content as JsonObject)])
+    if (url === '' && value === '') return new Map()
+    const own = this.#schema.find(typeNameIn(url))
+    const type = own ?? builtInType(typeNameIn(url))
+    let members: JsonObject = new Map([['value', value]])
+    if (type?.kind === 'message') {
+      const error = this.#walk.attempt(() => {
+        this.#walk.enter('value')
+        const content = this.message(type, Buffer.from(value, 'base64'))
+        this.#walk.leave()
+        members = hasOwnForm(type.fullName)
+          ? new Map([['value', content]])
+          : (content as JsonObject)
+      })
+      // Content that the schema says nothing about does not make the record unreadable.
+      if (error !== undefined && own !== undefined) throw error
+    }
+    return new Map([['@type', url], ...members])
   }
 }
 
@@ -193,6 +211,13 @@ function narrowed(type: string, value: bigint): bigint {
   return type[0] === 'u' || type[0] === 'f'
     ? BigInt.asUintN(bits, value)
     : BigInt.asIntN(bits, value)
+}
+
+function isReadable(field: LinkedField, wire: number): boolean {
+  const { type, isRepeated } = field
+  // Earlier releases chose the wrong one of a message's two encodings for some edition schemas.
+  if (typeof type !== 'string' && type.kind === 'message') return wire === LENGTH || wire === GROUP
+  return wire === wireTypeOf(field) || (wire === LENGTH && isRepeated)
 }
 
 function wireTypeOf({ type, isGroup }: LinkedField): number {
@@ -239,7 +264,7 @@ class Encoder {
     }
     this.#walk.count(type.fields.size)
     for (const field of type.fields.values()) {
-      if (field.declaration.label !== 'required' || values.has(field)) continue
+      if (!field.isRequired || values.has(field)) continue
       this.#walk.fail(`lacks the required field ${field.name}`)
     }
     return values
@@ -308,13 +333,35 @@ class Encoder {
   #any(json: Json): Json {
     const url = json instanceof Map ? json.get('@type') : undefined
     if (!(json instanceof Map) || typeof url !== 'string') return json
-    const type = this.#schema.find(url.slice(url.lastIndexOf('/') + 1))
-    const rest = new Map([...json].filter(([name]) => name !== '@type'))
-    if (type?.kind !== 'message') return rest.set('type_url', url)
-    this.#walk.enter('value')
-    const bytes = this.message(type, hasOwnForm(type.fullName) ? (rest.get('value') ?? null) : rest)
-    this.#walk.leave()
+    const members = new Map([...json].filter(([name]) => name !== '@type'))
+    const bytes = this.#anyContent(typeNameIn(url), members)
     return new Map<string, Json>().set('type_url', url).set('value', bytes.toString('base64'))
+  }
+
+  /** The content of a type that the schema does not have may also be given already serialized. */
+  #anyContent(name: string, members: JsonObject): Buffer {
+    const own = this.#schema.find(name)
+    const type = own ?? builtInType(name)
+    let bytes = own?.kind === 'message' ? undefined : serializedIn(members)
+    if (type?.kind !== 'message') {
+      const advice = 'Import its file, or give the serialized message as "value" in base64'
+      return (
+        bytes ??
+        this.#walk.fail(
+          `has the type ${quoted(name)}, which the schema does not define or import. ${advice}`,
+        )
+      )
+    }
+    const error = this.#walk.attempt(() => {
+      this.#walk.enter('value')
+      bytes = this.message(
+        type,
+        hasOwnForm(type.fullName) ? (members.get('value') ?? null) : members,
+      )
+      this.#walk.leave()
+    })
+    if (bytes === undefined) throw error!
+    return bytes
   }
 }
 

@@ -3,10 +3,20 @@
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
 import { camelCase } from './link.ts'
-import type { Enum, Extend, Field, Message, Oneof, Option, OptionValue } from './syntax.ts'
+import { unescaped } from './string-literals.ts'
+import type {
+  Enum,
+  Extend,
+  Field,
+  Import,
+  Message,
+  Oneof,
+  Option,
+  OptionValue,
+  Visibility,
+} from './syntax.ts'
 import { MAX_DECLARATION_DEPTH, type ProtoFile, type Range, type Reserved } from './syntax.ts'
 import { grouped } from './text.ts'
-import { unescaped } from './tokens.ts'
 
 export function fileOfDescriptor(json: JsonObject): ProtoFile {
   const syntax = textOf(json, 'syntax')
@@ -24,10 +34,16 @@ export function fileOfDescriptor(json: JsonObject): ProtoFile {
     edition: isEdition ? (textOf(json, 'edition') ?? '2023').replace('EDITION_', '') : undefined,
     package:
       (textOf(json, 'package') ?? '') === '' ? '' : nameOf(json, 'package', /^(?!\.)[\w.]+$/),
-    imports: listOf<string>(json, 'dependency').map((path, i) => ({
-      path,
-      isPublic: publics.has(i),
-    })),
+    imports: [
+      ...listOf<string>(json, 'dependency').map((path, i): Import => ({
+        path,
+        modifier: publics.has(i) ? 'public' : undefined,
+      })),
+      ...listOf<string>(json, 'option_dependency').map((path): Import => ({
+        path,
+        modifier: 'option',
+      })),
+    ],
     ...reader.container(json, 'message_type', 0),
     services: listOf(json, 'service').map((service) => ({
       name: nameOf(service),
@@ -83,6 +99,7 @@ class Reader {
     const fields: Field[] = []
     return {
       name: nameOf(json),
+      visibility: visibilityOf(json),
       ...this.container(json, 'nested_type', depth, fields),
       fields,
       reserved: reservedOf(json, 1),
@@ -138,7 +155,20 @@ function enumOf(json: JsonObject): Enum {
   const values = listOf(json, 'value').map((value) => {
     return { name: nameOf(value), number: numberOf(value, 'number'), options: optionsOf(value) }
   })
-  return { name: nameOf(json), values, reserved: reservedOf(json, 0), options: optionsOf(json) }
+  return {
+    name: nameOf(json),
+    visibility: visibilityOf(json),
+    values,
+    reserved: reservedOf(json, 0),
+    options: optionsOf(json),
+  }
+}
+
+function visibilityOf(json: JsonObject): Visibility | undefined {
+  const symbol = textOf(json, 'visibility')
+  return (['local', 'export'] as const).find(
+    (word) => symbol === `VISIBILITY_${word.toUpperCase()}`,
+  )
 }
 
 function reservedOf(json: JsonObject, beyond: number): Reserved[] {

@@ -6,10 +6,10 @@ import { InvalidSchema, quoted } from '../refusal.ts'
 import { decodeLiterally, encodeProtobuf, type Surroundings } from './codec.ts'
 import { fileOfDescriptor } from './descriptor-reader.ts'
 import { type LinkedField, mapEntryOf, messagesIn, type MessageType, ProtoSchema } from './link.ts'
+import { bytesOfLiteral, escaped, literalOfBytes } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
 import { integerOf, optionText, type Range, type Reserved, type RpcGroup } from './syntax.ts'
 import { grouped, merged, nestedValue } from './text.ts'
-import { escaped } from './tokens.ts'
 import { wellKnownFile } from './well-known.ts'
 
 /** The options of the schema's own are found with the schema, so it may be read twice. */
@@ -79,13 +79,17 @@ class Writer {
     const { file } = this.#schema
     const edition = `EDITION_${file.edition}`
     const isKnown = /^EDITION_202[34]$/.test(edition)
+    const imports = file.imports.filter(({ modifier }) => modifier !== 'option')
     return this.#part({
       // Confluent's name for it. Clients replace it.
       name: 'default',
       package: file.package === '' ? undefined : file.package,
-      dependency: file.imports.map(({ path }) => path),
-      public_dependency: file.imports.flatMap(({ isPublic }, i) =>
-        isPublic ? integerJson(i) : [],
+      dependency: imports.map(({ path }) => path),
+      public_dependency: imports.flatMap(({ modifier }, i) =>
+        modifier === 'public' ? integerJson(i) : [],
+      ),
+      option_dependency: file.imports.flatMap(({ modifier, path }) =>
+        modifier === 'option' ? path : [],
       ),
       message_type: messagesIn(file).map((message) => this.#message(message, message)),
       enum_type: file.enums.map((type) => this.#enum(type, file)),
@@ -114,6 +118,7 @@ class Writer {
     const maps = message.fields.filter(({ mapKey }) => mapKey !== undefined)
     return this.#part({
       name: message.name,
+      visibility: visibilityOf(message),
       field: fields,
       nested_type: [
         ...messagesIn(message).map((nested) => this.#message(nested, nested)),
@@ -138,20 +143,16 @@ class Writer {
     const { type, isRepeated } = this.#schema.fieldOf(field)
     const kind = typeof type === 'string' ? type : field.group === undefined ? type.kind : 'group'
     const given = optionText(field.options, 'default')
-    const isInteger = given !== undefined && /(32|64)$/.test(kind)
+    const jsonName = optionText(field.options, 'json_name')
     return this.#part({
       name: field.name,
       number: field.number,
       label: `LABEL_${(isRepeated ? 'repeated' : (field.label ?? 'optional')).toUpperCase()}`,
       type: `TYPE_${kind.toUpperCase()}`,
       type_name: typeof type === 'string' ? undefined : `.${type.fullName}`,
-      default_value: isInteger
-        ? String(integerOf(given) ?? given)
-        : kind === 'bytes'
-          ? given && escaped(given)
-          : given,
+      default_value: given && defaultValueOf(kind, given),
       options: this.#options('Field', field.options, scope),
-      json_name: optionText(field.options, 'json_name'),
+      json_name: jsonName && bytesOfLiteral(jsonName).toString(),
     })
   }
 
@@ -165,6 +166,7 @@ class Writer {
   #enum(type: Enum, scope: Container): JsonObject {
     return this.#part({
       name: type.name,
+      visibility: visibilityOf(type),
       value: type.values.map(({ name, number, options }) => {
         return this.#part({ name, number, options: this.#options('EnumValue', options, scope) })
       }),
@@ -220,7 +222,7 @@ class Writer {
     }
     const { kind, text } = value
     if (kind === 'string')
-      return type === 'bytes' ? Buffer.from(text, 'latin1').toString('base64') : text
+      return bytesOfLiteral(text).toString(type === 'bytes' ? 'base64' : 'utf8')
     if (type === 'bool') return /^(true|True|t|1)$/.test(text)
     const number =
       integerOf(text) ?? floatOf(text.replace(/inf$/, 'Infinity').replace(/^nan$/, 'NaN'), 8)
@@ -257,4 +259,14 @@ class Writer {
     if (this.#parts <= MOST_PARTS) return
     throw new InvalidSchema(`The schema has no descriptor: it has more than ${MOST_PARTS} parts.`)
   }
+}
+
+function visibilityOf({ visibility }: Message | Enum): string | undefined {
+  return visibility && `VISIBILITY_${visibility.toUpperCase()}`
+}
+
+function defaultValueOf(kind: string, given: string): string {
+  if (/(32|64)$/.test(kind)) return String(integerOf(given) ?? given)
+  const bytes = bytesOfLiteral(given)
+  return kind === 'bytes' ? escaped(literalOfBytes(bytes)) : bytes.toString()
 }

@@ -2,8 +2,9 @@
 // resolved, and each field knows how it is encoded. Refuses what protoc would not compile, as far
 // as records depend on it.
 import { InvalidSchema, quoted } from '../refusal.ts'
+import { bytesOfLiteral } from './string-literals.ts'
 import type { Container, Enum, Field, Message, ProtoFile } from './syntax.ts'
-import { MAX_FIELD_NUMBER, optionText } from './syntax.ts'
+import { featureText, MAX_FIELD_NUMBER, optionText } from './syntax.ts'
 import { wellKnownFile } from './well-known.ts'
 
 const SCALARS = new Set(
@@ -37,10 +38,12 @@ export interface LinkedField {
   readonly declaration: Field
   /** Of an extension `[full.name]`. */
   readonly name: string
+  readonly jsonName: string
   readonly number: number
   /** A string is the name of a scalar type. */
   readonly type: string | MessageType | EnumType
   readonly isRepeated: boolean
+  readonly isRequired: boolean
   readonly isPacked: boolean
   readonly isGroup: boolean
   /** A record tells the default value from an absent one. */
@@ -162,16 +165,17 @@ export class ProtoSchema {
       for (const field of fields) {
         const scope = childOf(this.#scopes.get(container)!, field.name)
         const linked = this.#field(field, container, file)
-        scope.extension = { ...linked, name: `[${scope.fullName}]`, hasPresence: true }
+        const name = `[${scope.fullName}]`
+        scope.extension = { ...linked, name, jsonName: name, hasPresence: true }
         known.set(field.number, scope.extension).set(scope.extension.name, scope.extension)
       }
     }
     for (const message of messagesIn(container)) {
       const type = this.typeOf(message)
-      for (const field of message.fields) addField(type, this.#field(field, message, file))
+      for (const field of message.fields)
+        addField(type, this.#field(field, message, file, type.isMapEntry))
       for (const field of type.fields.values()) {
-        const name = optionText(field.declaration.options, 'json_name') ?? camelCase(field.name)
-        if (!type.names.has(name)) type.names.set(name, field)
+        if (!type.names.has(field.jsonName)) type.names.set(field.jsonName, field)
       }
       if (type.isMapEntry && !(type.fields.has(1) && type.fields.has(2))) {
         fail(`The map entry ${type.fullName} needs a key and a value`)
@@ -180,7 +184,7 @@ export class ProtoSchema {
     }
   }
 
-  #field(field: Field, container: Container, file: ProtoFile): LinkedField {
+  #field(field: Field, container: Container, file: ProtoFile, isInMapEntry = false): LinkedField {
     const { name, number, label, mapKey } = field
     const refuse = (says: string) => fail(`The field ${quoted(name)} ${says}`)
     if (name.length > MAX_NAME_LENGTH) refuse(`has more than ${MAX_NAME_LENGTH} characters`)
@@ -198,23 +202,28 @@ export class ProtoSchema {
     const feature = (key: string) =>
       file.edition === undefined
         ? undefined
-        : (optionText(field.options, key) ?? this.#featureOf(file, key))
+        : (featureText(field.options, key) ?? this.#featureOf(file, key))
     const isMessage = typeof type !== 'string' && type.kind === 'message'
     const isRepeated = label === 'repeated' || mapKey !== undefined
     const isPackedUnlessSaid =
       file.edition === undefined
         ? file.syntax === 'proto3'
-        : feature('features.repeated_field_encoding') !== 'EXPANDED'
-    const isImplicit = file.syntax === 'proto3' || feature('features.field_presence') === 'IMPLICIT'
+        : feature('repeated_field_encoding') !== 'EXPANDED'
+    const isImplicit = file.syntax === 'proto3' || feature('field_presence') === 'IMPLICIT'
+    // The entries of a map and their values are always length-prefixed.
     const isDelimited =
-      isMessage && mapKey === undefined && feature('features.message_encoding') === 'DELIMITED'
+      isMessage && !type.isMapEntry && !isInMapEntry && feature('message_encoding') === 'DELIMITED'
     const isPacked = (optionText(field.options, 'packed') ?? String(isPackedUnlessSaid)) === 'true'
+    const jsonName = optionText(field.options, 'json_name')
     const linked: LinkedField = {
       declaration: field,
       name,
+      jsonName: jsonName === undefined ? camelCase(name) : bytesOfLiteral(jsonName).toString(),
       number,
       type,
       isRepeated,
+      isRequired:
+        label === 'required' || (!isRepeated && feature('field_presence') === 'LEGACY_REQUIRED'),
       isPacked: isPacked && isRepeated && !isMessage && type !== 'string' && type !== 'bytes',
       isGroup: field.group !== undefined || isDelimited,
       hasPresence:
@@ -226,7 +235,7 @@ export class ProtoSchema {
 
   #featureOf(file: ProtoFile, key: string): string | undefined {
     const known = this.#features.get(file) ?? new Map<string, string | undefined>()
-    if (!known.has(key)) this.#features.set(file, known.set(key, optionText(file.options, key)))
+    if (!known.has(key)) this.#features.set(file, known.set(key, featureText(file.options, key)))
     return known.get(key)
   }
 
@@ -252,7 +261,7 @@ export class ProtoSchema {
     }
     const { fullName } = this.#scopes.get(container)!
     const entry = messageType(`${fullName}.${declaration.name}`, declaration, file)
-    for (const each of declaration.fields) addField(entry, this.#field(each, container, file))
+    for (const each of declaration.fields) addField(entry, this.#field(each, container, file, true))
     return entry
   }
 }

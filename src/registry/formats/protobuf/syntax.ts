@@ -46,8 +46,10 @@ export interface Container {
   readonly extends: Extend[]
   readonly options: Option[]
 }
+export type Visibility = 'local' | 'export'
 export interface Message extends Container {
   readonly name: string
+  readonly visibility?: Visibility | undefined
   /** Those of the oneofs too. */
   readonly fields: Field[]
   readonly reserved: Reserved[]
@@ -55,6 +57,7 @@ export interface Message extends Container {
 }
 export interface Enum {
   readonly name: string
+  readonly visibility?: Visibility | undefined
   readonly values: { name: string; number: number; options: readonly Option[] }[]
   readonly reserved: Reserved[]
   readonly options: Option[]
@@ -70,11 +73,16 @@ export interface RpcGroup {
   readonly rpcs: Rpc[]
   readonly options: Option[]
 }
+export interface Import {
+  readonly path: string
+  /** `option` imports a file only for its custom options. */
+  readonly modifier: 'public' | 'option' | undefined
+}
 export interface ProtoFile extends Container {
   syntax: string | undefined
   edition: string | undefined
   package: string
-  readonly imports: { readonly path: string; readonly isPublic: boolean }[]
+  readonly imports: Import[]
   readonly services: RpcGroup[]
 }
 
@@ -85,6 +93,16 @@ export function parseProto(source: string): ProtoFile {
 export function optionText(options: readonly Option[], name: string): string | undefined {
   const value = options.findLast((option) => option.name.join('.') === name)?.value
   return value !== undefined && 'text' in value ? value.text : undefined
+}
+
+/** Returns a feature of an edition, given as `features.name = X` or as `features = { name: X }`. */
+export function featureText(options: readonly Option[], name: string): string | undefined {
+  const aggregated = options.flatMap((option) => {
+    const isAggregate = option.name.join('.') === 'features' && option.value.kind === 'message'
+    const value = isAggregate ? option.value.entries.get(name) : undefined
+    return value === undefined ? [] : { name: [name], value }
+  })
+  return optionText(options, `features.${name}`) ?? optionText(aggregated, name)
 }
 
 /** Decimal, hexadecimal or octal. undefined for any other word. */
@@ -106,6 +124,7 @@ function emptyContainer(): Container {
 class Parser {
   readonly #tokens: Tokens
   #depth = 0
+  #edition: string | undefined
 
   constructor(source: string) {
     this.#tokens = new Tokens(source)
@@ -120,6 +139,7 @@ class Parser {
       tokens.expect('=')
       if (key === 'syntax' && !/^proto[23]$/.test(tokens.text)) tokens.expected('proto2 or proto3')
       file[key] = tokens.take('string')
+      this.#edition = file.edition
       tokens.expect(';')
     }
     while (tokens.kind !== 'end') {
@@ -128,9 +148,10 @@ class Parser {
         file.package = this.#dotted()
         tokens.expect(';')
       } else if (tokens.takes('import')) {
-        const isPublic = tokens.takes('public')
+        if (tokens.is('option')) this.#requireEdition2024('"import option"')
+        const modifier = (['public', 'option'] as const).find((word) => tokens.takes(word))
         tokens.takes('weak')
-        file.imports.push({ path: tokens.take('string'), isPublic })
+        file.imports.push({ path: tokens.take('string'), modifier })
         tokens.expect(';')
       } else if (tokens.takes('service')) file.services.push(this.#service())
       else tokens.expected('a declaration such as "message"')
@@ -140,14 +161,31 @@ class Parser {
 
   #declares(container: Container): boolean {
     const tokens = this.#tokens
-    if (tokens.takes('message')) container.messages.push(this.#message(tokens.take('name')))
-    else if (tokens.takes('enum')) container.enums.push(this.#enum())
+    const visibility = this.#visibility()
+    if (tokens.takes('message'))
+      container.messages.push({ ...this.#message(tokens.take('name')), visibility })
+    else if (tokens.takes('enum')) container.enums.push({ ...this.#enum(), visibility })
     else if (tokens.takes('extend')) {
       const extend: Extend = { type: this.#typeName(), fields: [] }
       this.#block(() => extend.fields.push(this.#field(undefined)))
       container.extends.push(extend)
     } else return this.#takesOption(container.options)
     return true
+  }
+
+  #visibility(): Visibility | undefined {
+    const tokens = this.#tokens
+    if (!tokens.is('local') && !tokens.is('export')) return undefined
+    // In `local message = 1;` the same words are the type and the name of a field.
+    const [keyword, name] = tokens.peek(2)
+    if (!/^(message|enum)$/.test(keyword!.text) || name!.kind !== 'name') return undefined
+    this.#requireEdition2024(`"${tokens.text}"`)
+    return tokens.advance() as Visibility
+  }
+
+  #requireEdition2024(what: string): void {
+    if (!(Number(this.#edition) >= 2024))
+      this.#tokens.fail(`${what} requires edition 2024 or later`)
   }
 
   #block(statement: () => unknown): void {

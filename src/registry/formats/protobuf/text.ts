@@ -2,10 +2,10 @@
 // it. The normalized form also sorts, and spells out the name of each type.
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../refusal.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
+import { escaped } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Oneof, Option, OptionValue } from './syntax.ts'
 import type { ProtoFile, Range, Reserved, RpcGroup } from './syntax.ts'
 import { asOne, integerOf, MAX_ENUM_NUMBER, MAX_FIELD_NUMBER } from './syntax.ts'
-import { escaped } from './tokens.ts'
 
 export function protoText(schema: ProtoSchema, isNormalized: boolean): string {
   return new Writer(schema, isNormalized).file(schema.file)
@@ -75,12 +75,12 @@ class Writer {
       this.#line(`syntax = "${file.syntax}";`)
     }
     if (file.package !== '') this.#line(`package ${file.package};`)
-    const imports = [false, true].flatMap((isPublic) => {
+    const imports = [undefined, 'public', 'option'].flatMap((modifier) => {
       const paths = file.imports
-        .filter((each) => each.isPublic === isPublic)
+        .filter((each) => each.modifier === modifier)
         .map(({ path }) => path)
       const ordered = this.#isNormalized ? [...new Set(paths)].sort() : paths
-      return ordered.map((path) => `import ${isPublic ? 'public ' : ''}"${escaped(path)}";`)
+      return ordered.map((path) => `import ${prefixed(modifier, `"${escaped(path)}"`)};`)
     })
     this.#section(imports, (line) => this.#line(line))
     this.#optionSection(file.options)
@@ -95,7 +95,7 @@ class Writer {
       !this.#isNormalized || !this.#schema.typeOf(message).isMapEntry
     this.#section([...all.filter(isShown), ...enums], (type) => {
       if ('values' in type) this.#enum(type)
-      else this.#message(`message ${type.name}`, type)
+      else this.#message(prefixed(type.visibility, `message ${type.name}`), type)
     })
   }
 
@@ -159,7 +159,7 @@ class Writer {
   }
 
   #enum(type: Enum): void {
-    this.#block(`enum ${type.name}`, () => {
+    this.#block(prefixed(type.visibility, `enum ${type.name}`), () => {
       this.#blank()
       for (const line of this.#reserved(type.reserved, MAX_ENUM_NUMBER)) this.#line(line)
       for (const option of this.#options(type.options)) this.#line(`option ${option};`)
@@ -311,6 +311,10 @@ class Writer {
     }
     this.#lines.push(line)
   }
+}
+
+function prefixed(modifier: string | undefined, text: string): string {
+  return modifier === undefined ? text : `${modifier} ${text}`
 }
 
 function fullType({ type }: LinkedField): string {

@@ -2,12 +2,10 @@
 // Confluent's registry drops them.
 import { placeIn } from '../json.ts'
 import { InvalidSchema, quoted } from '../refusal.ts'
+import { unescaped } from './string-literals.ts'
 
 const NAME = /[A-Za-z_]\w*/y
 const NUMBER = /0[xX][\da-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[fF]?/y
-const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U(00[\da-fA-F]{6})|(.))/g
-/** The letter behind a backslash, and the character at the same place that it stands for. */
-const [LETTERS, CONTROLS] = ['abfnrtv', '\x07\b\f\n\r\t\v']
 
 export class Tokens {
   kind: 'name' | 'number' | 'string' | 'sign' | 'end' = 'end'
@@ -36,6 +34,17 @@ export class Tokens {
       this.#at++
     }
     return taken
+  }
+
+  /** Returns the kind and text of the `count` tokens after the current one, without consuming them. */
+  peek(count: number): Pick<Tokens, 'kind' | 'text'>[] {
+    const current = [this.kind, this.text, this.#start, this.#at] as const
+    const ahead = Array.from({ length: count }, () => {
+      this.advance()
+      return { kind: this.kind, text: this.text }
+    })
+    ;[this.kind, this.text, this.#start, this.#at] = current
+    return ahead
   }
 
   is(word: string): boolean {
@@ -98,22 +107,4 @@ export class Tokens {
     this.text = unescaped(source.slice(this.#at + 1, end))
     this.#at = end + 1
   }
-}
-
-/** An octal or hexadecimal escape gives the character with that number. */
-export function unescaped(text: string): string {
-  return text.replaceAll(ESCAPE, (_, ...groups: (string | undefined)[]) => {
-    const [octal, hex, short, long, other] = groups
-    if (other !== undefined) return CONTROLS[LETTERS.indexOf(other)] ?? other
-    const code = octal === undefined ? parseInt((hex ?? short ?? long)!, 16) : parseInt(octal, 8)
-    return String.fromCodePoint(code > 0x10ffff ? 0xfffd : code)
-  })
-}
-
-export function escaped(text: string): string {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is escaped
-  return text.replaceAll(/[\0-\x1f\\'"]/g, (char) => {
-    if (char >= ' ') return `\\${char}`
-    return `\\${LETTERS[CONTROLS.indexOf(char)] ?? char.charCodeAt(0).toString(8).padStart(3, '0')}`
-  })
 }

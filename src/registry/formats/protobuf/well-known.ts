@@ -17,6 +17,13 @@ export function wellKnownFile(path: string): ProtoFile | undefined {
   return parsed.get(name)
 }
 
+/** The import paths of the well-known types that a record can contain. */
+export function wellKnownTypePaths(): string[] {
+  return Object.keys(FILES)
+    .filter((name) => !/\/(descriptor|meta)$/.test(name))
+    .map((name) => `${name}.proto`)
+}
+
 /** An enum whose values count from 0. */
 function counting(name: string, symbols: string): string {
   const values = symbols.split(/\s+/).map((symbol, number) => symbol + '=' + number + ';')
@@ -132,6 +139,7 @@ const FILES: Readonly<Record<string, string>> = {
     message FileDescriptorSet { repeated FileDescriptorProto file=1; }
     enum Edition { EDITION_UNKNOWN=0; EDITION_LEGACY=900; EDITION_PROTO2=998; EDITION_PROTO3=999;
       EDITION_2023=1000; EDITION_2024=1001; EDITION_2026=1002; EDITION_MAX=2147483647; }
+    enum SymbolVisibility { VISIBILITY_UNSET=0; VISIBILITY_LOCAL=1; VISIBILITY_EXPORT=2; }
     message FileDescriptorProto { string name=1; string package=2; repeated string dependency=3;
       repeated int32 public_dependency=10; repeated int32 weak_dependency=11;
       repeated string option_dependency=15; repeated DescriptorProto message_type=4;
@@ -142,7 +150,8 @@ const FILES: Readonly<Record<string, string>> = {
       repeated FieldDescriptorProto extension=6; repeated DescriptorProto nested_type=3;
       repeated EnumDescriptorProto enum_type=4; repeated ExtensionRange extension_range=5;
       repeated OneofDescriptorProto oneof_decl=8; MessageOptions options=7;
-      repeated ReservedRange reserved_range=9; repeated string reserved_name=10; message
+      repeated ReservedRange reserved_range=9; repeated string reserved_name=10;
+      SymbolVisibility visibility=11; message
       ExtensionRange { int32 start=1; int32 end=2; } message ReservedRange { int32 start=1;
       int32 end=2; } }
     message FieldDescriptorProto { string name=1; int32 number=3; Label label=4; Type type=5;
@@ -156,6 +165,7 @@ const FILES: Readonly<Record<string, string>> = {
     message ExtensionRangeOptions {}
     message EnumDescriptorProto { string name=1; repeated EnumValueDescriptorProto value=2;
       EnumOptions options=3; repeated EnumReservedRange reserved_range=4;
+      SymbolVisibility visibility=6;
       repeated string reserved_name=5; message EnumReservedRange { int32 start=1; int32 end=2; } }
     message EnumValueDescriptorProto { string name=1; int32 number=2; EnumValueOptions options=3;
       }
@@ -193,7 +203,13 @@ const FILES: Readonly<Record<string, string>> = {
       IDEMPOTENT=2; } }
     message FeatureSet { FieldPresence field_presence=1; EnumType enum_type=2;
       RepeatedFieldEncoding repeated_field_encoding=3; Utf8Validation utf8_validation=4;
-      MessageEncoding message_encoding=5; JsonFormat json_format=6; enum FieldPresence {
+      MessageEncoding message_encoding=5; JsonFormat json_format=6;
+      EnforceNamingStyle enforce_naming_style=7;
+      VisibilityFeature.DefaultSymbolVisibility default_symbol_visibility=8;
+      enum EnforceNamingStyle { ENFORCE_NAMING_STYLE_UNKNOWN=0; STYLE2024=1; STYLE_LEGACY=2;
+      STYLE2026=3; } message VisibilityFeature { enum DefaultSymbolVisibility {
+      DEFAULT_SYMBOL_VISIBILITY_UNKNOWN=0; EXPORT_ALL=1; EXPORT_TOP_LEVEL=2; LOCAL_ALL=3;
+      STRICT=4; } } enum FieldPresence {
       FIELD_PRESENCE_UNKNOWN=0; EXPLICIT=1; IMPLICIT=2; LEGACY_REQUIRED=3; } enum EnumType {
       ENUM_TYPE_UNKNOWN=0; OPEN=1; CLOSED=2; } enum RepeatedFieldEncoding {
       REPEATED_FIELD_ENCODING_UNKNOWN=0; PACKED=1; EXPANDED=2; } enum Utf8Validation {

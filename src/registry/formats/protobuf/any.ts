@@ -1,0 +1,40 @@
+// The content of a google.protobuf.Any whose type the schema neither defines nor imports.
+import { ByteReader, Walk } from '../bytes.ts'
+import type { JsonObject } from '../json.ts'
+import { type EnumType, type MessageType, ProtoSchema } from './link.ts'
+import { parseProto } from './syntax.ts'
+import { wellKnownTypePaths } from './well-known.ts'
+import { readField } from './wire.ts'
+
+let builtIn: ProtoSchema | undefined
+
+export function typeNameIn(url: string): string {
+  return url.slice(url.lastIndexOf('/') + 1)
+}
+
+/** Finds a well-known type, such as google.protobuf.Duration. An Any needs no import for these. */
+export function builtInType(fullName: string): MessageType | EnumType | undefined {
+  if (builtIn === undefined) {
+    const imports = wellKnownTypePaths().map((path) => `import "${path}";`)
+    builtIn = new ProtoSchema(parseProto(imports.join('')), new Map())
+  }
+  return builtIn.find(fullName)
+}
+
+/**
+ * Returns the content of an Any that is given as the decoder prints an unknown type: only a `value`,
+ * with a well-formed message in padded base64. Many ordinary strings are valid base64, so anything
+ * less strict would take the JSON form of the type for its bytes.
+ */
+export function serializedIn(members: JsonObject): Buffer | undefined {
+  if (members.size === 0) return Buffer.alloc(0)
+  const value = members.get('value')
+  if (members.size > 1 || typeof value !== 'string') return undefined
+  const bytes = Buffer.from(value, 'base64')
+  if (bytes.toString('base64') !== value) return undefined
+  const walk = new Walk('value')
+  const error = walk.attempt(() => {
+    for (const reader = new ByteReader(bytes, walk); reader.left > 0;) readField(reader, walk)
+  })
+  return error === undefined ? bytes : undefined
+}
