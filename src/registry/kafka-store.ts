@@ -2,7 +2,7 @@
 // others forward their changes to it. Either answers when it has read the change itself.
 import { errors } from '../../protocol/errors.ts'
 import type { ClientOptions } from '../client/client.ts'
-import type { KafkaError } from '../client/errors.ts'
+import { isPassing, type KafkaError } from '../client/errors.ts'
 import type { Network } from '../net/network.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { callRest } from '../rest/call.ts'
@@ -50,7 +50,7 @@ export class KafkaStore implements Store {
   readonly #conditions: Conditions
   #state: 'loading' | 'serving' | 'closed' = 'loading'
   /** Why the last attempt to load has failed. */
-  #failure: RestError | undefined
+  #failure: { readonly error: RestError; readonly isRetriable: boolean } | undefined
   #clusterId = ''
   /** In this term the catalog has every record that may ever be committed before the next write. */
   #certainIn: Term | undefined
@@ -75,12 +75,12 @@ export class KafkaStore implements Store {
   })
 
   loaded(): Promise<void> | undefined {
-    return this.#state === 'serving' ? undefined : this.#awaitLoad(this.#after(PATIENCE_MS))
+    return this.#state === 'serving' ? undefined : this.#awaitLoad(this.#after(PATIENCE_MS), true)
   }
 
   /** As `loaded`, for as long as the first attempt takes. */
   started(): Promise<void> {
-    return this.#awaitLoad(Number.MAX_SAFE_INTEGER)
+    return this.#awaitLoad(Number.MAX_SAFE_INTEGER, false)
   }
 
   async caughtUp(): Promise<boolean> {
@@ -93,12 +93,17 @@ export class KafkaStore implements Store {
   ): Promise<RestReply> {
     const deadline = this.#after(PATIENCE_MS)
     const isForwarded = request.headers[FORWARDED] === 'true'
+    let outage: RestError | undefined
     for (;;) {
-      const term = await this.#election.awaited(deadline, ({ isOwn }) => isOwn || !isForwarded)
-      const reply = term.isOwn
-        ? await this.#turns.take(() => this.#write(term, decide, deadline))
+      const term = await this.#election
+        .awaited(deadline, ({ isOwn }) => isOwn || !isForwarded)
+        // Without Kafka there is no election either. Report the cause.
+        .catch((error: RestError) => Promise.reject(outage ?? error))
+      const outcome = term.isOwn
+        ? await this.#writeInTurn(term, decide, deadline)
         : await this.#forward(term, request, deadline)
-      if (reply !== undefined) return reply
+      if (outcome instanceof RestError) outage = outcome
+      else if (outcome !== undefined) return outcome
     }
   }
 
@@ -157,10 +162,10 @@ export class KafkaStore implements Store {
       } catch (error) {
         if (this.#state !== 'loading') return
         const failure = asRefusal(error)
-        if (failure.message !== this.#failure?.message) {
+        if (failure.message !== this.#failure?.error.message) {
           this.#options.log.error('The registry cannot read its topic', { why: failure.message })
         }
-        this.#failure = failure
+        this.#failure = { error: failure, isRetriable: isPassing(error) }
         this.#conditions.changed()
         await this.#pause(4 * RETRY_MS)
       }
@@ -168,11 +173,37 @@ export class KafkaStore implements Store {
     this.#conditions.changed()
   }
 
-  async #awaitLoad(deadline: number): Promise<void> {
-    const isDecided = (): boolean => this.#state !== 'loading' || this.#failure !== undefined
+  async #awaitLoad(deadline: number, waitsForRetries: boolean): Promise<void> {
+    const isDecided = (): boolean =>
+      this.#state !== 'loading' ||
+      (this.#failure !== undefined && !(waitsForRetries && this.#failure.isRetriable))
     await this.#conditions.until(isDecided, deadline)
     if (this.#state === 'serving') return
-    throw this.#failure ?? refusal('timedOut', `The registry has not read ${this.topic} yet.`)
+    throw (
+      this.#failure?.error ?? refusal('timedOut', `The registry has not read ${this.topic} yet.`)
+    )
+  }
+
+  /** As `#write`. Returns an error instead of throwing it if the change can be tried again. */
+  async #writeInTurn(
+    term: Term,
+    decide: () => Decision | Promise<Decision>,
+    deadline: number,
+  ): Promise<RestReply | RestError | undefined> {
+    let isDecided = false
+    const decideOnce = (): Decision | Promise<Decision> => {
+      isDecided = true
+      return decide()
+    }
+    try {
+      return await this.#turns.take(() => this.#write(term, decideOnce, deadline))
+    } catch (error) {
+      // After the decision its records may have reached the topic, so it must not be repeated.
+      const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
+      if (!mayRetry || !isPassing((error as Error).cause)) throw error
+      await this.#pause(RETRY_MS)
+      return asRefusal(error)
+    }
   }
 
   /** undefined: the term has ended, and nothing was written. */
@@ -283,5 +314,6 @@ function asRefusal(error: unknown): RestError {
   if (TOO_LARGE.includes((error as Partial<KafkaError>).errorCode)) {
     return refusal('schemaTooLarge', "The schema is over the topic's max.message.bytes.")
   }
-  return refusal('storeFailed', `Kafka did not serve the registry: ${messageOf(error)}.`)
+  const failure = refusal('storeFailed', `Kafka did not serve the registry: ${messageOf(error)}.`)
+  return Object.assign(failure, { cause: error })
 }

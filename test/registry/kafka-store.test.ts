@@ -351,3 +351,36 @@ describe('several registries', () => {
     expect(await newer.register('a', TWO)).toBe(2)
   })
 })
+
+describe('while the only broker is down', () => {
+  test.each(['before', 'after'])(
+    'a change waits for it, in a registry that started %s the outage',
+    async (when) => {
+      const kafka = await onKafka()
+      let registry = await kafka.start()
+      await registry.register('a', ONE)
+      if (when === 'after') await registry.stop()
+      await kafka.broker.stop()
+      if (when === 'after') registry = await kafka.start()
+      const response = registry.send('POST /subjects/a/versions', TWO)
+      await passed(kafka.clock, 3000)
+      await kafka.broker.start()
+      expect(await played(kafka.clock, response)).toMatchObject({
+        status: 200,
+        body: { id: 2, version: 2 },
+      })
+    },
+  )
+
+  test('a change fails after 20 seconds, and lookups are served meanwhile', async () => {
+    const kafka = await onKafka()
+    const { register, send, whole } = await kafka.start()
+    await register('a', ONE)
+    await kafka.broker.stop()
+    const start = kafka.clock.monotonic()
+    const response = send('POST /subjects/a/versions', TWO)
+    expect((await whole('GET /schemas/ids/1')).status).toBe(200)
+    expect((await played(kafka.clock, response)).status).toBe(500)
+    expect(Math.round((kafka.clock.monotonic() - start) / 1000)).toBe(20)
+  })
+})
