@@ -5,8 +5,9 @@ import type { ConsumedRecord, ProducerRecord } from '../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
 import type { RecordCodec, RegistryClient } from '../registry/serde/index.ts'
 import { schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'
+import type { Arguments } from './arguments.ts'
 import type { CommandContext } from './context.ts'
-import { isSchemaText, missingImport, schemaOfFile } from './schema-files.ts'
+import { isSchemaText, missingImport, schemaOfFile, withReferences } from './schema-files.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>
   ({ type: 'string', value, doc }) as const
@@ -24,6 +25,10 @@ export const READING_OPTIONS = {
   ),
   'key-schema': text('FILE', 'The same for keys.'),
   ...MESSAGES,
+  'avro-length-prefix': {
+    type: 'boolean',
+    doc: 'Read Avro "bytes" records that start with their length, as earlier versions of Samsa wrote them.',
+  },
 } as const
 
 export const WRITING_OPTIONS = {
@@ -38,11 +43,26 @@ export const WRITING_OPTIONS = {
   'key-schema': text('FILE', 'The same for keys, which are text otherwise.'),
   'value-subject': text('NAME', 'In place of TOPIC-value.'),
   'key-subject': text('NAME', 'In place of TOPIC-key.'),
+  'value-reference': {
+    ...text(
+      'NAME=SUBJECT',
+      'Resolve a type, import or $ref of the schema file to SUBJECT or SUBJECT:VERSION (default: latest). Repeatable.',
+    ),
+    multiple: true,
+  },
+  'key-reference': { ...text('NAME=SUBJECT', 'The same for keys.'), multiple: true },
   ...MESSAGES,
 } as const
 
 type Part = 'key' | 'value'
-type Options = { readonly [Name in keyof typeof WRITING_OPTIONS]?: string | undefined }
+type Options = Partial<
+  Arguments<{
+    name: string
+    summary: string
+    operands: []
+    options: typeof READING_OPTIONS & typeof WRITING_OPTIONS
+  }>['options']
+>
 type Formats = typeof import('../registry/bundled-formats.ts')
 
 interface Decoded {
@@ -77,7 +97,9 @@ export async function recordReader(
   const opened = await open(context, options)
   if (opened === undefined) return plainReader(context)
   const { formats, registry } = opened
-  const records = registry && new formats.SchemaRecords(registry)
+  const records =
+    registry &&
+    new formats.SchemaRecords(registry, { avroLengthPrefix: options['avro-length-prefix'] })
   const [key, value] = [
     fileCodec(context, formats, options, 'key'),
     fileCodec(context, formats, options, 'value'),
@@ -170,20 +192,32 @@ export async function recordWriter(
     const [given, named] = [options[`${part}-schema`], options[`${part}-subject`]]
     if (part === 'key' && (given ?? named) === undefined) return undefined
     const subject = named ?? `${topic}-${part}`
+    const references = options[`${part}-reference`] ?? []
     try {
-      const found = await registered(context, registry, subject, given ?? 'latest')
+      const found = await registered(context, registry, {
+        subject,
+        given: given ?? 'latest',
+        references,
+      })
       return new formats.SchemaRecords(registry).writer(found, options[`${part}-message`])
     } catch (error) {
       if (!isRefusal(error)) throw error
-      if (error.code === 40_401) {
+      if (error.code === 40_401 && references.length === 0) {
         throw new StartFailure(
           `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
         )
       }
       const missing = missingImport(error)
-      if (missing === undefined) throw asFailure(error)
+      const advice = `If the schema refers to another subject, add --${part}-reference NAME=SUBJECT.`
+      if (missing === undefined) {
+        const isUnresolved =
+          error.code === 42_201 && /not defined|leads to nothing/.test(error.message)
+        throw isUnresolved
+          ? new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
+          : asFailure(error)
+      }
       throw new StartFailure(
-        `${error.message} Register it first, without lines: --value-schema ${missing} --value-subject ${missing}.`,
+        `${error.message} Register it first, without lines: --value-schema ${missing} --value-subject ${missing}. ${advice}`,
       )
     }
   }
@@ -228,11 +262,10 @@ function isCutJson(key: string): boolean {
   return end !== undefined && !text.endsWith(end)
 }
 
-function registered(
+async function registered(
   context: CommandContext,
   registry: RegistryClient,
-  subject: string,
-  given: string,
+  { subject, given, references }: { subject: string; given: string; references: readonly string[] },
 ) {
   if (given === 'latest') return registry.version(subject)
   if (ID.test(given)) return registry.schema(Number(given))
@@ -241,7 +274,10 @@ function registered(
       `${given} cannot be registered: give a file that ends in .avsc, .proto or .json.`,
     )
   }
-  return registry.register(subject, schemaOfFile(context, given))
+  return registry.register(
+    subject,
+    await withReferences(registry, schemaOfFile(context, given), references),
+  )
 }
 
 async function open(
@@ -250,7 +286,11 @@ async function open(
 ): Promise<{ formats: Formats; registry: RegistryClient | undefined } | undefined> {
   const url = options['schema-registry']
   for (const part of ['key', 'value'] as const) {
-    if (url !== undefined) break
+    const isRegistered = url !== undefined && isSchemaText(options[`${part}-schema`] ?? '')
+    if (!isRegistered && (options[`${part}-reference`] ?? []).length > 0) {
+      throw usageFailure(`--${part}-reference needs --schema-registry and --${part}-schema FILE.`)
+    }
+    if (url !== undefined) continue
     if (options[`${part}-subject`] !== undefined)
       throw usageFailure(`--${part}-subject needs --schema-registry.`)
     if (options[`${part}-message`] !== undefined && options[`${part}-schema`] === undefined) {

@@ -1,5 +1,6 @@
-// The schema in a file that `--value-schema` or `--key-schema` names: its format and its text.
-import type { SchemaToRegister } from '../registry/serde/index.ts'
+// The schema in a file that `--value-schema` or `--key-schema` names: its format, text and references.
+import { usageFailure } from '../config/start-failure.ts'
+import type { RegistryClient, SchemaToRegister } from '../registry/serde/index.ts'
 import { type CommandContext, readText } from './context.ts'
 
 /** Other files are taken for Protobuf's descriptors. */
@@ -13,6 +14,28 @@ export function schemaOfFile(context: CommandContext, path: string): SchemaToReg
   // Avro's schemas are kept in .json files too.
   const isAvro = /\.avsc$/i.test(path) || /"type"\s*:\s*"record"/.test(text)
   return wrappedSchema(text) ?? { type: isAvro ? 'AVRO' : 'JSON', text }
+}
+
+/** Adds references given as NAME=SUBJECT[:VERSION]. They replace those of the same name. */
+export async function withReferences(
+  registry: RegistryClient,
+  schema: SchemaToRegister,
+  options: readonly string[],
+): Promise<SchemaToRegister> {
+  if (options.length === 0) return schema
+  const references = new Map(schema.references?.map((each) => [each.name, each]))
+  for (const option of options) {
+    const [, name, subject, given] = /^([^=]+)=(.+?)(?::(\d{1,9}|latest))?$/.exec(option) ?? []
+    if (name === undefined || subject === undefined) {
+      throw usageFailure(
+        `Invalid reference '${option}': expected NAME=SUBJECT or NAME=SUBJECT:VERSION.`,
+      )
+    }
+    const version =
+      (given ?? 'latest') === 'latest' ? await registry.latestVersion(subject) : Number(given)
+    references.set(name, { name, subject, version })
+  }
+  return { ...schema, references: await registry.importsOf(schema, [...references.values()]) }
 }
 
 /** A request to a registry, or its answer. Read as a JSON Schema it would allow every value. */

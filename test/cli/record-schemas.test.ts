@@ -20,6 +20,10 @@ const FILES = {
   }),
   '/lonely.proto': 'syntax = "proto3"; import "far.proto"; message A { Far far = 1; }',
   '/shop.desc': '\n\x03\0\x01\x02',
+  '/bytes.avsc': '"bytes"',
+  '/item.avsc': '{"type":"record","name":"Item","fields":[{"name":"n","type":"int"}]}',
+  '/cart.avsc': '{"type":"record","name":"Cart","fields":[{"name":"item","type":"Item"}]}',
+  '/cart.json': '{"properties":{"n":{"$ref":"count.json"}}}',
   '/key.json': '{"type":"integer"}',
   '/money.proto': 'syntax = "proto3"; message Money { int64 cents = 1; }',
   '/pay.proto':
@@ -165,4 +169,47 @@ test('https to a registry without TLS is called that', async () => {
   expect((await run(`produce advised --schema-registry ${url}`)).error).toMatch(
     /does not answer: it does not speak TLS, so its URL may begin with http:\/\/\.$/,
   )
+})
+
+test('a schema is registered with the references that the options name', async () => {
+  await run('produce carts @ --value-schema /item.avsc --value-subject :.eu:item')
+  const line = 'produce carts @ --value-schema /cart.avsc'
+  expect((await run(line)).error).toContain('--value-reference NAME=SUBJECT')
+  expect(await run(`${line} --value-reference Item=:.eu:item`, '{"item":{"n":1}}\n')).toMatchObject(
+    { code: 0 },
+  )
+  expect((await run('consume carts @')).out).toBe('{"item":{"n":1}}\n')
+  expect((await run(`${line} --value-reference Item=nothing`)).error).toContain(
+    "Subject 'nothing' not found",
+  )
+
+  await run('produce counts @ --value-schema /key.json --value-subject count')
+  const json = 'produce counts @ --value-schema /cart.json --value-reference count.json=count:1'
+  expect((await run(json, '{"n":"x"}\n')).error).toContain('$.n must be integer')
+
+  await run('produce sums @ --value-schema /money.proto --value-subject lib-money')
+  const proto =
+    'produce sums @ --value-schema /pay.proto --value-message Pay --value-reference money.proto=lib-money'
+  expect(await run(proto, '{"sum":{"cents":1}}\n')).toMatchObject({ code: 0 })
+})
+
+test.each([
+  ['@ --value-schema /cart.avsc --value-reference Item', 'expected NAME=SUBJECT'],
+  [
+    '@ --value-reference Item=item',
+    '--value-reference needs --schema-registry and --value-schema FILE',
+  ],
+  ['--key-schema /cart.avsc --key-reference Item=item', '--key-reference needs --schema-registry'],
+])('a reference is rejected in %s', async (words, message) => {
+  expect(await run(`produce carts ${words}`)).toMatchObject({
+    code: 2,
+    error: expect.stringContaining(message),
+  })
+})
+
+test('--avro-length-prefix reads the "bytes" records of earlier releases', async () => {
+  // "\nhello", which is how "hello" used to be written.
+  await run('produce blobs @ --value-schema /bytes.avsc', '"CmhlbGxv"\n')
+  expect((await run('consume blobs @')).out).toBe('"CmhlbGxv"\n')
+  expect((await run('consume blobs @ --avro-length-prefix')).out).toBe('"aGVsbG8="\n')
 })

@@ -6,7 +6,7 @@ import { asBuffer, InvalidRecord } from '../formats/bytes.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH, parseSchema, type Schema } from '../formats/format.ts'
 import { validateJson } from '../formats/json-schema/validation.ts'
 import { type Json, jsonText, parseJson } from '../formats/json.ts'
-import { decodeProtobuf, encodeProtobuf } from '../formats/protobuf/codec.ts'
+import { decodeProtobuf, encodeProtobuf, type ProtobufSpelling } from '../formats/protobuf/codec.ts'
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
@@ -77,10 +77,14 @@ export function valueCodec(schema: Schema, options: CodecOptions = {}): ValueCod
   }
 }
 
-export function messageCodec(schema: ProtoSchema, type: MessageType): ValueCodec {
+export function messageCodec(
+  schema: ProtoSchema,
+  type: MessageType,
+  spelling: ProtobufSpelling = {},
+): ValueCodec {
   return {
     name: type.fullName,
-    decode: (bytes) => decodeProtobuf(schema, type, bytes),
+    decode: (bytes) => decodeProtobuf(schema, type, bytes, spelling),
     encode: (json) => encodeProtobuf(schema, type, json),
   }
 }

@@ -68,6 +68,8 @@ export const MAX_CACHED_LENGTH = 16 * 1024 * 1024
 /** So long a failure is given again without asking: a topic has many records with the same id. */
 export const FAILURE_KEPT_MS = 5000
 const TIMEOUT_MS = 10_000
+/** A registry waits up to 20 s for Kafka before it responds to a registration. */
+const REGISTER_TIMEOUT_MS = 25_000
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 
 interface Entry {
@@ -140,6 +142,10 @@ export class RegistryClient {
     return { id, schema }
   }
 
+  async latestVersion(subject: string): Promise<number> {
+    return Number((await this.#answer('GET', `${pathOf(subject)}/versions/latest`)).version)
+  }
+
   async subjects(): Promise<string[]> {
     return (await this.#list('/subjects')).map(String)
   }
@@ -160,7 +166,7 @@ export class RegistryClient {
     given: SchemaToRegister,
     { isLookUp = false } = {},
   ): Promise<RegisteredSchema> {
-    const { type, text, references = await this.#importsOf(given) } = given
+    const { type, text, references = await this.importsOf(given) } = given
     const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
     const answer = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
     const id = (answer as Answer | null)?.id
@@ -168,13 +174,16 @@ export class RegistryClient {
     return this.schema(id)
   }
 
-  async #importsOf({ type, text }: SchemaToRegister): Promise<SchemaReference[]> {
-    const references: SchemaReference[] = []
+  /** Returns `known`, and a reference for each other Protobuf import that has a subject of its path. */
+  async importsOf(
+    { type, text }: SchemaToRegister,
+    known: readonly SchemaReference[] = [],
+  ): Promise<SchemaReference[]> {
+    const references = [...known]
     for (const { path } of type === 'PROTOBUF' ? parseProto(text).imports : []) {
-      if (wellKnownFile(path) !== undefined) continue
+      if (wellKnownFile(path) !== undefined || known.some(({ name }) => name === path)) continue
       try {
-        const { version } = await this.#answer('GET', `${pathOf(path)}/versions/latest`)
-        references.push({ name: path, subject: path, version: Number(version) })
+        references.push({ name: path, subject: path, version: await this.latestVersion(path) })
       } catch (error) {
         // The registry says what is missing, if the schema needs it.
         if (!(error instanceof RegistryError) || error.status !== 404) throw error
@@ -271,7 +280,7 @@ export class RegistryClient {
   ): Promise<unknown> {
     const {
       tls = { checksHost: true, trusted: undefined },
-      timeoutMs = TIMEOUT_MS,
+      timeoutMs = method === 'POST' ? REGISTER_TIMEOUT_MS : TIMEOUT_MS,
       login,
     } = this.#options
     const isSecure = url.protocol === 'https:'

@@ -2,8 +2,9 @@
 // record also says, behind the id, which message of its schema it is.
 import type { AvroSpelling } from '../formats/avro/encoder.ts'
 import { ByteReader, ByteWriter, InvalidRecord, Walk } from '../formats/bytes.ts'
-import type { SchemaType } from '../formats/format.ts'
+import type { Schema, SchemaType } from '../formats/format.ts'
 import { type Json, jsonText } from '../formats/json.ts'
+import type { ProtobufSpelling } from '../formats/protobuf/codec.ts'
 import type { ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
 import type { CodecOptions, ValueCodec } from './record-codec.ts'
@@ -24,13 +25,22 @@ export interface RecordWriter {
   encode(json: string): Buffer
 }
 
+export interface RecordOptions extends AvroSpelling {
+  readonly protobuf?: ProtobufSpelling
+  /**
+   * The value of a top-level Avro "bytes" schema is preceded by its length, as earlier releases
+   * wrote it. This is never guessed: a correct value can start with the same bytes.
+   */
+  readonly avroLengthPrefix?: boolean | undefined
+}
+
 export class SchemaRecords {
   readonly registry: RegistryClient
-  readonly #spelling: AvroSpelling
+  readonly #options: RecordOptions
 
-  constructor(registry: RegistryClient, spelling: AvroSpelling = {}) {
+  constructor(registry: RegistryClient, options: RecordOptions = {}) {
     this.registry = registry
-    this.#spelling = spelling
+    this.#options = options
   }
 
   /**
@@ -53,7 +63,7 @@ export class SchemaRecords {
 
   /** `message` chooses among Protobuf's; the default is the first. Throws InvalidSchema. */
   writer(registered: RegisteredSchema, message?: string): RecordWriter {
-    const encode = framedEncoder(registered, message, this.#spelling)
+    const encode = framedEncoder(registered, message, this.#options)
     return { encode: (json) => encode(readJson(json)) }
   }
 
@@ -62,7 +72,7 @@ export class SchemaRecords {
     bytes: Uint8Array,
     header?: Uint8Array | null,
   ): DecodedRecord {
-    const { name, value } = decodeFramed(registered, bytes, { ...this.#spelling, header })
+    const { name, value } = decodeFramed(registered, bytes, { ...this.#options, header })
     return { id: registered.id, type: registered.schema.type, name, json: jsonText(value) }
   }
 }
@@ -70,12 +80,14 @@ export class SchemaRecords {
 export function decodeFramed(
   { schema }: RegisteredSchema,
   bytes: Uint8Array,
-  options: CodecOptions & { readonly header?: Uint8Array | null | undefined },
+  options: CodecOptions & RecordOptions & { readonly header?: Uint8Array | null | undefined },
 ): { name: string | undefined; value: Json } {
   const prefix = new ByteReader(options.header ?? bytes, new Walk('The prefix of the record'))
   prefix.take(prefixLength(schemaKeyOf(bytes, options.header)!))
   const codec =
-    schema.type === 'PROTOBUF' ? indexedCodec(schema.model, prefix) : valueCodec(schema, options)
+    schema.type === 'PROTOBUF'
+      ? indexedCodec(schema.model, prefix, options.protobuf)
+      : payloadCodec(schema, options)
   return {
     name: codec.name,
     value: codec.decode(options.header ? bytes : bytes.subarray(prefix.at)),
@@ -85,7 +97,7 @@ export function decodeFramed(
 export function framedEncoder(
   { id, schema }: RegisteredSchema,
   message: string | undefined,
-  options: CodecOptions,
+  options: RecordOptions,
 ): (json: Json) => Buffer {
   const prefix = new ByteWriter()
   prefix.put(idPrefix(id))
@@ -95,12 +107,36 @@ export function framedEncoder(
     const isFirst = indexes.length === 1 && indexes[0] === 0
     for (const number of isFirst ? [0] : [indexes.length, ...indexes]) prefix.zigzag(number)
     codec = messageCodec(schema.model, type)
-  } else codec = valueCodec(schema, options)
+  } else codec = payloadCodec(schema, options)
   return (json) => Buffer.concat([prefix.finish(), codec.encode(json)])
 }
 
+/** Confluent's serializers write a top-level Avro "bytes" value without its length. */
+function payloadCodec(schema: Schema, options: CodecOptions & RecordOptions): ValueCodec {
+  const codec = valueCodec(schema, options)
+  const isBytes = schema.type === 'AVRO' && schema.model.root.kind === 'bytes'
+  if (!isBytes || options.avroLengthPrefix === true) return codec
+  return {
+    name: codec.name,
+    decode(bytes) {
+      const writer = new ByteWriter()
+      writer.zigzag(bytes.length)
+      writer.put(bytes)
+      return codec.decode(writer.finish())
+    },
+    encode(json) {
+      const reader = new ByteReader(codec.encode(json), new Walk('The value'))
+      return reader.take(Number(reader.zigzag()))
+    },
+  }
+}
+
 /** A count and as many indexes. The count 0 stands for the first message. */
-function indexedCodec(schema: ProtoSchema, prefix: ByteReader): ValueCodec {
+function indexedCodec(
+  schema: ProtoSchema,
+  prefix: ByteReader,
+  spelling?: ProtobufSpelling,
+): ValueCodec {
   const count = Number(prefix.zigzag())
   let container: Container | undefined = count === 0 ? schema.file.messages[0] : schema.file
   for (let i = 0; i < count && container !== undefined; i++) {
@@ -109,5 +145,5 @@ function indexedCodec(schema: ProtoSchema, prefix: ByteReader): ValueCodec {
   if (container === undefined || count < 0) {
     throw new InvalidRecord('The record names a message that its schema does not have.')
   }
-  return messageCodec(schema, schema.typeOf(container as Message))
+  return messageCodec(schema, schema.typeOf(container as Message), spelling)
 }

@@ -23,17 +23,18 @@ export interface ValueSerdeOptions {
   readonly schema: SchemaToRegister | undefined
   readonly isLookUp: boolean
   readonly message: string | undefined
+  readonly avroLengthPrefix?: boolean | undefined
 }
 
 export async function openValueSerde(
   registry: RegistryClient,
   options: ValueSerdeOptions,
 ): Promise<ValueSerde> {
-  const { subject, schema, message } = options
+  const { subject, schema, message, avroLengthPrefix } = options
   const own = await (schema === undefined
     ? registry.version(subject)
     : registry.register(subject, schema, options))
-  const encode = framedEncoder(own, message, {})
+  const encode = framedEncoder(own, message, { avroLengthPrefix })
   const reader = schema === undefined ? undefined : own.schema
   // Unlike the client's cache this forgets nothing: a store may hold a record of any of them.
   const fetched = new Map<SchemaKey, RegisteredSchema>([[own.id, own]])
@@ -55,7 +56,8 @@ export async function openValueSerde(
       if (key === undefined)
         throw new InvalidRecord('The record does not begin with the id of a schema.')
       const writer = fetched.get(key)
-      if (writer !== undefined) return valueOf(decodeFramed(writer, bytes, { reader }).value)
+      if (writer !== undefined)
+        return valueOf(decodeFramed(writer, bytes, { reader, avroLengthPrefix }).value)
       // Throws the registry's answer, if there was one lately.
       registry.known(key)
       throw new InvalidRecord(
