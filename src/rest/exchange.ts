@@ -13,7 +13,7 @@ export interface RestRequest<User = RestUser> {
   readonly user: User
   /** The body as it comes, where the port takes it for a stream; `body` is empty then. */
   readonly chunks?: AsyncIterable<Buffer> | undefined
-  /** Makes a signal that is aborted when the client has gone. */
+  /** Makes a signal that is aborted when the client has gone or has closed its sending side. */
   readonly gone?: () => AbortSignal
 }
 

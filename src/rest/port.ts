@@ -64,6 +64,7 @@ export class RestPort<User = RestUser> {
   readonly #server: Server
   readonly #sockets = new Map<object, Socket>()
   readonly #logins = new WeakMap<object, Login<User>>()
+  readonly #awaitsContinue = new WeakSet<IncomingMessage>()
   readonly #handler: Promise<RestHandler<User>>
   #serve!: (handler: RestHandler<User>) => void
   #listening!: Listening
@@ -81,6 +82,13 @@ export class RestPort<User = RestUser> {
     this.#server = httpServer({ clock, keepsIdle: true, isStream }, (request, response) => {
       void this.#answer(request, response)
     })
+    // Without this listener Node sends 100 Continue before the request has been checked.
+    this.#server.on('checkContinue', (request, response) => {
+      this.#awaitsContinue.add(request)
+      this.#server.emit('request', request, response)
+    })
+    // Without this property Node drops the responses to a client that has closed its sending side.
+    Object.assign(this.#server, { httpAllowHalfOpen: true })
   }
 
   /** Requests wait until `serve`. Rejects with Node's own `code` (EADDRINUSE, ...). */
@@ -121,15 +129,19 @@ export class RestPort<User = RestUser> {
     this.#unanswered++
     const held = { bytes: 0 }
     try {
+      toOriginForm(request)
       this.#refuseStranger(request)
       const handler = await this.#handler
       const user = await this.#userOf(request)
       const isStream = this.#options.isStream?.(request) === true
+      if (!isStream && Number(request.headers['content-length']) > this.#options.mostBodyBytes)
+        throw this.#tooLarge()
+      if (this.#awaitsContinue.delete(request)) response.writeContinue()
       const body = isStream ? Buffer.alloc(0) : await this.#bodyOf(request, held)
       const chunks = isStream ? request.iterator({ destroyOnReturn: false }) : undefined
       const { method = 'GET', url: target = '/', headers } = request
       const asked = { method, target, ...partsOf(target), headers, body, user }
-      const reply = await handler({ ...asked, chunks, gone: () => goneSignal(response) })
+      const reply = await handler({ ...asked, chunks, gone: () => goneSignal(request, response) })
       this.#send(request, response, reply)
       if (reply.more !== undefined) await sendParts(response, reply.more)
     } catch (error) {
@@ -144,7 +156,7 @@ export class RestPort<User = RestUser> {
     } finally {
       this.#unanswered--
       this.#heldBytes -= held.bytes
-      // The rest of a stream that has been answered.
+      // Discard the rest of a body that has been answered.
       request.resume()
     }
   }
@@ -205,30 +217,34 @@ export class RestPort<User = RestUser> {
   async #bodyOf(request: IncomingMessage, held: { bytes: number }): Promise<Buffer> {
     const { mostBodyBytes } = this.#options
     const chunks: Buffer[] = []
-    let refusal: RestError | undefined
-    // A body that is refused is read to its end: a client that still sends would miss the answer.
     await new Promise((resolve, reject) => {
-      request.on('data', (chunk: Buffer) => {
-        if (held.bytes + chunk.length > mostBodyBytes) {
-          refusal ??= new RestError(413, `The body is over ${mostBodyBytes} bytes.`)
-        } else if (this.#heldBytes + chunk.length > MOST_HELD_BYTES) {
-          refusal ??= new RestError(503, 'Too many large requests are under way: try again.')
+      const fail = (error: RestError): void => {
+        request.off('data', collect)
+        chunks.length = 0
+        reject(error)
+      }
+      const collect = (chunk: Buffer): void => {
+        if (held.bytes + chunk.length > mostBodyBytes) return fail(this.#tooLarge())
+        if (this.#heldBytes + chunk.length > MOST_HELD_BYTES) {
+          return fail(new RestError(503, 'Too many large requests are under way: try again.'))
         }
-        if (refusal !== undefined) return
         chunks.push(chunk)
         held.bytes += chunk.length
         this.#heldBytes += chunk.length
-      })
-      request.once('end', resolve).once('error', reject)
+      }
+      request.on('data', collect).once('end', resolve).once('error', reject)
       if (request.destroyed) reject(new Error('the client has gone'))
     })
-    if (refusal !== undefined) throw refusal
     return Buffer.concat(chunks)
   }
 
-  #send({ headers }: IncomingMessage, response: ServerResponse, reply: ServedReply): void {
+  #tooLarge(): RestError {
+    return new RestError(413, `The body is over ${this.#options.mostBodyBytes} bytes.`)
+  }
+
+  #send(request: IncomingMessage, response: ServerResponse, reply: ServedReply): void {
     const { mediaType } = this.#options
-    const { accept = '' } = headers
+    const { accept = '' } = request.headers
     const isPlain = accept.includes('application/json') && !accept.includes(mediaType)
     const { status = 200, body, type = isPlain ? 'application/json' : mediaType } = reply
     const { location, more } = reply
@@ -240,8 +256,15 @@ export class RestPort<User = RestUser> {
       'x-content-type-options': 'nosniff',
       'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
     })
-    if (more === undefined) response.end(body)
-    else response.write(body)
+    const isStillSending =
+      !request.complete &&
+      !this.#awaitsContinue.has(request) &&
+      this.#options.isStream?.(request) !== true
+    if (more === undefined && !isStillSending) return void response.end(body)
+    response.write(body)
+    // Ending the response may close the connection, and a client that is still sending would then
+    // get a reset instead of the response.
+    if (more === undefined) request.once('end', () => response.end())
   }
 }
 
@@ -255,11 +278,28 @@ async function sendParts(response: ServerResponse, parts: AsyncIterable<string>)
   response.end()
 }
 
-function goneSignal(response: ServerResponse): AbortSignal {
+/** A client that has exited looks the same as one that has only closed its sending side. */
+function goneSignal({ socket }: IncomingMessage, response: ServerResponse): AbortSignal {
+  if (response.destroyed || socket.readableEnded) return AbortSignal.abort()
   const controller = new AbortController()
-  if (response.destroyed) controller.abort()
-  else response.once('close', () => controller.abort())
+  const abort = (): void => {
+    socket.off('end', abort)
+    controller.abort()
+  }
+  socket.once('end', abort)
+  response.once('close', abort)
   return controller.signal
+}
+
+/** The authority of a target such as `http://host/path` replaces the Host header (RFC 9112, 3.2.2). */
+function toOriginForm(request: IncomingMessage): void {
+  const [, host, rest] = /^https?:\/\/([^/?#]*)\/?(.*)$/is.exec(request.url ?? '') ?? []
+  if (host === undefined) return
+  if (host === '' || host.includes('@')) {
+    throw new RestError(400, 'The URL in the request line needs a host, and must not have a user.')
+  }
+  request.headers.host = host
+  request.url = `/${rest}`
 }
 
 /** Not by URL, which would take the segments `.` and `..` for steps. Throws RestError. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert'
 import { setImmediate } from 'node:timers/promises'
 import type { VirtualClock } from '../../base/virtual-clock.ts'
+import type { Socket, SocketEvents } from '../../src/net/network.ts'
 
 /** Time moves only while nothing else does, and for ten minutes at most. */
 export async function played<Value>(clock: VirtualClock, promise: Promise<Value>): Promise<Value> {
@@ -21,4 +22,15 @@ export async function played<Value>(clock: VirtualClock, promise: Promise<Value>
 
 export function passed(clock: VirtualClock, ms: number): Promise<void> {
   return played(clock, new Promise((resolve) => clock.at(clock.monotonic() + ms, resolve)))
+}
+
+/**
+ * The in-memory network has no half-close. Returns a function that tells the port that the client of
+ * its newest connection has closed its sending side.
+ */
+export function halfCloser(port: { accept(socket: Socket): SocketEvents }): () => void {
+  const accept = port.accept.bind(port)
+  let newest: SocketEvents
+  port.accept = (socket) => (newest = accept(socket))
+  return () => newest.ended()
 }

@@ -7,7 +7,7 @@ import { json, jsonBodyOf, RestError } from '../../src/rest/exchange.ts'
 import { RestPort } from '../../src/rest/port.ts'
 import { router } from '../../src/rest/routes.ts'
 import { silentLogger } from '../../src/telemetry/log.ts'
-import { passed, played } from './played.ts'
+import { halfCloser, passed, played } from './played.ts'
 
 const route = router({
   'GET /things/{name}': (_, values) => json(values[0]),
@@ -19,6 +19,7 @@ const route = router({
   'GET /broken': () => {
     throw new Error('a secret')
   },
+  'GET /host': ({ headers, target }) => json([headers.host, target]),
   'GET /rights': async ({ user }) => json(await user.mayWrite('orders')),
 })
 
@@ -47,7 +48,21 @@ async function opened(options = {}) {
     const reply = await played(clock, callRest({ network, clock }, asked))
     return { ...reply, body: JSON.parse(reply.body) }
   }
-  return { call, errors, port, served, network, clock, to }
+  /** Sends raw text on a new connection. `received()` waits and returns all text so far. */
+  const raw = async (text: string) => {
+    let all = ''
+    const state = { isEnded: false }
+    const events = {
+      bytes: (chunk: Buffer) => void (all += chunk.toString()),
+      drained: () => undefined,
+      closed: () => void (state.isEnded = true),
+    }
+    const connected = new Promise<Socket | Error>((done) => network.connect(to, events, done))
+    const socket = (await played(clock, connected)) as Socket
+    socket.send([Buffer.from(text)])
+    return { socket, state, received: () => passed(clock, 100).then(() => all) }
+  }
+  return { call, raw, errors, port, served, network, clock, to }
 }
 
 describe('a REST port', () => {
@@ -145,5 +160,79 @@ describe('a REST port', () => {
     const { call, port } = await opened()
     await port.close()
     await expect(call('GET', '/things/a')).rejects.toMatchObject({ code: 'ECONNREFUSED' })
+  })
+})
+
+describe('HTTP/1.1', () => {
+  const put = (...headers: string[]) =>
+    ['PUT /things/a HTTP/1.1', 'host: localhost', ...headers, '', ''].join('\r\n')
+
+  test.each(
+    [
+      put('expect: 100-continue', 'content-length: 10000000000'),
+      put('content-length: 10000000000'),
+      `${put('transfer-encoding: chunked')}40000\r\n${'x'.repeat(0x40000)}`,
+    ].map((text, i) => [i, text] as const),
+  )('a body over the limit gets 413 before it has been sent (%i)', async (_, text) => {
+    const { raw } = await opened()
+    expect(await (await raw(text)).received()).toMatch(/^HTTP\/1.1 413 /)
+  })
+
+  test('a connection that is to be closed stays open until a rejected body has been sent', async () => {
+    const { raw } = await opened()
+    const { socket, state, received } = await raw(
+      put('connection: close', 'content-length: 300000'),
+    )
+    expect([await received(), state.isEnded]).toEqual([expect.stringContaining(' 413 '), false])
+    socket.send([Buffer.alloc(300_000)])
+    await received()
+    expect(state.isEnded).toBe(true)
+  })
+
+  test('a connection serves the next request after a rejected body', async () => {
+    const { raw } = await opened()
+    const { received } = await raw(
+      `${put('content-length: 300000')}${'x'.repeat(300_000)}${put('content-length: 2')}{}`,
+    )
+    expect((await received()).match(/HTTP\/1.1 \d+/g)).toEqual(['HTTP/1.1 413', 'HTTP/1.1 200'])
+  })
+
+  test.each([false, true])(
+    '100 Continue is sent if the body is wanted (stream: %s)',
+    async (isStream) => {
+      const { raw } = await opened({ isStream: () => isStream })
+      const { received } = await raw(put('expect: 100-continue', 'content-length: 2'))
+      expect(await received()).toMatch(/^HTTP\/1.1 100 Continue\r\n\r\n/)
+    },
+  )
+
+  test('100 Continue is not sent to a client that fails to authenticate', async () => {
+    const { raw } = await opened({ guard: { identify: () => undefined } })
+    const { received } = await raw(put('expect: 100-continue', 'content-length: 2'))
+    expect(await received()).toMatch(/^HTTP\/1.1 401 /)
+  })
+
+  test('an absolute-form target is served, and its host replaces the Host header', async () => {
+    const { call } = await opened()
+    expect((await call('GET', 'HTTP://registry:8081/host?a=b')).body).toEqual([
+      'registry:8081',
+      '/host?a=b',
+    ])
+    expect((await call('GET', 'http://other.example/host')).status).toBe(403)
+    expect((await call('GET', 'http://user@localhost/host')).status).toBe(400)
+  })
+
+  test('requests are answered after the client has closed its side', async () => {
+    const later = (clock) =>
+      new Promise((resolve) =>
+        clock.at(clock.monotonic() + 10, () => resolve({ mayWrite: () => true })),
+      )
+    const { raw, clock, port } = await opened({ guard: { identify: () => later(clock) } })
+    const halfClose = halfCloser(port)
+    const { state, received } = await raw(`${put('content-length: 2')}{}`.repeat(2))
+    await passed(clock, 1)
+    halfClose()
+    expect((await received()).match(/200 OK/g)).toHaveLength(2)
+    expect(state.isEnded).toBe(true)
   })
 })
