@@ -20,6 +20,7 @@ export interface PortOptions extends RouteOptions {
   readonly 'mqtt-origin'?: readonly string[]
   readonly 'schema-registry-port'?: string | undefined
   readonly 'rest-port'?: string | undefined
+  readonly 'rest-protobuf-json'?: string | undefined
   readonly 'control-port': string | undefined
 }
 
@@ -58,7 +59,7 @@ export class OtherPorts {
         ? (control ?? (await import('./own-broker.ts')).ownBroker())
         : undefined
       registry = await takeRegistry(around, options['schema-registry-port'], own)
-      proxy = await takeProxy(around, options['rest-port'], own)
+      proxy = await takeProxy(around, options, own)
       const mqtt = await takeMqtt(around, options, own)
       return new OtherPorts({ mqtt, control, registry, proxy, own })
     } catch (error) {
@@ -128,12 +129,18 @@ async function takeRegistry(
 
 async function takeProxy(
   around: PortSurroundings,
-  port: string | undefined,
+  { 'rest-port': port, 'rest-protobuf-json': protobufJson }: PortOptions,
   own: OwnBroker | undefined,
 ): Promise<ProxyDoor | undefined> {
+  if (port === undefined && protobufJson !== undefined)
+    throw usageFailure('--rest-protobuf-json needs --rest-port.')
   if (port === undefined || own === undefined) return undefined
   const number = portNumber('--rest-port', port)
-  return (await import('./start-rest-proxy.ts')).takeProxyPort({ ...around, own }, number)
+  return (await import('./start-rest-proxy.ts')).takeProxyPort(
+    { ...around, own },
+    number,
+    protobufJson,
+  )
 }
 
 async function takeMqtt(

@@ -1,6 +1,7 @@
 // The settings of `samsa rest-proxy`, under the keys of Confluent's proxy and its variables
 // KAFKA_REST_...
 import { usageFailure } from '../config/start-failure.ts'
+import type { ProtobufJson } from '../rest-proxy/schemas.ts'
 import type { CommandContext } from './context.ts'
 import { keysOf, listenersOf, type ServerSettings, type ServerWords } from './server-settings.ts'
 
@@ -11,6 +12,7 @@ export interface ProxySettings extends ServerSettings {
   readonly registryTls: ReadonlyMap<string, string>
   readonly advertised: string | undefined
   readonly instanceTimeoutMs: number | undefined
+  readonly protobufJson: ProtobufJson | undefined
 }
 
 const DEFAULT_PORT = 8082
@@ -53,6 +55,7 @@ export function proxySettings(
     registryTls: section(/^schema\.registry\.(ssl\..*)$/),
     advertised,
     instanceTimeoutMs: timeout === undefined ? undefined : Number(timeout),
+    protobufJson: choice(['declared', 'standard'], 'protobuf.json'),
     idle: keys.left().filter((name) => !NO_SETTING.test(name)),
   }
 }

@@ -43,7 +43,16 @@ interface Running extends Surroundings {
 const OPTION = '--rest-port'
 
 /** Clients may connect, and wait until there is a broker. Rejects with StartFailure. */
-export async function takeProxyPort(around: Surroundings, number: number): Promise<ProxyDoor> {
+export async function takeProxyPort(
+  around: Surroundings,
+  number: number,
+  protobufJson = 'declared',
+): Promise<ProxyDoor> {
+  if (protobufJson !== 'declared' && protobufJson !== 'standard') {
+    throw usageFailure(
+      `Invalid value '${protobufJson}' for --rest-protobuf-json: expected declared or standard.`,
+    )
+  }
   const { context, config, log, own } = around
   const { clock, random } = context
   const listener = guardingListener(config)
@@ -78,7 +87,7 @@ export async function takeProxyPort(around: Surroundings, number: number): Promi
     serve(forClients, registry) {
       own.parts()!.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))
       running = { ...around, network, listener, forClients, registry }
-      const started = (proxy = new RestProxy({ clock, random, log }))
+      const started = (proxy = new RestProxy({ clock, random, log, protobufJson }))
       port.serve((request) => started.serve(request, scheme))
     },
     async stop() {

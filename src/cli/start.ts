@@ -89,6 +89,11 @@ export const startDeclaration = {
       value: 'N',
       doc: 'Serves a REST proxy at this port; 8082 is the usual one.',
     },
+    'rest-protobuf-json': {
+      type: 'string',
+      value: 'FORM',
+      doc: "Return Protobuf from the REST proxy as 'declared' or, like Confluent's, as 'standard' JSON (default: declared).",
+    },
     'control-port': {
       type: 'string',
       value: 'N',

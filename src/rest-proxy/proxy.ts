@@ -9,6 +9,7 @@ import type { Logger } from '../telemetry/log.ts'
 import { refuse, type Route, V2_TYPE } from './call.ts'
 import { Instances } from './instances.ts'
 import { inV3, refusalOf } from './refusals.ts'
+import type { ProtobufJson } from './schemas.ts'
 import { type ProxyUser, Sessions } from './sessions.ts'
 import { CONSUMER_ROUTES } from './v2/consumers.ts'
 import { TOPIC_ROUTES as V2_TOPIC_ROUTES } from './v2/topics.ts'
@@ -28,6 +29,8 @@ export interface ProxyOptions {
   readonly instanceTimeoutMs?: number | undefined
   /** Stands before the paths in links. Default: the host that the request names. */
   readonly advertised?: string | undefined
+  /** How consumers receive Protobuf records. Default: `declared`. */
+  readonly protobufJson?: ProtobufJson | undefined
 }
 
 /** Between two looks for idle sessions and consumer instances. */
@@ -55,7 +58,7 @@ export class RestProxy {
 
   constructor(options: ProxyOptions) {
     this.#options = options
-    this.#sessions = new Sessions(options.clock)
+    this.#sessions = new Sessions(options.clock, options.protobufJson)
     this.#instances = new Instances(options)
     this.#sweep = this.#sweepLater()
   }

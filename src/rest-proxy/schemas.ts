@@ -14,6 +14,9 @@ import { NOT_AUTHORIZED } from './refusals.ts'
 
 export const STRATEGIES = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const
 
+/** `declared`: `{"first_name":"t","n":5}`. `standard`, as Confluent's proxy: `{"firstName":"t","n":"5"}`. */
+export type ProtobufJson = 'declared' | 'standard'
+
 /** Without `id`, `version` and `given` it means the latest version of its subject. */
 export interface SchemaWish {
   readonly topic: string
@@ -51,9 +54,15 @@ export class Schemas {
   readonly #options: Omit<RegistryOptions, 'clock'> | undefined
   /** The oldest first. */
   readonly #choices = new Map<string, { until: number; chosen: ChosenSchema }>()
+  readonly #protobufJson: ProtobufJson
   #records: SchemaRecords | undefined
 
-  constructor(clock: Clock, options: Omit<RegistryOptions, 'clock'> | undefined) {
+  constructor(
+    clock: Clock,
+    options: Omit<RegistryOptions, 'clock'> | undefined,
+    protobufJson: ProtobufJson,
+  ) {
+    this.#protobufJson = protobufJson
     this.#clock = clock
     this.#options = options
   }
@@ -93,7 +102,11 @@ export class Schemas {
     if (this.#records !== undefined) return this.#records
     const options = { ...this.needRegistry(), clock: this.#clock }
     const { RegistryClient, SchemaRecords: Records } = await loadFormats()
-    return (this.#records ??= new Records(new RegistryClient(options), { isStandard: true }))
+    const protobuf = { isStandard: this.#protobufJson === 'standard' }
+    return (this.#records ??= new Records(new RegistryClient(options), {
+      isStandard: true,
+      protobuf,
+    }))
   }
 
   async #choose(wish: SchemaWish): Promise<ChosenSchema> {

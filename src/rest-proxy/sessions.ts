@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts'
 import { Client, type ClientOptions } from '../client/client.ts'
 import type { RegistryOptions } from '../registry/serde/registry-client.ts'
 import { refuse } from './call.ts'
-import { Schemas } from './schemas.ts'
+import { type ProtobufJson, Schemas } from './schemas.ts'
 import { Budget, Sender } from './sender.ts'
 
 /** The ways to the cluster and to the registry, with the rights of one user. */
@@ -37,14 +37,14 @@ export class Session {
   #holds = 0
   #usedAt = 0
 
-  constructor(user: ProxyUser, clock: Clock, budget: Budget) {
+  constructor(user: ProxyUser, clock: Clock, budget: Budget, protobufJson: ProtobufJson) {
     const { kafka, registry } = user.access()
     this.user = user.name
     this.#kafka = kafka
     this.budget = budget
     this.client = new Client({ ...kafka, clock, clientId: CLIENT_ID })
     this.sender = new Sender(this.client, budget)
-    this.schemas = new Schemas(clock, registry)
+    this.schemas = new Schemas(clock, registry, protobufJson)
   }
 
   /** Outlives the session; the caller closes it. */
@@ -79,11 +79,13 @@ export class Session {
 
 export class Sessions {
   readonly #clock: Clock
+  readonly #protobufJson: ProtobufJson
   readonly #budget = new Budget()
   /** The least recently used first. */
   readonly #byKey = new Map<string, Session>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, protobufJson: ProtobufJson = 'declared') {
+    this.#protobufJson = protobufJson
     this.#clock = clock
   }
 
@@ -95,7 +97,7 @@ export class Sessions {
       const idle = [...this.#byKey].find(([, one]) => one.idleSince() < Infinity)
       this.#end(idle?.[0] ?? refuse(429, `${MOST_SESSIONS} users are being served: try again.`))
     }
-    session ??= new Session(user, this.#clock, this.#budget)
+    session ??= new Session(user, this.#clock, this.#budget, this.#protobufJson)
     this.#byKey.set(user.key, session)
     return session
   }

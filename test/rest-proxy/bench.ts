@@ -21,6 +21,7 @@ export const base64 = (text: string) => Buffer.from(text).toString('base64')
 export async function proxied({
   set = [] as string[],
   hasRegistry = true,
+  protobufJson = undefined as 'standard' | undefined,
   running = undefined as BrokerBench | undefined,
 } = {}) {
   await loadFormats()
@@ -42,7 +43,13 @@ export async function proxied({
     registry: hasRegistry ? { url: 'http://localhost:8081', network } : undefined,
   })
   const identify = ({ username: name = '' }) => ({ name, key: name, access })
-  const proxy = new RestProxy({ clock, log, random: seededRandom(1), instanceTimeoutMs: 20_000 })
+  const proxy = new RestProxy({
+    clock,
+    log,
+    random: seededRandom(1),
+    instanceTimeoutMs: 20_000,
+    protobufJson,
+  })
   const port = await openProxyPort({ ...seams, address: PROXY, guard: { identify } })
   port.serve((request) => proxy.serve(request, 'http'))
   const cluster = `/v3/clusters/${bench.broker().clusterId}`
@@ -67,6 +74,7 @@ export async function proxied({
     bench,
     client,
     proxy,
+    port,
     cluster,
     play,
     begin,

@@ -145,3 +145,23 @@ test('a registry may be named without http://, as for the other commands', () =>
   expect(urlOf('localhost:8081')).toBe('localhost:8081')
   expect(() => urlOf('ftp://localhost:8081')).toThrow('is a URL such as')
 })
+
+test('the JSON form of Protobuf is a setting of both commands', async () => {
+  const context = fakeContext()
+  const words = { file: undefined, servers: undefined, port: undefined, registry: undefined }
+  const settings = (value) => proxySettings(context, { ...words, set: [`protobuf.json=${value}`] })
+  expect(settings('standard')).toMatchObject({ protobufJson: 'standard', idle: [] })
+  expect(() => settings('camel')).toThrow('declared, standard')
+  const around = { context, config: loadConfig({ set: SET }), log: silentLogger }
+  const unused = {
+    route: [],
+    routes: undefined,
+    'dead-letter-topic': undefined,
+    'mqtt-port': undefined,
+    'control-port': undefined,
+  }
+  const take = (port, form) =>
+    OtherPorts.take(around, { ...unused, 'rest-port': port, 'rest-protobuf-json': form })
+  await expect(take('0', 'camel')).rejects.toThrow('expected declared or standard')
+  await expect(take(undefined, 'standard')).rejects.toThrow('needs --rest-port')
+})

@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { committedOffsets, describeGroup } from '../../src/client/index.ts'
 import { MOST_WAITING_CALLS } from '../../src/rest-proxy/instance.ts'
 import { MOST_INSTANCES } from '../../src/rest-proxy/instances.ts'
-import { base64, proxied, typeOf } from './bench.ts'
+import type { Socket } from '../../src/net/network.ts'
+import { halfCloser } from '../rest/played.ts'
+import { base64, proxied, PROXY, typeOf } from './bench.ts'
 
 const T0 = { topic: 't', partition: 0 }
 
@@ -198,4 +200,41 @@ describe('no record is skipped', () => {
     await send('t', 0, 'a')
     expect(await read(url)).toEqual(['a'])
   })
+})
+
+test('a consumer that closes its connection while it waits loses no records', async () => {
+  const { bench, instance, ask, send, play, pass, port } = await proxied()
+  await send('t', 0, 1)
+  const url = await instance({}, 't')
+  expect(await ask(`GET ${url}/records?timeout=10000`)).toMatchObject([{ value: 1 }])
+  const halfClose = halfCloser(port)
+  let text = ''
+  const events = {
+    bytes: (chunk) => void (text += chunk),
+    drained: () => undefined,
+    closed: () => undefined,
+  }
+  const socket = (await play(
+    new Promise<Socket | Error>((done) => bench.network.connect(PROXY, events, done)),
+  )) as Socket
+  socket.send([Buffer.from(`GET ${url}/records?timeout=10000 HTTP/1.1\r\nhost: localhost\r\n\r\n`)])
+  await pass(100)
+  // The proxy cannot distinguish this from a client that has exited.
+  halfClose()
+  await send('t', 0, 2)
+  await pass(1000)
+  expect(text).toMatch(/^HTTP\/1.1 400 .*closed its side of the connection/s)
+  expect(await ask(`GET ${url}/records?timeout=10000`)).toMatchObject([{ value: 2 }])
+})
+
+test.each([
+  [undefined, { first_name: 't', n: 5 }],
+  ['standard', { firstName: 't', n: '5' }],
+] as const)('Protobuf records are returned in the JSON form %s', async (protobufJson, expected) => {
+  const { instance, ask } = await proxied({ protobufJson })
+  const schema = 'syntax = "proto3"; message A { string first_name = 1; int64 n = 2; }'
+  const body = { value_schema: schema, records: [{ value: expected }] }
+  await ask('POST /topics/t', body, { 'content-type': typeOf('protobuf') })
+  const url = await instance({ format: 'protobuf' }, 't')
+  expect((await ask(`GET ${url}/records?timeout=10000`))[0].value).toEqual(expected)
 })

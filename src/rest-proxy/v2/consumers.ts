@@ -158,7 +158,13 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
   const asked = positiveIn(request, 'timeout') ?? waitMs ?? WAIT_MS
   const timeoutMs = Math.min(asked, waitMs ?? Infinity, MOST_WAIT_MS)
   const maxBytes = positiveIn(request, 'max_bytes')
-  return { type, body: await instance.read({ timeoutMs, maxBytes, gone: request.gone?.() }) }
+  const gone = request.gone?.()
+  const body = await instance.read({ timeoutMs, maxBytes, gone })
+  if (gone?.aborted === true && body === '[]') {
+    const why = 'The client has closed its side of the connection, so records could be lost'
+    refuse(400, `${why}. Keep the connection open until the response arrives.`)
+  }
+  return { type, body }
 }
 
 function positiveIn({ query }: Asked, name: string): number | undefined {
