@@ -39,3 +39,10 @@ test('a header with a value and no name is sent, an empty row is not', () => {
   const headers = ['', 'v'].map((text) => ({ name: '', value: { text } }))
   expect(draftsOf({ ...EMPTY, headers })[0].headers).toEqual([['', { text: 'v' }]])
 })
+
+test('a binary number stays out of its field, although it is valid UTF-8', () => {
+  const offset = { text: '\0\0\0\0\0\0\x03q' }
+  const form = formOf({ key: null, value: null, headers: [['offset', offset]] })
+  expect(hintOf(form.headers[0].value)).toBe('8 B, sent as it was')
+  expect(draftsOf(form)[0].headers).toEqual([['offset', offset]])
+})

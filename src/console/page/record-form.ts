@@ -1,5 +1,6 @@
 // The form in which a record is written, and the records that it stands for. A field cannot hold
 // everything that a record can: what it cannot is kept beside it, until somebody types there.
+import { looksBinary } from '../binary-content.ts'
 import type {
   Content,
   Decoded,
@@ -107,7 +108,7 @@ export function withEncoder(form: RecordForm, part: 'key' | 'value', encoder: En
 function entryOf(kept: Content, field: 'line' | 'lines', decoded?: Decoded): Entry {
   const shown = decoded ?? kept
   const text = shown !== null && 'text' in shown ? shown.text : ''
-  if (text.length > MOST_FIELD_CHARACTERS) return { text: '', kept }
+  if (text.length > MOST_FIELD_CHARACTERS || looksBinary(text)) return { text: '', kept }
   if (field === 'line' && /[\r\n]/.test(text)) return { text: '', kept }
   return { text: text.replaceAll(/\r\n?/g, '\n'), kept }
 }
