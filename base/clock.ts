@@ -5,6 +5,7 @@
 // Test runners replace the timers of their process by ones that a test moves, and a broker in that
 // process would stand still. So this file takes the real ones when it is loaded. It takes them from
 // Node's modules: in Jest the globals are those of a browser or fake from the start.
+import { replaceRange } from './arrays.ts'
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
 
@@ -89,7 +90,7 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
       due.length = 0
       if (left.length > 0) {
         if (turn.length === 0) setImmediate(drain)
-        turn.unshift(...left)
+        replaceRange(turn, 0, 0, left)
       }
     }
   }

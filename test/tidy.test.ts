@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { listFiles, readSource, root, type SourceFile } from './support/source-tree.ts'
+import { BOUNDED_SPREADS, countSpreadCalls } from './support/spreads.ts'
 
 /** What a folder may import from, besides itself. The longest matching prefix counts. */
 const LAYERS: Record<string, readonly string[]> = {
@@ -365,6 +366,15 @@ describe('sizes', () => {
     const listed = [...Object.keys(LONG_FILES), ...Object.keys(LONG_FUNCTIONS)]
     expect(listed.length).toBeLessThanOrEqual(10)
     for (const key of listed) expect(files).toContain(key.split(':')[0])
+  })
+})
+
+describe('spreads', () => {
+  test('no array of unbounded length is spread into a built-in call: use base/arrays.ts', () => {
+    const wrong = sources
+      .filter((file) => countSpreadCalls(file.code) > (BOUNDED_SPREADS[file.path] ?? 0))
+      .map((file) => file.path)
+    expect(wrong).toEqual([])
   })
 })
 

@@ -1,6 +1,7 @@
 // Writes the primitive types of Kafka's protocol into a reused, growing buffer. `take` returns the
 // bytes written so far, which stay valid; the writer continues after them. Record parts (memory
 // slices, file regions) are referenced, never copied.
+import { pushAll } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import { isBytes } from '../../base/built-in-types.ts'
 import { EncodedItems, type Part, type RecordParts } from './part.ts'
@@ -54,7 +55,7 @@ export class Writer {
     for (const cut of this.#cuts) {
       const to = this.start + cut.at
       if (to > from) parts.push(this.buffer.subarray(from, to))
-      parts.push(...cut.record.parts)
+      pushAll(parts, cut.record.parts)
       from = to
     }
     if (this.position > from) parts.push(this.buffer.subarray(from, this.position))

@@ -1,5 +1,6 @@
 // The options that say which MQTT messages become which records, for `samsa mqtt` and `samsa
 // start`.
+import { pushAll } from '../../base/arrays.ts'
 import {
   type AnyRoute,
   BadRoute,
@@ -24,7 +25,7 @@ export function routesOf(context: CommandContext, options: RouteOptions): AnyRou
   try {
     const routes = options.route.map((text) => parseAnyRoute(text, '--route'))
     if (options.routes !== undefined) {
-      routes.push(...parseRouteFile(readText(context, options.routes), options.routes))
+      pushAll(routes, parseRouteFile(readText(context, options.routes), options.routes))
       if (routes.length === 0) throw usageFailure(`There is no route in ${options.routes}.`)
     }
     return routes.length === 0 ? [parseRoute(DEFAULT_ROUTE, 'default')] : routes

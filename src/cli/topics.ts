@@ -1,4 +1,5 @@
 // `samsa topics`: list, create, describe and delete.
+import { pushAll } from '../../base/arrays.ts'
 import { ownValue } from '../../base/own-value.ts'
 import { createTopics, deleteTopics } from '../client/admin.ts'
 import { withCommandConfig } from './command-config.ts'
@@ -132,7 +133,7 @@ async function describe(client: Client, names: readonly string[]): Promise<Outco
           .map((topic) => topic.name ?? '')
           .sort()
   const done: string[] = []
-  for (const name of wanted) done.push(...(await describeOne(client, name)))
+  for (const name of wanted) pushAll(done, await describeOne(client, name))
   return { done, failed: [] }
 }
 

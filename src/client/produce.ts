@@ -1,5 +1,6 @@
 // Producing records: partitions by key, one batch per partition and request, leaders asked in
 // parallel, and again when the leader has moved. Without idempotence: a lost answer may duplicate.
+import { pushAll } from '../../base/arrays.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
@@ -60,7 +61,7 @@ export async function produce(
       const bytes = buildBatch(head, { codec }, options.codecs)
       batches.push({ partition, bytes, count: head.length })
     }
-    done.push(...(await sendAll(client, topic, batches, options)))
+    pushAll(done, await sendAll(client, topic, batches, options))
   }
   return done
 }
@@ -113,7 +114,7 @@ async function sendAll(
       groups.map(([leader, group]) => sendTo(client, { leader, topic: found, group }, options)),
     )
     const results = rounds.flat()
-    done.push(...(results.filter((result) => !(result instanceof Retry)) as Produced[]))
+    pushAll(done, results.filter((result) => !(result instanceof Retry)) as Produced[])
     const again = results.filter((result) => result instanceof Retry)
     if (again.length === 0) return done
     if (client.clock.monotonic() > deadline) throw again[0]!.error

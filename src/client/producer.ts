@@ -3,6 +3,7 @@
 // long as the cluster may come back. A partition has one batch on its way; what arrives meanwhile
 // makes the next, so the batches grow with the load and their order needs no care. Whoever sends
 // bounds what waits here.
+import { pushAll } from '../../base/arrays.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -467,7 +468,7 @@ export class Producer {
     const lost = topic.unplaced.splice(0)
     for (const lane of topic.lanes.values()) {
       if (lane.batch !== null) this.#renew(lane)
-      lost.push(...(lane.batch?.records ?? []), ...lane.queue)
+      pushAll(lost, [...(lane.batch?.records ?? []), ...lane.queue])
       lane.batch = null
       lane.queue = []
       this.#ready.delete(lane)

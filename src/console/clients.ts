@@ -1,6 +1,7 @@
 // Who is connected to the brokers that this console belongs to, and what clients were refused.
 // Kafka's protocol tells neither.
 import { isBytes } from '../../base/built-in-types.ts'
+import { minOf } from '../../base/arrays.ts'
 import type { ConnectionReport, PushedReport } from '../telemetry/report.ts'
 import { adviceOn } from './advice.ts'
 import type { Around } from './around.ts'
@@ -22,7 +23,7 @@ export async function describeClients(around: Around): Promise<ClientsFacts> {
     ),
     at,
     refusals: refusals.toSorted((one, other) => other.lastAt - one.lastAt),
-    since: Math.min(...reports.map(({ startedAt }) => startedAt)),
+    since: minOf(reports.map(({ startedAt }) => startedAt)),
   }
 }
 

@@ -1,4 +1,5 @@
 // The nodes of the cluster: what each leads and keeps, and how the controllers stand.
+import { maxOf } from '../../base/arrays.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
@@ -59,7 +60,7 @@ async function quorumOf(client: Client): Promise<QuorumFacts | null> {
   if (found === undefined || found.errorCode !== errors.NONE) return null
   const { leaderId: leader, leaderEpoch: epoch, highWatermark, currentVoters, observers } = found
   const all = [...currentVoters, ...observers]
-  const end = Math.max(...all.map(({ logEndOffset }) => logEndOffset))
+  const end = maxOf(all.map(({ logEndOffset }) => logEndOffset))
   const replicas = all.map((each) => ({
     id: each.replicaId,
     isVoter: currentVoters.includes(each),

@@ -1,5 +1,6 @@
 // Metrics as clients push them: OpenTelemetry's MetricsData, of which numbers and their labels are
 // read.
+import { pushAll } from '../../base/arrays.ts'
 import type { ClientMetric } from './contract.ts'
 
 /** Fields by number, in their order: numbers, or bytes. */
@@ -11,7 +12,7 @@ export function metricsIn(bytes: Uint8Array): ClientMetric[] {
   const found: ClientMetric[] = []
   for (const resource of parts(all, RESOURCE_METRICS)) {
     for (const scope of parts(resource, SCOPE_METRICS)) {
-      for (const metric of parts(scope, METRICS)) found.push(...pointsOf(metric))
+      for (const metric of parts(scope, METRICS)) pushAll(found, pointsOf(metric))
     }
   }
   return found

@@ -1,5 +1,6 @@
 // Records as the console shows them: a page of them from any place on, one as a whole, and those
 // that come in. All partitions are merged by time.
+import { maxOf, minOf } from '../../base/arrays.ts'
 import { DescribeProducers } from '../../protocol/api/61-describe-producers.ts'
 import {
   type Client,
@@ -158,8 +159,8 @@ export async function outcomes(
   const { rows } = await readMerged(client, topic, {
     codecs: around.codecs,
     towards: 'newer',
-    from: new Map([[partition, Math.min(...offsets)]]),
-    until: new Map([[partition, Math.max(...offsets) + 1]]),
+    from: new Map([[partition, minOf(offsets)]]),
+    until: new Map([[partition, maxOf(offsets) + 1]]),
     count: Infinity,
     // Only what has the mark: the text is there already.
     row: (record) => rowOf({ ...record, key: null, value: null, headers: [] }),

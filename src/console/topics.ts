@@ -1,5 +1,6 @@
 // Topics as the console lists and changes them. Offsets, sizes and policies come apart from the
 // names: 10,000 topics are there at once, their figures a moment later.
+import { maxOf } from '../../base/arrays.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../protocol/api/35-describe-log-dirs.ts'
@@ -30,7 +31,10 @@ export async function listTopics(around: Around): Promise<TopicEntry[]> {
     .map(({ name, partitions, isInternal }) => ({
       name: name!,
       partitions: partitions.length,
-      replicas: Math.max(0, ...partitions.map(({ replicaNodes }) => replicaNodes.length)),
+      replicas: maxOf(
+        partitions.map(({ replicaNodes }) => replicaNodes.length),
+        0,
+      ),
       isInternal,
       leaderless: partitions.filter(({ leaderId }) => leaderId < 0).length,
       behind: partitions.filter((each) => each.isrNodes.length < each.replicaNodes.length).length,

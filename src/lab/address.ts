@@ -18,7 +18,9 @@ const MOST_ACTS = 1000
 export function writePlace({ version, lesson, step, acts, time }: Place): string {
   const rows = acts.map(({ event, at, act }) => [event, at, act])
   const text = JSON.stringify([version, lesson, step, Math.round(time), rows])
-  return btoa(String.fromCharCode(...new TextEncoder().encode(text)))
+  return btoa(
+    Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''),
+  )
     .replaceAll('+', '-')
     .replaceAll('/', '_')
     .replace(/=+$/, '')

@@ -1,5 +1,6 @@
 // What the logs have to hold in the end: what producers were told to be stored, once and in order,
 // and each transaction in all partitions or in none.
+import { pushAll } from '../../base/arrays.ts'
 import { endTxnMarker } from '../../storage/producers/producers.ts'
 import { batchesIn, recordsIn } from './batches.ts'
 import type { TxnOutcome } from './transactor.ts'
@@ -26,7 +27,7 @@ export function storedRecords(name: string, log: Uint8Array): readonly StoredRec
     const records = recordsIn(batch.buffer.subarray(batch.start, batch.end)).map(
       ({ offset, value }) => ({ offset, value: String(value), isAborted: false }),
     )
-    stored.push(...records)
+    pushAll(stored, records)
     if (!batch.isTransactional) continue
     open.set(producerId, [...(open.get(producerId) ?? []), ...records])
   }

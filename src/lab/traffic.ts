@@ -1,6 +1,7 @@
 // The messages between the ends of a simulated network: cuts what is sent into requests and
 // replies, says in a few words what each is about, and decodes one whole on demand. Knows no
 // broker.
+import { pushAll } from '../../base/arrays.ts'
 import { apiByKey } from '../../protocol/api/index.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import { reader } from '../../protocol/schema/codec.ts'
@@ -209,8 +210,11 @@ function valuesOf(body: unknown): string[] {
       const records = recordsIn(value as Uint8Array)
       // What Kafka's own topics hold is no text.
       const texts = records.map(({ value }) => (value === null ? 'a deletion' : textIn(value)))
-      found.push(...texts.filter((text) => text !== undefined))
-    } else found.push(...valuesOf(value))
+      pushAll(
+        found,
+        texts.filter((text) => text !== undefined),
+      )
+    } else pushAll(found, valuesOf(value))
   }
   return found.slice(0, MOST_VALUES)
 }

@@ -1,5 +1,6 @@
 // From Kafka to the subscribers of our own port: reads the committed records of the topics that
 // somebody has subscribed to, and offers each of them once. Owns how far each partition is read.
+import { pushAll, replaceRange } from '../../base/arrays.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../protocol/records/index.ts'
@@ -111,7 +112,7 @@ export class Feed {
 
   /** Settles when nothing more is missed of what these filters match. */
   async subscribed(filters: readonly string[]): Promise<void> {
-    this.#newFilters.push(...filters)
+    pushAll(this.#newFilters, filters)
     // A look that has begun may not have seen the newest subscription.
     await this.#looking
     while (!(await this.#look()) && !this.#isClosed) {
@@ -188,7 +189,7 @@ export class Feed {
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
     // The next look tries them again.
     if (results.some(({ status }) => status === 'rejected')) {
-      this.#newFilters.unshift(...newFilters)
+      replaceRange(this.#newFilters, 0, 0, newFilters)
     }
   }
 

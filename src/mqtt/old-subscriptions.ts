@@ -1,6 +1,7 @@
 // Ends subscriptions of earlier routes. The session that an MQTT broker keeps has them still, and
 // MQTT cannot list them; but a message that no route matches was sent for one of them, which is
 // among the filters that match its topic.
+import { pushAll } from '../../base/arrays.ts'
 import type { PacketLink } from './packet-link.ts'
 
 /** Some brokers close the connection when a packet names more. */
@@ -58,8 +59,14 @@ export function filtersOf(topic: string): string[] {
   for (const [depth, level] of levels.entries()) {
     const choices = isDeep || (depth === 0 && !isPlain) ? [level] : ['+', level]
     heads = heads.flatMap((head) => choices.map((choice) => [...head, choice]))
-    found.push(...heads.map((head) => [...head, '#'].join('/')))
+    pushAll(
+      found,
+      heads.map((head) => [...head, '#'].join('/')),
+    )
   }
-  found.push(...heads.map((head) => head.join('/')))
+  pushAll(
+    found,
+    heads.map((head) => head.join('/')),
+  )
   return found
 }

@@ -2,6 +2,7 @@
 // connection says whether it is one. Frames are passed on as their bytes come and are never
 // collected, so the limits of packets are the only ones needed. It does not know what the bytes
 // mean.
+import { pushAll } from '../../base/arrays.ts'
 import type { Random } from '../../base/random.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
 import { MAX_HANDSHAKE_BYTES, MAX_UNSENT_BYTES } from './limits.ts'
@@ -167,7 +168,7 @@ class WebSocket implements Transport {
   }
 
   send(parts: readonly Buffer[]): void {
-    if (this.#state === 'handshake') this.#early.push(...parts)
+    if (this.#state === 'handshake') pushAll(this.#early, parts)
     else this.#sendFrame(BINARY, parts)
   }
 

@@ -2,6 +2,7 @@
 // has a depth: the number of such functions before it. Between two depths is a line, in which
 // records wait for those before them. So each processor gets its records in the order that it
 // would see if all functions were synchronous.
+import { maxOf } from '../../base/arrays.ts'
 import { StreamsError } from './errors.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
@@ -124,8 +125,8 @@ export function depthsOf(topology: Topology, part: SubTopology): Map<string, num
       for (const node of part.nodes) {
         raise(topology.childrenOf(node.name), depths.get(node.name)! + Number(waits.includes(node)))
       }
-      for (const group of groups) raise(group, Math.max(...group.map((name) => depths.get(name)!)))
-      if (Math.max(...depths.values()) > waits.length) return null
+      for (const group of groups) raise(group, maxOf(group.map((name) => depths.get(name)!)))
+      if (maxOf(depths.values()) > waits.length) return null
     }
     return depths
   }

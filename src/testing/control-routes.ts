@@ -151,9 +151,11 @@ export const routes: readonly Route[] = [
     path: '/topics/{topic}/records',
     summary: 'Appends one record, or those of an array',
     body: { oneOf: [newRecord, { type: 'array', items: newRecord }] },
-    run: (kafka, { path, body }) => {
+    run: async (kafka, { path, body }) => {
       const records = (Array.isArray(body) ? body : [body]).map(recordFrom)
-      return kafka.produce(path['topic']!, ...records)
+      // A call takes only about 120,000 arguments.
+      do await kafka.produce(path['topic']!, ...records.splice(0, 50_000))
+      while (records.length > 0)
     },
   },
   {

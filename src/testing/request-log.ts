@@ -1,5 +1,6 @@
 // What clients have sent, decoded, for tests that ask what their client really did. Keeps the
 // newest requests; the records of a Produce are described and not kept.
+import { pushAll } from '../../base/arrays.ts'
 import type * as protocolApis from '../../protocol/api/index.ts'
 import { errorName, errors } from '../../protocol/errors.ts'
 import { BatchView, COMPRESSION_TYPES, nextBatch } from '../../protocol/records/index.ts'
@@ -121,7 +122,7 @@ function batchesIn({ api, request, topicName }: ArrivedRequest): readonly SentBa
   for (const { name, topicId, partitionData } of (request as ProduceBody).topicData) {
     const topic = name || (topicName(topicId) ?? '')
     for (const { index, records } of partitionData) {
-      if (records !== null) found.push(...described(records, topic, index))
+      if (records !== null) pushAll(found, described(records, topic, index))
     }
   }
   return found

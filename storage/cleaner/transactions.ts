@@ -1,6 +1,7 @@
 // What becomes of transactions while a log is read from its start: whose data was aborted, and
 // which markers end nothing any more because all of their transaction's batches are gone. The rules
 // are Apache Kafka's. Knows the batches in their order and the aborted transactions; no file.
+import { pushAll } from '../../base/arrays.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { CONTROL_TYPES, controlType } from '../../protocol/records/control.ts'
 import type { AbortedTxn, TxnIndex } from '../segment/txn-index.ts'
@@ -22,7 +23,7 @@ export class CleanedTransactions {
   /** Told before the batches that these transactions reach into; one told again does no harm. */
   addAborted(txns: readonly AbortedTxn[]): void {
     if (txns.length === 0) return
-    this.#ahead.push(...txns)
+    pushAll(this.#ahead, txns)
     this.#ahead.sort((a, b) => b.firstOffset - a.firstOffset || b.lastOffset - a.lastOffset)
   }
 

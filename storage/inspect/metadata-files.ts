@@ -1,6 +1,7 @@
 // Inspects what only the metadata log's directory has: its snapshots (KIP-630: batches between a
 // header and a footer) and `quorum-state`. Knows the framing, no record.
 import { isError } from '../../base/built-in-types.ts'
+import { maxOf } from '../../base/arrays.ts'
 import { CONTROL_TYPES, controlType } from '../../protocol/records/control.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { headerFault } from './batch-checks.ts'
@@ -52,7 +53,10 @@ export function checkQuorumState(bytes: Uint8Array, report: Report): void {
 
 /** What is below the first segment has to be in a snapshot. */
 export function checkReach(snapshots: readonly string[], base: number, report: Report): void {
-  const newest = Math.max(0, ...snapshots.map((name) => Number(name.slice(0, 20))))
+  const newest = maxOf(
+    snapshots.map((name) => Number(name.slice(0, 20))),
+    0,
+  )
   if (base <= newest) return
   const what = `offsets ${newest} to ${base - 1} are in no snapshot and no segment`
   report({ position: 0, severity: 'error', remedy: 'restore', what })

@@ -1,6 +1,7 @@
 // Checks the files of a partition or of a whole data directory, and says of each thing that is
 // wrong in which file and at which byte. Reads only: creates, renames, locks and repairs nothing,
 // so it works on a directory that a broker has open, on a copy, and on one that no broker opens.
+import { pushAll } from '../../base/arrays.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { META_PROPERTIES } from '../directory/identity.ts'
 import { checkDataDirectory } from './data-directory-check.ts'
@@ -26,7 +27,7 @@ export function verifyLog(
   }
   const found: Finding[] = []
   for (const part of checkDataDirectory(fs, directory, options)) {
-    found.push(...(part.kind === 'directory' ? part.findings : part.verdict.findings))
+    pushAll(found, part.kind === 'directory' ? part.findings : part.verdict.findings)
   }
   return found
 }

@@ -1,6 +1,7 @@
 // Ends the active segment and begins the next. A new segment takes batches at once; the index files
 // of the sealed one and the producer snapshot are written with the next write. Owns which of these
 // files are not written, or not synced.
+import { pushAll } from '../../base/arrays.ts'
 import { removeFile } from '../fs/whole-file.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
 import type { LogContext } from '../segment/log-context.ts'
@@ -127,7 +128,10 @@ export class SegmentRoller {
   resume(): void {
     const active = this.#segments.active()
     const sealed = this.#sealed.splice(0).filter((segment) => !segment.closed)
-    this.#sealed.push(...sealed.filter((segment) => segment !== active))
+    pushAll(
+      this.#sealed,
+      sealed.filter((segment) => segment !== active),
+    )
   }
 }
 

@@ -1,5 +1,6 @@
 // The segments of a log in the order of their base offsets; the last one is appended to. There is
 // always one. Searches by offset, and the walk over all written batches.
+import { replaceRange } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Segment } from './segment.ts'
@@ -89,7 +90,7 @@ export class SegmentList {
     assert(isThere && at + old.length < this.#segments.length, 'sealed segments are replaced')
     assert(by[0]!.baseOffset === old[0]!.baseOffset, 'segments stay where they were')
     this.#forget()
-    this.#segments.splice(at, old.length, ...by)
+    replaceRange(this.#segments, at, old.length, by)
   }
 
   /** Takes constant time. */

@@ -12,6 +12,7 @@
 // Fsyncs run in the background, renames do not: a rename that waited for a thread could run after
 // the log was truncated, reopened or deleted, and take away files of the next one. For the same
 // reason the log completes a running swap before it touches segment files itself.
+import { minOf } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
@@ -263,7 +264,7 @@ export function settleSwaps(context: LogContext, files: readonly string[]): stri
     removeFile(fs, join(directory, name))
     left.delete(name)
   }
-  const firstCleaned = Math.min(...files.filter(endsWith(names.CLEANED_SUFFIX)).map(leadingOffset))
+  const firstCleaned = minOf(files.filter(endsWith(names.CLEANED_SUFFIX)).map(leadingOffset))
   for (const name of files) {
     const undone = name.endsWith(names.SWAP_SUFFIX) && leadingOffset(name) >= firstCleaned
     const over = name.endsWith(names.DELETED_SUFFIX) || name.endsWith(names.CLEANED_SUFFIX)

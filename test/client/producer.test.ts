@@ -179,3 +179,14 @@ test('after close every record is told that it may not have arrived', async () =
     'the producer is closed',
   ])
 })
+
+test('close fails each of 200,000 records that are queued for one partition', async () => {
+  const { bench, client } = await start(['num.partitions=1'])
+  const producer = new Producer({ client })
+  await passing(bench, sendAll(producer, 't', [['k', 'v']]))
+  const record = { timestamp: 1, key: null, value: null }
+  let failed = 0
+  for (let i = 0; i < 200_000; i++) producer.send('t', record, (error) => error && failed++)
+  producer.close()
+  expect(failed).toBe(200_000)
+})

@@ -2,6 +2,7 @@
 // `kafka_broker.yml` of Confluent's jmx-monitoring-stacks makes of the MBeans. Dashboards for Kafka
 // therefore show a Samsa. What exists in Apache Kafka only, such as queues between its threads, is
 // 0.
+import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/node.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -113,7 +114,10 @@ function ofReplicas(node: Node, image: MetadataImage, telemetry: Telemetry): Met
       held.map((each) => [placeOf(each), value(each)]),
     )
   const { isrShrinks, isrExpands, uncleanElections } = telemetry.changes
-  const lag = Math.max(0, ...held.map((each) => each.lag))
+  const lag = maxOf(
+    held.map((each) => each.lag),
+    0,
+  )
   return [
     manager('partitioncount', 'Partitions with a replica here', held.length),
     manager('leadercount', 'Partitions that this node leads', led.length),
@@ -225,7 +229,7 @@ function leastFetches(
   const found = Array.from(replicas?.fetches() ?? [], ([leader, count]) => {
     return rates.since(`fetches from ${leader}`, count, now)
   })
-  return found.length === 0 ? 0 : Math.min(...found)
+  return found.length === 0 ? 0 : minOf(found)
 }
 
 function ofConnections({ connections, opened, rates }: Telemetry, now: number): MetricFamily[] {

@@ -1,5 +1,6 @@
 // What this broker asks of share coordinators, its own or another broker's: finds the one that has
 // the state of a partition, and tries again while that moves. Knows nothing of what a state means.
+import { pushAll } from '../../../base/arrays.ts'
 import type { Deadline } from '../../../base/deadlines.ts'
 import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
 import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
@@ -205,8 +206,8 @@ function withWritesBehind(first: Call, queue: Call[]): Call {
     const next = queue[0].request as typeof request
     const { stateEpoch, leaderEpoch } = next
     if (stateEpoch !== request.stateEpoch || leaderEpoch !== request.leaderEpoch) break
-    answered.push(...queue.shift()!.answered)
-    stateBatches.push(...next.stateBatches)
+    pushAll(answered, queue.shift()!.answered)
+    pushAll(stateBatches, next.stateBatches)
     request = next
   }
   return { ...first, request: { ...request, stateBatches }, answered }

@@ -1,5 +1,6 @@
 // AlterClientQuotas (KIP-546): what may be a quota, of whom, and the records that keep it. Each
 // entity is judged by itself; one that comes twice is refused, and its first change stays.
+import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { quotaKey } from './access.ts'
@@ -37,7 +38,7 @@ export function alterClientQuotas(
     const outcome = results.has(key)
       ? refuse('The entity is named twice.')
       : alter(state, { ...each, entity })
-    if (Array.isArray(outcome)) records.push(...outcome)
+    if (Array.isArray(outcome)) pushAll(records, outcome)
     const { code, message } = Array.isArray(outcome) ? NO_ERROR : outcome
     results.set(key, { errorCode: code, errorMessage: message, entity })
   }

@@ -1,6 +1,7 @@
 // AlterConfigs and IncrementalAlterConfigs (KIP-339): first what Kafka's broker checks before it
 // passes a request on, then what its controller decides. Answers in the order of the request. That
 // a broker takes changes of its own configuration only is checked where the request arrives.
+import { pushAll } from '../../../base/arrays.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
 import { CLUSTER_NAME, type Rights } from './authorizer.ts'
@@ -118,7 +119,7 @@ function alterResources(
       const outcome = changeConfigs(state, resource, changes, how)
       error = outcome.error
       if (error === NO_ERROR) error = denial ?? controllersError(state, resource, changes)
-      if (error === NO_ERROR) records.push(...outcome.records)
+      if (error === NO_ERROR) pushAll(records, outcome.records)
     }
     return { errorCode: error.code, errorMessage: error.message, resourceType, resourceName }
   })

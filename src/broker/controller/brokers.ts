@@ -1,5 +1,6 @@
 // Registration, fencing and controlled shutdown of brokers (KIP-631), and the leadership that
 // follows them. A registration starts fenced; its broker epoch is the offset of its record.
+import { pushAll } from '../../../base/arrays.ts'
 import { assert } from '../../../base/assert.ts'
 import { ONE_UUID, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -150,7 +151,7 @@ export function registerBroker(
   if (!amends) {
     const isClean = existing?.epoch === request.previousBrokerEpoch
     const leave = isClean ? withoutBroker : afterUncleanStop
-    records.push(...leave(state, request.brokerId, context.validators))
+    pushAll(records, leave(state, request.brokerId, context.validators))
   }
   const brokerEpoch = amends ? existing.epoch : context.nextOffset + records.length
   const metadataVersion = metadataVersionOf(state)
@@ -273,18 +274,18 @@ export function brokerHeartbeat(
   const records: MetadataRecord[] = []
   if (next === 'unfenced' && broker.fenced) {
     records.push(registrationChange(broker, { fenced: UNFENCE }))
-    records.push(...withBroker(state, broker.id, validators))
+    pushAll(records, withBroker(state, broker.id, validators))
   } else if ((next === 'fenced' || next === 'shutdown-now') && !broker.fenced) {
-    records.push(...withoutBroker(state, broker.id, validators))
+    pushAll(records, withoutBroker(state, broker.id, validators))
     records.push(registrationChange(broker, { fenced: FENCE }))
   } else if (next === 'controlled-shutdown' && !broker.inControlledShutdown) {
     records.push(registrationChange(broker, { inControlledShutdown: IN_CONTROLLED_SHUTDOWN }))
-    records.push(...withoutBroker(state, broker.id, validators))
+    pushAll(records, withoutBroker(state, broker.id, validators))
   }
   const failed = broker.directories.filter((id) => request.offlineLogDirs.includes(id))
   if (failed.length > 0) {
     const directories = broker.directories.filter((id) => !failed.includes(id))
-    records.push(...withoutBroker(state, broker.id, validators, failed))
+    pushAll(records, withoutBroker(state, broker.id, validators, failed))
     records.push(registrationChange(broker, { directories }))
   }
   const { cordonedLogDirs: cordoned } = request

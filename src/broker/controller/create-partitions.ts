@@ -1,4 +1,5 @@
 // CreatePartitions (KIP-195): a topic only grows, with the replication factor that it has.
+import { pushAll } from '../../../base/arrays.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
@@ -51,7 +52,7 @@ export function createPartitions(
   for (const topic of single) {
     const grown = tooMany ?? grow(state, topic, context)
     const { code, message } = Array.isArray(grown) ? NO_ERROR : grown
-    if (Array.isArray(grown)) records.push(...grown)
+    if (Array.isArray(grown)) pushAll(records, grown)
     results.push({ name: topic.name, errorCode: code, errorMessage: message })
   }
   return {

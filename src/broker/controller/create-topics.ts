@@ -1,5 +1,6 @@
 // CreateTopics and CreatePartitions: validation in Kafka's order with Kafka's codes, placement, and
 // the records. All topics of a request that are legal become one atomic batch.
+import { pushAll } from '../../../base/arrays.ts'
 import { type Random } from '../../../base/random.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { randomUuid, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
@@ -64,10 +65,10 @@ export function createTopics(
       continue
     }
     topics.push(outcome.result)
-    records.push(...outcome.records)
+    pushAll(records, outcome.records)
     spellings?.set(topic.name.toLowerCase(), topic.name)
   }
-  topics.push(...refusedNames(names, mayCreate))
+  pushAll(topics, refusedNames(names, mayCreate))
   return {
     records: request.validateOnly ? [] : records,
     reply: { throttleTimeMs: 0, topics },

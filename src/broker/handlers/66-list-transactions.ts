@@ -1,6 +1,7 @@
 // ListTransactions: the transactional ids that this broker coordinates, with filters (KIP-664,
 // KIP-994; KIP-1152 adds a regular expression of RE2, which has to match the whole id).
 import { runInNewContext } from 'node:vm'
+import { pushAll } from '../../../base/arrays.ts'
 import { ListTransactions } from '../../../protocol/api/66-list-transactions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -32,7 +33,7 @@ export const listTransactions = handle(ListTransactions, '0-2', (context, reques
       const end = start + IDS_PER_TURN
       const more = matching(visible.slice(start, end), pattern)
       if (more === 'too slow') return later.answer(answer(errors.INVALID_REGULAR_EXPRESSION))
-      found.push(...more)
+      pushAll(found, more)
       if (end < visible.length) context.node.clock.endOfTurn(() => matchFrom(end))
       else later.answer(answer(errorCode, found))
     }

@@ -2,6 +2,7 @@
 // Without a subscription the APIs are not advertised; a client that still asks pushes all metrics.
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
+import { minOf } from '../../../base/arrays.ts'
 import { crc32c } from '../../../protocol/records/crc32c.ts'
 import { fitsClient } from '../../config/client-metrics.ts'
 import { describeClientMetricsConfigs } from '../../config/describe.ts'
@@ -47,7 +48,10 @@ export function subscriptionOf(
   const intervalMs =
     names.length === 0
       ? USUAL_INTERVAL_MS
-      : Math.min(LONGEST_INTERVAL_MS, ...fitting.map((each) => each.intervalMs))
+      : minOf(
+          fitting.map((each) => each.intervalMs),
+          LONGEST_INTERVAL_MS,
+        )
   // Another subscription has another id, by which a client notices that it has to ask again.
   const text = Buffer.from(`${metrics.join()} ${intervalMs} ${instanceId}`)
   const id = crc32c(text, 0, text.length) | 0

@@ -2,6 +2,7 @@
 // the leader sends, cuts off what the leader does not have, and starts over where the leader's log
 // begins later. One request at a time, for everything. The offset asked for tells the leader what
 // this replica has, so records that flush.messages wants on the disk are synced before.
+import { minOf } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -135,7 +136,7 @@ export class ReplicaFetcher {
       return !isOver || isLevel || !throttle.names(partition)
     })
     if (due.length === 0) {
-      const next = Math.min(...followed.map(([, { notBefore }]) => notBefore))
+      const next = minOf(followed.map(([, { notBefore }]) => notBefore))
       if (next < Infinity) this.#later(Math.max(next - now, FIRST_WAIT_MS))
       return
     }

@@ -2,6 +2,7 @@
 // watermarks, machines, waiting requests, and last the replies. A component that needs work at the
 // end of the turn registers it. If that work causes more, or takes too long, the rest runs in the
 // next turn. An exception is reported and does not stop the other steps: their replies are owed.
+import { pushAll } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { SLICE_MS } from '../../../base/slices.ts'
 import type { Partition } from './partition.ts'
@@ -93,7 +94,7 @@ export class Turn {
         if (this.#clock.monotonic() >= end) return waiters
       }
       this.#batches.shift()
-      waiters.push(...batch.afterWrites)
+      pushAll(waiters, batch.afterWrites)
     }
     return waiters
   }

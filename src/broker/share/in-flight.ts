@@ -1,5 +1,6 @@
 // The records of a share partition that are not settled yet, as runs of neighbours in the same
 // state. Owns how runs are split and joined; `share-partition.ts` says what may become of them.
+import { replaceRange } from '../../../base/arrays.ts'
 
 export type DeliveryState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived'
 
@@ -103,7 +104,7 @@ export class InFlight {
     const joined = before === undefined ? next : next.reduce(joinedTo, [before])
     if (after !== undefined) join(joined, after)
     const first = before === undefined ? from : from - 1
-    this.#runs.splice(first, to - first + (after === undefined ? 0 : 1), ...joined)
+    replaceRange(this.#runs, first, to - first + (after === undefined ? 0 : 1), joined)
   }
 
   /** Forgets everything below `offset`. */

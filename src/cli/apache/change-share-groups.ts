@@ -1,5 +1,6 @@
 // kafka-share-groups --delete, --delete-offsets and --reset-offsets: forgets share groups, or where
 // they are in some topics, or lets them start elsewhere.
+import { maxOf } from '../../../base/arrays.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { askGroupCoordinator, deleteGroup, type ListedGroup } from '../../client/admin.ts'
@@ -83,7 +84,10 @@ export async function deleteShareOffsets(
   else if (code !== errors.NONE) {
     print(`\nError: Encounter some unknown error: ${javaError(code, errorMessage)}\n`)
   }
-  const width = Math.max(15, ...names.map(({ length }) => length))
+  const width = maxOf(
+    names.map(({ length }) => length),
+    15,
+  )
   const rows = names.sort().map((name) => {
     if (code !== errors.NONE) return [name, `Error: ${message}`]
     const found = reply.responses.find(({ topicName }) => topicName === name)

@@ -1,5 +1,6 @@
 // kafka-consumer-groups --delete and --delete-offsets: forgets groups, or what they committed in
 // some topics, and prints what each broker said.
+import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -70,7 +71,7 @@ export async function deleteOffsets(
   ).flat()
   const whole = reply.errorCode !== errors.NONE
   const own = whole ? refused : found
-  outcomes.push(...own)
+  pushAll(outcomes, own)
   print(headline(groupId, own.find(({ errorCode }) => errorCode !== errors.NONE)?.errorCode))
   print(outcomesText(outcomes))
 }
@@ -109,7 +110,10 @@ function headline(groupId: string, errorCode: number | undefined): string {
 }
 
 function outcomesText(outcomes: readonly Outcome[]): string {
-  const width = Math.max(15, ...outcomes.map(({ topic }) => topic.length))
+  const width = maxOf(
+    outcomes.map(({ topic }) => topic.length),
+    15,
+  )
   const keyOf = ({ topic, partition }: Outcome): string => `${topic}${partition}`
   const rows = outcomes
     .toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1))

@@ -1,5 +1,6 @@
 // kafka-consumer-groups --describe: offsets, members or state of groups in the classic and the
 // consumer protocol, in Apache Kafka's tables.
+import { maxOf } from '../../../base/arrays.ts'
 import {
   type Client,
   committedPlaces,
@@ -59,7 +60,12 @@ interface Column {
 /** Each row after a line end; every column is filled. */
 function tableText(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map(({ width, grows }, i) => {
-    return grows === true ? Math.max(width, ...rows.map((row) => row[i]!.length)) : width
+    return grows === true
+      ? maxOf(
+          rows.map((row) => row[i]!.length),
+          width,
+        )
+      : width
   })
   return [columns.map(({ name }) => name), ...rows]
     .map((row) => `\n${row.map((cell, i) => cell.padEnd(widths[i]!)).join(' ')}`)

@@ -1,5 +1,6 @@
 // kafka-share-groups --describe: offsets, members or state of share groups in Apache Kafka's
 // tables.
+import { maxOf } from '../../../base/arrays.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { askGroupCoordinator } from '../../client/admin.ts'
@@ -133,7 +134,12 @@ function tableText(
   growing: number,
 ): string {
   const widths = least.map((width, i) =>
-    i < growing ? Math.max(width, ...rows.slice(1).map((row) => row[i]!.length)) : width,
+    i < growing
+      ? maxOf(
+          rows.slice(1).map((row) => row[i]!.length),
+          width,
+        )
+      : width,
   )
   const lines = rows.map(
     (row) => `\n${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join(' ')}`,

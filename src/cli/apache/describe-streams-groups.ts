@@ -1,5 +1,6 @@
 // kafka-streams-groups --describe: lag, members with their tasks or state, in Apache Kafka's
 // tables.
+import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -66,7 +67,10 @@ function tableText(
 const MIN_WIDTH = 15
 
 function widest(texts: Iterable<string>): number {
-  return Math.max(MIN_WIDTH, ...Array.from(texts, (text) => text.length))
+  return maxOf(
+    Array.from(texts, (text) => text.length),
+    MIN_WIDTH,
+  )
 }
 
 async function stateText(

@@ -1,4 +1,5 @@
 // kafka-groups: lists groups of all kinds, with Apache Kafka's options and text.
+import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
 import { listedGroups, typeOf } from './list-groups.ts'
@@ -42,7 +43,10 @@ export async function groups(context: CommandContext, options: ToolOptions): Pro
     const rows = listed
       .filter((group) => isWanted(options, group))
       .map(({ groupId, groupType, protocolType }) => [groupId, typeOf(groupType), protocolType])
-    const width = Math.max(20, ...rows.flat().map(({ length }) => length))
+    const width = maxOf(
+      rows.flat().map(({ length }) => length),
+      20,
+    )
     const head = ['GROUP', 'TYPE', 'PROTOCOL'].map((name) => name.padEnd(width)).join(' ')
     const lines = rows.map((row) => row.map((cell) => `${cell.padEnd(width)} `).join(''))
     context.out([head, ...lines].map((line) => `${line}\n`).join(''))

@@ -1,4 +1,5 @@
 // Groups as Apache's tools list them: in Java's order, and by type and state where that is asked.
+import { maxOf } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
@@ -62,7 +63,11 @@ export async function listedText(
   const groups = (await listedGroups(client, types)).filter(({ groupState }) => {
     return states === undefined || states.includes(groupState)
   })
-  const width = Math.max(15, ...groups.map(({ groupId }) => groupId.length)) + 10
+  const width =
+    maxOf(
+      groups.map(({ groupId }) => groupId.length),
+      15,
+    ) + 10
   const row = (id: string, type: string, state: string): string => {
     const cells = [id.padEnd(width)]
     if (withType) cells.push(type.padEnd(20))

@@ -1,4 +1,5 @@
 // kafka-consumer-groups --reset-offsets: where a group without members goes on reading.
+import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -100,7 +101,7 @@ export async function resetGroups(
       await commitOffsets(client, id, offsets)
       if (state !== 'Dead') await groups.moved?.(id)
     }
-    rows.push(...rowsOf(id, offsets))
+    pushAll(rows, rowsOf(id, offsets))
   }
   return rows
 }
@@ -118,8 +119,14 @@ export function partitionsIn(offsets: GroupOffsets): Map<string, number[]> {
 
 export function tableOf(ids: readonly string[], rows: readonly ResetRow[]): string {
   if (ids.length === 0) return '\n'
-  const group = Math.max(15, ...ids.map((id) => id.length))
-  const topic = Math.max(15, ...rows.map((row) => row.topic.length))
+  const group = maxOf(
+    ids.map((id) => id.length),
+    15,
+  )
+  const topic = maxOf(
+    rows.map((row) => row.topic.length),
+    15,
+  )
   const lines = [
     ['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'],
     ...rows.map((row) => [row.group, row.topic, String(row.partition), String(row.offset)]),

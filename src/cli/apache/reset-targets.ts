@@ -1,5 +1,6 @@
 // The offsets to which --reset-offsets leads, for groups of all kinds, with the warnings of Apache
 // Kafka's tools where they are not those that were asked for. Changes nothing.
+import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -101,7 +102,10 @@ export async function newOffsets(
   const found: (TargetOffset & { readonly topic: string })[] = []
   for (const [topic, partitions] of scope) {
     const ofTopic = await targetOffsets(client, topic, partitions, inLog)
-    found.push(...ofTopic.map((one) => ({ ...one, topic })))
+    pushAll(
+      found,
+      ofTopic.map((one) => ({ ...one, topic })),
+    )
   }
   const offsets: GroupOffsets = new Map(Array.from(scope.keys(), (topic) => [topic, new Map()]))
   for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {

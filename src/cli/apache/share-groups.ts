@@ -1,5 +1,6 @@
 // kafka-share-groups: lists, describes, resets and deletes share groups, with Apache Kafka's
 // options and text.
+import { maxOf } from '../../../base/arrays.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../context.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
@@ -117,7 +118,10 @@ function listText(
 ): string {
   if (!withState) return groups.map(({ groupId }) => `${groupId}\n`).join('')
   const shown = groups.filter(({ groupState }) => states?.includes(groupState) ?? true)
-  const width = Math.max(15, ...shown.map(({ groupId }) => groupId.length))
+  const width = maxOf(
+    shown.map(({ groupId }) => groupId.length),
+    15,
+  )
   const rows = [['GROUP', 'STATE'], ...shown.map((one) => [one.groupId, one.groupState])]
   return rows.map(([id, state]) => `${id!.padEnd(width)} ${state}\n`).join('')
 }

@@ -1,5 +1,6 @@
 // kafka-streams-groups: lists, describes, resets and deletes streams groups, with Apache Kafka's
 // options and text.
+import { maxOf } from '../../../base/arrays.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { checkStreamsOptions, refuseUnavailable } from './check-streams-options.ts'
@@ -84,7 +85,10 @@ async function listText(client: Client, options: ToolOptions): Promise<string> {
   const groups = (await listedGroups(client, TYPES))
     .filter(({ groupState }) => states?.includes(groupState) ?? true)
     .map(({ groupId, groupState }) => [groupId, groupState] as const)
-  const width = Math.max(15, ...groups.map(([groupId]) => groupId.length))
+  const width = maxOf(
+    groups.map(([groupId]) => groupId.length),
+    15,
+  )
   const rows = [['GROUP', 'STATE'] as const, ...groups]
   return rows.map(([groupId, state]) => `${groupId.padEnd(width)} ${state}\n`).join('')
 }

@@ -1,5 +1,6 @@
 // What `samsa cluster status` shows: the processes as the launcher knows them, and leaders, epochs,
 // in-sync replicas and high watermarks as the running nodes tell them.
+import { maxOf, pushAll } from '../../../base/arrays.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
@@ -179,7 +180,7 @@ export function changesOf(before: ClusterView, after: ClusterView): string[] {
       return was === undefined ? [] : [{ was, now }]
     })
     if (old.length === 0) lines.push(`${topic}: created with ${counted(partitions.length)}`)
-    else lines.push(...changesOfTopic(topic, old))
+    else pushAll(lines, changesOfTopic(topic, old))
   }
   for (const topic of byTopic(before.partitions).keys()) {
     if (!topics.has(topic)) lines.push(`${topic}: deleted`)
@@ -346,7 +347,7 @@ function list(ids: readonly number[]): string {
 }
 
 function table(rows: readonly (readonly string[])[]): string[] {
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
+  const widths = rows[0]!.map((_, column) => maxOf(rows.map((row) => row[column]!.length)))
   return rows.map((row) =>
     row
       .map((cell, i) => cell.padEnd(widths[i]!))

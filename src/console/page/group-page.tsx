@@ -153,7 +153,7 @@ function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFa
 }
 
 function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
-  const most = Math.max(1, ...offsets.map(({ lag }) => lag ?? 0))
+  const most = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1)
   if (offsets.length === 0) return <p class="empty">This group has committed nothing yet.</p>
   return (
     <table>

@@ -171,7 +171,8 @@ export class Run {
   /** What happened, told once: later the moments are only looked up. */
   #tell(heard: Heard): LabEvent {
     const event = { ...heard, changes: this.#book.learn(heard.changes) }
-    if (event.number > 0) this.moments.push(...momentsOf(event, this.#book.view))
+    if (event.number > 0)
+      for (const one of momentsOf(event, this.#book.view)) this.moments.push(one)
     return event
   }
 }

@@ -1,6 +1,7 @@
 // Which member of the group runs which task. All partitions of a task go to one member, every
 // member gets nearly as many tasks as the others, and keeps those it has: moving one means reading
 // its state anew. A task without a member goes to one that has a copy of its state, if it can.
+import { maxOf, pushAll } from '../../../base/arrays.ts'
 import type { Assignor } from '../../client/index.ts'
 import type { Plan } from './plan.ts'
 
@@ -45,7 +46,7 @@ export function assignTasks(
     const order = members.toSorted(
       (a, b) => load(a.id) - load(b.id) || claims(b) - claims(a) || (a.id < b.id ? -1 : 1),
     )
-    for (const [id, mine] of share(part, order)) given.get(id)!.push(...mine)
+    for (const [id, mine] of share(part, order)) pushAll(given.get(id)!, mine)
   }
   return given
 }
@@ -76,7 +77,10 @@ export function assignStandbys(
   active: ReadonlyMap<string, readonly string[]>,
 ): Map<string, string[]> {
   const willing = members.filter(({ standbys = 0 }) => standbys > 0)
-  const copies = Math.max(0, ...willing.map(({ standbys }) => standbys!))
+  const copies = maxOf(
+    willing.map(({ standbys }) => standbys!),
+    0,
+  )
   const given = new Map(willing.map(({ id }) => [id, [] as string[]]))
   const most = Math.ceil((tasks.length * copies) / willing.length)
   for (const task of tasks) {

@@ -1,5 +1,6 @@
 // What a topology is on a cluster: the real names of its topics, their partitions, and the tasks
 // that follow from them. Pure; runtime/topics.ts asks the cluster and makes what is missing.
+import { maxOf } from '../../../base/arrays.ts'
 import { StreamsError } from '../errors.ts'
 import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
 
@@ -100,7 +101,10 @@ export function planOf(
   }
   for (const part of parts) {
     const all = topicsOf(part.nodes)
-    const count = Math.max(0, ...all.map((topic) => partitions.get(topic)!))
+    const count = maxOf(
+      all.map((topic) => partitions.get(topic)!),
+      0,
+    )
     for (let partition = 0; partition < count; partition++) {
       const topics = all.filter((topic) => partition < partitions.get(topic)!)
       const id = `${part.id}_${partition}`
@@ -161,7 +165,7 @@ function partitionCounts(
       const fixed = joined.filter((other) => !free.has(other))
       const models =
         fixed.length > 0 ? fixed : joined.flatMap((other) => [other, ...free.get(other)!])
-      const count = Math.max(...models.map((model) => counts.get(model)!))
+      const count = maxOf(models.map((model) => counts.get(model)!))
       if (count <= counts.get(topic)!) continue
       counts.set(topic, count)
       isChanged = true

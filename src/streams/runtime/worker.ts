@@ -1,6 +1,7 @@
 // The tasks of one instance: opens and closes them as the group says, gives them their records, and
 // delivers what they send together with the offsets of what they read. Its caller does one thing at
 // a time: `open`, a poll of the consumer, `work`.
+import { minOf } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import {
@@ -197,7 +198,7 @@ export class Worker {
   nextWork(): number {
     const proven = [...this.#tasks.values()].filter(({ isProven }) => isProven)
     if (proven.some(({ isBehind }) => isBehind)) return 0
-    return Math.min(...proven.map(({ active }) => active.task.nextPunctuation()))
+    return minOf(proven.map(({ active }) => active.task.nextPunctuation()))
   }
 
   /** Deliveries under way reject. */

@@ -1,5 +1,6 @@
 // Entries: keys in the order of their bytes, each with a value and a timestamp. All stores are
 // built on them, and keep everything in them. Here they are in memory.
+import { replaceRange } from '../../../base/arrays.ts'
 import { lowerBound, type Stored } from './state-store.ts'
 
 /** Keys are bytes as text: see `keyOf`. */
@@ -53,7 +54,7 @@ export class MemoryEntries implements Entries {
     const place = lowerBound(chunk, (each) => each < key)
     const next = stored === null ? chunk.toSpliced(place, 1) : chunk.toSpliced(place, 0, key)
     if (next.length > 0 && next.length < 2 * CHUNK_KEYS) this.#chunks[at] = next
-    else this.#chunks.splice(at, 1, ...chunksOf(next))
+    else replaceRange(this.#chunks, at, 1, chunksOf(next))
   }
 
   range(from: string, before: string | null): IterableIterator<[string, Stored]> {

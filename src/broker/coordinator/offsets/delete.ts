@@ -1,5 +1,6 @@
 // What removes committed offsets: OffsetDelete (API 47), the deletion of a group or of a topic, and
 // age (KIP-211). Always as tombstones, never those of groups that another protocol owns.
+import { pushAll } from '../../../../base/arrays.ts'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type ClassicGroup, isSubscribedTo } from '../group/classic/classic-group.ts'
@@ -70,7 +71,7 @@ export function forgetTopics(turn: Turn, deleted: readonly DeletedTopic[]): void
     })
   }
   if (left === 0) return
-  turn.state.soft.deletedTopics.push(...deleted)
+  pushAll(turn.state.soft.deletedTopics, deleted)
   arm(turn, timerKey('topics'), 0)
 }
 

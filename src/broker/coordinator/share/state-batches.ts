@@ -1,5 +1,6 @@
 // What the members of a share group did with ranges of records. Where two ranges overlap, the
 // higher delivery count is the later one, and with equal counts the higher state.
+import { replaceRange } from '../../../../base/arrays.ts'
 export interface StateBatch {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -42,7 +43,7 @@ function layOver(batches: StateBatch[], added: StateBatch): void {
     next = Math.max(next, old.lastOffset + 1)
   }
   append(pieces, added, next, added.lastOffset)
-  batches.splice(from, to - from, ...pieces)
+  replaceRange(batches, from, to - from, pieces)
 }
 
 /** The index of the first batch that passes; all behind it pass too. */

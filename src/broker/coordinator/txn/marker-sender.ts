@@ -1,5 +1,6 @@
 // Brings the markers of ended transactions to the leaders of their partitions, and tries again
 // until every partition has its own. Knows neither requests nor connections.
+import { pushAll } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Deadlines } from '../../../../base/deadlines.ts'
 import { errorName, errors } from '../../../../protocol/errors.ts'
@@ -85,7 +86,7 @@ export class MarkerSender {
       open++
       const marker = markerOf(task)
       this.#options.write({ brokerId, marker, partitions: theirs }, (outcome) => {
-        waiting.push(...this.#unwritten(task, theirs, outcome))
+        pushAll(waiting, this.#unwritten(task, theirs, outcome))
         settled()
       })
     }

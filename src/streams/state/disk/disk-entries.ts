@@ -3,6 +3,7 @@
 // runs and their place in the changelog, and is replaced in one step, so after any crash the two
 // belong together. Runs of like size are merged in the background.
 import { isError } from '../../../../base/built-in-types.ts'
+import { maxOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { inSlices } from '../../../../base/slices.ts'
 import { crc32c } from '../../../../protocol/records/crc32c.ts'
@@ -83,7 +84,10 @@ export class DiskEntries implements Entries {
       for (const { name, ...facts } of runs) this.#runs = [...this.#runs, this.#open(name, facts)]
       this.#saved = { place, size }
       this.#size = size
-      this.#lastNumber = Math.max(0, ...runs.map(({ name }) => parseInt(name)))
+      this.#lastNumber = maxOf(
+        runs.map(({ name }) => parseInt(name)),
+        0,
+      )
       const kept = [CHECKPOINT, ...runs.map(({ name }) => name)]
       for (const name of ownFiles(fs, directory)) {
         if (!kept.includes(name)) fs.unlink(join(directory, name))

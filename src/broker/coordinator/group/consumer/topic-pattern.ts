@@ -1,6 +1,7 @@
 // Patterns of topic names with RE2's rules, as Apache Kafka reads them. The time of a match grows
 // with the length of pattern and name and with nothing else, so no client can stop the broker with
 // one. The library is loaded with the first pattern.
+import { maxOf } from '../../../../../base/arrays.ts'
 import { createRequire } from 'node:module'
 
 export interface TopicPattern {
@@ -33,7 +34,7 @@ export function topicPattern(text: string): TopicPattern {
   const classes = text.match(/\\p/gi)?.length ?? 0
   const isLarge =
     text.length > MOST_LETTERS ||
-    text.length * Math.max(1, ...repeats) > MOST_REPEATED ||
+    text.length * maxOf(repeats, 1) > MOST_REPEATED ||
     classes > MOST_UNICODE_CLASSES
   if (isLarge) throw tooLarge()
   const { RE2JS, RE2JSException } = library()

@@ -1,4 +1,5 @@
 // Topics that are joined need the same number of partitions: repartition topics follow the others.
+import { maxOf } from '../../../../../base/arrays.ts'
 import type { Refusal } from '../modern/refusal.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import { invalidTopology, type Subtopology, type Topology } from './topology.ts'
@@ -31,7 +32,7 @@ export function copartition(
         const list = leading.map((name) => `${name}: ${countOf(name)}`).sort()
         return misfit(`Joined topics differ in their number of partitions (${list.join(', ')}).`)
       }
-      const [size = Math.max(...names.map(countOf))] = sizes
+      const [size = maxOf(names.map(countOf))] = sizes
       for (const name of names.filter((one) => internal.has(one))) {
         if (fixed.has(name) && countOf(name) !== size) {
           return misfit(`Repartition topic ${name} has ${countOf(name)} partitions, not ${size}.`)

@@ -1,6 +1,7 @@
 // Which internal topics a topology needs, with how many partitions each, and whether the topics
 // that exist fit it. Rules and their order are Apache Kafka's, so that both brokers make the same
 // topics.
+import { maxOf } from '../../../../../base/arrays.ts'
 import type { CreateTopicsRequest } from '../../../controller/messages.ts'
 import { isRefusal, type Refusal } from '../modern/refusal.ts'
 import type { ClusterView } from '../shard-state.ts'
@@ -57,7 +58,7 @@ export function configureTopology(
   const subtopologies = new Map<string, ConfiguredSubtopology>()
   for (const subtopology of inOrder(topology.subtopologies)) {
     const sourceTopics = sourceTopicsOf(subtopology)
-    const tasks = Math.max(...sourceTopics.map(countOf))
+    const tasks = maxOf(sourceTopics.map(countOf))
     for (const { name } of subtopology.stateChangelogTopics) partitions.set(name, tasks)
     const isStateful = subtopology.stateChangelogTopics.length > 0
     subtopologies.set(subtopology.subtopologyId, { tasks, isStateful, sourceTopics })
@@ -123,7 +124,7 @@ function repartitionCounts(
       for (const sink of subtopology.repartitionSinkTopics) {
         if (counts.has(sink)) continue
         const known = subtopology.repartitionSourceTopics.map(({ name }) => counts.get(name) ?? 0)
-        const count = Math.max(0, ...known, ...subtopology.sourceTopics.map(countOf))
+        const count = maxOf([...known, ...subtopology.sourceTopics.map(countOf)], 0)
         if (count > 0) counts.set(sink, count)
         else isOpen = true
       }

@@ -1,0 +1,52 @@
+// Finds calls that spread an array into a variadic built-in function, such as `push(...items)`.
+
+/** Calls per file whose arrays are known to be short: nodes, options, columns or constants. */
+export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
+  'base/arrays.ts': 1,
+  'protocol/schema/compare.ts': 1,
+  'src/broker/controller/acls.ts': 2,
+  'src/broker/partition/upkeep.ts': 1,
+  'src/broker/quotas/connection-rates.ts': 1,
+  'src/cli/apache/cluster.ts': 1,
+  'src/cli/apache/metadata-quorum.ts': 1,
+  'src/cli/arguments.ts': 1,
+  'src/cli/cluster.ts': 1,
+  'src/cli/cluster/hand-over/apache-settings.ts': 1,
+  'src/cli/cluster/hand-over/command.ts': 3,
+  'src/cli/cluster/launcher.ts': 1,
+  'src/cli/mqtt-guard.ts': 1,
+  'src/cli/start.ts': 1,
+  'src/console/page/lag-chart.tsx': 1,
+  'src/console/page/nodes-page.tsx': 1,
+  'src/console/search.ts': 1,
+  'src/lab/disk-end.ts': 1,
+  'src/lab/lesson.ts': 1,
+  'src/lab/page/log-signs.ts': 1,
+  'src/lab/page/nodes.tsx': 3,
+  'src/lab/page/player.ts': 2,
+  'src/lab/simulated-quorum.ts': 1,
+  'src/lab/simulation.ts': 1,
+  'src/mqtt/properties.ts': 1,
+  'src/registry/serde/registry-client.ts': 1,
+  'src/streams/dsl/k-table.ts': 1,
+  'src/testing/control-routes.ts': 1,
+  'src/testing/kafka.ts': 2,
+  'src/testing/nodes.ts': 1,
+  'storage/log/segment-recovery.ts': 1,
+}
+
+const VARIADIC =
+  /(?:\.(?:push|unshift|splice|toSpliced|concat|fromCharCode|fromCodePoint)|Math\.(?:max|min))\(/g
+
+/** `code` is source text with comments and strings blanked. */
+export function countSpreadCalls(code: string): number {
+  return [...code.matchAll(VARIADIC)].filter((call) => {
+    let depth = 1
+    for (let at = call.index + call[0].length; depth > 0 && at < code.length; at++) {
+      if ('([{'.includes(code[at]!)) depth++
+      else if (')]}'.includes(code[at]!)) depth--
+      else if (depth === 1 && code.startsWith('...', at)) return true
+    }
+    return false
+  }).length
+}
