@@ -37,7 +37,7 @@ export interface ProducerOptions {
   readonly codecs?: Codecs
   /** Told when Kafka stops taking records for a reason that may pass, and null when it goes on. */
   readonly trouble?: (error: Error | null) => void
-  /** New partitions of a topic get records within this time. Default: after the next failure. */
+  /** metadata.max.age.ms: new partitions get records within this time. Default 60,000. */
   readonly metadataMaxAgeMs?: number
 }
 
@@ -56,6 +56,7 @@ export interface Transactions {
 const BATCH_BYTES = 512 * 1024
 /** Batches of one request together. */
 const REQUEST_BYTES = 8 * 1024 * 1024
+const METADATA_MAX_AGE_MS = 60_000
 const RECORD_OVERHEAD = 32
 const FIRST_RETRY_MS = 20
 const LAST_RETRY_MS = 1000
@@ -186,10 +187,8 @@ export class Producer {
 
   #isOutdated({ found, foundAt }: Topic, { partition }: ProducerRecord): boolean {
     if ((partition ?? 0) >= found!.partitions.length) return true
-    const { metadataMaxAgeMs } = this.#options
-    return (
-      metadataMaxAgeMs !== undefined && this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
-    )
+    const { metadataMaxAgeMs = METADATA_MAX_AGE_MS } = this.#options
+    return this.#client.clock.monotonic() - foundAt >= metadataMaxAgeMs
   }
 
   #forget(topic: Topic): void {
