@@ -5,10 +5,12 @@
 import { isError } from '../../base/built-in-types.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { withCommandConfig } from './command-config.ts'
+import { errors } from '../../protocol/errors.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../protocol/records/index.ts'
 import {
   type Client,
   ClientError,
+  hasCode,
   isOfOneRecord,
   Producer,
   type ProducerOptions,
@@ -161,6 +163,12 @@ class Sender {
     if (error === null) {
       this.#patience?.cancel()
       this.#patience = undefined
+      return
+    }
+    if (hasCode(error, errors.THROTTLING_QUOTA_EXCEEDED)) {
+      // The broker has said how long it takes, so this wait does not count towards the timeout.
+      this.#troubled(null)
+      this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
     // Where the address of another broker is right, this one is more likely down than misnamed.

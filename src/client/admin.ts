@@ -21,6 +21,8 @@ import { ClientError, KafkaError } from './errors.ts'
 const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
 /** The first version of FindCoordinator that takes a list of keys. */
 const MANY_KEYS = 4
+/** The first version of CreateTopics that accepts -1 for the broker's defaults. */
+const FIRST_WITH_DEFAULTS = 4
 const RETRY_MS = 100
 
 /** The coordinator is elsewhere, or has not loaded its partition yet. */
@@ -270,7 +272,18 @@ export function createTopics(
   const topics = wanted.map((topic) => ({ ...usual, ...topic }))
   const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
   return askController(client, async (to) => {
-    return (await client.send(CreateTopics, draft, { to })).topics
+    const link = await client.link(to)
+    const lacking = topics.find(
+      (one) =>
+        one.assignments.length === 0 && Math.min(one.numPartitions, one.replicationFactor) < 0,
+    )
+    if (lacking !== undefined && (link.version(CreateTopics) ?? Infinity) < FIRST_WITH_DEFAULTS) {
+      const why =
+        `cannot create topic ${lacking.name} with the broker's default partition count or ` +
+        'replication factor before Apache Kafka 2.4; create it with explicit values'
+      throw new ClientError('UNSUPPORTED_VERSION', why)
+    }
+    return (await link.call({ api: CreateTopics, draft })).topics
   })
 }
 

@@ -32,6 +32,8 @@ export interface ClientOptions {
 export interface SendOptions {
   /** Default: the highest that both sides know. */
   readonly version?: number
+  /** Limits the negotiated version, for a request that later versions cannot express. */
+  readonly maxVersion?: number
   /** Node id, 'controller', or 'any' (default). */
   readonly to?: number | 'any' | 'controller'
   readonly timeoutMs?: number
@@ -162,11 +164,12 @@ export class Client {
     options: SendOptions = {},
   ): Promise<Read<R>> {
     const link = await this.link(options.to)
-    const { version, timeoutMs } = options
+    const { version, maxVersion, timeoutMs } = options
     return link.call({
       api,
       draft,
       ...(version === undefined ? {} : { version }),
+      ...(maxVersion === undefined ? {} : { maxVersion }),
       ...(timeoutMs === undefined ? {} : { timeoutMs }),
     })
   }
@@ -180,7 +183,9 @@ export class Client {
     const address = this.#known.brokers.get(nodeId)
     if (address === undefined) {
       this.#forgetLeader(nodeId)
-      throw new ClientError('NO_BROKER', `no broker has node id ${nodeId}`)
+      const isLeaderless = to === -1
+      const why = isLeaderless ? 'the partition has no leader' : `no broker has node id ${nodeId}`
+      throw new ClientError('NO_BROKER', why)
     }
     try {
       return await this.#link(address)
@@ -282,6 +287,11 @@ export class Client {
       if (isHopeless || this.clock.monotonic() > deadline) throw error
       await this.sleep(RETRY_MS)
     }
+  }
+
+  /** Returns the cached metadata of a topic without sending a request. */
+  cachedTopic(name: string): TopicMetadata | undefined {
+    return this.#known.topics.get(name)
   }
 
   /** What is remembered of a topic was wrong; the next use asks again. */

@@ -7,7 +7,7 @@ import { type DecodedPart, decodeParts } from '../../protocol/records/decode-pie
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { abortedAmong } from './aborted.ts'
-import { ClientError, KafkaError } from './errors.ts'
+import { asError, ClientError, isPassing, KafkaError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
 import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
 
@@ -48,9 +48,16 @@ export interface ConsumeOptions {
   readonly signal?: AbortSignal
   readonly maxWaitMs?: number
   readonly maxBytes?: number
+  /** Makes the reader wait out any outage once it has its starting offsets. Called with the error
+   * when reading stalls, and with null when it resumes. Without it, a lost connection rejects at
+   * once, and a retriable error code after the client's request timeout. */
+  readonly trouble?: (error: Error | null) => void
 }
 
 const RETRY_MS = 100
+const MAX_RETRY_MS = 1000
+/** A follower finds new partitions within this time. */
+const METADATA_MAX_AGE_MS = 60_000
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** The offsets that answer `place` (a time, LATEST or EARLIEST) for some partitions; -1: no
@@ -108,7 +115,9 @@ async function askLeaders(
   return offsets
 }
 
-/** Records as they come, in order within a partition. Rejects with KafkaError, PeerError, ... */
+/** Records as they come, in order within a partition. A follower of all partitions also reads those
+ * that are added later. If the topic is recreated, a follower that may reset its offsets reads the
+ * new topic from its start; other readers reject. Rejects with KafkaError, PeerError, ... */
 export async function* consume(
   client: Client,
   topic: string,
@@ -119,25 +128,7 @@ export async function* consume(
   const positions = await startingOffsets(client, topic, partitions, options)
   const end = options.committed === true ? LAST_STABLE : LATEST
   const ends = options.follow === true ? null : await listOffsets(client, topic, partitions, end)
-  const running = new Map<number, Promise<Fetched>>()
-  for (;;) {
-    if (ends !== null) {
-      for (const [partition, at] of positions) {
-        if (at >= (ends.get(partition) ?? 0)) positions.delete(partition)
-      }
-    }
-    if (positions.size === 0 || options.signal?.aborted === true) return
-    const current = await client.topic(topic)
-    for (const [leader, group] of byLeader(current, [...positions.keys()])) {
-      if (running.has(leader)) continue
-      const wanted = new Map(group.map((partition) => [partition, positions.get(partition)!]))
-      running.set(leader, fetchFrom(client, { leader, topic: current, wanted }, options))
-    }
-    const fetched = await Promise.race(running.values())
-    running.delete(fetched.leader)
-    yield* recordsOf(client, fetched, { positions, ends }, options)
-    if (fetched.problem !== null) await recover(client, { topic, positions, fetched }, options)
-  }
+  yield* new TopicReader(client, { topic: found, positions, ends }, options).read()
 }
 
 /** Rejects with KafkaError. */
@@ -178,42 +169,208 @@ export function byLeader(
   return groups
 }
 
+/** The outcome of one Fetch. */
 interface Fetched {
   readonly leader: number
+  readonly topicId: string
   readonly wanted: ReadonlyMap<number, number>
-  readonly answers: FetchedBatches[]
-  problem: { readonly partition: number; readonly error: KafkaError } | null
+  readonly answers: readonly FetchedBatches[]
+  /** Set if the whole request failed. */
+  readonly error?: Error
 }
 
-async function fetchFrom(
-  client: Client,
-  from: { leader: number; topic: TopicMetadata; wanted: Map<number, number> },
-  options: ConsumeOptions,
-): Promise<Fetched> {
-  const { leader, topic, wanted } = from
-  const result: Fetched = { leader, wanted, answers: [], problem: null }
-  const limits = {
-    maxWaitMs: options.maxWaitMs ?? 500,
-    maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
-    partitionMaxBytes: 1024 * 1024,
-    committed: options.committed === true,
+/** The end of the pause after partitions have failed. */
+interface Rested {
+  readonly rested: readonly number[]
+}
+
+interface ReaderStart {
+  readonly topic: TopicMetadata
+  /** The next offset of each partition that is still to be read. */
+  readonly positions: Map<number, number>
+  /** null for a follower. */
+  readonly ends: ReadonlyMap<number, number> | null
+}
+
+/** The fetch loop of `consume`: at most one Fetch at a time for each leader and each partition. */
+class TopicReader {
+  readonly #client: Client
+  readonly #options: ConsumeOptions
+  readonly #name: string
+  readonly #positions: Map<number, number>
+  readonly #ends: ReadonlyMap<number, number> | null
+  #topic: TopicMetadata
+  #refreshAt: number
+  /** By the leader of a Fetch, or by the partitions that pause. */
+  readonly #running = new Map<number | readonly number[], Promise<Fetched | Rested>>()
+  /** Partitions that are part of a running Fetch or pause. */
+  readonly #busy = new Set<number>()
+  /** Since when each partition has been failing, in monotonic time. */
+  readonly #failingSince = new Map<number, number>()
+  #isReported = false
+
+  constructor(client: Client, { topic, positions, ends }: ReaderStart, options: ConsumeOptions) {
+    this.#client = client
+    this.#options = options
+    this.#name = topic.name!
+    this.#topic = topic
+    this.#positions = positions
+    this.#ends = ends
+    this.#refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
   }
-  for (const answer of await fetchBatches(client, from, limits)) {
-    const { partition, errorCode } = answer
-    if (errorCode === errors.NONE) result.answers.push(answer)
-    else {
-      const error = new KafkaError(errorCode, `fetch ${topic.name}-${partition}`)
-      result.problem = { partition, error }
+
+  async *read(): AsyncGenerator<ConsumedRecord[], void, void> {
+    const [positions, ends] = [this.#positions, this.#ends]
+    for (;;) {
+      for (const [partition, at] of positions) {
+        if (ends !== null && at >= (ends.get(partition) ?? 0)) positions.delete(partition)
+      }
+      if (positions.size === 0 || this.#options.signal?.aborted === true) return
+      if (this.#client.clock.monotonic() >= this.#refreshAt) await this.#refresh()
+      this.#startFetches()
+      const done = await Promise.race(this.#running.values())
+      this.#running.delete('rested' in done ? done.rested : done.leader)
+      for (const one of 'rested' in done ? done.rested : done.wanted.keys()) this.#busy.delete(one)
+      if ('rested' in done) this.#refreshAt = -Infinity
+      else if (done.topicId === this.#topic.topicId) {
+        const answers = done.answers.filter(({ errorCode }) => errorCode === errors.NONE)
+        yield* recordsOf(this.#client, { ...done, answers }, { positions, ends }, this.#options)
+        await this.#recover(done)
+      }
     }
   }
-  return result
+
+  #startFetches(): void {
+    const { maxWaitMs = 500, maxBytes = 50 * 1024 * 1024, committed = false } = this.#options
+    const limits = { maxWaitMs, maxBytes, partitionMaxBytes: 1024 * 1024, committed }
+    const topic = this.#topic
+    const idle = [...this.#positions.keys()].filter((partition) => !this.#busy.has(partition))
+    for (const [leader, group] of byLeader(topic, idle)) {
+      if (this.#running.has(leader)) continue
+      for (const partition of group) this.#busy.add(partition)
+      const wanted = new Map(group.map((partition) => [partition, this.#positions.get(partition)!]))
+      const asked = { leader, topicId: topic.topicId, wanted }
+      const fetching = fetchBatches(this.#client, { leader, topic, wanted }, limits).then(
+        (answers) => ({ ...asked, answers }),
+        (error: unknown) => ({ ...asked, answers: [], error: asError(error) }),
+      )
+      this.#running.set(leader, fetching)
+    }
+  }
+
+  /** Resets offsets that are out of range, and pauses the partitions that failed. */
+  async #recover({ wanted, answers, error }: Fetched): Promise<void> {
+    const failures = new Map<number, Error>()
+    if (error !== undefined) for (const partition of wanted.keys()) failures.set(partition, error)
+    for (const answer of answers) {
+      const failure = await this.#check(answer).catch(asError)
+      if (failure !== undefined) failures.set(answer.partition, failure)
+      else this.#failingSince.delete(answer.partition)
+    }
+    if (this.#isReported && this.#failingSince.size === 0) {
+      this.#isReported = false
+      this.#options.trouble?.(null)
+    }
+    if (failures.size === 0) return
+    let failingMs = 0
+    for (const [partition, failure] of failures) {
+      failingMs = Math.max(failingMs, this.#failed(partition, failure))
+      this.#busy.add(partition)
+    }
+    if (failingMs > 0) this.#client.askAnother()
+    const rested = [...failures.keys()]
+    const pause = this.#client.sleep(Math.min(RETRY_MS + failingMs / 2, MAX_RETRY_MS))
+    this.#running.set(
+      rested,
+      pause.then(() => ({ rested })),
+    )
+  }
+
+  /** Returns the error of one partition, unless a reset of its offset has resolved it. */
+  async #check(answer: FetchedBatches): Promise<Error | undefined> {
+    const { partition, errorCode, bytes, highWatermark } = answer
+    const what = `fetch ${this.#name}-${partition}`
+    if (errorCode === errors.NONE) {
+      const end = this.#ends?.get(partition) ?? -1
+      if (bytes.length > 0 || highWatermark >= end) return undefined
+      // A new leader is catching up, or the log was truncated and will never reach that end.
+      const why = `${what}, which ends at offset ${highWatermark} instead of ${end}`
+      return new KafkaError(errors.OFFSET_NOT_AVAILABLE, why)
+    }
+    const from = errorCode === errors.OFFSET_OUT_OF_RANGE ? resetOf(this.#options) : undefined
+    if (from === undefined) return new KafkaError(errorCode, what)
+    const options = { ...this.#options, from }
+    const offsets = await startingOffsets(this.#client, this.#name, [partition], options)
+    this.#moveTo(partition, offsets.get(partition)!)
+    return undefined
+  }
+
+  /** Returns how long the partition has been failing. Throws `error` if the reader gives up. */
+  #failed(partition: number, error: Error): number {
+    const { trouble } = this.#options
+    const now = this.#client.clock.monotonic()
+    const since = this.#failingSince.get(partition) ?? now
+    this.#failingSince.set(partition, since)
+    const hasErrorCode = 'errorCode' in error
+    const isPatient = hasErrorCode && now - since < this.#client.requestTimeoutMs
+    if (!isPassing(error) || (trouble === undefined && !isPatient)) {
+      this.#client.forget(this.#name)
+      throw error
+    }
+    // Leaders move all the time, so an error code is only reported if it persists.
+    if (!this.#isReported && (!hasErrorCode || now - since >= MAX_RETRY_MS)) {
+      this.#isReported = true
+      trouble?.(error)
+    }
+    return now - since
+  }
+
+  /** Keeps the old metadata if no broker responds: the next fetch then fails and is handled. */
+  async #refresh(): Promise<void> {
+    const reply = await this.#client.metadata([this.#name]).catch(() => undefined)
+    this.#refreshAt = this.#client.clock.monotonic() + METADATA_MAX_AGE_MS
+    const found = reply?.topics[0]
+    if (found === undefined) return
+    if (found.errorCode !== errors.NONE) {
+      const error = new KafkaError(found.errorCode, `topic ${this.#name}`)
+      if (error.isRetriable && found.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) return
+      throw error
+    }
+    const isRecreated = found.topicId !== this.#topic.topicId
+    // The broker that responded has not heard of the newest partitions yet.
+    if (!isRecreated && found.partitions.length < this.#topic.partitions.length) return
+    this.#topic = found
+    const { partitions, from } = this.#options
+    const followsAll = this.#ends === null && partitions === undefined && !(from instanceof Map)
+    if (isRecreated) this.#restart(followsAll)
+    if (!followsAll) return
+    for (const { partitionIndex } of found.partitions) {
+      if (!this.#positions.has(partitionIndex)) this.#moveTo(partitionIndex, 0)
+    }
+  }
+
+  /** The offsets of the deleted topic mean nothing in the new one. */
+  #restart(followsAll: boolean): void {
+    if (this.#ends !== null || resetOf(this.#options) === undefined) {
+      const what = `topic ${this.#name} was deleted and recreated while it was being read`
+      throw new KafkaError(errors.UNKNOWN_TOPIC_ID, what)
+    }
+    this.#failingSince.clear()
+    if (followsAll) this.#positions.clear()
+    for (const partition of this.#positions.keys()) this.#moveTo(partition, 0)
+  }
+
+  #moveTo(partition: number, offset: number): void {
+    this.#positions.set(partition, offset)
+    this.#options.moved?.(partition, { offset, leaderEpoch: NO_EPOCH })
+  }
 }
 
 /** The records of what was fetched, and moves the positions on. Of a batch that unfolds to much
  * they come in parts. Throws ClientError. */
 async function* recordsOf(
   client: Client,
-  { answers, wanted }: Fetched,
+  { answers, wanted }: Pick<Fetched, 'answers' | 'wanted'>,
   { positions, ends }: { positions: Map<number, number>; ends: ReadonlyMap<number, number> | null },
   { codecs, moved }: ConsumeOptions,
 ): AsyncGenerator<ConsumedRecord[], void, void> {
@@ -235,6 +392,8 @@ async function* recordsOf(
         records = []
         await client.pause()
       } else if (positions.has(partition)) {
+        // Moving it to the end lets other partitions come first in the next fetch.
+        positions.delete(partition)
         positions.set(partition, nextOffset)
         reached.set(partition, { offset: nextOffset, leaderEpoch: partitionLeaderEpoch })
       }
@@ -248,25 +407,6 @@ async function* recordsOf(
 export function* decodedParts(bytes: Uint8Array, codecs: Codecs): Generator<DecodedPart, void> {
   const fault = yield* decodeParts(bytes, codecs, MAX_DECOMPRESSED_BYTES)
   if (fault !== undefined) throw new ClientError('BAD_BATCH', fault.reason)
-}
-
-async function recover(
-  client: Client,
-  state: { topic: string; positions: Map<number, number>; fetched: Fetched },
-  options: ConsumeOptions,
-): Promise<void> {
-  const { partition, error } = state.fetched.problem!
-  const from = error.errorCode === errors.OFFSET_OUT_OF_RANGE ? resetOf(options) : undefined
-  if (from !== undefined) {
-    const offsets = await startingOffsets(client, state.topic, [partition], { ...options, from })
-    const offset = offsets.get(partition)!
-    state.positions.set(partition, offset)
-    options.moved?.(partition, { offset, leaderEpoch: NO_EPOCH })
-    return
-  }
-  if (!error.isRetriable) throw error
-  client.forget(state.topic)
-  await client.sleep(RETRY_MS)
 }
 
 function resetOf({ from, reset }: ConsumeOptions): StartingPoint | undefined {

@@ -118,13 +118,19 @@ export class ConsumerProtocolMember {
     return kept
   }
 
-  /** Resolves when a coordinator has answered. */
+  /** Resolves when a coordinator has accepted a heartbeat. Rejects with the last retriable error
+   * after the request timeout. */
   async #beat(): Promise<void> {
-    while (!(await this.#ask())) await this.#client.sleep(RETRY_MS)
+    const { clock, requestTimeoutMs } = this.#client
+    const deadline = clock.monotonic() + requestTimeoutMs
+    for (let error = await this.#ask(); error !== null; error = await this.#ask()) {
+      if (clock.monotonic() >= deadline) throw error
+      await this.#client.sleep(RETRY_MS)
+    }
   }
 
-  /** False when the coordinator was not there. */
-  async #ask(): Promise<boolean> {
+  /** Returns the error if the heartbeat has to be repeated. */
+  async #ask(): Promise<KafkaError | null> {
     if (this.#coordinator < 0) this.#coordinator = await coordinatorOf(this.#client, this.#groupId)
     const tells = this.#hasToTell
     this.#hasToTell = false
@@ -141,7 +147,7 @@ export class ConsumerProtocolMember {
     this.#intervalMs = reply.heartbeatIntervalMs
     const wanted = reply.assignment?.topicPartitions
     if (wanted !== undefined) this.#wanted = isSame(wanted, this.#owned) ? undefined : wanted
-    return true
+    return null
   }
 
   /** A static member may say that it comes back: its partitions wait for it. */
@@ -182,18 +188,20 @@ export class ConsumerProtocolMember {
     return this.#client.send(ConsumerGroupHeartbeat, draft, { to: this.#coordinator })
   }
 
-  #refused({ errorCode, errorMessage }: ResponseOf<typeof ConsumerGroupHeartbeat>): boolean {
+  #refused(reply: ResponseOf<typeof ConsumerGroupHeartbeat>): KafkaError | null {
+    const { errorCode, errorMessage } = reply
     this.#hasToTell = true
-    if (isForgotten(errorCode)) {
+    // A member that is rejected while it joins pauses before the next attempt.
+    if (isForgotten(errorCode) && this.#epoch !== JOINING) {
       // Others have its partitions.
       this.#beginAgain()
-      return true
+      return null
     }
     const error = new KafkaError(errorCode, errorMessage ?? `group ${this.#groupId}`)
-    if (!error.isRetriable) throw error
+    if (!error.isRetriable && !isForgotten(errorCode)) throw error
     this.#coordinator = -1
     this.#client.askAnother()
-    return false
+    return error
   }
 
   async #named(): Promise<Assignment> {

@@ -8,7 +8,7 @@ import { Bell } from './bell.ts'
 import type { Client } from './client.ts'
 import type { StartingPoint } from './consume.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
-import { Fetcher, type FetcherOptions, type Polled } from './fetcher.ts'
+import { Fetcher, type FetcherOptions, type Polled, type Position } from './fetcher.ts'
 import {
   commitPlaces,
   type Committer,
@@ -56,6 +56,8 @@ export interface TopicPartitionOffset extends TopicPartition {
   readonly offset: number
   readonly leaderEpoch?: number
   readonly metadata?: string
+  /** Keeps the offset from being committed for a recreated topic of the same name. */
+  readonly topicId?: string | undefined
 }
 
 const POLL_BYTES = 8 * 1024 * 1024
@@ -72,7 +74,7 @@ export class Consumer {
   #membership: Membership | undefined
   #listener: RebalanceListener = {}
   /** By name: the positions in the partitions that were given up for the join under way. */
-  #earlier = new Map<string, number | undefined>()
+  #earlier = new Map<string, Position>()
   #state: 'idle' | 'polling' | 'closed' = 'idle'
   /** Commits follow each other, so that a repeated one never overwrites a later one. */
   #commits: Promise<unknown> = Promise.resolve()
@@ -210,7 +212,8 @@ export class Consumer {
       await this.#listener.revoked?.(revoked)
     } finally {
       for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        this.#earlier.set(nameOf(one), this.#fetcher.place(one)?.offset)
+        const [place, topicId] = [this.#fetcher.place(one), this.#fetcher.topicId(one)]
+        if (place !== undefined) this.#earlier.set(nameOf(one), { offset: place.offset, topicId })
         this.#fetcher.remove(one)
       }
       membership.join(numbersByTopic(this.assignment()))
@@ -291,7 +294,7 @@ export class Consumer {
   #positions(): TopicPartitionOffset[] {
     return this.assignment().flatMap((one) => {
       const place = this.#fetcher.place(one)
-      return place === undefined ? [] : [{ ...one, ...place }]
+      return place === undefined ? [] : [{ ...one, ...place, topicId: this.#fetcher.topicId(one) }]
     })
   }
 
@@ -302,13 +305,16 @@ export class Consumer {
         new Map(all.map((one) => [one.partition, { leaderEpoch: NO_EPOCH, ...one }])),
       ]),
     )
+    const topicIds = new Map<string, string>()
+    for (const { topic, topicId } of offsets)
+      if (topicId !== undefined) topicIds.set(topic, topicId)
     const membership = this.#membership
     // A commit that has to wait must not pass for one of a later generation.
     let committer = this.committer()
     const commit = this.#commits.then(async () => {
       for (let attempt = 1; ; attempt++) {
         try {
-          return await commitPlaces(this.#client, group, places, committer)
+          return await commitPlaces(this.#client, { ...group, topicIds }, places, committer)
         } catch (error) {
           if (!hasCode(error, errors.STALE_MEMBER_EPOCH) || attempt === STALE_COMMITS) throw error
           await this.#client.sleep(STALE_COMMIT_MS)

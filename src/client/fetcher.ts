@@ -18,7 +18,7 @@ import { asError, isPassing, KafkaError, NoOffset } from './errors.ts'
 import { Fetched, type Room } from './fetched.ts'
 import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
 import { METADATA_MAX_AGE_MS } from './membership.ts'
-import { byTopic, nameOf, type TopicPartition } from './topic-partition.ts'
+import { byTopic, nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 import { topicOffsets } from './topic-offsets.ts'
 
 export interface FetcherOptions {
@@ -58,6 +58,12 @@ export interface FetcherOwner {
   changed(): void
 }
 
+/** An offset, and the id of the topic that it belongs to if that is known. */
+export interface Position {
+  readonly offset: number
+  readonly topicId: string | undefined
+}
+
 interface Leader {
   readonly nodeId: number
   readonly epoch: number
@@ -70,8 +76,8 @@ interface Reading extends TopicPartition {
   /** Where to look for the place while there is none. */
   start: StartingPoint | 'committed'
   /** The position of an earlier assignment: it counts where it is ahead of the committed offset.
-   * It has no epoch, for the topic may have been made anew since. */
-  readonly earlier: number | undefined
+   * It is ignored if the topic was recreated since. */
+  readonly earlier: Position | undefined
   leader: Leader | undefined
   /** False while the leader has to be asked for. */
   isLed: boolean
@@ -119,7 +125,7 @@ export class Fetcher {
   }
 
   /** Begins at the group's offset, or at `earlier` if that is ahead of it. */
-  add({ topic, partition }: TopicPartition, earlier?: number): void {
+  add({ topic, partition }: TopicPartition, earlier?: Position): void {
     const flags = { isLed: false, isPaused: false, hasJumped: false }
     const unknown = { place: undefined, leader: undefined, fetched: undefined }
     const reading = { topic, partition, start: 'committed', earlier, ...flags, ...unknown } as const
@@ -133,6 +139,11 @@ export class Fetcher {
   /** Undefined while it is being looked up. */
   place(partition: TopicPartition): CommittedPlace | undefined {
     return this.#reading(partition).place
+  }
+
+  /** The id of the topic that the position belongs to; undefined until a leader is known. */
+  topicId(partition: TopicPartition): string | undefined {
+    return this.#reading(partition).leader?.topicId
   }
 
   seek(partition: TopicPartition, to: number | StartingPoint): void {
@@ -214,7 +225,10 @@ export class Fetcher {
       return this.#findLeaders(unled)
     })
     const unplaced = all.filter(({ place }) => place === undefined)
-    const committed = unplaced.filter(({ start }) => start === 'committed')
+    // An earlier position can only be judged when the topic's current id is known.
+    const committed = unplaced.filter(
+      ({ start, earlier, isLed }) => start === 'committed' && (isLed || earlier === undefined),
+    )
     this.#run('committed', committed, () => this.#findCommitted(committed))
     const others = unplaced.filter(({ start, isLed }) => start !== 'committed' && isLed)
     this.#run('starts', others, () => this.#findStarts(others))
@@ -300,7 +314,9 @@ export class Fetcher {
     const committed = await this.#owner.committed(readings)
     const undefinedOnes: string[] = []
     for (const reading of readings.filter((one) => this.#isCurrent(one))) {
-      const { earlier: offset = -1 } = reading
+      const { earlier, leader } = reading
+      const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
+      const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
       const place = committed.get(reading.topic)?.get(reading.partition)
       if (offset > (place?.offset ?? -1)) reading.place = { offset, leaderEpoch: NO_EPOCH }
       else if (place !== undefined) reading.place = place
@@ -360,7 +376,8 @@ export class Fetcher {
     const { fetchMaxWaitMs: maxWaitMs = FETCH_WAIT_MS, onlyCommitted = false } = this.#options
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
     const asked = new Map(readings.map((one) => [nameOf(one), { reading: one, from: one.place }]))
-    const topics = Array.from(byTopic(readings), ([topic, group]) => ({
+    // The broker fills its response in the order of the request, so the order must be kept.
+    const topics = runsByTopic(readings).map(([topic, group]) => ({
       topic,
       topicId: group[0]!.leader!.topicId,
       partitions: group.map(({ partition, place, leader }) => ({

@@ -4,11 +4,13 @@
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
+import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { abortedAmong } from './aborted.ts'
-import type { Client } from './client.ts'
+import { Backoff } from './backoff.ts'
+import type { Client, TopicMetadata } from './client.ts'
 import { decodedParts, EARLIEST, listOffsets } from './consume.ts'
-import { KafkaError } from './errors.ts'
-import type { TopicPartition } from './topic-partition.ts'
+import { asError, KafkaError } from './errors.ts'
+import { runsByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface FollowerOptions {
   /** For the reading alone: a request that waits for records holds up those behind it. */
@@ -20,10 +22,11 @@ export interface FollowerOptions {
   readonly take: (from: TopicPartition, records: readonly DecodedRecord[]) => Promise<void> | void
   /** A topic is not there any more. */
   readonly gone: (topic: string) => void
+  /** Called once for each failure that persists. The follower keeps retrying. */
+  readonly trouble?: ((error: Error) => void) | undefined
 }
 
 const MAX_WAIT_MS = 200
-const RETRY_MS = 100
 const MAX_BYTES = 8 * 1024 * 1024
 const PARTITION_BYTES = 256 * 1024
 const OF_A_DELETED_TOPIC: readonly number[] = [
@@ -43,12 +46,22 @@ interface Wanted {
   }[]
 }
 
+type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+
 export class Follower {
   readonly #options: FollowerOptions
   /** The next offset of each partition, by topic. */
   readonly #topics = new Map<string, Map<number, number>>()
+  /** The id of the topic that the offsets belong to, from its first fetch on. */
+  readonly #topicIds = new Map<string, string>()
   /** Leaders that are being read from. */
   readonly #reading = new Set<number>()
+  /** By leader. */
+  readonly #backoffs = new Map<number, Backoff>()
+  /** When each partition last returned records, as a count. It goes last in the next fetch. */
+  readonly #servedAt = new WeakMap<Map<number, number>, Map<number, number>>()
+  #served = 0
+  #isLookingUp = false
   #isClosed = false
 
   constructor(options: FollowerOptions) {
@@ -59,11 +72,13 @@ export class Follower {
   add(topic: string, from: ReadonlyMap<number, number>): void {
     if (this.#isClosed || this.#topics.has(topic)) return
     this.#topics.set(topic, new Map(from))
-    void this.#spread()
+    this.#topicIds.delete(topic)
+    this.#spread()
   }
 
   remove(topic: string): void {
     this.#topics.delete(topic)
+    this.#topicIds.delete(topic)
   }
 
   close(): void {
@@ -71,96 +86,170 @@ export class Follower {
     this.#topics.clear()
   }
 
-  /** Starts to read from every leader that is not read from yet. Never rejects. */
-  async #spread(): Promise<void> {
-    const { client } = this.#options
+  /** Starts to read from every leader that is not read from yet, and looks up unknown leaders. */
+  #spread(): void {
     for (const name of this.#topics.keys()) {
-      try {
-        const { partitions } = await client.topicInService(name)
-        for (const { leaderId } of partitions) {
-          if (this.#reading.has(leaderId) || this.#isClosed) continue
-          this.#reading.add(leaderId)
-          void this.#readFrom(leaderId)
-        }
-      } catch (error) {
-        if ((error as { errorCode?: unknown }).errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) {
-          this.#lose(name)
-        } else if (!this.#isClosed) {
-          await client.sleep(RETRY_MS)
-          void this.#spread()
-          return
-        }
+      for (const { leaderId } of this.#metadataOf(name)?.partitions ?? []) {
+        if (leaderId < 0 || this.#reading.has(leaderId)) continue
+        this.#reading.add(leaderId)
+        void this.#readFrom(leaderId)
       }
     }
+    if (!this.#isLookingUp && this.#leaderless().length > 0) void this.#lookUp()
+  }
+
+  /** The cached metadata of a topic. A recreated topic counts as gone. */
+  #metadataOf(name: string): TopicMetadata | undefined {
+    const found = this.#options.client.cachedTopic(name)
+    if (found === undefined) return undefined
+    if (found.topicId === (this.#topicIds.get(name) ?? found.topicId)) {
+      this.#topicIds.set(name, found.topicId)
+      return found
+    }
+    this.#lose(name)
+    return undefined
+  }
+
+  /** Topics with a partition whose leader is not known. */
+  #leaderless(): string[] {
+    const { client } = this.#options
+    return [...this.#topics.keys()].filter(
+      (name) => client.cachedTopic(name)?.partitions.some(({ leaderId }) => leaderId < 0) ?? true,
+    )
+  }
+
+  /** Asks for metadata until all leaders are known; other partitions are read meanwhile. */
+  async #lookUp(): Promise<void> {
+    const { client, trouble } = this.#options
+    const backoff = new Backoff(client, trouble)
+    this.#isLookingUp = true
+    for (let names = this.#leaderless(); names.length > 0; names = this.#leaderless()) {
+      try {
+        const { topics } = await client.metadata(names)
+        for (const { name, errorCode } of topics) {
+          if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) this.#lose(name!)
+        }
+        this.#spread()
+        const left = new Set(this.#leaderless())
+        const failed = topics.find(({ name }) => left.has(name!))
+        if (failed === undefined) continue
+        const code = failed.errorCode || errors.LEADER_NOT_AVAILABLE
+        throw new KafkaError(code, `topic ${failed.name}`)
+      } catch (error) {
+        if (!this.#isClosed) await client.sleep(backoff.failed(asError(error)))
+      }
+    }
+    this.#isLookingUp = false
+    // Another user of the client may have filled its cache during the pause.
+    this.#spread()
   }
 
   /** Reads until nothing is left that this node leads. Never rejects. */
   async #readFrom(leader: number): Promise<void> {
-    const { client } = this.#options
-    while (!this.#isClosed) {
+    const { client, trouble } = this.#options
+    const backoff = this.#backoffs.get(leader) ?? new Backoff(client, trouble)
+    this.#backoffs.set(leader, backoff)
+    // Topics that are added in the same tick share the first request.
+    await Promise.resolve()
+    for (let topics = this.#wanted(leader); topics.length > 0; topics = this.#wanted(leader)) {
       try {
-        const topics = await this.#wanted(leader)
-        if (topics.length === 0) break
         await this.#read(leader, topics)
-      } catch {
-        // Whatever it was (a connection, a leader that moved), asking again finds the way.
-        for (const topic of this.#topics.keys()) client.forget(topic)
-        await client.sleep(RETRY_MS)
+        backoff.succeeded()
+      } catch (error) {
+        if (this.#isClosed) break
+        for (const { topic } of topics) client.forget(topic)
+        await client.sleep(backoff.failed(asError(error)))
         break
       }
+      this.#spread()
     }
     this.#reading.delete(leader)
-    if (!this.#isClosed) void this.#spread()
+    this.#spread()
   }
 
-  async #wanted(leader: number): Promise<Wanted[]> {
-    const wanted: Wanted[] = []
-    for (const [name, positions] of this.#topics) {
-      const { topicId, partitions } = await this.#options.client.topicInService(name)
-      const led = partitions
+  /** The partitions of a leader. Those that were served last come last, so that none starves. */
+  #wanted(leader: number): Wanted[] {
+    const led = [...this.#topics].flatMap(([topic, positions]) => {
+      const { topicId = '', partitions = [] } = this.#metadataOf(topic) ?? {}
+      return partitions
         .filter(({ leaderId }) => leaderId === leader)
-        .map(({ partitionIndex }) => ({
-          partition: partitionIndex,
+        .map(({ partitionIndex: partition }) => {
           // A partition that was added later is read from its beginning.
-          fetchOffset: positions.get(partitionIndex) ?? 0,
-          partitionMaxBytes: PARTITION_BYTES,
-        }))
-      if (led.length > 0) wanted.push({ topic: name, topicId, partitions: led })
-    }
-    return wanted
+          const fetchOffset = positions.get(partition) ?? 0
+          const servedAt = this.#servedAt.get(positions)?.get(partition) ?? 0
+          return { topic, topicId, partition, fetchOffset, servedAt }
+        })
+    })
+    led.sort((one, other) => one.servedAt - other.servedAt)
+    return runsByTopic(led).map(([topic, run]) => ({
+      topic,
+      topicId: run[0]!.topicId,
+      partitions: run.map(({ partition, fetchOffset }) => {
+        return { partition, fetchOffset, partitionMaxBytes: PARTITION_BYTES }
+      }),
+    }))
   }
 
   async #read(leader: number, topics: readonly Wanted[]): Promise<void> {
-    const { client, codecs, take } = this.#options
+    const { client } = this.#options
+    const asked = new Map(topics.map(({ topic }) => [topic, this.#topics.get(topic)]))
     const limits = { maxWaitMs: MAX_WAIT_MS, minBytes: 1, maxBytes: MAX_BYTES, isolationLevel: 1 }
     const reply = await client.send(
       Fetch,
       { ...limits, topics, forgottenTopicsData: [] },
       { to: leader },
     )
+    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, 'fetch')
+    let failure: Error | undefined
     for (const { topic, topicId, partitions } of reply.responses) {
       // Up to version 12 a topic is answered by its name, from 13 on by its id.
-      const name = topic === '' ? topics.find((each) => each.topicId === topicId)?.topic : topic
-      const positions = name === undefined ? undefined : this.#topics.get(name)
-      if (name === undefined || positions === undefined) continue
-      for (const { partitionIndex, errorCode, records, abortedTransactions } of partitions) {
-        if (errorCode !== errors.NONE) await this.#recover(name, partitionIndex, errorCode)
-        if (errorCode !== errors.NONE || records === null) continue
-        let found: DecodedRecord[] = []
-        const from = positions.get(partitionIndex) ?? 0
-        const source = { topic: name, partition: partitionIndex }
-        const isAborted = abortedAmong(records, abortedTransactions ?? [])
-        for (const part of decodedParts(records, codecs)) {
-          const committed = isAborted(part.batch.baseOffset) ? [] : part.records
-          for (const record of committed) if (record.offset >= from) found.push(record)
-          if (part.goesOn) {
-            if (found.length > 0) await take(source, found)
-            found = []
-            await client.pause()
-          } else positions.set(partitionIndex, part.batch.nextOffset)
+      const name = topic || (topics.find((each) => each.topicId === topicId)?.topic ?? '')
+      const positions = asked.get(name)
+      for (const answer of partitions) {
+        // The topic may have been removed, or added again with other offsets.
+        if (positions === undefined || positions !== this.#topics.get(name)) break
+        const source = { topic: name, partition: answer.partitionIndex }
+        try {
+          if (answer.errorCode === errors.NONE) await this.#deliver(source, positions, answer)
+          else await this.#recover(name, source.partition, answer.errorCode)
+        } catch (error) {
+          // The other partitions of the response are still delivered.
+          failure ??= asError(error)
         }
-        if (found.length > 0) await take(source, found)
       }
+    }
+    if (failure !== undefined) throw failure
+  }
+
+  async #deliver(
+    source: TopicPartition,
+    positions: Map<number, number>,
+    { records, abortedTransactions }: Answer,
+  ): Promise<void> {
+    if (records === null || records.length === 0) return
+    const { client, codecs, take } = this.#options
+    const { partition } = source
+    const servedAt = this.#servedAt.get(positions) ?? new Map<number, number>()
+    this.#servedAt.set(positions, servedAt.set(partition, ++this.#served))
+    const isAborted = abortedAmong(records, abortedTransactions ?? [])
+    let found: DecodedRecord[] = []
+    try {
+      for (const part of decodedParts(records, codecs)) {
+        // After a leader change, two responses can overlap: the position only moves forward.
+        const from = positions.get(partition) ?? 0
+        const committed = isAborted(part.batch.baseOffset) ? [] : part.records
+        for (const record of committed) if (record.offset >= from) found.push(record)
+        const next = part.goesOn ? (found.at(-1)?.offset ?? -1) + 1 : part.batch.nextOffset
+        positions.set(partition, Math.max(from, next))
+        if (!part.goesOn) continue
+        const taken = found
+        found = []
+        if (taken.length > 0) await take(source, taken)
+        await client.pause()
+      }
+    } finally {
+      // Also the records before a batch that cannot be decoded.
+      if (found.length > 0) await take(source, found)
     }
   }
 
@@ -176,6 +265,7 @@ export class Follower {
     const { client, asking, gone } = this.#options
     client.forget(topic)
     asking.forget(topic)
+    this.#topicIds.delete(topic)
     if (this.#topics.delete(topic)) gone(topic)
   }
 }

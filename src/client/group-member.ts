@@ -6,7 +6,7 @@ import { JoinGroup } from '../../protocol/api/11-join-group.ts'
 import { Heartbeat } from '../../protocol/api/12-heartbeat.ts'
 import { LeaveGroup } from '../../protocol/api/13-leave-group.ts'
 import { SyncGroup } from '../../protocol/api/14-sync-group.ts'
-import { errorFacts, errors } from '../../protocol/errors.ts'
+import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { Coordinator } from './admin.ts'
 import {
@@ -28,6 +28,8 @@ const REBALANCE_TIMEOUT_MS = 300_000
 /** The coordinator answers JoinGroup when the rebalance timeout is over at the latest. */
 const JOIN_LAPSE_MS = 5000
 const RETRY_MS = 100
+/** The first version of LeaveGroup that takes a list of members. */
+const FIRST_MANY_MEMBERS = 3
 
 /** The group has gone on, or is about to: the member has to join again. */
 export const OF_A_REBALANCE: readonly number[] = [
@@ -56,6 +58,7 @@ export class GroupMember {
   #nodeId = -1
   #memberId = ''
   #generationId = -1
+  #lastErrorCode: number = errors.NONE
   /** Of a leader: the topics of all members, and their partitions when it shared them out. */
   #shared: { readonly topics: string[]; readonly counts: ReadonlyMap<string, number> } | undefined
 
@@ -90,12 +93,19 @@ export class GroupMember {
   }
 
   /** Resolves with what this member is to read, when all members have joined. Rejects with
-   * KafkaError. */
+   * KafkaError, and with a retriable one if attempts keep failing for the request timeout. */
   async join(): Promise<Assignment> {
+    const { clock, requestTimeoutMs } = this.#client
+    let deadline: number | undefined
     for (;;) {
       const joined = await this.#ask()
       const assignment = joined === undefined ? undefined : await this.#sync(joined)
       if (assignment !== undefined) return assignment
+      deadline ??= clock.monotonic() + requestTimeoutMs
+      if (clock.monotonic() >= deadline) {
+        const what = `join group ${this.#groupId} (last error: ${errorName(this.#lastErrorCode)})`
+        throw new KafkaError(errors.REQUEST_TIMED_OUT, what)
+      }
       await this.#client.sleep(RETRY_MS)
     }
   }
@@ -192,9 +202,9 @@ export class GroupMember {
    * for a member whose own connection waits for the answer to JoinGroup. */
   async leave({ client = this.#client } = {}): Promise<void> {
     if (this.#memberId === '') return
-    const draft = { groupId: this.#groupId, members: [{ memberId: this.#memberId }] }
+    const member = { groupId: this.#groupId, memberId: this.#memberId }
     this.#memberId = ''
-    await client.send(LeaveGroup, draft, { to: this.#nodeId })
+    await leaveGroup(client, this.#nodeId, member)
   }
 
   /** One attempt. After a failure the next one looks the coordinator up again. */
@@ -220,11 +230,24 @@ export class GroupMember {
   /** Throws KafkaError for what joining again does not mend. */
   #hasToRejoin(errorCode: number): boolean {
     if (errorCode === errors.NONE) return false
+    this.#lastErrorCode = errorCode
     // After ILLEGAL_GENERATION the id stays: the group would wait for a member that gave it up.
     if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#memberId = ''
     if (OF_A_REBALANCE.includes(errorCode) || isRetriable(errorCode)) return true
     throw new KafkaError(errorCode, `group ${this.#groupId}`)
   }
+}
+
+/** Sends LeaveGroup for one member to its coordinator, in any version. */
+export async function leaveGroup(
+  client: Client,
+  to: number,
+  { groupId, memberId }: { readonly groupId: string; readonly memberId: string },
+): Promise<void> {
+  const link = await client.link(to)
+  const takesMany = (link.version(LeaveGroup) ?? 0) >= FIRST_MANY_MEMBERS
+  const draft = takesMany ? { groupId, members: [{ memberId }] } : { groupId, memberId }
+  await link.call({ api: LeaveGroup, draft })
 }
 
 function isRetriable(errorCode: number): boolean {

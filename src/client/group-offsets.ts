@@ -1,15 +1,18 @@
 // Offsets that a consumer group has committed.
+import { ZERO_UUID } from '../../base/uuid.ts'
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
+import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { askGroupCoordinator, Coordinator } from './admin.ts'
 import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 
-/** Versions that name topics, not their ids. */
-const BY_NAME = { version: 8 }
-/** The first that takes the epoch of a member, and the newest that names topics. */
-const WITH_EPOCH = { version: 9 }
+/** OffsetCommit: 9 adds the epoch of a member, and 10 takes topic ids instead of names. */
+const COMMIT_VERSIONS = { classic: 8, withEpoch: 9, byId: 10 } as const
+/** The first versions of OffsetFetch with `requireStable` and with a list of groups. */
+const FIRST_STABLE = 7
+const FIRST_MANY_GROUPS = 8
 
 /** Offsets by topic and partition. */
 export type GroupOffsets = Map<string, Map<number, number>>
@@ -47,12 +50,10 @@ export async function committedPlaces(
   client: Client,
   groupId: string,
 ): Promise<Map<string, Map<number, CommittedPlace>>> {
-  const draft = { groups: [{ groupId, topics: null }] }
-  const reply = await askGroupCoordinator(client, groupId, {
-    send: (to) => client.send(OffsetFetch, draft, { to, ...BY_NAME }),
-    errorOf: ({ groups }) => groups[0]!.errorCode,
+  const found = await askGroupCoordinator(client, groupId, {
+    send: (to) => fetchOffsets(client, to, { groupId, topics: null }),
+    errorOf: ({ errorCode }) => errorCode,
   })
-  const found = reply.groups[0]!
   if (found.errorCode !== errors.NONE) {
     throw new KafkaError(found.errorCode, `offsets of group ${groupId}`)
   }
@@ -77,17 +78,16 @@ export async function stablePlaces(
   wanted: ReadonlyMap<string, readonly number[]>,
 ): Promise<Map<string, Map<number, CommittedPlace>>> {
   const topics = Array.from(wanted, ([name, partitionIndexes]) => ({ name, partitionIndexes }))
-  const draft = { groups: [{ groupId, topics }], requireStable: true }
-  const { groups } = await coordinator.ask({
-    send: (to) => client.send(OffsetFetch, draft, { to, ...BY_NAME }),
-    errorOf: (reply) => reply.groups[0]!.errorCode,
+  const group = await coordinator.ask({
+    send: (to) => fetchOffsets(client, to, { groupId, topics, requireStable: true }),
+    errorOf: ({ errorCode }) => errorCode,
   })
   const check = (errorCode: number): void => {
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `offsets of group ${groupId}`)
   }
-  check(groups[0]!.errorCode)
+  check(group.errorCode)
   const found = new Map<string, Map<number, CommittedPlace>>()
-  for (const { name, partitions } of groups[0]!.topics) {
+  for (const { name, partitions } of group.topics) {
     const places = new Map<number, CommittedPlace>()
     found.set(name, places)
     for (const one of partitions) {
@@ -98,6 +98,33 @@ export async function stablePlaces(
     }
   }
   return found
+}
+
+export interface OffsetQuery {
+  readonly groupId: string
+  /** null: all topics. */
+  readonly topics:
+    | readonly { readonly name: string; readonly partitionIndexes: readonly number[] }[]
+    | null
+  /** Ignored before Apache Kafka 2.5, as by Java's consumer. */
+  readonly requireStable?: boolean
+}
+
+/** Sends one OffsetFetch for one group, in any version. Error codes are left in the result. */
+export async function fetchOffsets(
+  client: Client,
+  to: number,
+  { groupId, topics, requireStable: wantsStable = false }: OffsetQuery,
+): Promise<Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'>> {
+  const link = await client.link(to)
+  const version = link.version(OffsetFetch) ?? 0
+  const requireStable = wantsStable && version >= FIRST_STABLE
+  const draft =
+    version >= FIRST_MANY_GROUPS
+      ? { groups: [{ groupId, topics }], requireStable }
+      : { groupId, topics, requireStable }
+  const reply = await link.call({ api: OffsetFetch, draft, maxVersion: FIRST_MANY_GROUPS })
+  return reply.groups[0] ?? reply
 }
 
 export interface Committer {
@@ -124,15 +151,17 @@ export function commitOffsets(
   return commitPlaces(client, { groupId, coordinator }, places, committer)
 }
 
-/** The same with leader epochs. */
+/** The same with leader epochs. If `topicIds` has the ids of all topics, a broker of Apache Kafka
+ * 4.2 or later rejects the offsets of a topic that was recreated since. */
 export async function commitPlaces(
   client: Client,
-  { groupId, coordinator }: KnownGroup,
+  { groupId, coordinator, topicIds }: KnownGroup & { readonly topicIds?: Map<string, string> },
   places: ReadonlyMap<string, ReadonlyMap<number, CommittedPlace>>,
   committer: Committer,
 ): Promise<void> {
   const topics = Array.from(places, ([name, partitions]) => ({
     name,
+    topicId: topicIds?.get(name) ?? ZERO_UUID,
     partitions: Array.from(partitions, ([partitionIndex, { offset, leaderEpoch, metadata }]) => ({
       partitionIndex,
       committedOffset: offset,
@@ -142,12 +171,15 @@ export async function commitPlaces(
   }))
   const { memberId, generationId: generationIdOrMemberEpoch, isOfConsumerProtocol } = committer
   const draft = { groupId, memberId, generationIdOrMemberEpoch, topics }
-  const version = isOfConsumerProtocol === true ? WITH_EPOCH : BY_NAME
+  const { classic, withEpoch, byId } = COMMIT_VERSIONS
+  const byName = isOfConsumerProtocol === true ? withEpoch : classic
+  const maxVersion = topics.every(({ topicId }) => topicId !== ZERO_UUID) ? byId : byName
   const reply = await coordinator.ask({
-    send: (to) => client.send(OffsetCommit, draft, { to, ...version }),
+    send: (to) => client.send(OffsetCommit, draft, { to, maxVersion }),
     errorOf: (answer) => answer.topics[0]?.partitions[0]?.errorCode,
   })
-  for (const { name, partitions } of reply.topics) {
+  for (const { name: named, topicId, partitions } of reply.topics) {
+    const name = named || topics.find((topic) => topic.topicId === topicId)?.name
     for (const { partitionIndex, errorCode } of partitions) {
       if (errorCode === errors.NONE) continue
       throw new KafkaError(errorCode, `commit of ${name}-${partitionIndex} by group ${groupId}`)

@@ -1,5 +1,6 @@
-// A connection to one broker whose versions are known: the first exchange is ApiVersions.
-import { isError } from '../../base/built-in-types.ts'
+// A connection to one broker whose versions are known: the first exchange is ApiVersions. Request
+// timeouts do not run while the broker throttles the connection.
+import { Produce } from '../../protocol/api/00-produce.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
@@ -10,11 +11,17 @@ import { Peer, PeerError } from '../net/peer.ts'
 import type { Call, PeerOptions } from '../net/peer.ts'
 import { ClientError, KafkaError } from './errors.ts'
 
+/** By API key: in older versions the broker delays the response itself, so the throttle is over
+ * when the response arrives. Only Produce (0) and Fetch (1) are throttled for long. */
+const FIRST_CLIENT_THROTTLED: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
+
 type Served = Pick<Api, 'key' | 'name' | 'versions'>
 
 export interface LinkCall<Q extends Shape, R extends Shape> extends Omit<Call<Q, R>, 'version'> {
   /** Default: the highest that both sides know. */
   readonly version?: number
+  /** Limits the negotiated version, for a request that later versions cannot express. */
+  readonly maxVersion?: number
 }
 
 export interface LinkOptions extends PeerOptions {
@@ -25,16 +32,22 @@ export interface LinkOptions extends PeerOptions {
 export class Link {
   readonly peer: Peer
   readonly #ranges = new Map<number, VersionRange>()
+  readonly #options: LinkOptions
   #features: ResponseOf<typeof ApiVersions>['finalizedFeatures'] = []
+  /** Monotonic time until which the broker reads nothing from this connection. */
+  #throttledUntil = -Infinity
+  /** Set when a request has timed out, which closes the connection. */
+  #timeout: PeerError | undefined
 
-  private constructor(peer: Peer) {
-    this.peer = peer
+  private constructor(options: LinkOptions) {
+    this.#options = options
+    this.peer = new Peer(options)
   }
 
-  /** Connects and learns the versions. Rejects with PeerError or KafkaError. `begun` is told the
-   * connection before it is there, to close it. */
+  /** Connects and learns the versions. Rejects with PeerError, KafkaError or ClientError. `begun`
+   * receives the connection before it is established, so that the caller can close it. */
   static async open(options: LinkOptions, begun?: (peer: Peer) => void): Promise<Link> {
-    const link = new Link(new Peer(options))
+    const link = new Link(options)
     begun?.(link.peer)
     const { clock, address, setupTimeoutMs: ms } = options
     let late: PeerError | undefined
@@ -69,18 +82,36 @@ export class Link {
     return this.#features.find(({ name }) => name === feature)?.maxVersionLevel ?? 0
   }
 
-  /** The highest version that both sides know, or undefined. */
-  version(api: Served): number | undefined {
+  /** The highest version up to `maxVersion` that both sides know, or undefined. */
+  version(api: Served, maxVersion = Infinity): number | undefined {
     const theirs = this.range(api)
     if (theirs === undefined) return undefined
-    const highest = Math.min(theirs.max, api.versions.max)
+    const highest = Math.min(theirs.max, api.versions.max, maxVersion)
     return highest >= Math.max(theirs.min, api.versions.min) ? highest : undefined
+  }
+
+  /** How much longer the broker throttles this connection because of a quota (KIP-219). */
+  throttledMs(): number {
+    return Math.max(0, this.#throttledUntil - this.#options.clock.monotonic())
   }
 
   /** The reply, which the caller may keep. Rejects with PeerError or ClientError. */
   async call<Q extends Shape, R extends Shape>(call: LinkCall<Q, R>): Promise<Read<R>> {
-    const version = call.version ?? this.#versionOrThrow(call.api)
-    return exchange(this.peer, { ...call, version, isKept: true })
+    const { api } = call
+    const version = call.version ?? this.#versionOrThrow(api, call.maxVersion)
+    const theirMax = this.range(api)?.max ?? Infinity
+    // The broker would close the connection, which looks like an outage and is retried.
+    if (version > theirMax && api.key !== ApiVersions.key) {
+      throw this.#unsupported(`supports ${api.name} only up to version ${theirMax}, not ${version}`)
+    }
+    try {
+      return await this.#exchange({ ...call, version, isKept: true })
+    } catch (error) {
+      const { code, message } = error as { readonly code?: string; readonly message: string }
+      if (code !== 'UNENCODABLE' || version !== theirMax || version === api.versions.max)
+        throw error
+      throw this.#unsupported(`supports ${api.name} only up to version ${version} (${message})`)
+    }
   }
 
   /** Sends a request that has no reply (Produce with acks=0). */
@@ -88,12 +119,49 @@ export class Link {
     this.peer.send(api, this.#versionOrThrow(api), draft)
   }
 
-  #versionOrThrow(api: Served): number {
-    const version = this.version(api)
+  #versionOrThrow(api: Served, maxVersion?: number): number {
+    const version = this.version(api, maxVersion)
     if (version !== undefined) return version
-    const { host, port } = this.peer.address
-    const message = `${host}:${port} has no version of ${api.name} that this client speaks`
-    throw new ClientError('UNSUPPORTED_VERSION', message)
+    throw new ClientError(
+      'UNSUPPORTED_VERSION',
+      `${this.#name()} has no version of ${api.name} that this client speaks`,
+    )
+  }
+
+  #unsupported(reason: string): ClientError {
+    return new ClientError('UNSUPPORTED_VERSION', `${this.#name()} is too old: it ${reason}`)
+  }
+
+  #name(): string {
+    return `${this.peer.address.host}:${this.peer.address.port}`
+  }
+
+  /** The timeout is kept here and not in the peer, because a throttle postpones it. */
+  #exchange<Q extends Shape, R extends Shape>(call: Call<Q, R>): Promise<Read<R>> {
+    const { clock, deadlines, requestTimeoutMs } = this.#options
+    const timeoutMs = call.timeoutMs ?? requestTimeoutMs
+    return new Promise((resolve, reject) => {
+      this.peer.call({ ...call, timeoutMs: Infinity }, (result) => {
+        deadlines.cancel(deadline)
+        if (!('reply' in result)) return reject(this.#timeout ?? result)
+        const { throttleTimeMs = 0 } = result.reply as { readonly throttleTimeMs?: number }
+        if (throttleTimeMs > 0 && call.version >= (FIRST_CLIENT_THROTTLED[call.api.key] ?? 0)) {
+          this.#throttledUntil = Math.max(this.#throttledUntil, clock.monotonic() + throttleTimeMs)
+        }
+        resolve(result.reply)
+      })
+      const expire = (): void => {
+        const postponed = this.#throttledUntil + timeoutMs
+        if (postponed > clock.monotonic()) {
+          deadline = deadlines.set(postponed, expire)
+          return
+        }
+        const what = `no reply to ${call.api.name} v${call.version} within ${timeoutMs} ms`
+        this.#timeout ??= new PeerError('REQUEST_TIMED_OUT', `${this.#name()}: ${what}`)
+        this.peer.close()
+      }
+      let deadline = deadlines.set(clock.monotonic() + timeoutMs, expire)
+    })
   }
 
   async #negotiate(): Promise<void> {
@@ -109,21 +177,24 @@ export class Link {
     for (const { apiKey, minVersion, maxVersion } of reply.apiKeys) {
       this.#ranges.set(apiKey, { min: minVersion, max: maxVersion })
     }
+    if ((this.range(Produce)?.max ?? Infinity) < Produce.versions.min) {
+      throw this.#unsupported('predates Apache Kafka 0.11, the oldest supported version')
+    }
   }
 
   #ask(version: number): Promise<ResponseOf<typeof ApiVersions>> {
-    return exchange(this.peer, versionsCall(version))
+    return firstExchange(this.peer, versionsCall(version))
   }
 }
 
-function exchange<Q extends Shape, R extends Shape>(
+function firstExchange<Q extends Shape, R extends Shape>(
   peer: Peer,
   call: Call<Q, R>,
 ): Promise<Read<R>> {
   return new Promise((resolve, reject) => {
     peer.call(call, (result) => {
-      if (isError(result)) reject(result)
-      else resolve(result.reply)
+      if ('reply' in result) resolve(result.reply)
+      else reject(result)
     })
   })
 }

@@ -153,6 +153,8 @@ interface Window<Row> {
   to: number
   /** Beyond the last stable offset, which readers of committed records do not pass. */
   isUndecided: boolean
+  /** Monotonic time of the first retriable error since the last successful fetch. */
+  failingSince?: number | undefined
 }
 
 async function fill<Row>(
@@ -221,6 +223,7 @@ async function take<Row>(
 ): Promise<void> {
   const { bytes, aborted, highWatermark, lastStableOffset } = answer
   const { lane, isUndecided } = window
+  window.failingSince = undefined
   const isAborted = abortedAmong(bytes, aborted)
   let first: number | undefined
   let isEmpty = true
@@ -287,7 +290,9 @@ async function recover<Row>(
     }
   }
   const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
-  if (!error.isRetriable) throw error
+  const now = client.clock.monotonic()
+  window.failingSince ??= now
+  if (!error.isRetriable || now - window.failingSince >= client.requestTimeoutMs) throw error
   client.forget(topic)
   await client.sleep(RETRY_MS)
 }

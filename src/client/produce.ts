@@ -8,6 +8,7 @@ import type { Codecs, CompressionType, NewRecord } from '../../protocol/records/
 import type { Client, TopicMetadata } from './client.ts'
 import { KafkaError } from './errors.ts'
 import { partitionOfKey } from './partitioner.ts'
+import { splitIntoRequests } from './request-size.ts'
 
 export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDelta'> {
   /** Milliseconds; default: now. */
@@ -90,8 +91,9 @@ function split(
 function takeBatch(queue: NewRecord[]): NewRecord[] {
   let bytes = 0
   let count = 0
-  for (const { key, value } of queue) {
+  for (const { key, value, headers } of queue) {
     bytes += (key?.length ?? 0) + (value?.length ?? 0) + 20
+    for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
     if (count > 0 && bytes > BATCH_BYTES) break
     count++
   }
@@ -109,10 +111,11 @@ async function sendAll(
   let left = batches
   for (;;) {
     const found = await client.topic(topic, true)
-    const groups = [...byLeader(found, left)]
-    const rounds = await Promise.all(
-      groups.map(([leader, group]) => sendTo(client, { leader, topic: found, group }, options)),
+    const sizeOf = ({ bytes }: Batch): number => bytes.length + topic.length
+    const requests = [...byLeader(found, left)].flatMap(([leader, all]) =>
+      splitIntoRequests(all, sizeOf).map((group) => ({ leader, topic: found, group })),
     )
+    const rounds = await Promise.all(requests.map((request) => sendTo(client, request, options)))
     const results = rounds.flat()
     pushAll(done, results.filter((result) => !(result instanceof Retry)) as Produced[])
     const again = results.filter((result) => result instanceof Retry)

@@ -4,27 +4,23 @@
 // makes the next, so the batches grow with the load and their order needs no care. Whoever sends
 // bounds what waits here.
 import { pushAll } from '../../base/arrays.ts'
+import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../protocol/errors.ts'
-import { addSequence, buildBatch, COMPRESSION_TYPES } from '../../protocol/records/index.ts'
-import type { Codecs, CompressionType, NewRecord } from '../../protocol/records/index.ts'
+import { addSequence } from '../../protocol/records/index.ts'
+import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
+import { asError, ClientError, hasCode, isPassing, KafkaError } from './errors.ts'
+import type { Link } from './link.ts'
 import { partitionOfKey } from './partitioner.ts'
+import { ANONYMOUS, BATCH_BYTES, creatorsOf, inTurn, mayBeCreated } from './producer-queues.ts'
+import { nextBatch, unbatch } from './producer-queues.ts'
+import type { Delivered, Identity, Lane, ProducerRecord, Queued, Topic } from './producer-queues.ts'
+import { splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
-/** Told once for each record: null when Kafka has it, or why it never will. The offset is -1
- * where Kafka has not said it. */
-export type Delivered = (error: Error | null, offset?: number, partition?: number) => void
-
-export interface ProducerRecord extends NewRecord {
-  /** Default: by the key, or in turn without one. */
-  readonly partition?: number | null
-  /** Asked when the topic is not there. False: it is not created for the sake of this record. A
-   * rejection counts as a failure to find the topic. */
-  readonly mayCreate?: ((topic: string) => boolean | Promise<boolean>) | undefined
-}
+export type { Delivered, Identity, ProducerRecord }
 
 export interface ProducerOptions {
   readonly client: Client
@@ -35,7 +31,9 @@ export interface ProducerOptions {
   readonly compression?: CompressionType
   /** Needed for any compression. */
   readonly codecs?: Codecs
-  /** Told when Kafka stops taking records for a reason that may pass, and null when it goes on. */
+  /** Called with the error of each failed attempt, and with null when producing recovers. Retries
+   * have no deadline, so the caller has to report this or give up with `close`. A long throttle is
+   * reported as THROTTLING_QUOTA_EXCEEDED. */
   readonly trouble?: (error: Error | null) => void
   /** metadata.max.age.ms: new partitions get records within this time. Default 60,000. */
   readonly metadataMaxAgeMs?: number
@@ -52,70 +50,23 @@ export interface Transactions {
   enlist(partitions: readonly TopicPartition[]): Promise<void>
 }
 
-/** Records of one batch are at most about this many bytes. */
-const BATCH_BYTES = 512 * 1024
-/** Batches of one request together. */
-const REQUEST_BYTES = 8 * 1024 * 1024
 const METADATA_MAX_AGE_MS = 60_000
-const RECORD_OVERHEAD = 32
+/** A longer throttle is reported as trouble. */
+const LONG_THROTTLE_MS = 5000
+/** A batch is sent alone after the broker has closed the connection on it this many times. */
+const SUSPECT_DROPS = 2
+/** After this many times, a single large record fails as too large. */
+const MAX_DROPS = 10
 const FIRST_RETRY_MS = 20
 const LAST_RETRY_MS = 1000
 /** Between two questions for a topic or a producer id. */
 const ASK_AGAIN_MS = 100
-
-interface Queued {
-  readonly record: ProducerRecord
-  readonly delivered: Delivered
-}
-
-/** What makes a producer idempotent: Kafka knows the sequence of each partition by it. */
-export interface Identity {
-  readonly producerId: number
-  readonly producerEpoch: number
-}
-
-/** Of records that Kafka does not compare with earlier ones. */
-const ANONYMOUS: Identity = { producerId: -1, producerEpoch: -1 }
-
-interface Batch {
-  readonly bytes: Buffer
-  readonly records: readonly Queued[]
-}
 
 /** Of one partition, in the reply to Produce. */
 interface Answer {
   readonly errorCode: number
   readonly errorMessage?: string | null
   readonly baseOffset?: number
-}
-
-/** One partition: the records that wait, and the batch that has no answer yet. */
-interface Lane {
-  readonly topic: Topic
-  readonly partition: number
-  queue: Queued[]
-  batch: Batch | null
-  /** A request with a batch of this lane has no answer yet: no other may leave before it. */
-  isSent: boolean
-  identity: Identity | null
-  sequence: number
-  /** Records of the next batch at most; less after a refusal that one of many may have caused. */
-  most: number
-  failures: number
-}
-
-interface Topic {
-  readonly name: string
-  /** null: has to be asked for. */
-  found: TopicMetadata | null
-  /** Monotonic. */
-  foundAt: number
-  isAsked: boolean
-  /** Counts records without a key. */
-  turn: number
-  /** Records whose partition is not known yet. */
-  unplaced: Queued[]
-  readonly lanes: Map<number, Lane>
 }
 
 /** Refusals that may concern a single record of a batch. */
@@ -146,8 +97,8 @@ export class Producer {
   readonly #topics = new Map<string, Topic>()
   /** Lanes that have something to send and nothing on its way. */
   readonly #ready = new Set<Lane>()
-  /** Lanes whose records Kafka did not take at the last attempt. */
-  readonly #failing = new Set<Lane>()
+  /** Lanes whose last attempt failed, and topics whose last lookup failed. */
+  readonly #failing = new Set<Lane | Topic>()
   #identity: Identity | null
   #isIdentityAsked = false
   #isScheduled = false
@@ -174,7 +125,7 @@ export class Producer {
     if (known.found === null) {
       known.unplaced.push({ record, delivered })
       void this.#find(known)
-    } else this.#place(known, { record, delivered })
+    } else this.#place(known, known.found, { record, delivered })
   }
 
   /** What Kafka does not have yet is told CLOSED; it may arrive nevertheless. */
@@ -197,21 +148,21 @@ export class Producer {
   }
 
   #addTopic(name: string): Topic {
-    const unknown = { found: null, foundAt: 0, isAsked: false }
+    const unknown = { found: null, placedBy: null, foundAt: 0, isAsked: false }
     const topic: Topic = { name, ...unknown, turn: 0, unplaced: [], lanes: new Map() }
     this.#topics.set(name, topic)
     return topic
   }
 
-  #place(topic: Topic, queued: Queued): void {
-    const count = topic.found!.partitions.length
+  #place(topic: Topic, found: TopicMetadata, queued: Queued): void {
+    const count = found.partitions.length
     const { key, partition: wanted } = queued.record
     if ((wanted ?? 0) >= count) {
       const what = `${topic.name} has no partition ${wanted}`
       queued.delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
       return
     }
-    const partition = wanted ?? (key === null ? inTurn(topic) : partitionOfKey(key, count))
+    const partition = wanted ?? (key === null ? inTurn(topic, found) : partitionOfKey(key, count))
     let lane = topic.lanes.get(partition)
     if (lane === undefined) {
       const start = { queue: [], batch: null, isSent: false, identity: null }
@@ -237,14 +188,14 @@ export class Producer {
     })
   }
 
-  /** Sends a batch of every lane that is ready, in one request for each leader. */
+  /** Sends a batch of every lane that is ready, in as few requests for each leader as fit. */
   #flush(): void {
     const identity = this.#transactions?.identity() ?? this.#identity
     if (identity === null) {
       if (this.#ready.size > 0) void this.#identify()
       return
     }
-    const groups = new Map<number, { lanes: Lane[]; bytes: number }>()
+    const groups = new Map<number, Lane[]>()
     for (const lane of this.#ready) {
       const { found } = lane.topic
       if (found === null) {
@@ -256,29 +207,64 @@ export class Producer {
       lane.isSent = true
       const leader = found.partitions.find((each) => each.partitionIndex === lane.partition)
       const leaderId = leader?.leaderId ?? -1
-      const group = groups.get(leaderId) ?? { lanes: [], bytes: 0 }
-      groups.set(leaderId, group)
-      group.lanes.push(lane)
-      group.bytes += lane.batch.bytes.length
-      if (group.bytes < REQUEST_BYTES) continue
-      groups.delete(leaderId)
-      void this.#sendTo(leaderId, group.lanes)
+      const group = groups.get(leaderId)
+      if (group === undefined) groups.set(leaderId, [lane])
+      else group.push(lane)
     }
-    for (const [leaderId, { lanes }] of groups) void this.#sendTo(leaderId, lanes)
+    const sizeOf = ({ batch, topic }: Lane): number =>
+      batch!.drops >= SUSPECT_DROPS ? Infinity : batch!.bytes.length + topic.name.length
+    const requests = Array.from(groups, ([leaderId, lanes]) => {
+      return { leaderId, parts: splitIntoRequests(lanes, sizeOf) }
+    })
+    for (const { leaderId, parts } of requests) {
+      for (const lanes of parts) void this.#sendTo(leaderId, lanes)
+    }
   }
 
   /** Never rejects: every lane is answered, or tries again. */
-  async #sendTo(leaderId: number, lanes: readonly Lane[]): Promise<void> {
-    const asked = new Map<Topic, { topicId: string; lanes: Lane[] }>()
+  async #sendTo(leaderId: number, all: readonly Lane[]): Promise<void> {
+    // A batch that may exceed the broker's request limit must not break the shared connection.
+    const { drops, bytes } = all[0]!.batch!
+    const isIsolated = drops >= SUSPECT_DROPS && bytes.length > BATCH_BYTES
+    if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, all))) return
+    const client = isIsolated ? this.#client.fork() : this.#client
+    let lanes = all
+    let link: Link | undefined
+    try {
+      link = await client.link(leaderId)
+      while (link.throttledMs() > 0 && link.isOpen() && !this.#isClosed) await this.#waitOut(link)
+      // Batches may have been given up meanwhile.
+      lanes = all.filter(({ batch }) => batch !== null)
+      for (const lane of all) if (lane.batch === null) this.#release(lane)
+      if (lanes.length > 0) await this.#request(link, lanes)
+    } catch (error) {
+      for (const lane of lanes) this.#unanswered(lane, asError(error), link !== undefined)
+    } finally {
+      if (isIsolated) void client.close()
+    }
+  }
+
+  /** A throttled client is expected to send nothing until the throttle time is over (KIP-219). */
+  #waitOut(link: Link): Promise<void> {
+    const ms = Math.ceil(link.throttledMs())
+    if (ms >= LONG_THROTTLE_MS) {
+      const what = `the broker throttles this client for ${Math.ceil(ms / 1000)} s`
+      this.#troubled(new KafkaError(errors.THROTTLING_QUOTA_EXCEEDED, what))
+    }
+    return this.#client.sleep(ms)
+  }
+
+  async #request(link: Link, lanes: readonly Lane[]): Promise<void> {
+    const asked = new Map<Topic, Lane[]>()
     for (const lane of lanes) {
       const group = asked.get(lane.topic)
-      if (group !== undefined) group.lanes.push(lane)
-      else asked.set(lane.topic, { topicId: lane.topic.found!.topicId, lanes: [lane] })
+      if (group === undefined) asked.set(lane.topic, [lane])
+      else group.push(lane)
     }
-    const topicData = Array.from(asked, ([{ name }, { topicId, lanes }]) => ({
+    const topicData = Array.from(asked, ([{ name, placedBy }, group]) => ({
       name,
-      topicId,
-      partitionData: lanes.map(({ partition, batch }) => ({
+      topicId: placedBy!.topicId,
+      partitionData: group.map(({ partition, batch }) => ({
         index: partition,
         records: batch!.bytes,
       })),
@@ -286,33 +272,49 @@ export class Producer {
     const { transactionalId = null, produceVersion = Infinity } = this.#transactions ?? {}
     const timeoutMs = this.#client.requestTimeoutMs
     const draft = { transactionalId, acks: this.#acks, timeoutMs, topicData }
-    if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, lanes))) return
-    try {
-      const link = await this.#client.link(leaderId)
-      if (this.#acks === 0) {
-        link.send(Produce, draft)
-        for (const lane of lanes) this.#answered(lane, { errorCode: errors.NONE })
-        return
-      }
-      const isNewer = (link.version(Produce) ?? 0) > produceVersion
-      const call = { api: Produce, draft, ...(isNewer && { version: produceVersion }) }
-      const { responses } = await link.call(call)
-      for (const [{ name }, { topicId, lanes }] of asked) {
-        // Up to version 12 a topic is answered by its name, from 13 on by its id.
-        const answers = responses.find((each) =>
-          each.name === '' ? each.topicId === topicId : each.name === name,
-        )
-        for (const lane of lanes) {
-          const answer = answers?.partitionResponses.find(({ index }) => index === lane.partition)
-          this.#answered(lane, answer ?? { errorCode: errors.UNKNOWN_SERVER_ERROR })
-        }
-      }
-    } catch (error) {
-      for (const lane of lanes) {
-        lane.isSent = false
-        this.#again(lane, asError(error))
+    if (this.#acks === 0) {
+      link.send(Produce, draft)
+      for (const lane of lanes) this.#answered(lane, { errorCode: errors.NONE })
+      return
+    }
+    const { responses } = await link.call({ api: Produce, draft, maxVersion: produceVersion })
+    for (const [{ name, placedBy }, group] of asked) {
+      // Up to version 12 a topic is answered by its name, from 13 on by its id.
+      const answers = responses.find((each) =>
+        each.name === '' ? each.topicId === placedBy!.topicId : each.name === name,
+      )
+      for (const lane of group) {
+        const answer = answers?.partitionResponses.find(({ index }) => index === lane.partition)
+        this.#answered(lane, answer ?? { errorCode: errors.UNKNOWN_SERVER_ERROR })
       }
     }
+  }
+
+  /** Ends an attempt whose batch was given up. */
+  #release(lane: Lane): void {
+    lane.isSent = false
+    this.#wake(lane)
+  }
+
+  /** Handles an attempt without a response. `wasSent` is false if there was no connection. */
+  #unanswered(lane: Lane, error: Error, wasSent: boolean): void {
+    const { batch } = lane
+    if (batch === null) return this.#release(lane)
+    lane.isSent = false
+    batch.isInDoubt ||= wasSent
+    const isDropped = wasSent && (error as { code?: unknown }).code === 'CONNECTION_LOST'
+    batch.drops = isDropped ? batch.drops + 1 : 0
+    if (isHopeless(error)) return this.#giveUp(lane.topic, error)
+    if (batch.drops <= SUSPECT_DROPS) return this.#again(lane, error)
+    const what =
+      `the broker closed the connection ${batch.drops} times on a batch of ${batch.bytes.length} ` +
+      `bytes for ${lane.topic.name}-${lane.partition}; check its socket.request.max.bytes`
+    // A batch of several records is not split: if it was appended once, that would duplicate them.
+    if (batch.drops < MAX_DROPS || batch.records.length > 1 || batch.bytes.length <= BATCH_BYTES) {
+      return this.#again(lane, new KafkaError(errors.NETWORK_EXCEPTION, what))
+    }
+    this.#renew(lane)
+    this.#finish(lane, new KafkaError(errors.MESSAGE_TOO_LARGE, what))
   }
 
   /** False when the batches must not be sent. */
@@ -332,20 +334,17 @@ export class Producer {
   }
 
   #answered(lane: Lane, { errorCode, errorMessage, baseOffset = -1 }: Answer): void {
+    if (lane.batch === null) return this.#release(lane)
     lane.isSent = false
-    if (lane.batch === null) {
-      // The batch was given up meanwhile.
-      this.#wake(lane)
-      return
-    }
+    lane.batch.drops = 0
+    // Most retriable errors can also come after the append, while the leader waits for replicas.
+    lane.batch.isInDoubt ||= errorCode !== errors.UNKNOWN_TOPIC_ID
     const { records } = lane.batch
     // A duplicate was appended when its first answer got lost.
     if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
       lane.sequence = addSequence(lane.sequence, records.length)
       lane.failures = 0
       lane.most = Infinity
-      this.#failing.delete(lane)
-      if (this.#failing.size === 0) this.#recovered()
       this.#finish(lane, null, baseOffset)
       return
     }
@@ -380,6 +379,8 @@ export class Producer {
     const { records } = lane.batch!
     lane.batch = null
     this.#failing.delete(lane)
+    const isAnswer = error === null || isOfOneRecord(error)
+    if (isAnswer && this.#failing.size === 0) this.#recovered()
     if (lane.queue.length > 0) this.#wake(lane)
     let offset = baseOffset
     for (const { delivered } of records) {
@@ -406,24 +407,63 @@ export class Producer {
     if ([...topic.lanes.values()].some(({ failures }) => failures > 1)) this.#client.askAnother()
     while (topic.found === null && !this.#isClosed) {
       try {
-        topic.found = await (creatorsOf(topic).has(undefined)
+        const found = await (creatorsOf(topic).has(undefined)
           ? this.#client.topicInService(topic.name, true)
           : this.#findOrCreate(topic))
+        // Records are partitioned again only when none is in flight, which keeps the order of keys.
+        const isInFlight = (): boolean => [...topic.lanes.values()].some(({ isSent }) => isSent)
+        if (!this.#isRecreated(topic, found) || !isInFlight()) topic.found = found
+        else await this.#client.sleep(FIRST_RETRY_MS)
       } catch (error) {
         if (isFinal(error)) {
           this.#giveUp(topic, asError(error))
           break
         }
+        this.#failing.add(topic)
         this.#troubled(asError(error))
         this.#client.askAnother()
         await this.#client.sleep(ASK_AGAIN_MS)
       }
     }
     topic.isAsked = false
-    if (topic.found === null || this.#isClosed) return
+    this.#failing.delete(topic)
+    const { found } = topic
+    if (found === null || this.#isClosed) return
     topic.foundAt = this.#client.clock.monotonic()
-    for (const queued of topic.unplaced.splice(0)) this.#place(topic, queued)
+    const count = found.partitions.length
+    const displaced = this.#isRecreated(topic, found) ? this.#takeBack(topic, count) : []
+    topic.placedBy = { topicId: found.topicId, count }
+    for (const queued of displaced.concat(topic.unplaced.splice(0)))
+      this.#place(topic, found, queued)
     this.#flushLater()
+  }
+
+  #isRecreated({ placedBy }: Topic, { topicId, partitions }: TopicMetadata): boolean {
+    if (placedBy === null) return false
+    // Before Apache Kafka 2.8 topics have no ids. With the same id, fewer partitions only mean that
+    // the broker is behind, and the next attempts ask another one.
+    if (topicId === ZERO_UUID) return partitions.length < placedBy.count
+    return topicId !== placedBy.topicId
+  }
+
+  /** Empties the lanes of a recreated topic that now has `count` partitions. */
+  #takeBack(topic: Topic, count: number): Queued[] {
+    const records: Queued[] = []
+    for (const lane of topic.lanes.values()) {
+      const { batch } = lane
+      // The new topic may have this batch already, if it was addressed by name.
+      const isKept = batch !== null && batch.isInDoubt && lane.partition < count
+      if (batch !== null && !isKept) {
+        if (batch.isInDoubt) this.#renew(lane)
+        unbatch(lane)
+      }
+      pushAll(records, lane.queue.splice(0))
+      if (isKept) continue
+      lane.failures = 0
+      this.#ready.delete(lane)
+      this.#failing.delete(lane)
+    }
+    return records
   }
 
   /** Creates a missing topic only where one of the records that wait allows it. */
@@ -449,8 +489,7 @@ export class Producer {
         this.#identity = reply
       } catch (error) {
         // Without the right to an id, Produce says which topics may be written to.
-        const isUnknown = error instanceof ClientError && error.code === 'UNSUPPORTED_VERSION'
-        if (isUnknown || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
+        if (isHopeless(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = ANONYMOUS
           break
         }
@@ -489,83 +528,17 @@ export class Producer {
   }
 }
 
-/** For a record without a key: the next partition that has a leader, where any has. */
-function inTurn(topic: Topic): number {
-  const { partitions } = topic.found!
-  for (let left = partitions.length; ; left--) {
-    const { partitionIndex, leaderId } = partitions[topic.turn++ % partitions.length]!
-    if (leaderId >= 0 || left === 1) return partitionIndex
-  }
-}
-
-function nextBatch(
-  lane: Lane,
-  identity: Identity,
-  { compression = 'none', codecs }: ProducerOptions,
-  transactional: boolean,
-): Batch {
-  if (lane.identity !== identity) {
-    lane.identity = identity
-    lane.sequence = 0
-  }
-  const { queue } = lane
-  let bytes = 0
-  let count = 0
-  while (count < queue.length && count < lane.most) {
-    bytes += sizeOf(queue[count]!.record)
-    if (count > 0 && bytes > BATCH_BYTES) break
-    count++
-  }
-  const records = count === queue.length ? queue : queue.splice(0, count)
-  if (records === queue) lane.queue = []
-  const { producerId, producerEpoch } = identity
-  const baseSequence = identity === ANONYMOUS ? -1 : lane.sequence
-  const codec = COMPRESSION_TYPES.indexOf(compression)
-  const fields = { producerId, producerEpoch, baseSequence, codec, transactional }
-  return {
-    bytes: buildBatch(
-      records.map(({ record }) => record),
-      fields,
-      codecs,
-    ),
-    records,
-  }
-}
-
-/** The batch was not appended: its records go back to the front, to be put together anew. */
-function unbatch(lane: Lane): void {
-  lane.queue = [...lane.batch!.records, ...lane.queue]
-  lane.batch = null
-}
-
-function sizeOf({ key, value, headers }: NewRecord): number {
-  let bytes = RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers ?? []) bytes += header.key.length + (header.value?.length ?? 0) + 8
-  return bytes
-}
-
-/** Each `mayCreate` of the records that wait, once. */
-function creatorsOf({ unplaced, lanes }: Topic): Set<ProducerRecord['mayCreate']> {
-  const placed = [...lanes.values()].flatMap(({ queue, batch }) => [queue, batch?.records ?? []])
-  return new Set([unplaced, ...placed].flat().map(({ record }) => record.mayCreate))
-}
-
-async function mayBeCreated(topic: Topic): Promise<boolean> {
-  const refusing = new Set<ProducerRecord['mayCreate']>()
-  // Records of others may come while one is asked.
-  for (;;) {
-    const unasked = [...creatorsOf(topic)].filter((may) => !refusing.has(may))
-    if (unasked.length === 0) return false
-    for (const may of unasked) {
-      if (may === undefined || (await may(topic.name))) return true
-      refusing.add(may)
-    }
-  }
-}
-
 /** The topic is refused, or was not there for as long as a new one may take. */
 function isFinal(error: unknown): boolean {
-  return isMissing(error) || (error instanceof KafkaError && !error.isRetriable)
+  return (
+    isMissing(error) || isHopeless(error) || (error instanceof KafkaError && !error.isRetriable)
+  )
+}
+
+/** The broker is too old, or the client was closed. */
+function isHopeless(error: unknown): boolean {
+  const { code } = error as Partial<ClientError>
+  return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isPassing(error))
 }
 
 function isMissing(error: unknown): boolean {

@@ -20,6 +20,19 @@ export function byTopic<Item extends TopicPartition>(items: Iterable<Item>): Map
   return groups
 }
 
+/** Groups only neighbours, so the order of all items is kept and a topic may appear repeatedly. */
+export function runsByTopic<Item extends TopicPartition>(
+  items: Iterable<Item>,
+): [string, Item[]][] {
+  const runs: [string, Item[]][] = []
+  for (const item of items) {
+    const last = runs.at(-1)
+    if (last?.[0] === item.topic) last[1].push(item)
+    else runs.push([item.topic, [item]])
+  }
+  return runs
+}
+
 /** The numbers of the partitions, by topic. */
 export function numbersByTopic(items: Iterable<TopicPartition>): Map<string, number[]> {
   return new Map(

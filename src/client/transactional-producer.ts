@@ -295,11 +295,8 @@ export class TransactionalProducer {
     const backoff = new Backoff(client, trouble)
     const errorOf = (reply: Read<R>): number | undefined =>
       codesOf(reply).find((code) => code !== errors.NONE)
-    const send = async (to: number): Promise<Read<R>> => {
-      const link = await client.link(to)
-      const isNewer = (link.version(api) ?? 0) > mostVersion
-      return link.call({ api, draft, ...(isNewer && { version: mostVersion }) })
-    }
+    const send = (to: number): Promise<Read<R>> =>
+      client.send(api, draft, { to, maxVersion: mostVersion })
     for (;;) {
       try {
         const reply = await coordinator.ask({ send, errorOf })

@@ -6,11 +6,11 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../protocol/api/09-offset-fetch.ts'
-import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { type ListedGroup, listGroups } from '../client/admin.ts'
 import type { Client, ClusterMetadata } from '../client/client.ts'
+import { describeTopicConfigs, type TopicConfigs } from '../client/topic-configs.ts'
 import { byTopic, nameOf, type TopicPartition } from '../client/topic-partition.ts'
 
 export interface SourcePartition extends TopicPartition {
@@ -20,7 +20,7 @@ export interface SourcePartition extends TopicPartition {
 }
 
 export type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
-export type Described = ResponseOf<typeof DescribeConfigs>['results'][number]
+export type Described = TopicConfigs
 
 export interface Committed extends TopicPartition {
   readonly offset: number
@@ -82,10 +82,7 @@ export class Source {
   async settings(topics: readonly string[]): Promise<Map<string, Described>> {
     const found = new Map<string, Described>()
     for (const names of inParts(topics, NAMES_AT_ONCE)) {
-      const resources = names.map((resourceName) => {
-        return { resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: null }
-      })
-      const { results } = await this.#client.send(DescribeConfigs, { resources })
+      const results = await describeTopicConfigs(this.#client, names)
       for (const result of results) found.set(result.resourceName, result)
     }
     return found

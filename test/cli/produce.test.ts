@@ -1,10 +1,11 @@
 // `samsa produce` to a real broker in memory: lines that it refuses, and a broker that goes away.
 import { expect, test } from 'vitest'
+import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { consume } from '../../src/cli/consume.ts'
 import { produce } from '../../src/cli/produce.ts'
 import { StartFailure } from '../../src/config/start-failure.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
-import { passing } from '../support/broker-client.ts'
+import { clientOf, passing } from '../support/broker-client.ts'
 import { createTopic } from '../support/requests.ts'
 import { fakeContext } from './fake-context.ts'
 
@@ -107,4 +108,19 @@ test('--partition and --compression are those of the records', async () => {
   expect(out.match(/"partition":1/g)).toHaveLength(2)
   const { code, error } = await run(bench, produce, ['t', '--partition', '7'], input)
   expect([code, error]).toEqual([1, expect.stringContaining('t has no partition 7')])
+})
+
+test('a throttle of several minutes is waited for, and no line is written twice', async () => {
+  const bench = await BrokerBench.start()
+  const entity = [{ entityType: 'client-id', entityName: null }]
+  const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value: 100, remove: false }] }]
+  const admin = await clientOf(bench)
+  await passing(bench, admin.send(AlterClientQuotas, { entries, validateOnly: false }))
+  const { code, error } = await run(bench, produce, ['t', '--acks', '1'], async function* () {
+    yield `${'x'.repeat(15_000)}\n`
+    yield 'second\n'
+  })
+  expect(error).toMatch(/throttles this client for 1[3-5]\d s.*\n2 records sent to t\n$/)
+  expect(code).toBe(0)
+  expect(await linesOf(bench, 't')).toHaveLength(2)
 })

@@ -1,0 +1,28 @@
+// Keeps Produce requests small enough for brokers, which close the connection without an error code
+// when a request exceeds socket.request.max.bytes.
+
+/** The default of max.request.size. */
+export const MAX_REQUEST_BYTES = 1024 * 1024
+/** An upper bound for the request header, with its client id and transactional id. */
+const HEADER_BYTES = 1024
+/** An upper bound for the fields around one batch, without the topic's name. */
+const PARTITION_BYTES = 32
+
+/** Splits `batches` into requests of at most MAX_REQUEST_BYTES. A larger batch goes alone. */
+export function splitIntoRequests<Batch>(
+  batches: Iterable<Batch>,
+  sizeOf: (batch: Batch) => number,
+): Batch[][] {
+  const requests: Batch[][] = []
+  let room = -Infinity
+  for (const batch of batches) {
+    const bytes = sizeOf(batch) + PARTITION_BYTES
+    if (bytes > room) {
+      requests.push([])
+      room = MAX_REQUEST_BYTES - HEADER_BYTES
+    }
+    requests.at(-1)!.push(batch)
+    room -= bytes
+  }
+  return requests
+}

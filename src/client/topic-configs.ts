@@ -1,0 +1,71 @@
+// Reads topic configurations from brokers of any supported version.
+import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
+import { api, array, bool, int16, int32, int8, string } from '../../protocol/schema/index.ts'
+import type { Client } from './client.ts'
+
+export interface TopicConfigs {
+  readonly resourceName: string
+  readonly errorCode: number
+  readonly configs: readonly {
+    readonly name: string
+    readonly value: string | null
+    /** 1 if the value is set on the topic itself. */
+    readonly configSource: number
+  }[]
+}
+
+const TOPIC_RESOURCE = 2
+const SOURCES = { topic: 1, default: 5 } as const
+
+/** The only version of Apache Kafka 0.11 and 1.0. It is not in `protocol/`, which has the versions
+ * of Apache Kafka 4. */
+const DescribeConfigsV0 = api(32, 'DescribeConfigs', {
+  versions: '0',
+  flexible: 'none',
+  request: {
+    resources: array({
+      resourceType: int8,
+      resourceName: string,
+      configurationKeys: array(string).nullable(),
+    }),
+  },
+  response: {
+    throttleTimeMs: int32,
+    results: array({
+      errorCode: int16,
+      errorMessage: string.nullable(),
+      resourceType: int8,
+      resourceName: string,
+      configs: array({
+        name: string,
+        value: string.nullable(),
+        readOnly: bool,
+        isDefault: bool,
+        isSensitive: bool,
+      }),
+    }),
+  },
+})
+
+/** Returns the values of `configurationKeys` (null: all keys). Error codes are left in the result. */
+export async function describeTopicConfigs(
+  client: Client,
+  topics: readonly string[],
+  configurationKeys: readonly string[] | null = null,
+): Promise<readonly TopicConfigs[]> {
+  const resources = topics.map((resourceName) => {
+    return { resourceType: TOPIC_RESOURCE, resourceName, configurationKeys }
+  })
+  const link = await client.link()
+  if (link.range(DescribeConfigs)?.max !== 0) {
+    return (await link.call({ api: DescribeConfigs, draft: { resources } })).results
+  }
+  const { results } = await link.call({ api: DescribeConfigsV0, draft: { resources } })
+  return results.map(({ resourceName, errorCode, configs }) => ({
+    resourceName,
+    errorCode,
+    configs: configs.map(({ name, value, isDefault }) => {
+      return { name, value, configSource: isDefault ? SOURCES.default : SOURCES.topic }
+    }),
+  }))
+}
