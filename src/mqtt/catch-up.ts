@@ -3,7 +3,9 @@
 // reading serves all that are behind in it, and none of them waits for more than one sweep.
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
+import { Backoff } from '../client/backoff.ts'
 import { byLeader } from '../client/consume.ts'
+import { asError } from '../client/errors.ts'
 import { Fetched } from '../client/fetched.ts'
 import { NO_EPOCH } from '../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../client/index.ts'
@@ -13,6 +15,8 @@ import { type Audience, offering } from './offers.ts'
 
 export interface CatchUpOptions extends Audience {
   readonly client: Client
+  /** Called when reading from Kafka keeps failing. */
+  readonly trouble?: (error: Error) => void
   /** Retention has deleted records that subscribers had not got. */
   readonly missed: (source: Source, from: number, to: number) => void
 }
@@ -58,18 +62,24 @@ export class CatchUp {
   async #sweep(source: Source, hungry: Set<Subscriber>): Promise<void> {
     const { client } = this.#options
     this.#sweeps.set(source, hungry)
+    const backoff = new Backoff(client, this.#options.trouble)
     await client.pause()
     for (let reached = 0; !this.#isClosed;) {
       const places = [...placesOf(source, hungry).values()]
       if (places.length === 0) break
       const ahead = places.filter((offset) => offset >= reached)
       const from = (ahead.length > 0 ? ahead : places).reduce((a, b) => Math.min(a, b))
-      const stretch = await this.#read(source, from).catch(() => null)
+      let delayMs = RETRY_MS
+      const stretch = await this.#read(source, from).catch((error: unknown) => {
+        delayMs = backoff.failed(asError(error))
+        return null
+      })
       if (stretch === null) {
         // Whatever it was (a connection, a leader that moved), asking again finds the way.
         client.forget(source.topic)
-        await client.sleep(RETRY_MS)
+        await client.sleep(delayMs)
       } else {
+        backoff.succeeded()
         this.#hand(source, stretch, placesOf(source, hungry))
         reached = stretch.to
       }

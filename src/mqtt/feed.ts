@@ -17,6 +17,8 @@ export interface FeedOptions extends Audience {
   readonly reading: Client
   readonly asking: Client
   readonly retained: RetainedMessages
+  /** Called when reading from Kafka keeps failing. */
+  readonly trouble?: (error: Error) => void
 }
 
 /** How far a topic has been offered: the next offset of each partition. */
@@ -64,6 +66,7 @@ export class Feed {
       client: options.reading,
       asking: options.asking,
       codecs: new Codecs(),
+      trouble: options.trouble,
       take: (partition, records) => this.#take(partition, records),
       gone: (topic) => {
         // The next look finds out whether it was deleted.

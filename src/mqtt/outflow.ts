@@ -77,7 +77,8 @@ export class Outflow {
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
     // Without membership: the client id has one bridge, and a start after a kill need not wait
     // until the group has given up on the old one.
-    this.#consumer = new Consumer({ client, groupId, ...reading })
+    const trouble = (error: Error): void => this.#troubled(error)
+    this.#consumer = new Consumer({ client, groupId, trouble, ...reading })
     void this.#repeat(LOOK_AGAIN_MS, () => this.#assign())
     void this.#repeat(0, () => this.#read())
     void this.#repeat(COMMIT_MS, () => this.#commit())

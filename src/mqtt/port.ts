@@ -99,10 +99,14 @@ class MqttPort implements RunningMqttPort {
     const appearances = this.#appearances()
     const audience = { appearances, subscriptions: new SubscriptionTree<Subscription>() }
     const retained = (this.#retained = this.#retainedMessages(appearances))
-    const feed = (this.#feed = new Feed({ ...audience, clock, reading, asking: client, retained }))
+    const trouble = ({ message }: Error): void =>
+      say('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
+    const feeding = { clock, reading, asking: client, retained, trouble }
+    const feed = (this.#feed = new Feed({ ...audience, ...feeding }))
     this.#catchUp = new CatchUp({
       ...audience,
       client: reading.fork(),
+      trouble,
       missed: (source, from, to) => this.#missed(source, from, to),
     })
     this.#statistics = this.#statisticsOf(audience.subscriptions)

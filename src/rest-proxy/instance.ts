@@ -10,6 +10,7 @@ import type { Polled } from '../client/fetcher.ts'
 import { nameOf, type TopicPartition } from '../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import { RestError } from '../rest/exchange.ts'
+import type { Logger } from '../telemetry/log.ts'
 import { refuse } from './call.ts'
 import { type Format, hasSchema, plainJson } from './payloads.ts'
 import type { Schemas } from './schemas.ts'
@@ -68,7 +69,12 @@ export class Instance {
   constructor(
     name: string,
     settings: InstanceSettings,
-    { client, schemas, codecs }: { client: Client; schemas: Schemas; codecs: Codecs },
+    {
+      client,
+      schemas,
+      codecs,
+      log,
+    }: { client: Client; schemas: Schemas; codecs: Codecs; log: Logger },
   ) {
     const { group: groupId, reset, commitsItself, fetchMinBytes } = settings
     this.name = name
@@ -76,7 +82,11 @@ export class Instance {
     this.#client = client
     this.#schemas = schemas
     this.#usedAt = client.clock.monotonic()
+    const warn = (message: string) => (error: Error) =>
+      log.warn(message, { group: groupId, instance: name, error: error.message })
     this.consumer = new Consumer({
+      trouble: warn('A REST consumer cannot read from Kafka, retrying'),
+      uncommitted: warn('A REST consumer could not commit its offsets'),
       client,
       codecs,
       groupId,

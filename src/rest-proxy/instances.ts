@@ -38,7 +38,11 @@ export class Instances {
     if (this.#byKey.size + this.#closing.size >= MOST_INSTANCES) {
       refuse(429, `The proxy has ${MOST_INSTANCES} consumer instances: delete those that are done.`)
     }
-    const parts = { client: session.newClient(name), schemas: session.schemas }
+    const parts = {
+      client: session.newClient(name),
+      schemas: session.schemas,
+      log: this.#around.log,
+    }
     this.#byKey.set(key, new Instance(name, settings, { ...parts, codecs: this.#codecs }))
     return name
   }

@@ -63,7 +63,13 @@ export async function producerPerformance(
   const timeoutMs = maxBlockMs(properties)
   return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const sending = { compression: compression as CompressionType, codecs: new Codecs(), acks }
-    const producer = new Producer({ client, ...sending })
+    let reported: string | undefined
+    const trouble = (error: Error | null): void => {
+      if (error !== null && reported === undefined)
+        context.error(`WARN ${error.message}. Trying again.\n`)
+      reported = error?.message
+    }
+    const producer = new Producer({ client, ...sending, trouble })
     const interval = options.number('reporting-interval') ?? 5000
     const latencies = new Latencies(context, client, interval)
     const test = {

@@ -2,7 +2,6 @@
 // in the streams protocol (KIP-1071) the broker does, to which each member describes the topology.
 import { systemRandom } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
-import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import {
   type Client,
@@ -11,6 +10,7 @@ import {
   type StreamsTask,
   type StreamsTopology,
 } from '../../client/index.ts'
+import { leaveGroup } from '../../client/group-member.ts'
 import { LEAVING } from '../../client/member-epochs.ts'
 import type { Topology } from '../topology.ts'
 import { taskAssignor } from './assignor.ts'
@@ -118,5 +118,5 @@ export async function dismiss(
   if (protocol === 'streams') {
     const draft = { groupId, memberId, memberEpoch: LEAVING, endpointInformationEpoch: 0 }
     await client.send(StreamsGroupHeartbeat, draft, { to })
-  } else await client.send(LeaveGroup, { groupId, members: [{ memberId }] }, { to })
+  } else await leaveGroup(client, to, { groupId, memberId })
 }
