@@ -166,6 +166,12 @@ const STAGES: readonly Stage[] = [
     touchedBy: ['src/cli/cluster/', 'src/broker/raft/', 'test/interop/hand-over/'],
   },
   {
+    name: 'client',
+    command: 'npm run interop -- recreated-topic old-brokers',
+    covers: 'src/client: a target topic that is recreated; Apache Kafka 2.8.2 and 1.0.2',
+    touchedBy: ['src/client/', 'src/mirror/source.ts'],
+  },
+  {
     name: 'mirror',
     command: 'npm run interop -- mirror',
     covers: 'src/mirror: a copy of Apache Kafka 4.4 over SASL_SSL, by a user who may only read',

@@ -32,8 +32,10 @@ import { logs } from './log-files/check.ts'
 import { matrix } from './matrix/matrix.ts'
 import { mirror } from './mirror.ts'
 import { mqtt } from './mqtt/check.ts'
+import { oldBrokers } from './old-brokers.ts'
 import { packed } from './packed.ts'
 import { prepare } from './prepare.ts'
+import { recreatedTopic } from './recreated-topic.ts'
 import { security } from './security/check.ts'
 import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
@@ -78,6 +80,8 @@ const checks: readonly Check[] = [
   streamsState,
   handOver,
   mirror,
+  recreatedTopic,
+  oldBrokers,
   packed,
 ]
 
