@@ -74,7 +74,7 @@ export class Consumer {
   #membership: Membership | undefined
   #listener: RebalanceListener = {}
   /** By name: the positions in the partitions that were given up for the join under way. */
-  #earlier = new Map<string, Position>()
+  #earlier = new Map<string, Position | undefined>()
   #state: 'idle' | 'polling' | 'closed' = 'idle'
   /** Commits follow each other, so that a repeated one never overwrites a later one. */
   #commits: Promise<unknown> = Promise.resolve()
@@ -212,8 +212,7 @@ export class Consumer {
       await this.#listener.revoked?.(revoked)
     } finally {
       for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        const [place, topicId] = [this.#fetcher.place(one), this.#fetcher.topicId(one)]
-        if (place !== undefined) this.#earlier.set(nameOf(one), { offset: place.offset, topicId })
+        this.#earlier.set(nameOf(one), this.#fetcher.position(one))
         this.#fetcher.remove(one)
       }
       membership.join(numbersByTopic(this.assignment()))
@@ -294,7 +293,7 @@ export class Consumer {
   #positions(): TopicPartitionOffset[] {
     return this.assignment().flatMap((one) => {
       const place = this.#fetcher.place(one)
-      return place === undefined ? [] : [{ ...one, ...place, topicId: this.#fetcher.topicId(one) }]
+      return place === undefined ? [] : [{ ...one, ...place, topicId: this.#fetcher.position(one)?.topicId }]
     })
   }
 

@@ -141,9 +141,11 @@ export class Fetcher {
     return this.#reading(partition).place
   }
 
-  /** The id of the topic that the position belongs to; undefined until a leader is known. */
-  topicId(partition: TopicPartition): string | undefined {
-    return this.#reading(partition).leader?.topicId
+  /** The position, or the earlier one while the committed offset is still being looked up. */
+  position(partition: TopicPartition): Position | undefined {
+    const { place, leader, start, earlier } = this.#reading(partition)
+    if (place !== undefined) return { offset: place.offset, topicId: leader?.topicId }
+    return start === 'committed' ? earlier : undefined
   }
 
   seek(partition: TopicPartition, to: number | StartingPoint): void {

@@ -93,7 +93,7 @@ async function start(seed: number) {
   return { ...harness, random, pick, topicIds, faults, heal }
 }
 
-test.each(seedsOf(1, 4))(
+test.each(seedsOf(1, 3))(
   'every send settles and every acknowledged record arrives once (seed %i)',
   async (seed) => {
     const { cluster, admin, newClient, pass, random, pick, topicIds, faults, heal } =

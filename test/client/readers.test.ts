@@ -161,3 +161,17 @@ test('Follower reads a large batch while an earlier topic has a backlog', async 
   await cluster.until(() => seen.values.length === 9)
   expect(seen.values.findIndex((value) => value.startsWith('y'))).toBeLessThan(4)
 })
+
+test('a member that never commits keeps its position through two rebalances in a row', async () => {
+  const { create, write, newClient, pass } = await startHarness()
+  await create('t', 1)
+  await write('t', 'ab')
+  const consumer = new Consumer({ client: newClient(), codecs, reset, groupId: 'g' })
+  const poll = async () => valuesIn(await pass(consumer.poll({ timeoutMs: 10_000 }))).join('')
+  let joins = 0
+  consumer.subscribe(['t'], { assigned: () => (++joins === 2 ? consumer.rejoin() : undefined) })
+  expect(await poll()).toBe('ab')
+  await write('t', 'c')
+  consumer.rejoin()
+  expect([await poll(), joins]).toEqual(['c', 3])
+})
