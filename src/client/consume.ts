@@ -341,7 +341,7 @@ class TopicReader {
     if (!isRecreated && found.partitions.length < this.#topic.partitions.length) return
     this.#topic = found
     const { partitions, from } = this.#options
-    const followsAll = this.#ends === null && partitions === undefined && !(from instanceof Map)
+    const followsAll = this.#ends === null && partitions === undefined && !isMap(from)
     if (isRecreated) this.#restart(followsAll)
     if (!followsAll) return
     for (const { partitionIndex } of found.partitions) {
