@@ -112,7 +112,8 @@ export class Election {
         await this.#heartbeat(this.#coordinator, generationId)
         await this.#pause(HEARTBEAT_MS)
       } catch (error) {
-        const { errorCode, isRetriable = true } = error as Partial<KafkaError>
+        const { errorCode, code } = error as Partial<KafkaError>
+        const { isRetriable = code !== 'UNSUPPORTED_VERSION' } = error as Partial<KafkaError>
         const why = messageOf(error)
         if (errorCode === errors.FENCED_INSTANCE_ID) return this.#fenced()
         if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#member.memberId = ''
