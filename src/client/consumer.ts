@@ -293,7 +293,9 @@ export class Consumer {
   #positions(): TopicPartitionOffset[] {
     return this.assignment().flatMap((one) => {
       const place = this.#fetcher.place(one)
-      return place === undefined ? [] : [{ ...one, ...place, topicId: this.#fetcher.position(one)?.topicId }]
+      return place === undefined
+        ? []
+        : [{ ...one, ...place, topicId: this.#fetcher.position(one)?.topicId }]
     })
   }
 

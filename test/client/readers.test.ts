@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { growTopics } from '../../src/client/admin.ts'
 import { type Client, consume, Consumer, Follower } from '../../src/client/index.ts'
-import type { ConsumeOptions } from '../../src/client/index.ts'
+import type { ConsumedRecord, ConsumeOptions } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
 
@@ -80,7 +80,7 @@ test('consume yields records once when a leader changes during a fetch', async (
   const client = newClient()
   const reader = consume(client, 't', { codecs, follow: true })
   // Both leaders have responded, but only one response has been taken.
-  const [first] = (await pass(reader.next())).value ?? []
+  const [first] = (await pass(reader.next())).value as ConsumedRecord[]
   const moved = 1 - first!.partition
   await pass(moveLeader(admin, { topic: 't', partition: moved, to: first!.partition + 1 }))
   await cluster.pass(1000)
@@ -118,7 +118,9 @@ test('consume follows a recreated topic from its start, and partitions that are 
   await write('t', 'ab')
   const reader = consume(newClient(), 't', { codecs, follow: true })
   const next = async () =>
-    ((await pass(reader.next(), 70_000)).value ?? []).map(({ value }) => `${value}`).join('')
+    ((await pass(reader.next(), 70_000)).value as ConsumedRecord[])
+      .map(({ value }) => `${value}`)
+      .join('')
   expect(await next()).toBe('ab')
   await remove('t')
   await create('t', 1)

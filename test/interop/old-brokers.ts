@@ -24,7 +24,8 @@ export const oldBrokers: Check = {
 
 async function play(trial: Trial, version: string): Promise<void> {
   const isAtLeast = (other: string) => version.localeCompare(other, 'en', { numeric: true }) >= 0
-  const server = await startOldBroker(trial, version, isAtLeast('2.4') ? '2.13' : '2.11')
+  const scala = isAtLeast('2.8') ? '2.13' : isAtLeast('2.0') ? '2.12' : '2.11'
+  const server = await startOldBroker(trial, version, scala)
   if (!isAtLeast('0.11')) {
     const failure = await samsa(['produce', 'input', '-b', server], 'a\n').catch(String)
     return trial.expect('the error names the oldest version', failure.includes('0.11'), failure)

@@ -21,6 +21,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/console/search.ts': 1,
   'src/lab/disk-end.ts': 1,
   'src/lab/lesson.ts': 1,
+  'src/lab/page/log-row.tsx': 1,
   'src/lab/page/log-signs.ts': 1,
   'src/lab/page/nodes.tsx': 3,
   'src/lab/page/player.ts': 2,
