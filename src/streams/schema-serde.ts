@@ -22,6 +22,8 @@ export interface SchemaSerdeOptions<T> {
   readonly autoRegister?: boolean
   /** The Protobuf message that is written. Default: the first. */
   readonly message?: string
+  /** Read and write top-level Avro "bytes" values with their length, as earlier releases did. */
+  readonly avroLengthPrefix?: boolean
   /** For https: certificates of authorities (PEM), in place of those that Node trusts. */
   readonly ca?: string
   /** Receives each value that was read. It may throw, or return another value. */
@@ -50,6 +52,7 @@ export async function schemaSerde<T = unknown>(
     schema: schema === undefined ? undefined : { type: schemaType, text: schema, references },
     isLookUp: options.autoRegister === false,
     message: options.message,
+    avroLengthPrefix: options.avroLengthPrefix,
   })
   const deserialize = (bytes: Uint8Array) => {
     const value = serde.deserialize(bytes)

@@ -112,3 +112,16 @@ test.each([
   const { serde } = await started()
   await expect(serde(schema)).rejects.toThrow(`It may need "schemaType": "${type}".`)
 })
+
+test('avroLengthPrefix reads and writes "bytes" values with their length', async () => {
+  const { serde } = await started()
+  const [plain, prefixed] = [
+    await serde('"bytes"'),
+    await serde('"bytes"', { avroLengthPrefix: true }),
+  ]
+  const hello = Buffer.from('hello')
+  const released = Buffer.from('00000000010a68656c6c6f', 'hex')
+  expect(plain.serialize(hello)).toEqual(Buffer.from('000000000168656c6c6f', 'hex'))
+  expect(prefixed.serialize(hello)).toEqual(released)
+  expect(prefixed.deserialize(released)).toBe(hello.toString('base64'))
+})
