@@ -110,7 +110,7 @@ export class LeaderLoop {
   }
 
   async #fetch(copies: readonly PartitionCopy[]): Promise<void> {
-    const { source, leaderId, sleep } = this.#options
+    const { clock, source, leaderId, sleep } = this.#options
     const rank = (copy: PartitionCopy): number => this.#served.get(copy) ?? 0
     const wanted = copies
       .toSorted((one, other) => rank(one) - rank(other))
@@ -119,6 +119,7 @@ export class LeaderLoop {
         return log === undefined ? [] : [{ ...copy.asked(), offset: copy.fetchOffset(log) }]
       })
     if (wanted.length === 0) return
+    const sentAt = clock.now()
     const { answers, throttleTimeMs } = await source.fetch(leaderId, wanted)
     const isEmpty = [...answers.values()].every(({ records }) => (records?.length ?? 0) === 0)
     await withLogs(copies, async (copy, log) => {
@@ -126,7 +127,7 @@ export class LeaderLoop {
       if (answer === undefined) {
         // A broker answers without partitions while a quota holds the client back.
         if (throttleTimeMs === 0) copy.refused(errors.UNKNOWN_SERVER_ERROR)
-      } else if (await copy.take(log, answer, isEmpty && throttleTimeMs === 0)) {
+      } else if (await copy.take(log, answer, isEmpty && throttleTimeMs === 0, sentAt)) {
         this.#served.set(copy, ++this.#count)
       }
     })

@@ -15,6 +15,9 @@ export interface RememberedTopic {
   /** Partitions whose open transactions the mirror has aborted, each with the first offset of
    * those: from there on the next run copies again. */
   aborted: (readonly [partition: number, offset: number])[]
+  /** Of a compacted topic, by partition: the last wall-clock time at which the copy was empty or
+   * had all records of the source. Earlier releases do not write it. */
+  currentAt?: (number | null)[]
 }
 
 /** By partition name: the offset that the mirror found there, and the one that it wrote. */

@@ -113,7 +113,7 @@ export class Mirror {
   /** Resolves when it was stopped or has copied once. Rejects with StartFailure, and with what the
    * source refuses for good. */
   async run(): Promise<Progress> {
-    const { source, log, isOnce } = this.#options
+    const { source, log, memory, isOnce } = this.#options
     const jobs = isOnce
       ? [this.#copyOnce(), this.#watchSteps()]
       : [this.#followTopics(), this.#followGroups()]
@@ -126,6 +126,7 @@ export class Mirror {
     if (aborted > 0)
       log.info('Open transactions are aborted in the copy', { transactions: aborted })
     if (this.#failure !== undefined) throw this.#failure.error
+    memory.save()
     return { ...progress, ...this.#copied }
   }
 

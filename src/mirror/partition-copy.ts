@@ -6,6 +6,7 @@
 //   checking  the last batch is fetched again. Where the source has another one there, it has lost
 //             records: the copy steps back, twice as far each time, until both agree
 //   copying   until an error, or another leader, leads back to placing
+import type { Clock } from '../../base/clock.ts'
 import type { Uuid } from '../../base/uuid.ts'
 import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
@@ -14,6 +15,7 @@ import { nameOf } from '../client/topic-partition.ts'
 import type { Logger } from '../telemetry/log.ts'
 import { batchesOf, isSameBatch } from './batches.ts'
 import type { Fetched, SourcePartition } from './source.ts'
+import { hasGaps, mayHaveLostTombstones } from './tombstones.ts'
 
 /** What the copies of one topic share. */
 export interface CopiedTopic {
@@ -24,6 +26,12 @@ export interface CopiedTopic {
   /** The limits of size and age hold. They do not where only compaction deletes, as such a topic
    * would lose keys. */
   readonly isLimited: boolean
+  /** The source's delete.retention.ms, or 0 if it is not known. */
+  readonly deleteRetentionMs: number
+  /** The last time at which the copy was empty or had all records of the source. */
+  currentAt(partition: number): number | undefined
+  /** Reaches the disk later. An older time there only makes the next run more careful. */
+  setCurrentAt(partition: number, time: number): void
   log(partition: number): MirroredLog | undefined
   /** Called before each append. */
   willAppend(partition: number, log: MirroredLog): void
@@ -32,6 +40,7 @@ export interface CopiedTopic {
 export interface CopySurroundings {
   /** Of each partition; Infinity: no limit. */
   readonly maxBytes: number
+  readonly clock: Clock
   readonly log: Logger
   /** Records and their bytes since the start of the process. */
   readonly copied: { records: number; bytes: number }
@@ -78,6 +87,12 @@ export class PartitionCopy {
   #stepBack = 0
   /** What a check expects. */
   #last: BatchView | undefined
+  /** A pass from an empty log that has not caught up yet. It is never started again because of
+   * tombstones, or a partition that takes longer than delete.retention.ms would never be copied. */
+  #firstPass: 'running' | 'warned' | 'none' = 'none'
+  /** The end of the source when the copy last caught up. It is after the end of the copy if
+   * compaction has removed the last batches. */
+  #caughtUpTo = 0
 
   constructor(topic: CopiedTopic, partition: number, around: CopySurroundings) {
     this.topic = topic
@@ -146,9 +161,14 @@ export class PartitionCopy {
     return this.#phase === 'checking' ? this.#last!.lastOffset : log.end
   }
 
-  /** `isAllThereIs`: no limit or quota kept records out of the answer. Resolves with whether it had
-   * a whole batch; rejects with LogFailure. */
-  async take(log: MirroredLog, answer: Fetched, isAllThereIs: boolean): Promise<boolean> {
+  /** `isAllThereIs`: no limit or quota kept records out of the answer. `sentAt` is the wall-clock time
+   * of the request. Resolves with whether it had a whole batch; rejects with LogFailure. */
+  async take(
+    log: MirroredLog,
+    answer: Fetched,
+    isAllThereIs: boolean,
+    sentAt: number,
+  ): Promise<boolean> {
     if (this.#phase === 'placing') return false
     if (answer.errorCode !== errors.NONE) {
       this.refused(answer.errorCode)
@@ -168,10 +188,18 @@ export class PartitionCopy {
     }
     this.#sourceEnd = answer.highWatermark
     this.#floor = Math.max(this.#floor, answer.logStartOffset)
-    if (this.#phase === 'copying') await this.#copy(log, batches)
-    else if (batches.length > 0 || isExhausted) await this.#check(log, batches)
+    if (log.isEmpty) {
+      this.#firstPass = 'running'
+      this.topic.setCurrentAt(this.partition, sentAt)
+    }
+    if (this.#phase === 'copying') await this.#copy(log, batches, isExhausted)
+    else if (batches.length > 0 || isExhausted) await this.#check(log, batches, isExhausted)
     else if (answer.highWatermark < log.end) this.doubt()
-    if (isExhausted && this.#phase === 'copying') this.#reached = this.#sourceEnd
+    if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
+      this.#firstPass = 'none'
+      this.#caughtUpTo = this.#sourceEnd
+      this.topic.setCurrentAt(this.partition, sentAt)
+    }
     return batches.length > 0
   }
 
@@ -198,7 +226,11 @@ export class PartitionCopy {
     else this.#agree()
   }
 
-  async #check(log: MirroredLog, batches: readonly BatchView[]): Promise<void> {
+  async #check(
+    log: MirroredLog,
+    batches: readonly BatchView[],
+    isExhausted: boolean,
+  ): Promise<void> {
     const last = this.#last!
     const [first] = batches
     const isMissing = first === undefined || first.baseOffset > last.lastOffset
@@ -208,7 +240,7 @@ export class PartitionCopy {
       : isSameBatch(first, last)
     if (!isAgreed) return this.#differ(log)
     this.#agree()
-    await this.#copy(log, isMissing ? batches : batches.slice(1))
+    await this.#copy(log, isMissing ? batches : batches.slice(1), isExhausted)
   }
 
   #agree(): void {
@@ -231,16 +263,26 @@ export class PartitionCopy {
     }
     const from = Math.max(0, Math.min(offset, log.batchFrom(offset)?.baseOffset ?? offset))
     this.#stepBack = 2 * Math.max(this.#stepBack, 1)
+    this.#caughtUpTo = 0
     await log.cut(from, 'end')
   }
 
-  async #copy(log: MirroredLog, batches: readonly BatchView[]): Promise<void> {
+  async #copy(
+    log: MirroredLog,
+    batches: readonly BatchView[],
+    isExhausted: boolean,
+  ): Promise<void> {
     const [first] = batches
     if (first !== undefined && first.baseOffset < log.end) {
       if (!log.isEmpty) return this.#differ(log)
       // A batch cannot be split: the log begins with it, and its start is moved below.
       this.#floor = Math.max(this.#floor, log.start)
       await log.cut(first.baseOffset, 'all')
+    }
+    const to = isExhausted ? this.#sourceEnd : (batches.at(-1)?.nextOffset ?? log.end)
+    if (this.#mayKeepDeletedKeys(log, batches, to)) {
+      if (this.#firstPass === 'none') return this.#startAgain(log)
+      this.#warnOfSlowPass()
     }
     if (first !== undefined) {
       this.topic.willAppend(this.partition, log)
@@ -251,9 +293,37 @@ export class PartitionCopy {
       copied.bytes += batch.sizeInBytes
       if (!batch.isControl) copied.records += batch.recordCount
     }
-    this.#reached = log.end
+    this.#reached = isExhausted ? this.#sourceEnd : log.end
     const isSized = this.topic.isLimited && first !== undefined
     log.moveStartTo(Math.max(this.#floor, isSized ? log.startWithin(maxBytes) : 0))
+  }
+
+  /** The batches are all that the source has from the end of the copy up to `to`. */
+  #mayKeepDeletedKeys(log: MirroredLog, batches: readonly BatchView[], to: number): boolean {
+    if (log.isEmpty || !hasGaps(batches, Math.max(log.end, this.#caughtUpTo), to)) return false
+    const { topic, partition } = this
+    const now = this.#around.clock.now()
+    return mayHaveLostTombstones(topic.currentAt(partition), now, topic.deleteRetentionMs)
+  }
+
+  async #startAgain(log: MirroredLog): Promise<void> {
+    this.#around.log.warn(
+      `${this.name}: the source may have removed tombstones that the copy has not seen ` +
+        '(delete.retention.ms), so the partition is copied again',
+    )
+    this.doubt()
+    this.#caughtUpTo = 0
+    this.#reached = this.#floor
+    await log.cut(this.#floor, 'all')
+  }
+
+  #warnOfSlowPass(): void {
+    if (this.#firstPass === 'warned') return
+    this.#firstPass = 'warned'
+    this.#around.log.warn(
+      `${this.name}: the copy may keep deleted keys if the source compacts the partition while ` +
+        'it is copied, because delete.retention.ms is unknown or shorter than the time this takes',
+    )
   }
 }
 

@@ -12,6 +12,7 @@ export interface CopiedSettings {
   /** As in CopiedTopic. */
   readonly mayHaveGaps: boolean
   readonly isLimited: boolean
+  readonly deleteRetentionMs: number
 }
 
 /** DescribeConfigs: the value is set on the topic itself. */
@@ -26,6 +27,7 @@ export const UNKNOWN_SETTINGS: CopiedSettings = {
   leftOut: [],
   mayHaveGaps: true,
   isLimited: true,
+  deleteRetentionMs: 0,
 }
 
 /** undefined where the source has refused to describe the topic. */
@@ -42,5 +44,7 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   }
   const policy = values.get('cleanup.policy') ?? 'delete'
   const mayHaveGaps = policy.includes('compact')
-  return { values, leftOut, mayHaveGaps, isLimited: !mayHaveGaps || policy.includes('delete') }
+  const isLimited = !mayHaveGaps || policy.includes('delete')
+  const retention = values.get('delete.retention.ms') ?? topicKey('delete.retention.ms')!.initial
+  return { values, leftOut, mayHaveGaps, isLimited, deleteRetentionMs: Number(retention) }
 }

@@ -201,6 +201,15 @@ export class MirroredTopics {
       get isLimited() {
         return this.settings.isLimited
       },
+      get deleteRetentionMs() {
+        return this.settings.deleteRetentionMs
+      },
+      currentAt: (partition) => remembered.currentAt?.[partition] ?? undefined,
+      setCurrentAt(partition, time) {
+        if (!this.mayHaveGaps) return
+        remembered.currentAt ??= []
+        remembered.currentAt[partition] = time
+      },
       log: (partition) => {
         const isFollowed = this.#followed.get(name) === followed
         return isFollowed ? target.log(name, partition, remembered.localId) : undefined

@@ -1,5 +1,5 @@
 // Records of a mirror: their bytes and offsets, transactions, limits, and a source that loses some.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
@@ -10,6 +10,7 @@ import { buildBatch } from '../../protocol/records/builder.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { clientPort } from '../../src/lab/cluster.ts'
+import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { batchesIn, batchOf, codecs, recordsIn, START_TIME } from '../support/batches.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 import type { RawLink } from '../support/raw-link.ts'
@@ -232,6 +233,113 @@ test('compaction at the source between two runs is no loss', async () => {
   const run = await bench.once()
   expect(run.printed()).not.toContain('WARN')
   expect(run.printed()).toContain('Copied: 2 topics, 2 records')
+})
+
+describe('a tombstone that the source has cleaned', () => {
+  const HOUR = 3_600_000
+
+  async function compactedSource(deleteRetentionMs: number) {
+    const setup = await MirrorBench.withSource()
+    const { bench, source, there } = setup
+    const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': `${deleteRetentionMs}` }
+    createTopic(there, 'table', { configs })
+    const write = (...records: [string, string | null][]) =>
+      send(there, 'table', buildBatch(records.map(([key, value]) => keyed(key, value))))
+    const compact = async () => {
+      await source.broker().logs.roll('table')
+      await bench.settled(source.broker().logs.compact('table'))
+    }
+    /** The first cleaning sets the delete horizon, and the second one removes the tombstones. */
+    const cleanTombstones = async () => {
+      await compact()
+      await bench.pass(deleteRetentionMs + 1)
+      write(['later', 'x'])
+      await compact()
+    }
+    const expectSameLog = async () =>
+      expect(await bench.served((link) => logOf(link, 'table'))).toEqual(logOf(there, 'table'))
+    write(['deleted', 'old'])
+    write(['kept', 'old'])
+    return { ...setup, write, compact, cleanTombstones, expectSameLog }
+  }
+
+  test.each<[string, [string, string | null][]]>([
+    ['alone in its batch', [['deleted', null]]],
+    [
+      'beside another record',
+      [
+        ['deleted', null],
+        ['other', 'x'],
+      ],
+    ],
+  ])('between two runs makes the mirror copy the partition again: %s', async (_how, batch) => {
+    const { bench, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
+    await bench.once()
+    write(...batch)
+    write(['new', 'x'])
+    await cleanTombstones()
+    const run = await bench.once()
+    await expectSameLog()
+    expect(run.outcome).toBe(0)
+    expect(run.printed()).toMatch(/WARN.*table-0: .*delete.retention.ms.*copied again/)
+    await bench.pass(2000)
+    expect((await bench.once()).printed()).not.toContain('WARN')
+  })
+
+  test('while a running mirror cannot fetch makes it copy the partition again', async () => {
+    const { bench, hooks, write, cleanTombstones, expectSameLog } = await compactedSource(1000)
+    const run = await bench.follow()
+    hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { refuse: 'disconnect' } : null)
+    await bench.pass(1000)
+    write(['deleted', null])
+    await cleanTombstones()
+    hooks.intervene = undefined
+    await bench.pass(5000)
+    await run.stop()
+    await expectSameLog()
+    expect(run.printed().match(/copied again/g)).toHaveLength(1)
+  })
+
+  test('is assumed at any gap if the directory does not record when the copy was current', async () => {
+    const { bench, write, compact, expectSameLog } = await compactedSource(HOUR)
+    await bench.once()
+    const path = '/copy/samsa.mirror.json'
+    const stored = JSON.parse(readFile(bench.files, path).toString())
+    delete stored.topics[0][1].currentAt
+    writeFile(bench.files, path, Buffer.from(JSON.stringify(stored)))
+    write(['kept', 'newer'])
+    write(['kept', 'newest'])
+    await compact()
+    expect((await bench.once()).printed()).toContain('copied again')
+    await expectSameLog()
+  })
+
+  test('is not assumed within delete.retention.ms, nor without a gap', async () => {
+    const { bench, write, compact } = await compactedSource(10_000)
+    await bench.once()
+    await bench.pass(20_000)
+    write(['new', 'x'])
+    expect((await bench.once()).printed()).not.toContain('WARN')
+    write(['kept', 'newer'])
+    write(['kept', 'newest'])
+    await compact()
+    const run = await bench.once()
+    expect(run.printed()).not.toContain('WARN')
+    expect(run.printed()).toContain('Copied: 1 topic, 1 record')
+  })
+
+  test('during a copy from the start is a warning, so that the copy ends', async () => {
+    const { bench, hooks, write, compact } = await compactedSource(0)
+    for (const key of ['a', 'b', 'c', 'd']) {
+      write([key, 'replaced'])
+      write([key, 'x'.repeat(600_000)])
+    }
+    await compact()
+    hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { delayMs: 10 } : null)
+    const run = await bench.once()
+    expect(run.outcome).toBe(0)
+    expect(run.printed().match(/WARN.*table-0: .*may keep deleted keys/g)).toHaveLength(1)
+  })
 })
 
 test('--max-age leaves older records out, at the start and later; a table keeps its keys', async () => {
