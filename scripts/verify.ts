@@ -243,7 +243,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'streams',
     command:
-      'npm run interop -- streams-cluster streams-upgrade streams-kills streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
+      'npm run interop -- streams-cluster streams-upgrade streams-kills streams-failures streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
     covers: 'src/streams: results while nodes or instances are killed, and beside its last release',
     touchedBy: ['src/streams/', 'src/client/'],
   },

@@ -2,8 +2,8 @@
 // later errors would not name the operator.
 import { isPromise, isRegExp as isPattern } from '../../base/built-in-types.ts'
 import { StreamsError } from './errors.ts'
+import type { ErrorPolicy } from './failure-policy.ts'
 import type { Serde } from './serdes.ts'
-import type { ErrorPolicy } from './task.ts'
 
 type Work = (...values: never[]) => unknown
 

@@ -1,5 +1,6 @@
 // StreamsError: every error that samsa/streams reports, with a message for people and a code for
 // programs.
+import { isError } from '../../base/built-in-types.ts'
 
 /** Kind of a StreamsError. */
 export type StreamsErrorCode =
@@ -13,7 +14,7 @@ export type StreamsErrorCode =
   | 'PROCESSING_FAILED'
   | 'BUFFER_FULL'
   | 'CHANGELOG'
-  /** The state directory cannot be used. */
+  /** The state directory cannot be used, or a serde cannot read the entries of its store. */
   | 'STATE'
   | 'CLOSED'
 
@@ -26,4 +27,9 @@ export class StreamsError extends Error {
     super(message, cause === undefined ? {} : { cause })
     this.code = code
   }
+}
+
+/** The message of anything that was thrown, including errors of another realm. */
+export function messageOf(error: unknown): string {
+  return isError(error) ? error.message : String(error)
 }

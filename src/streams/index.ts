@@ -48,7 +48,7 @@ export {
   type WindowStore,
   windowStoreBuilder,
 } from './state/window-store.ts'
-export type { ErrorPolicy } from './task.ts'
+export type { ErrorPolicy } from './failure-policy.ts'
 export {
   type TestInputTopic,
   type TestOutputTopic,

@@ -17,6 +17,7 @@ import {
 import { tcpNetwork } from '../net/tcp-network.ts'
 import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
+import type { ErrorPolicy } from './failure-policy.ts'
 import type { DropReason } from './processor.ts'
 import { needsAssignment, persist } from './runtime/failures.ts'
 import { dismiss, type Group, groupOf } from './runtime/group.ts'
@@ -38,7 +39,6 @@ import { mergedKeyValueReader, mergedSessionReader, mergedWindowReader } from '.
 import type { ReadOnlySessionStore } from './state/session-store.ts'
 import type { StateStore } from './state/state-store.ts'
 import type { ReadOnlyWindowStore } from './state/window-store.ts'
-import type { ErrorPolicy } from './task.ts'
 import { Topology } from './topology.ts'
 import { notNegative } from './windows.ts'
 

@@ -25,7 +25,8 @@ export type DropReason =
 export interface ProcessorContext<KOut = unknown, VOut = unknown> {
   /** '<sub-topology>_<partition>', as in Kafka Streams. */
   readonly taskId: string
-  /** Sends a record to all child processors, or to the one named `childName`. */
+  /** Sends a record to all child processors, or to the one named `childName`. Their errors reach
+   * the caller only if they stop the application. */
   forward(record: StreamRecord<KOut, VOut>, childName?: string): void
   /** Returns a store that was connected to this processor. */
   getStateStore<S extends StateStore>(store: StoreBuilder<S>): S
@@ -73,6 +74,11 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   ): Promise<void>
   /** Runs once after this time, outside of any record's turn. */
   after(ms: number, run: () => void): Cancellable
+  /** Applies `failedRecords` to one failed result, so that the operator can continue with its
+   * other results. Rethrows an error that has to stop the application. */
+  reportFailure(error: unknown): void
+  /** As `reportFailure`, for a failure that was reported before: nothing is counted or sent. */
+  ignoreFailure(error: unknown): void
   /** Aborted when the task is given up. */
   readonly closed: AbortSignal
 }

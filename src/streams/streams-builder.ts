@@ -1,7 +1,7 @@
 // StreamsBuilder starts streams and tables from topics. `build` returns the topology that their
 // operators describe.
 import { invalid, isPattern, requireSerdes, synchronous, topicNames } from './arguments.ts'
-import { GlobalKTable } from './dsl/global-k-table.ts'
+import { GlobalKTable, globalSerde } from './dsl/global-k-table.ts'
 import { KStream } from './dsl/k-stream.ts'
 import { KTable } from './dsl/k-table.ts'
 import { Graph, type Stage } from './dsl/stage.ts'
@@ -68,7 +68,10 @@ export class StreamsBuilder {
     requireSerdes('globalTable', consumed)
     const storeName = consumed.as ?? graph.newStoreName(`${topic}-`)
     const name = graph.newName('KTABLE-SOURCE-')
-    const store = keyValueStoreBuilder(storeName, consumed)
+    const store = keyValueStoreBuilder(storeName, {
+      key: globalSerde(topic, consumed.key),
+      value: globalSerde(topic, consumed.value),
+    })
     graph.topology.globalTables.push({ source: sourceNode(name, [topic], consumed), store })
     return new GlobalKTable(store)
   }

@@ -1,11 +1,24 @@
 // One sub-topology at work on one partition of each of its topics: takes records in the order of
 // their timestamps, runs the processors, keeps the stores. It knows neither brokers nor groups.
 // What it sends is collected by its output. Only `release` waits, for asynchronous functions.
-import { isError } from '../../base/built-in-types.ts'
 import { Punctuation } from './punctuation.ts'
 import { invalid } from './arguments.ts'
-import { StreamsError, type StreamsErrorCode } from './errors.ts'
-import type { Cancellable, DropReason, ObservedTime, OperatorContext } from './processor.ts'
+import { StreamsError } from './errors.ts'
+import {
+  deadLetter,
+  type ErrorPolicy,
+  isFatal,
+  processingError,
+  punctuatorOrigin,
+  unreadableError,
+} from './failure-policy.ts'
+import type {
+  Cancellable,
+  DropReason,
+  ObservedTime,
+  OperatorContext,
+  PunctuationType,
+} from './processor.ts'
 import type { AnyRecord, Headers, Receive } from './record.ts'
 import { encoded } from './serdes.ts'
 import { type QueuedRecord, type RawRecord, RecordQueue } from './record-queue.ts'
@@ -23,10 +36,6 @@ export interface OutgoingRecord {
   readonly timestamp: number
   readonly headers: Headers
 }
-
-/** Reaction to a record that cannot be read or processed: stop the application, drop the record, or
- * send it to a dead letter topic. */
-export type ErrorPolicy = 'fail' | 'skip' | { readonly deadLetterTopic: string }
 
 export interface TaskOptions {
   readonly topology: Topology
@@ -47,8 +56,8 @@ interface Turn {
   /** Null for a punctuator. */
   readonly queued: QueuedRecord | null
   readonly streamTime: number
-  /** What is left of it goes no further. */
-  hasFailed: boolean
+  /** The timestamp of the record, or the time that the punctuator is called with. */
+  readonly timestamp: number
 }
 
 export class Task {
@@ -140,13 +149,13 @@ export class Task {
     if (taken === null) return null
     const streamTime = (this.#streamTime = Math.max(this.#streamTime, lowest))
     const { sources } = first!
-    this.#run({ queued: taken, streamTime, hasFailed: false }, () => {
+    this.#run({ queued: taken, streamTime, timestamp: lowest }, () => {
       for (let i = 0; i < sources.length; i++)
         this.#sources.get(sources[i]!.name)!(taken.records[i]!)
     })
     for (const [depth, punctuation] of this.#streamPunctuations) {
       if (punctuation.next() > streamTime) continue
-      const turn = this.#punctuatorTurn()
+      const turn = this.#punctuatorTurn(streamTime)
       this.#run(turn, () => this.#lines.pass(0, depth, turn, () => punctuation.run(streamTime)))
     }
     return taken.raw
@@ -175,7 +184,8 @@ export class Task {
 
   /** Runs the punctuators of the wall clock that are due. */
   punctuate(): void {
-    this.#run(this.#punctuatorTurn(), () => this.#wallPunctuation.run(this.#options.now()))
+    const now = this.#options.now()
+    this.#run(this.#punctuatorTurn(now), () => this.#wallPunctuation.run(now))
   }
 
   /** When punctuate() has something to do, or Infinity. */
@@ -183,19 +193,19 @@ export class Task {
     return this.#wallPunctuation.next()
   }
 
-  #punctuatorTurn(): Turn {
-    return { queued: null, streamTime: this.#streamTime, hasFailed: false }
+  #punctuatorTurn(timestamp: number): Turn {
+    return { queued: null, streamTime: this.#streamTime, timestamp }
   }
 
   #run(turn: Turn, work: () => void): void {
-    if (turn.hasFailed) return
     this.#turn = turn
     try {
       work()
     } catch (error) {
-      if (turn.queued === null) throw error
-      this.#fail(turn.queued.raw, error)
-      turn.hasFailed = true
+      if (this.#options.failed === 'fail' && !isFatal(error)) {
+        throw processingError(this.id, turn.queued?.raw ?? null, error)
+      }
+      this.#reportFailure(error)
     } finally {
       this.#turn = null
     }
@@ -222,8 +232,16 @@ export class Task {
         // Its offset may be committed already, and its transaction closed.
         throw invalid(`${from} forwarded a record after its turn: processors are synchronous`)
       }
-      if (childName !== undefined) children[names.indexOf(childName)]?.(record)
-      else for (const receive of children) receive(record)
+      // As in Kafka Streams, a failure ends only the call of the node that threw. Its parent may
+      // have more results to forward, and its siblings still get this one.
+      for (let i = 0; i < children.length; i++) {
+        if (childName !== undefined && childName !== names[i]) continue
+        try {
+          children[i]!(record)
+        } catch (error) {
+          this.#reportFailure(error)
+        }
+      }
     }
   }
 
@@ -251,28 +269,39 @@ export class Task {
       },
       forward,
       getStateStore: (store) => this.#storeFor(node.name, store),
-      schedule: (intervalMs, type, punctuate) => {
-        if (!(intervalMs >= 1)) {
-          throw new StreamsError(
-            'INVALID_TOPOLOGY',
-            'a punctuator needs an interval of 1 ms or more',
-          )
-        }
-        if (type !== 'stream-time') {
-          return this.#wallPunctuation.add(now() + intervalMs, intervalMs, punctuate)
-        }
-        const punctuation = this.#streamPunctuations.get(depth) ?? new Punctuation()
-        this.#streamPunctuations.set(depth, punctuation)
-        return punctuation.add(0, intervalMs, punctuate)
-      },
+      schedule: (intervalMs, type, punctuate) => this.#schedule(depth, intervalMs, type, punctuate),
       currentStreamTimeMs: () => this.#currentStreamTime(),
       currentSystemTimeMs: now,
       recordMetadata: () => this.#turn?.queued?.raw ?? null,
       drop: (reason) => {
         this.dropped[reason]++
       },
+      reportFailure: (error) => this.#reportFailure(error),
+      ignoreFailure: (error) => this.#throwUnlessTolerated(error),
     }
     return node.supplier(context)
+  }
+
+  #schedule(
+    depth: number,
+    intervalMs: number,
+    type: PunctuationType,
+    punctuate: (timestamp: number) => void,
+  ): Cancellable {
+    if (!(intervalMs >= 1)) throw invalid('a punctuator needs an interval of 1 ms or more')
+    const guarded = (timestamp: number): void => {
+      try {
+        punctuate(timestamp)
+      } catch (error) {
+        this.#reportFailure(error)
+      }
+    }
+    if (type !== 'stream-time') {
+      return this.#wallPunctuation.add(this.#options.now() + intervalMs, intervalMs, guarded)
+    }
+    const punctuation = this.#streamPunctuations.get(depth) ?? new Punctuation()
+    this.#streamPunctuations.set(depth, punctuation)
+    return punctuation.add(0, intervalMs, guarded)
   }
 
   #storeFor<S extends StateStore>(node: string, { name }: StoreBuilder<S>): S {
@@ -299,60 +328,31 @@ export class Task {
     }
   }
 
-  #refuse(raw: RawRecord, error: unknown): void {
-    if (isFinal(error)) throw error
-    const what = `${placeOf(raw)} cannot be read: ${messageOf(error)}`
-    this.#settle(this.#options.unreadable, raw, new StreamsError('UNREADABLE_RECORD', what, error))
+  #refuse(raw: RawRecord, cause: unknown): void {
+    if (isFatal(cause)) throw cause
+    const { unreadable: policy, send } = this.#options
+    const error = unreadableError(raw, cause)
+    if (policy === 'fail') throw error
+    if (policy !== 'skip') send(deadLetter(policy.deadLetterTopic, raw, error))
     this.dropped.unreadable++
   }
 
-  #fail(raw: RawRecord, error: unknown): void {
-    if (isFinal(error)) throw error
-    const what = `${placeOf(raw)} could not be processed: ${messageOf(error)}`
-    this.#settle(this.#options.failed, raw, new StreamsError('PROCESSING_FAILED', what, error))
+  /** Counts a failure of the current record or punctuator, and sends its dead letter. */
+  #reportFailure(cause: unknown): void {
+    this.#throwUnlessTolerated(cause)
+    const { failed: policy, send } = this.#options
+    if (typeof policy === 'object') {
+      const { queued, timestamp } = this.#turn!
+      const error = processingError(this.id, queued?.raw ?? null, cause)
+      send(deadLetter(policy.deadLetterTopic, queued?.raw ?? punctuatorOrigin(timestamp), error))
+    }
     this.dropped.failed++
   }
 
-  #settle(policy: ErrorPolicy, raw: RawRecord, error: StreamsError): void {
-    if (policy === 'fail') throw error
-    if (policy === 'skip') return
-    const { key, value, timestamp } = raw
-    const headers = [...raw.headers, ...errorHeaders(raw, error)]
-    const topic = policy.deadLetterTopic
-    this.#options.send({ topic, partition: null, key, value, timestamp, headers })
+  /** An error that stops the application passes through the processors unchanged, up to `#run`. */
+  #throwUnlessTolerated(error: unknown): void {
+    if (this.#options.failed === 'fail' || isFatal(error)) throw error
   }
-}
-
-/** No policy for single records makes up for these. */
-const FINAL: readonly StreamsErrorCode[] = ['INVALID_TOPOLOGY', 'BUFFER_FULL', 'STATE', 'CLOSED']
-
-function isFinal(error: unknown): boolean {
-  return error instanceof StreamsError && FINAL.includes(error.code)
-}
-
-/** The headers of Kafka Streams' dead letter queues (KIP-1034). */
-function errorHeaders(raw: RawRecord, error: StreamsError): Headers {
-  const cause = isError(error.cause) ? error.cause : error
-  const texts = {
-    exception: cause.name,
-    message: cause.message,
-    stacktrace: cause.stack ?? '',
-    topic: raw.topic,
-    partition: String(raw.partition),
-    offset: String(raw.offset),
-  }
-  return Object.entries(texts).map(([name, text]) => ({
-    key: `__streams.errors.${name}`,
-    value: Buffer.from(text),
-  }))
-}
-
-function placeOf({ topic, partition, offset }: RawRecord): string {
-  return `the record at offset ${offset} of ${topic}-${partition}`
-}
-
-function messageOf(error: unknown): string {
-  return isError(error) ? error.message : String(error)
 }
 
 function isMissing(value: unknown): boolean {

@@ -1,6 +1,7 @@
 // TopologyTestDriver: runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to topics that it also reads come back in, as from a broker.
 import { requirePolicies } from './arguments.ts'
+import type { ErrorPolicy } from './failure-policy.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
 import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
 import type { ReadOnlySessionStore } from './state/session-store.ts'
@@ -10,7 +11,7 @@ import type { Cancellable, DropReason } from './processor.ts'
 import type { Headers, StreamRecord } from './record.ts'
 import type { RawRecord } from './record-queue.ts'
 import type { Serde } from './serdes.ts'
-import { type ErrorPolicy, type OutgoingRecord, Task } from './task.ts'
+import { type OutgoingRecord, Task } from './task.ts'
 import type { Topology } from './topology.ts'
 
 /** Options of TopologyTestDriver. */

@@ -40,6 +40,7 @@ import { security } from './security/check.ts'
 import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
 import { streamsCluster } from './streams-cluster.ts'
+import { streamsFailures } from './streams-failures.ts'
 import { streamsCost, streamsKills, streamsState, streamsUpgrade } from './streams-instances.ts'
 import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
@@ -76,6 +77,7 @@ const checks: readonly Check[] = [
   streamsCluster,
   streamsUpgrade,
   streamsKills,
+  streamsFailures,
   streamsCost,
   streamsState,
   handOver,

@@ -194,7 +194,7 @@ export const streamsState: Check = {
   },
 }
 
-async function open(trial: Trial, names: readonly string[]) {
+export async function open(trial: Trial, names: readonly string[]) {
   let brokers = trial.settings.get('brokers')
   if (brokers === undefined) {
     const { bootstrap } = await trial.broker()

@@ -315,6 +315,60 @@ export const topologies: Record<string, (builder: StreamsBuilder) => void> = {
     const counts = rows.groupBy((key, value) => [value, key], text).count()
     counts.toStream().mapValues(String, Serdes.string).to('out')
   },
+  // These run with failedRecords: 'skip'.
+  'with-failures-flat-map'(builder) {
+    const parts = streamA(builder).flatMapValues(
+      (value) => ['first', value ?? 'null', 'last'],
+      Serdes.string,
+    )
+    failing(parts).to('out')
+    parts.to('out-2')
+  },
+  'with-failures-left-join'(builder) {
+    failing(streamA(builder).leftJoin(streamB(builder), withSlash, near(5, 3))).to('out')
+  },
+  'with-failures-outer-join'(builder) {
+    failing(streamA(builder).outerJoin(streamB(builder), withSlash, near(5, 3))).to('out')
+  },
+  'with-failures-session'(builder) {
+    const grouped = streamA(builder)
+      .filter((_key, value) => value !== null)
+      .groupByKey()
+    const table = grouped
+      .windowedBy(SessionWindows.ofInactivityGapAndGrace(5, 10))
+      .reduce(withSlash)
+    failing(windowed(table.toStream())).to('out')
+  },
+  'with-failures-suppress'(builder) {
+    const grouped = streamA(builder)
+      .filter((_key, value) => value !== null)
+      .groupByKey()
+    const table = grouped
+      .windowedBy(TimeWindows.ofSizeAndGrace(10, 5).advanceBy(5))
+      .reduce(withSlash)
+    failing(windowed(table.suppress(Suppressed.untilWindowCloses()).toStream())).to('out')
+  },
+  'with-failures-punctuator'(builder) {
+    const punctuated = streamA(builder).process((context) => {
+      for (const type of ['stream-time', 'wall-clock-time'] as const) {
+        context.schedule(10, type, (timestamp) => {
+          for (const value of ['first', 'zzz', 'last']) {
+            context.forward({ key: 'k', value, timestamp, headers: [] })
+          }
+          throw new Error('punctuator')
+        })
+      }
+      return () => undefined
+    }, text)
+    failing(punctuated).to('out')
+  },
+}
+
+function failing(stream: KStream<string, string>): KStream<string, string> {
+  return stream.mapValues((value) => {
+    if (value?.includes('zzz')) throw new Error(value)
+    return value
+  }, Serdes.string)
 }
 
 function cogroup(one: KGroupedStream<string, string>, other: KGroupedStream<string, string>) {

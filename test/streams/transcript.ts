@@ -1,6 +1,6 @@
 // What a topology makes of some records, in the lines that test/apache/streams/StreamsGolden.java writes.
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../src/streams/index.ts'
-import type { Topology } from '../../src/streams/index.ts'
+import type { ErrorPolicy, Topology } from '../../src/streams/index.ts'
 import { topologies } from './topologies.ts'
 
 /** Samsa's lines for the records that went in according to these. */
@@ -10,11 +10,12 @@ export function transcriptFor(name: string, lines: readonly string[]): string[] 
   return run(
     builder.build(),
     lines.filter((line) => line.startsWith('> ')),
+    name.startsWith('with-failures') ? 'skip' : 'fail',
   )
 }
 
-function run(topology: Topology, input: readonly string[]): string[] {
-  const driver = new TopologyTestDriver(topology)
+function run(topology: Topology, input: readonly string[], failedRecords: ErrorPolicy): string[] {
+  const driver = new TopologyTestDriver(topology, { failedRecords })
   const { string } = Serdes
   const lines = made(topology)
   for (const line of input) {

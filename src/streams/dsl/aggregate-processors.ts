@@ -2,7 +2,7 @@
 // sessions, and of tables. Late records are dropped and counted; timestamps of results are those of
 // the latest record that went into them.
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
-import type { Change, Window, Windowed } from '../record.ts'
+import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
@@ -54,22 +54,33 @@ export function aggregateWindows<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
-    return (record) => {
+    const update = (record: StreamRecord<K, V>, window: Window) => {
       const { key, value } = record
-      if (key === null) return context.drop('null-key-or-value')
+      const old = kept.fetchWithTimestamp(key, window.start)
+      const oldValue = flags.sendsOldValues && old !== null ? kept.fetch(key, window.start) : null
+      const newValue = fold(key, value, old?.value ?? null)
+      const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
+      kept.put(key, newValue, window.start, timestamp)
+      const change = { newValue, oldValue }
+      context.forward({ ...record, key: { key, window }, value: change, timestamp })
+    }
+    return (record) => {
+      if (record.key === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
+      let hasFailed = false
       for (const window of windows.windowsFor(record.timestamp)) {
         if (window.end <= time.ms - windows.graceMs) {
           context.drop('late')
           continue
         }
-        const old = kept.fetchWithTimestamp(key, window.start)
-        const oldValue = flags.sendsOldValues && old !== null ? kept.fetch(key, window.start) : null
-        const newValue = fold(key, value, old?.value ?? null)
-        const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
-        kept.put(key, newValue, window.start, timestamp)
-        const change = { newValue, oldValue }
-        context.forward({ ...record, key: { key, window }, value: change, timestamp })
+        try {
+          update(record, window)
+        } catch (error) {
+          // A record that fails in several windows is reported once.
+          if (hasFailed) context.ignoreFailure(error)
+          else context.reportFailure(error)
+          hasFailed = true
+        }
       }
     }
   }
@@ -79,7 +90,7 @@ export function aggregateSessions<K, V, VR>(
   store: StoreBuilder<SessionStore<K, VR>>,
   windows: SessionWindows,
   { name, fold }: Input<K, V, VR>,
-  merge: Merge<K, VR>,
+  { merge, flags }: { readonly merge: Merge<K, VR>; readonly flags: SendsOldValues },
 ): OperatorSupplier<K, V, Windowed<K>, Change<VR>> {
   const { gapMs, graceMs } = windows
   return (context) => {
@@ -91,7 +102,8 @@ export function aggregateSessions<K, V, VR>(
       time.ms = Math.max(time.ms, timestamp)
       let window: Window = { start: timestamp, end: timestamp }
       let aggregate: VR | null = null
-      const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
+      const find = () => [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
+      const merged = find()
       for (const [session, sum] of merged) {
         aggregate = merge(key, aggregate, sum)
         window = around(window, session.window)
@@ -104,16 +116,19 @@ export function aggregateSessions<K, V, VR>(
           value: { newValue, oldValue },
           timestamp: of.window.end,
         })
+      // The user's function and serde run before any session is removed, because they may throw.
+      const newValue = fold(key, value, aggregate)
+      const bytes = newValue === null ? null : kept.serdes.value.serialize(newValue)
       // A session that is only this moment again is updated in place.
       if (window.start !== timestamp || window.end !== timestamp) {
-        for (const [session, sum] of merged) {
+        // The user's functions may have modified the aggregates that they were given.
+        for (const [session, sum] of flags.sendsOldValues ? find() : merged) {
           kept.put(session, null)
           send(session, null, sum)
         }
       }
-      const newValue = fold(key, value, aggregate)
       const session = { key, window }
-      kept.put(session, newValue)
+      kept.putSerialized(session, bytes)
       send(session, newValue, null)
     }
   }

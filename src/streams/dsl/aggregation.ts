@@ -85,12 +85,13 @@ export function inSessions<K, VR>(
     const store = endingEarlier(Math.max(closesAfterMs, retentionMs), (keptMs) =>
       sessionStoreBuilder(name, serdes, keptMs),
     )
+    const view = new SessionView(store)
     return {
       store,
-      view: new SessionView(store),
+      view,
       key: Serdes.sessionWindowed(serdes.key),
       closesAfterMs,
-      processor: (input) => aggregateSessions(store, windows, input, merge),
+      processor: (input) => aggregateSessions(store, windows, input, { merge, flags: view }),
     }
   }
 }

@@ -1,6 +1,8 @@
 // Joins of two tables by a foreign key (KIP-213). Each row subscribes to its foreign key through a
 // topic. The task that has this key keeps the subscription, and answers through a second topic: at
 // once, and whenever its own row changes. An answer for a row that has changed since is dropped.
+// An inner join does not answer every subscription, so a dropped answer may have been the only one
+// that deletes the old result. The row then asks again whether its partner is missing.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import { packed, type Serde, Serdes } from '../serdes.ts'
@@ -15,6 +17,7 @@ import {
 } from './foreign-key-messages.ts'
 import type { KTable } from './k-table.ts'
 import { addPassage, copartition, keySerde, type Stage, valueSerde } from './stage.ts'
+import { tolerantGetter } from './table-changes.ts'
 import { TableSource } from './table-source.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
@@ -74,7 +77,12 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
   }
   addPassage(rows.stage, back, [names.receiver, names.notifier])
   const sources = meets(rows.stage, back.source)
-  graph.process(names.resolver, resolve(join, rows.view, value), [back.source], rows.view.stores())
+  const resolver = resolve(join, rows.view, { key, value }, names)
+  graph.process(names.resolver, resolver, [back.source], rows.view.stores())
+  if (!join.isLeft) {
+    const sink = { name: names.recheck, topic: outward.topic, key: foreign, value: outward.value }
+    graph.topology.add({ kind: 'sink', ...sink }, [names.resolver])
+  }
 
   const stage = { ...rows.stage, name: names.result, value: joined.value ?? null, sources }
   // The serde is needed only if the results are kept.
@@ -109,7 +117,20 @@ function namesOf({ graph }: Stage<unknown, unknown>, joined: TableJoined<unknown
   const resolver = next('subscription-response-resolver', of('RESPONSE-RESOLVER-PROCESSOR'))
   const result = next('result', 'KTABLE-FK-JOIN-OUTPUT-')
   const results = joined.as ?? graph.newStoreName('KTABLE-FK-JOIN-OUTPUT-')
-  return { subscriber, outward, store, receiver, notifier, back, resolver, result, results }
+  // Kafka Streams has no such node. It takes no number, so that later stores keep their names.
+  const recheck = `${resolver}-recheck-sink`
+  return {
+    subscriber,
+    outward,
+    store,
+    receiver,
+    notifier,
+    back,
+    resolver,
+    recheck,
+    result,
+    results,
+  }
 }
 
 function subscribe<K, V, KO>(
@@ -121,8 +142,16 @@ function subscribe<K, V, KO>(
   return (context) => (record) => {
     const { newValue, oldValue } = record.value
     if (newValue === null && oldValue === null) return
-    const from = oldValue === null ? null : (foreignKey(oldValue, record.key) ?? null)
-    const to = newValue === null ? null : (foreignKey(newValue, record.key) ?? null)
+    let from: KO | null = null
+    let to: KO | null = null
+    // If the old value failed, the result of an earlier value may still be there.
+    let mayHaveResult = false
+    try {
+      if (oldValue !== null) from = foreignKey(oldValue, record.key) ?? null
+    } catch (error) {
+      context.ignoreFailure(error)
+      mayHaveResult = true
+    }
     const row = {
       rowKey: serdes.key.serialize(record.key),
       partition: context.partition,
@@ -130,15 +159,22 @@ function subscribe<K, V, KO>(
     }
     const send = (key: KO | null, wish: Subscription['wish']) =>
       context.forward({ ...record, key, value: { ...row, wish } })
+    try {
+      if (newValue !== null) to = foreignKey(newValue, record.key) ?? null
+    } catch (error) {
+      context.reportFailure(error)
+      if (from !== null) send(from, 'leave')
+      return
+    }
     if (to === null && !isLeft) {
       if (newValue !== null) context.drop('null-key-or-value')
-      if (from !== null) send(from, 'leave-and-answer')
+      if (from !== null || mayHaveResult) send(from, 'leave-and-answer')
       return
     }
     const hasMoved = from !== null && (to === null || !isSame(from, to))
     if (hasMoved) send(from, 'leave')
     // The result of the old foreign key has to go, also if the new one has no row.
-    send(to, isLeft || hasMoved ? 'answer' : 'answer-if-found')
+    send(to, isLeft || hasMoved || mayHaveResult ? 'answer' : 'answer-if-found')
   }
 }
 
@@ -149,18 +185,18 @@ function receive<KO, VO>(
 ): OperatorSupplier<KO | null, Subscription, Uint8Array, Addressed<VO>> {
   return (context) => {
     const subscriptions = context.getStateStore(store)
-    const get = others.getter(context)
+    const get = tolerantGetter(context, others)
     return (record) => {
       const { key, value: subscription } = record
       const { wish, rowKey, partition, hash } = subscription
       const leaves = wish === 'leave' || wish === 'leave-and-answer'
-      if (key !== null) {
+      if (key !== null && wish !== 'answer-if-missing') {
         const id = Buffer.concat([packed([foreign.serialize(key)]), rowKey])
         subscriptions.put(id, leaves ? null : subscription)
       }
       if (wish === 'leave') return
       const found = key === null ? null : get(key)
-      if (found === null && wish === 'answer-if-found') return
+      if (wish === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
       const other = leaves ? null : (found?.value ?? null)
       const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
       context.forward({ ...record, key: rowKey, value: { hash, other, partition }, timestamp })
@@ -184,23 +220,43 @@ function notify<KO, VO>(
   }
 }
 
-function resolve<K, V, VO, VR>(
-  { isLeft, joiner }: Pick<ForeignKeyJoin<K, V, unknown, VO, VR>, 'isLeft' | 'joiner'>,
+function resolve<K, V, KO, VO, VR>(
+  { isLeft, foreignKey, joiner }: ForeignKeyJoin<K, V, KO, VO, VR>,
   rows: TableView<K, V>,
-  value: Serde<V>,
-): OperatorSupplier<K, Answer<VO>, K, VR | null> {
+  serdes: { key: Serde<K>; value: Serde<V> },
+  children: { result: string; recheck: string },
+): OperatorSupplier<K, Answer<VO>, K | KO, VR | Subscription | null> {
   return (context) => {
-    const get = rows.getter(context)
+    const get = tolerantGetter(context, rows)
+    const foreignKeyOf = (row: V, key: K): KO | null => {
+      try {
+        return foreignKey(row, key) ?? null
+      } catch (error) {
+        context.ignoreFailure(error)
+        return null
+      }
+    }
     return (record) => {
       const { hash, other } = record.value
       const row = get(record.key)
+      const current = row === null ? null : hashOf(serdes.value.serialize(row.value))
       const isCurrent =
-        row === null || hash === null
-          ? row === null && hash === null
-          : Buffer.compare(hash, hashOf(value.serialize(row.value))) === 0
-      if (!isCurrent) return context.drop('late')
-      const isJoined = row !== null && (other !== null || isLeft)
-      context.forward({ ...record, value: isJoined ? joiner(row.value, other) : null })
+        current === null || hash === null ? current === hash : Buffer.compare(hash, current) === 0
+      if (isCurrent) {
+        const isJoined = row !== null && (other !== null || isLeft)
+        const value = isJoined ? joiner(row.value, other) : null
+        return context.forward({ ...record, value }, children.result)
+      }
+      context.drop('late')
+      if (isLeft || other !== null) return
+      // Forwarding the outdated tombstone could delete a newer result from another partition.
+      const key = row === null ? null : foreignKeyOf(row.value, record.key)
+      if (key === null) return context.forward({ ...record, value: null }, children.result)
+      const rowKey = serdes.key.serialize(record.key)
+      const { partition } = context
+      const value: Subscription = { wish: 'answer-if-missing', rowKey, partition, hash: current }
+      const timestamp = Math.max(record.timestamp, row!.timestamp)
+      context.forward({ ...record, key, value, timestamp }, children.recheck)
     }
   }
 }

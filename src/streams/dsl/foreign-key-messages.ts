@@ -4,8 +4,16 @@ import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes
 import { keyHash } from '../state/key-hash.ts'
 import { keyOf } from '../state/state-store.ts'
 
-/** What the task of the foreign key does with a subscription. */
-export const WISHES = ['leave', 'leave-and-answer', 'answer', 'answer-if-found'] as const
+/** What the task of the foreign key does with a subscription. The index is sent, so new wishes go
+ * at the end. A release that does not know a wish treats it as 'answer'. */
+export const WISHES = [
+  'leave',
+  'leave-and-answer',
+  'answer',
+  'answer-if-found',
+  /** Only a question: the row is already subscribed. */
+  'answer-if-missing',
+] as const
 
 /** Sent under the foreign key. */
 export interface Subscription {

@@ -1,6 +1,8 @@
 // GlobalKTable: a table of which every instance reads all partitions. Streams can be joined with it
 // by any key and with any number of partitions.
+import { messageOf, StreamsError } from '../errors.ts'
 import type { ProcessorContext } from '../processor.ts'
+import type { Serde } from '../serdes.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { ValueGetter } from './table-view.ts'
@@ -17,5 +19,22 @@ export class GlobalKTable<K, V> {
   getter(context: ProcessorContext): ValueGetter<K, V> {
     const store = context.getStateStore(this.#store)
     return (key) => store.getWithTimestamp(key)
+  }
+}
+
+/** The store of a global table holds the bytes of its topic unchecked. An unreadable row is
+ * therefore bad input, which fails only its lookups, and not a broken store. */
+export function globalSerde<T>(topic: string, serde: Serde<T>): Serde<T> {
+  return {
+    ...(serde.prepare !== undefined && { prepare: (bytes) => serde.prepare!(bytes) }),
+    serialize: (value) => serde.serialize(value),
+    deserialize(bytes) {
+      try {
+        return serde.deserialize(bytes)
+      } catch (error) {
+        const what = `a row in the global table of topic ${topic} cannot be read`
+        throw new StreamsError('UNREADABLE_RECORD', `${what}: ${messageOf(error)}`, error)
+      }
+    },
   }
 }

@@ -7,6 +7,7 @@ import { KGroupedTable } from './k-grouped-table.ts'
 import type { KStream } from './k-stream.ts'
 import { copartition, forwardAll, type SerdeOptions, type Stage } from './stage.ts'
 import { suppress, type Suppressed } from './suppress.ts'
+import { mapChange } from './table-changes.ts'
 import { type JoinKind, JoinedTable, MappedTable } from './table-operators.ts'
 import type { TableParts, TableView } from './table-view.ts'
 
@@ -120,9 +121,10 @@ export class KTable<K, V> {
     graph.process<K, Change<V>, KR, Change<VR>>(
       name,
       (context) => (record) => {
-        const { newValue, oldValue } = record.value
-        const [newKey, fresh] = newValue === null ? [null, null] : select(record.key, newValue)
-        const [oldKey, old] = oldValue === null ? [null, null] : select(record.key, oldValue)
+        const pairOf = (value: V | null) => (value === null ? null : select(record.key, value))
+        const pairs = mapChange(context, record.value, pairOf, true)
+        const [newKey, fresh] = pairs?.newValue ?? [null, null]
+        const [oldKey, old] = pairs?.oldValue ?? [null, null]
         const hasNew = newKey !== null && fresh !== null
         const hasOld = oldKey !== null && old !== null
         if (hasNew && hasOld && isSame(grouped.key, oldKey, newKey)) {

@@ -4,7 +4,7 @@
 // before time 0. Results come in the order of Kafka Streams.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Windowed } from '../record.ts'
-import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import { readStored, type StoreBuilder, type ValueAndTimestamp } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
 import type { Input, SendsOldValues } from './aggregate-processors.ts'
@@ -31,7 +31,6 @@ export function aggregateSliding<K, V, VR>(
   return (context) => {
     const kept = context.getStateStore(store)
     const time = context.observedTime(name)
-    const serde = kept.serdes.value
     const movesOf = (record: StreamRecord<K, V>): Moves => {
       const { key, value, timestamp } = record
       // Aggregates stay bytes: each use gets its own, which the user's function may change.
@@ -47,21 +46,33 @@ export function aggregateSliding<K, V, VR>(
           timestamp: sum.timestamp,
         })
       }
-      const read = (start: number) => serde.deserialize(before.get(start)!.value)
+      const read = (start: number) => readStored(kept, before.get(start)!.value)
+      let [hasAdded, hasFailed] = [false, false]
       return {
         timestamp,
         sizeMs,
         latest: new Map(Array.from(before, ([start, stored]) => [start, stored.timestamp])),
         add(start, base) {
           if (start + sizeMs < time.ms - graceMs) return context.drop('late')
-          const sum = fold(key, value, base === null ? null : read(base))
-          const isUpdate = base === start
-          const latest = Math.max(timestamp, isUpdate ? before.get(start)!.timestamp : 0)
-          const oldValue = isUpdate && flags.sendsOldValues ? read(start) : null
-          write(start, { value: sum, timestamp: latest }, oldValue)
+          try {
+            const sum = fold(key, value, base === null ? null : read(base))
+            const isUpdate = base === start
+            const latest = Math.max(timestamp, isUpdate ? before.get(start)!.timestamp : 0)
+            const oldValue = isUpdate && flags.sendsOldValues ? read(start) : null
+            write(start, { value: sum, timestamp: latest }, oldValue)
+            hasAdded = true
+          } catch (error) {
+            // A record that fails in several windows is reported once.
+            if (hasFailed) context.ignoreFailure(error)
+            else context.reportFailure(error)
+            hasFailed = true
+          }
         },
-        copy: (start, base) =>
-          write(start, { value: read(base), timestamp: before.get(base)!.timestamp }, null),
+        copy(start, base) {
+          // A record that is in no window does not open one.
+          if (hasFailed && !hasAdded) return
+          write(start, { value: read(base), timestamp: before.get(base)!.timestamp }, null)
+        },
       }
     }
     return (record) => {

@@ -113,8 +113,12 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     const time = context.observedTime(stores.left.name)
     const send = (record: StreamRecord<K, unknown>, partner: unknown, timestamp: number) => {
       const { key, value } = record
-      const result = isLeft ? joiner(value, partner, key) : joiner(partner, value, key)
-      context.forward({ ...record, value: result, timestamp })
+      try {
+        const result = isLeft ? joiner(value, partner, key) : joiner(partner, value, key)
+        context.forward({ ...record, value: result, timestamp })
+      } catch (error) {
+        context.reportFailure(error)
+      }
     }
     return (record) => {
       const { key, value, timestamp } = record
@@ -156,8 +160,12 @@ function sendUnmatched<K>(
   for (const place of unmatched.closed(isClosed)) {
     const { side, key, timestamp } = place
     for (const value of unmatched.take(place)) {
-      const result = side === 'left' ? joiner(value, null, key) : joiner(null, value, key)
-      context.forward({ ...latest, key, value: result, timestamp })
+      try {
+        const result = side === 'left' ? joiner(value, null, key) : joiner(null, value, key)
+        context.forward({ ...latest, key, value: result, timestamp })
+      } catch (error) {
+        context.reportFailure(error)
+      }
     }
   }
 }

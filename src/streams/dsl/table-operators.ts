@@ -1,8 +1,9 @@
 // The processors between tables: filter, mapValues and the joins of two tables. They keep nothing;
 // looking into one computes its value from the tables before it.
-import type { ProcessorContext, ProcessorSupplier } from '../processor.ts'
+import type { OperatorSupplier, ProcessorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
+import { mapChange, tolerantGetter } from './table-changes.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
 
 /** filter and mapValues: the new value is made from the old one alone; null is none. */
@@ -42,14 +43,14 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
     }
   }
 
-  readonly supplier: ProcessorSupplier<K, Change<V>, K, Change<VR>> = (context) => (record) => {
+  readonly supplier: OperatorSupplier<K, Change<V>, K, Change<VR>> = (context) => (record) => {
     const { key, value: change } = record
     const map = (value: V | null) => (value === null ? null : this.#map(key, value))
-    const newValue = map(change.newValue)
-    const oldValue = this.#sendsOldValues ? map(change.oldValue) : null
-    const isNothing = newValue === null && oldValue === null
+    const mapped = mapChange(context, change, map, this.#sendsOldValues)
+    if (mapped === null) return
+    const isNothing = mapped.newValue === null && mapped.oldValue === null
     if (this.#isFilter && this.#sendsOldValues && isNothing) return
-    context.forward({ ...record, value: { newValue, oldValue } })
+    context.forward({ ...record, value: mapped })
   }
 }
 
@@ -85,8 +86,8 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     this.fromRight = this.#side(left, (other, one) => this.#join(one, other), kind !== 'outer')
   }
 
-  readonly fromLeft: ProcessorSupplier<K, Change<V>, K, Change<VR>>
-  readonly fromRight: ProcessorSupplier<K, Change<VO>, K, Change<VR>>
+  readonly fromLeft: OperatorSupplier<K, Change<V>, K, Change<VR>>
+  readonly fromRight: OperatorSupplier<K, Change<VO>, K, Change<VR>>
 
   stores(): readonly StoreBuilder[] {
     return [...this.#left.stores(), ...this.#right.stores()]
@@ -115,9 +116,9 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     other: TableView<K, B>,
     join: (mine: A | null, theirs: B | null) => VR | null,
     needsOther: boolean,
-  ): ProcessorSupplier<K, Change<A>, K, Change<VR>> {
+  ): OperatorSupplier<K, Change<A>, K, Change<VR>> {
     return (context) => {
-      const get = other.getter(context)
+      const get = tolerantGetter(context, other)
       return (record) => {
         const { key, value: change } = record
         if (key === null) return context.drop('null-key-or-value')
@@ -125,10 +126,15 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
         const isNothing = change.newValue === null && change.oldValue === null
         if (found === null && (needsOther || isNothing)) return
         const theirs = found?.value ?? null
-        const newValue = join(change.newValue, theirs)
-        const oldValue = this.#sendsOldValues ? join(change.oldValue, theirs) : null
+        const joined = mapChange(
+          context,
+          change,
+          (mine) => join(mine, theirs),
+          this.#sendsOldValues,
+        )
+        if (joined === null) return
         const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
-        context.forward({ ...record, value: { newValue, oldValue }, timestamp })
+        context.forward({ ...record, value: joined, timestamp })
       }
     }
   }

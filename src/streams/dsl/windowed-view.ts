@@ -33,6 +33,8 @@ export class WindowView<K, V> implements TableView<Windowed<K>, V> {
 /** Changes of sessions always carry the old value: it is at hand when one ends in another. */
 export class SessionView<K, V> implements TableView<Windowed<K>, V> {
   readonly #store: StoreBuilder<SessionStore<K, V>>
+  /** Whether a later operator uses the old value. */
+  sendsOldValues = false
 
   constructor(store: StoreBuilder<SessionStore<K, V>>) {
     this.#store = store
@@ -54,6 +56,7 @@ export class SessionView<K, V> implements TableView<Windowed<K>, V> {
   }
 
   sendOldValues(): boolean {
+    this.sendsOldValues = true
     return true
   }
 }

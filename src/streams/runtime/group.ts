@@ -97,7 +97,7 @@ function described({ topology, names }: Instance, plan: Plan): StreamsTopology {
       sourceTopics: given,
       sourceTopicRegex: [],
       stateChangelogTopics: stores.map(({ name }) => internal(names.changelog(name), false)),
-      repartitionSinkTopics: written.map((topic) => names.topic(topic)),
+      repartitionSinkTopics: [...new Set(written)].map((topic) => names.topic(topic)),
       repartitionSourceTopics: own.map((topic) => internal(names.topic(topic), true)),
       copartitionGroups,
     }

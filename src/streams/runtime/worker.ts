@@ -11,9 +11,10 @@ import {
   type Polled,
   type TopicPartition,
 } from '../../client/index.ts'
+import type { ErrorPolicy } from '../failure-policy.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
-import { type ErrorPolicy, Task } from '../task.ts'
+import { Task } from '../task.ts'
 import type { Topology } from '../topology.ts'
 import { ActiveTask } from './active-task.ts'
 import { needsAssignment } from './failures.ts'

@@ -3,6 +3,8 @@ import { type Entries, MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  readStored,
+  readStoredKey,
   resumable,
   type Serialized,
   type StateStore,
@@ -54,7 +56,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   getWithTimestamp(key: K): ValueAndTimestamp<V> | null {
     const found = this.#entries.get(keyOf(this.serdes.key.serialize(key)))
     if (found === null) return null
-    return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
+    return { value: readStored(this, found.value), timestamp: found.timestamp }
   }
 
   /** Sets the value of a key; null deletes it. Default timestamp: that of the current record. */
@@ -104,9 +106,8 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   }
 
   *#decoded(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
-    const { key, value } = this.serdes
     for (const [id, stored] of entries) {
-      yield [key.deserialize(bytesOf(id)), value.deserialize(stored.value)]
+      yield [readStoredKey(this, id), readStored(this, stored.value)]
     }
   }
 }

@@ -6,6 +6,8 @@ import { MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  readStored,
+  readStoredKey,
   resumable,
   type Serialized,
   type StateStore,
@@ -60,22 +62,25 @@ export class SessionStore<K, V> implements StateStore, ReadOnlySessionStore<K, V
     const id = keyOf(this.serdes.key.serialize(key))
     for (const [{ time, tie }, { value }] of this.#sessions.ofKey(id, earliestEnd, Infinity)) {
       if (tie > latestStart) continue
-      yield [{ key, window: { start: tie, end: time } }, this.serdes.value.deserialize(value)]
+      yield [{ key, window: { start: tie, end: time } }, readStored(this, value)]
     }
   }
 
   *all(): IterableIterator<[Windowed<K>, V]> {
-    const { key, value } = this.serdes
     for (const [{ id, time, tie }, stored] of this.#sessions.byKey()) {
       const window = { start: tie, end: time }
-      yield [{ key: key.deserialize(bytesOf(id)), window }, value.deserialize(stored.value)]
+      yield [{ key: readStoredKey(this, id), window }, readStored(this, stored.value)]
     }
   }
 
   /** Sets the value of a session; null deletes the session. */
-  put({ key, window }: Windowed<K>, value: V | null): void {
+  put(session: Windowed<K>, value: V | null): void {
+    this.putSerialized(session, value === null ? null : this.serdes.value.serialize(value))
+  }
+
+  /** As `put`, with a value that is already serialized. */
+  putSerialized({ key, window }: Windowed<K>, valueBytes: Uint8Array | null): void {
     const keyBytes = this.serdes.key.serialize(key)
-    const valueBytes = value === null ? null : this.serdes.value.serialize(value)
     const logged = withTimes(keyBytes, window.end, window.start)
     this.#context.log(this.name, logged, valueBytes, this.#context.timestamp())
     this.restore(logged, valueBytes)

@@ -1,5 +1,6 @@
 // The contract of all state stores. A store keeps serialized entries and writes each
 // change to its changelog topic. After a restart `restore` replays that topic.
+import { messageOf, StreamsError } from '../errors.ts'
 import type { Serde } from '../serdes.ts'
 import type { Entries } from './entries.ts'
 
@@ -76,6 +77,38 @@ export interface Stored {
 export interface ValueAndTimestamp<V> {
   readonly value: V
   readonly timestamp: number
+}
+
+/** Deserializes a value of a store. Throws StreamsError with the code STATE, which stops the
+ * application: the fault is the store's and not that of the record that is being processed. */
+export function readStored<V>(
+  store: { readonly name: string; readonly serdes: { readonly value: Serde<V> } },
+  bytes: Uint8Array,
+): V {
+  try {
+    return store.serdes.value.deserialize(bytes)
+  } catch (error) {
+    throw unreadableEntry(store.name, 'value', error)
+  }
+}
+
+/** As `readStored`, for a key. */
+export function readStoredKey<K>(
+  store: { readonly name: string; readonly serdes: { readonly key: Serde<K> } },
+  id: string,
+): K {
+  try {
+    return store.serdes.key.deserialize(bytesOf(id))
+  } catch (error) {
+    throw unreadableEntry(store.name, 'key', error)
+  }
+}
+
+function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): StreamsError {
+  if (cause instanceof StreamsError) return cause
+  const what = `the ${part} serde of store ${store} cannot read an entry: ${messageOf(cause)}`
+  const hint = 'use a serde that reads the stored format, or rename the store to start it empty'
+  return new StreamsError('STATE', `${what}; ${hint}`, cause)
 }
 
 /** Bytes as the key of a Map; the order of these strings is the order of the bytes. */

@@ -13,6 +13,8 @@ import {
 import {
   bytesOf,
   keyOf,
+  readStored,
+  readStoredKey,
   type Serialized,
   type StateStore,
   type StoreContext,
@@ -90,7 +92,8 @@ export class SuppressBuffer<K, V> implements StateStore {
       value: named[2 * i + 1] ?? null,
     }))
     const change = { newValue: this.#read(fresh), oldValue: this.#read(old) }
-    return { key: this.#of.key.deserialize(bytesOf(id)), value: change, timestamp, headers }
+    const key = readStoredKey({ name: this.name, serdes: this.#of }, id)
+    return { key, value: change, timestamp, headers }
   }
 
   /** The value that was passed on last, for a key whose change is held; else undefined. */
@@ -125,7 +128,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   }
 
   #read(bytes: Uint8Array | null | undefined): V | null {
-    return bytes ? this.#of.value.deserialize(bytes) : null
+    return bytes ? readStored({ name: this.name, serdes: this.#of }, bytes) : null
   }
 }
 

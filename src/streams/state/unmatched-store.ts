@@ -2,6 +2,7 @@
 import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
 import { KeyValueStore } from './key-value-store.ts'
 import {
+  readStored,
   resumable,
   type Serialized,
   type StateStore,
@@ -61,7 +62,8 @@ export class UnmatchedStore<K> implements StateStore {
   take(place: UnmatchedKey<K>): unknown[] {
     const found = this.#records.delete(place)
     if (found === null) return []
-    return unpacked(found.subarray(1)).map((part) => this.#values[place.side].deserialize(part!))
+    const store = { name: this.name, serdes: { value: this.#values[place.side] } }
+    return unpacked(found.subarray(1)).map((part) => readStored(store, part!))
   }
 
   /** The keys whose window has closed, earliest first. */

@@ -6,6 +6,8 @@ import { MemoryEntries } from './entries.ts'
 import {
   bytesOf,
   keyOf,
+  readStored,
+  readStoredKey,
   resumable,
   type Serialized,
   type StateStore,
@@ -78,12 +80,12 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
         ? ([...this.storedRange(key, start, start)].at(-1)?.[1] ?? null)
         : this.#windows.get({ id: this.#idOf(key), time: start, tie: 0 })
     if (found === null) return null
-    return { value: this.serdes.value.deserialize(found.value), timestamp: found.timestamp }
+    return { value: readStored(this, found.value), timestamp: found.timestamp }
   }
 
   *fetchRange(key: K, from: number, to: number): IterableIterator<[number, V]> {
     for (const [start, { value }] of this.storedRange(key, from, to)) {
-      yield [start, this.serdes.value.deserialize(value)]
+      yield [start, readStored(this, value)]
     }
   }
 
@@ -96,10 +98,9 @@ export class WindowStore<K, V> implements StateStore, ReadOnlyWindowStore<K, V> 
 
   /** Earliest windows first, then in the order of the serialized keys. */
   *fetchAll(from: number, to: number): IterableIterator<[Windowed<K>, V]> {
-    const { key, value } = this.serdes
     for (const [{ id, time }, stored] of this.#windows.byTime(from, to)) {
       const window = { start: time, end: time + this.#options.windowSizeMs }
-      yield [{ key: key.deserialize(bytesOf(id)), window }, value.deserialize(stored.value)]
+      yield [{ key: readStoredKey(this, id), window }, readStored(this, stored.value)]
     }
   }
 

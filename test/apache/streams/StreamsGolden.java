@@ -22,6 +22,7 @@ import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.TopologyDescription;
 import org.apache.kafka.streams.TopologyTestDriver;
+import org.apache.kafka.streams.errors.LogAndContinueProcessingExceptionHandler;
 import org.apache.kafka.streams.test.TestRecord;
 
 public final class StreamsGolden {
@@ -41,12 +42,14 @@ public final class StreamsGolden {
         for (final Path file : files) {
             final StreamsBuilder builder = new StreamsBuilder();
             Topologies.ALL.get(file.getFileName().toString().split("\\.")[0]).accept(builder);
-            final List<String> lines = run(builder.build(), Files.readAllLines(file), state);
+            final boolean skipsFailures = file.getFileName().toString().startsWith("with-failures");
+            final List<String> lines = run(builder.build(), Files.readAllLines(file), state, skipsFailures);
             Files.writeString(file, String.join("\n", lines) + "\n");
         }
     }
 
-    private static List<String> run(final Topology topology, final List<String> input, final Path state) {
+    private static List<String> run(
+        final Topology topology, final List<String> input, final Path state, final boolean skipsFailures) {
         final List<String> lines = new ArrayList<>(made(topology));
         final Properties config = new Properties();
         config.put(StreamsConfig.APPLICATION_ID_CONFIG, "golden");
@@ -55,6 +58,9 @@ public final class StreamsGolden {
         config.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, "0");
         config.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.String().getClass().getName());
         config.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.String().getClass().getName());
+        if (skipsFailures) {
+            config.put(StreamsConfig.PROCESSING_EXCEPTION_HANDLER_CLASS_CONFIG, LogAndContinueProcessingExceptionHandler.class);
+        }
         // Otherwise outer joins look for closed windows once in a second of the wall clock.
         config.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_OUTER_JOIN_SPURIOUS_RESULTS_FIX, 0L);
         final List<String> read = Stream.of("a", "b").filter(topic -> reads(topology, topic)).toList();

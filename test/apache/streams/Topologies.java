@@ -225,6 +225,33 @@ final class Topologies {
             a.join(b.<String, String>table("b"), Topologies::foreignKey, Topologies::slash)
                 .groupBy((k, v) -> KeyValue.pair(v, k)).count().toStream().mapValues(Topologies::text).to("out");
         });
+        // These run with a processing exception handler that continues.
+        ALL.put("with-failures-flat-map", b -> {
+            final KStream<String, String> parts = a(b).flatMapValues(v -> List.of("first", "" + v, "last"));
+            failing(parts).to("out");
+            parts.to("out-2");
+        });
+        ALL.put("with-failures-left-join", b -> failing(a(b).leftJoin(b(b), Topologies::slash, near(5, 3))).to("out"));
+        ALL.put("with-failures-outer-join", b -> failing(a(b).outerJoin(b(b), Topologies::slash, near(5, 3))).to("out"));
+        ALL.put("with-failures-session", b -> failing(windowed(a(b).filter((k, v) -> v != null).groupByKey()
+            .windowedBy(SessionWindows.ofInactivityGapAndGrace(ms(5), ms(10))).reduce(Topologies::slash).toStream())).to("out"));
+        ALL.put("with-failures-suppress", b -> failing(windowed(a(b).filter((k, v) -> v != null).groupByKey()
+            .windowedBy(TimeWindows.ofSizeAndGrace(ms(10), ms(5)).advanceBy(ms(5))).reduce(Topologies::slash)
+            .suppress(Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded())).toStream())).to("out"));
+        ALL.put("with-failures-punctuator", b -> failing(a(b).process(() -> new Processor<String, String, String, String>() {
+            @Override
+            public void init(final ProcessorContext<String, String> context) {
+                for (final PunctuationType type : PunctuationType.values()) {
+                    context.schedule(ms(10), type, now -> {
+                        for (final String value : List.of("first", "zzz", "last")) context.forward(new Record<>("k", value, now));
+                        throw new IllegalStateException("punctuator");
+                    });
+                }
+            }
+
+            @Override
+            public void process(final Record<String, String> record) { }
+        })).to("out"));
     }
 
     /** Keeps the last value of each key and sends all of them at intervals. */
@@ -250,6 +277,13 @@ final class Topologies {
                 all.forEachRemaining(each -> context.forward(new Record<>(each.key, kind + " " + each.value, at)));
             }
         }
+    }
+
+    private static KStream<String, String> failing(final KStream<String, String> stream) {
+        return stream.mapValues(v -> {
+            if (v != null && v.contains("zzz")) throw new IllegalArgumentException(v);
+            return v;
+        });
     }
 
     private static KStream<String, String> a(final StreamsBuilder builder) {

@@ -9,7 +9,10 @@ const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1000' },
     seeds: { type: 'string', default: '200' },
-    only: { type: 'string', default: 'tumbling|hopping|session|sliding|suppress|cogroup|join' },
+    only: {
+      type: 'string',
+      default: 'tumbling|hopping|session|sliding|suppress|cogroup|join|failures',
+    },
   },
 })
 const seeds = Array.from({ length: Number(values.seeds) }, (_, i) => Number(values.seed) + i)

@@ -1,0 +1,51 @@
+// How table operators continue when a user's function throws for the value of a row.
+import type { OperatorContext } from '../processor.ts'
+import type { Change } from '../record.ts'
+import type { TableView, ValueGetter } from './table-view.ts'
+
+/**
+ * Returns the mapped change, or null if the record failed and there is nothing to forward.
+ *
+ * Old values are not stored but computed again, so a value that failed fails a second time when its
+ * row is next updated. To keep that update, and to keep downstream aggregates correct, a failed
+ * value counts as a missing row both times: the previous result is retracted when the value
+ * arrives, and nothing is retracted when it is replaced.
+ */
+export function mapChange<V, VR>(
+  context: Pick<OperatorContext, 'reportFailure' | 'ignoreFailure'>,
+  change: Change<V>,
+  map: (value: V | null) => VR | null,
+  sendsOldValues: boolean,
+): Change<VR> | null {
+  let newValue: VR | null = null
+  let oldValue: VR | null = null
+  let hasFailed = false
+  try {
+    newValue = map(change.newValue)
+  } catch (error) {
+    context.reportFailure(error)
+    hasFailed = true
+  }
+  try {
+    if (sendsOldValues) oldValue = map(change.oldValue)
+  } catch (error) {
+    context.ignoreFailure(error)
+  }
+  return hasFailed && oldValue === null ? null : { newValue, oldValue }
+}
+
+/** A lookup for joins of tables, in which a value that failed counts as a missing row too. */
+export function tolerantGetter<K, V>(
+  context: OperatorContext,
+  table: TableView<K, V>,
+): ValueGetter<K, V> {
+  const get = table.getter(context)
+  return (key) => {
+    try {
+      return get(key)
+    } catch (error) {
+      context.ignoreFailure(error)
+      return null
+    }
+  }
+}
