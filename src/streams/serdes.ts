@@ -68,8 +68,13 @@ const double = fixed(
   (from) => from.readDoubleBE(),
 )
 
+/** Cannot be called. TypeScript resolves a call last if one of its overloads is generic and returns
+ * a function. So in `mapValues(mapper, Serdes.json())` the serde gets its type from the mapper, and
+ * does not turn the result into `unknown`. */
+function json<T>(first: never, second: Serde<T>): () => T
 /** JSON. `check` receives each parsed value. It may throw, or return another value. */
-function json<T = unknown>(check?: (value: unknown) => T): Serde<T> {
+function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
+function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   return {
     serialize(value) {
       const text = JSON.stringify(value) as string | undefined
