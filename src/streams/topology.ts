@@ -1,6 +1,7 @@
 // The graph of sources, processors, sinks and stores, which tasks are made from. It knows which
 // parts hang together (sub-topologies) and which topics need equally many partitions; it runs
 // nothing.
+import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import type { OperatorSupplier } from './processor.ts'
 import type { RecordMetadata } from './record.ts'
@@ -126,6 +127,41 @@ export class Topology {
 
   stores(): readonly StoreBuilder[] {
     return [...this.#stores.values()]
+  }
+
+  /** Returns the sub-topologies with their nodes, topics and stores as text, in the format of Kafka
+   * Streams. Internal topics are named without the application id. */
+  describe(): string {
+    const parts = this.subTopologies().map(({ nodes }) => ({
+      isGlobal: false,
+      nodes: nodes.map((node) => this.#described(node)),
+    }))
+    const globals = this.globalTables.map(({ source, store }) => {
+      const name = `${source.name}-update`
+      const nodes: DescribedNode[] = [
+        { ...this.#described(source), children: [name] },
+        { kind: 'Processor', name, detail: `stores: [${store.name}]`, children: [] },
+      ]
+      return { isGlobal: true, nodes }
+    })
+    return describeParts([...parts, ...globals])
+  }
+
+  #described(node: TopologyNode): DescribedNode {
+    const { name } = node
+    const children = this.childrenOf(name)
+    if (node.kind === 'source') {
+      const topics = node.pattern?.source ?? `[${node.topics.join(', ')}]`
+      return { kind: 'Source', name, detail: `topics: ${topics}`, children }
+    }
+    if (node.kind === 'sink') {
+      const { topic } = node
+      const detail =
+        typeof topic === 'string' ? `topic: ${topic}` : 'extractor class: TopicNameExtractor'
+      return { kind: 'Sink', name, detail, children }
+    }
+    const stores = [...this.#stores.keys()].filter((store) => this.mayUse(name, store))
+    return { kind: 'Processor', name, detail: `stores: [${stores.join(', ')}]`, children }
   }
 
   /** Everything as one part, for a test driver. */

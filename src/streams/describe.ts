@@ -1,0 +1,35 @@
+// A topology as text, in the format of Kafka Streams' TopologyDescription, which tools that draw
+// topologies read.
+
+/** What the description needs to know about a node. */
+export interface DescribedNode {
+  readonly kind: 'Source' | 'Processor' | 'Sink'
+  readonly name: string
+  /** Its topics or stores, such as `topic: words`. */
+  readonly detail: string
+  readonly children: readonly string[]
+}
+
+export interface DescribedPart {
+  readonly isGlobal: boolean
+  readonly nodes: readonly DescribedNode[]
+}
+
+export function describeParts(parts: readonly DescribedPart[]): string {
+  const texts = parts.map(({ isGlobal, nodes }, id) => {
+    const note = isGlobal ? ' for global store (will not generate tasks)' : ''
+    const lines = nodes.flatMap((node) => linesOf(node, nodes))
+    return `  Sub-topology: ${id}${note}\n${lines.join('\n')}\n\n`
+  })
+  return `Topologies:\n ${texts.join('')}`
+}
+
+function linesOf(node: DescribedNode, all: readonly DescribedNode[]): string[] {
+  const { kind, name, detail, children } = node
+  const parents = all.filter((other) => other.children.includes(name)).map((other) => other.name)
+  return [
+    `    ${kind}: ${name} (${detail})`,
+    ...(kind === 'Sink' ? [] : [`      --> ${children.join(', ') || 'none'}`]),
+    ...(kind === 'Source' ? [] : [`      <-- ${parents.join(', ')}`]),
+  ]
+}
