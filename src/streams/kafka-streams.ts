@@ -19,6 +19,11 @@ import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import type { DropReason } from './processor.ts'
+import {
+  DelayedWarnings,
+  isCoordinatorPending,
+  isLeaderPending,
+} from './runtime/delayed-warnings.ts'
 import { needsAssignment, persist } from './runtime/failures.ts'
 import { dismiss, type Group, groupOf } from './runtime/group.ts'
 import { adviseLogin, wayTo } from './runtime/login.ts'
@@ -75,7 +80,8 @@ export interface KafkaStreamsOptions {
   /** Called when the application stopped after an error. Default: the error is thrown and ends the
    * process. */
   readonly failed?: (error: unknown) => void
-  /** Receives a message for each failure that is retried. Default: none. */
+  /** Receives a message for each failure that is retried. Errors of topics and coordinators that
+   * are being created are reported only if they last for ten seconds. Default: none. */
   readonly warn?: (message: string) => void
   readonly clock?: Clock
 }
@@ -148,7 +154,12 @@ export class KafkaStreams {
   readonly #codecs = new Codecs()
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
+  readonly #delayedWarnings: DelayedWarnings
   #state: KafkaStreamsState = 'CREATED'
+  /** The state has been RUNNING. */
+  #hasRun = false
+  /** How often a producer has recovered from an error. */
+  #recoveries = 0
   #client: Client | null = null
   #directory: StateDirectory | null = null
   #replicas: Replicas | null = null
@@ -168,6 +179,7 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     this.#clock = options.clock ?? systemClock()
+    this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
     for (const name of Object.keys(options)) {
       if (Object.hasOwn(OPTION_NAMES, name)) continue
       this.#warn(`there is no option ${name}: it has no effect`, null)
@@ -214,6 +226,7 @@ export class KafkaStreams {
       await this.#leaveInTime()
     } finally {
       await this.#cut()
+      this.#delayedWarnings.cancel()
       this.#replicas?.close()
       this.#directory?.close()
       this.#running = null
@@ -322,7 +335,8 @@ export class KafkaStreams {
     })
     this.#client = client
     const names = new Names(topology, applicationId)
-    const planning = () => Planner.open({ client, topology, names }).catch(adviseLogin)
+    const warn = this.#warn.bind(this)
+    const planning = () => Planner.open({ client, topology, names, warn }).catch(adviseLogin)
     const planner = await this.#soon(planning)
     const watched = [
       ...planner.plan().internalTopics.map(({ name }) => name),
@@ -398,7 +412,8 @@ export class KafkaStreams {
     const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
     const metadataMaxAgeMs = this.#metadataMaxAgeMs()
     const owned = () => worker.owned()
-    const group = groupOf(this.#options, { topology, names, planner, replicas, owned, warn })
+    const instance = { topology, names, planner, replicas, owned, warn }
+    const group = groupOf(this.#options, { ...instance, delayedWarnings: this.#delayedWarnings })
     const fail = this.#fail.bind(this)
     const standbys = new Standbys({ client, codecs, names, replicas, warn, fail })
     const consumer: Consumer = new Consumer({
@@ -468,6 +483,7 @@ export class KafkaStreams {
     const { signal } = (this.#interrupt = new AbortController())
     if ((await worker.open()) && this.#state === 'REBALANCING') {
       this.#state = 'RUNNING'
+      this.#hasRun = true
       this.#started?.()
     }
     const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
@@ -478,9 +494,14 @@ export class KafkaStreams {
   /** A producer tries again whatever the reason, but a login that is refused stays refused. */
   #troubled(error: Error | null): void {
     if (error instanceof StreamsError) return this.#giveUp(error)
+    if (error === null) this.#recoveries++
     if (error === null || this.#stopped.signal.aborted) return
     if (error instanceof KafkaError || isPassing(error)) {
-      this.#warn('producing is tried again', error)
+      const recoveries = this.#recoveries
+      if (isLeaderPending(error)) {
+        const message = `producing is tried again: ${error.message}`
+        this.#delayedWarnings.add(message, () => this.#recoveries > recoveries)
+      } else this.#warn('producing is tried again', error)
       this.#watchNow()
       return
     }
@@ -558,7 +579,9 @@ export class KafkaStreams {
 
   #warn(message: string, error: unknown): void {
     const why = isError(error) ? `: ${error.message}` : ''
-    this.#options.warn?.(message + why)
+    if (!this.#hasRun && (isLeaderPending(error) || isCoordinatorPending(error))) {
+      this.#delayedWarnings.add(message + why, () => this.#hasRun)
+    } else this.#options.warn?.(message + why)
   }
 }
 

@@ -90,3 +90,19 @@ test('the example of functions that wait saves each order with its price', async
   await driver.settled()
   expect([...saved]).toEqual([['1', { item: 'tea', price: 5 }]])
 })
+
+test('the example of a timestamp extractor takes the time from the value', () => {
+  const builder = new streams.StreamsBuilder()
+  const json = { key: streams.Serdes.string, value: streams.Serdes.json() }
+  run(
+    examples.find((each) => each.includes('measuredAt'))!,
+    "readings.to('out')",
+    { builder },
+  )
+  const driver = new streams.TopologyTestDriver(builder.build())
+  const input = driver.createInputTopic('readings', json.key, json.value)
+  input.pipeInput('a', { measuredAt: 5 }, 100)
+  input.pipeInput('a', null, 200)
+  const records = driver.createOutputTopic('out', json.key, json.value).readRecordsToList()
+  expect(records.map(({ timestamp }) => timestamp)).toEqual([5, 200])
+})

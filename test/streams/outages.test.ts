@@ -2,9 +2,9 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { systemClock } from '../../base/clock.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../src/streams/index.ts'
 import { startKafka } from '../../src/testing/index.ts'
+import { skippingClock } from './stage.ts'
 
 const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
 const PATIENT = { timeout: 300_000, interval: 10 }
@@ -30,24 +30,6 @@ async function frozenBroker() {
     server.close()
   })
   return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, sockets, asked }
-}
-
-/** Real time, in which `skip` rings the alarms of the next milliseconds at once. */
-function skippingClock() {
-  const real = systemClock()
-  const waiting = new Map<() => void, number>()
-  const at = (deadline, run) => {
-    const cancel = () => (waiting.delete(ring), alarm.cancel())
-    const ring = () => (cancel(), run())
-    const alarm = real.at(deadline, ring)
-    waiting.set(ring, deadline)
-    return { cancel }
-  }
-  const skip = (ms) => {
-    const due = [...waiting].filter(([, deadline]) => deadline <= real.monotonic() + ms)
-    for (const [ring] of due) ring()
-  }
-  return { ...real, at, skip }
 }
 
 function copying(bootstrapServers, options = {}) {

@@ -47,3 +47,21 @@ export async function stage(topics: Record<string, number>, options = {}) {
   }
   return { kafka, client, run, results }
 }
+
+/** Real time, in which `skip` rings the alarms of the next milliseconds at once. */
+export function skippingClock() {
+  const real = systemClock()
+  const waiting = new Map<() => void, number>()
+  const at = (deadline, run) => {
+    const cancel = () => (waiting.delete(ring), alarm.cancel())
+    const ring = () => (cancel(), run())
+    const alarm = real.at(deadline, ring)
+    waiting.set(ring, deadline)
+    return { cancel }
+  }
+  const skip = (ms) => {
+    const due = [...waiting].filter(([, deadline]) => deadline <= real.monotonic() + ms)
+    for (const [ring] of due) ring()
+  }
+  return { ...real, at, skip }
+}

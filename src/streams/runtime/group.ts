@@ -14,6 +14,7 @@ import { leaveGroup } from '../../client/group-member.ts'
 import { LEAVING } from '../../client/member-epochs.ts'
 import type { Topology } from '../topology.ts'
 import { taskAssignor } from './assignor.ts'
+import type { DelayedWarnings } from './delayed-warnings.ts'
 import type { Names, Plan } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
@@ -38,6 +39,7 @@ interface Instance {
   readonly replicas: Replicas
   readonly owned: () => readonly string[]
   readonly warn: (message: string, error: unknown) => void
+  readonly delayedWarnings: DelayedWarnings
 }
 
 const SESSION_TIMEOUT_MS = 30_000
@@ -59,7 +61,12 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
         return tasks.map((task) => plan.tasks.get(idOf(task))?.topics ?? [])
       },
       standby: (tasks) => (standbys = tasks.map(idOf)),
-      status: (detail) => warn(`the group says: ${detail}`, null),
+      status(detail) {
+        const message = `the group says: ${detail}`
+        // This instance has created them, but the coordinator may not know that yet.
+        if (!detail.startsWith('Internal topics are missing')) return warn(message, null)
+        instance.delayedWarnings.add(message, () => owned().length > 0)
+      },
     }
     return { protocol, standbyTasks }
   }

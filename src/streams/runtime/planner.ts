@@ -4,13 +4,15 @@
 import type { Client } from '../../client/index.ts'
 import { StreamsError } from '../errors.ts'
 import type { Topology } from '../topology.ts'
+import { raiseRetention } from './changelog-retention.ts'
 import { type Names, type Plan, planOf } from './plan.ts'
-import { countPartitions, createInternalTopics } from './topics.ts'
+import { countPartitions, createInternalTopics, partitionAdvice } from './topics.ts'
 
 export interface PlannerOptions {
   readonly client: Client
   readonly topology: Topology
   readonly names: Names
+  readonly warn: (message: string, error: unknown) => void
 }
 
 export class Planner {
@@ -29,7 +31,8 @@ export class Planner {
   static async open(options: PlannerOptions): Promise<Planner> {
     const { client, topology, names } = options
     const planner = new Planner(options, await countPartitions(client, topology, names))
-    await createInternalTopics(client, planner.#plan.internalTopics)
+    const existing = await createInternalTopics(client, planner.#plan.internalTopics, topology)
+    await raiseRetention(client, existing, options.warn)
     return planner
   }
 
@@ -55,7 +58,7 @@ export class Planner {
           return `${topic} has ${count} partitions, ${before ? `it had ${before}` : 'and is new'}`
         })
       const what = `${sources.join('; ')}: ${misfit.name} keeps ${made.get(misfit.name)}`
-      const hint = 'start with another application id, which reads everything anew'
+      const hint = partitionAdvice(topology, made.get(misfit.name)!)
       throw new StreamsError(
         'NOT_COPARTITIONED',
         `${what}, and keys would miss their state; ${hint}`,

@@ -50,13 +50,23 @@ export function subscriptionOf(
     )
 }
 
-/** Makes what is not there. A topic with other partitions than planned belongs to an older
- * topology. */
+/** Creates the missing topics, and returns those that existed. Rejects with StreamsError, before it
+ * creates any, if a topic has another number of partitions than planned. */
 export async function createInternalTopics(
   client: Client,
   topics: readonly InternalTopic[],
-): Promise<void> {
-  if (topics.length === 0) return
+  topology: Topology,
+): Promise<InternalTopic[]> {
+  if (topics.length === 0) return []
+  const requireCount = ({ name, partitions }: InternalTopic, found: number): void => {
+    if (found === partitions) return
+    const what = `${name} has ${found} partitions, the topology needs ${partitions}`
+    throw new StreamsError('NOT_COPARTITIONED', `${what}; ${partitionAdvice(topology, found)}`)
+  }
+  const { topics: listed } = await client.metadata(topics.map(({ name }) => name))
+  const counts = new Map(listed.map(({ name, partitions }) => [name, partitions.length]))
+  const existing = topics.filter(({ name }) => (counts.get(name) ?? 0) > 0)
+  for (const topic of existing) requireCount(topic, counts.get(topic.name)!)
   const draft = topics.map(({ name, partitions, configs }) => ({
     name,
     numPartitions: partitions,
@@ -66,13 +76,24 @@ export async function createInternalTopics(
     if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
     throw new KafkaError(errorCode, `create topic ${name} ${errorMessage ?? ''}`)
   }
-  for (const { name, partitions } of topics) {
-    const found = await client.topic(name)
-    if (found.partitions.length === partitions) continue
-    const what = `${name} has ${found.partitions.length} partitions, the topology needs ${partitions}`
-    const hint = 'delete it, or give the application another id'
-    throw new StreamsError('NOT_COPARTITIONED', `${what}; ${hint}`)
-  }
+  // Another instance may have created a topic in the meantime.
+  for (const topic of topics)
+    requireCount(topic, (await client.topic(topic.name)).partitions.length)
+  return existing
+}
+
+/** What to do when internal topics have `partitions` partitions and the topology needs another
+ * number. Deleting them would lose the state, because the input is not read again. */
+export function partitionAdvice(topology: Topology, partitions: number): string {
+  const stores = topology.stores().map(({ name }) => name)
+  const names =
+    stores.length === 0
+      ? ''
+      : `, and name the stores so that they keep their present names (${stores.join(', ')})`
+  return (
+    `to keep the state, add repartition({ partitions: ${partitions} }) after the source${names}. ` +
+    'Or use a new applicationId, which starts without state and reads the input again'
+  )
 }
 
 /** Deletes what was processed. It is tried again with the next round, so a refusal is no failure.
