@@ -57,20 +57,25 @@ export async function consume(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client) => {
+      let isSilent = true
       try {
         const hasWaited = options.wait && (await waitFor(context, client, topic, stopping.signal))
         if (stopping.signal.aborted) return 0
         if (partitions !== undefined) await checkPartition(client, topic, partitions)
+        // All that a topic holds came after the wait for it.
+        const from = options['from-beginning'] || hasWaited ? 'earliest' : 'latest'
+        if (from === 'latest') explainSilence(context, topic, () => isSilent)
         const batches = read(client, topic, {
           codecs: new Codecs(),
-          // All that a topic holds came after the wait for it.
-          from: options['from-beginning'] || hasWaited ? 'earliest' : 'latest',
+          from,
           follow,
+          ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
           signal: stopping.signal,
           committed: options.committed,
           ...(partitions === undefined ? {} : { partitions: [partitions] }),
         })
         for await (const records of batches) {
+          isSilent = false
           const shown = await reader.read(records.slice(0, left))
           context.out(Buffer.concat(shown.map(print)))
           left -= shown.length
@@ -79,9 +84,32 @@ export async function consume(context: CommandContext, words: readonly string[])
         }
       } catch (error) {
         throw unknownTopic(error, topic, ', --wait waits for it')
+      } finally {
+        isSilent = false
       }
       return reader.finish()
     },
+  )
+}
+
+const SILENCE_MS = 1000
+
+/** Tells a user who sees no output that the existing records are skipped. */
+function explainSilence(context: CommandContext, topic: string, isSilent: () => boolean): void {
+  context.clock.at(context.clock.monotonic() + SILENCE_MS, () => {
+    if (!isSilent()) return
+    context.error(
+      `Waiting for new records in ${topic}. Use --from-beginning to read the existing ones.\n`,
+    )
+  })
+}
+
+/** `error` is null when the outage is over. */
+function reportOutage(context: CommandContext, topic: string, error: Error | null): void {
+  context.error(
+    error === null
+      ? `Reading ${topic} again.\n`
+      : `Cannot read ${topic}: ${error.message}. Retrying until Ctrl-C.\n`,
   )
 }
 

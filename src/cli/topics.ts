@@ -14,7 +14,10 @@ import { moreBrokers } from './hints.ts'
 
 export const topicsDeclaration = {
   name: 'topics',
-  summary: 'Lists, creates, describes and deletes topics.',
+  summary:
+    'Lists, creates, describes and deletes topics. describe shows the first offset (start) and ' +
+    'the next offset (end) of each partition. Their difference (count) includes transaction ' +
+    'markers and records that compaction has removed.',
   operands: ['[list|create|describe|delete]', '[TOPIC...]'],
   options: {
     ...CONNECTION_OPTIONS,
@@ -156,10 +159,11 @@ async function describeOne(client: Client, name: string): Promise<string[]> {
   for (const [key, value] of changed) texts.push(`  ${key}=${value}`)
   for (const index of indexes) {
     const partition = topic.partitions.find((one) => one.partitionIndex === index)!
+    const [start, end] = [starts.get(index)!, ends.get(index)!]
     texts.push(
       `  partition ${index}  leader ${partition.leaderId}  ` +
         `replicas ${partition.replicaNodes.join(',')}  in sync ${partition.isrNodes.join(',')}  ` +
-        `offsets ${starts.get(index)} to ${ends.get(index)}`,
+        `start ${start}  end ${end}  count ${end - start}`,
     )
   }
   return texts

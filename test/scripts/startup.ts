@@ -105,7 +105,11 @@ async function startsLate(side: Side, scratch: string, hasHeadStart: boolean): P
   const early = hasHeadStart && [
     create(),
     run(side, port, 'console-producer --topic lines', 'hello\n'),
-    run(side, port, 'console-consumer --topic lines --from-beginning --max-messages 1'),
+    run(
+      side,
+      port,
+      'console-consumer --topic lines --from-beginning --max-messages 1 --timeout-ms 120000',
+    ),
     run(side, port, 'consumer-groups --list --timeout 60000'),
   ]
   if (early) await sleep(3000)
