@@ -138,6 +138,7 @@ async function neverStarts(side: Side, scratch: string): Promise<void> {
     const ms = Math.round(performance.now() - start)
     process.stdout.write(`  ${line.split(' ')[0]}: exit code ${result.code} after ${ms} ms\n`)
     assert.ok(ms >= minMs, `${line} gave up after ${ms} ms`)
-    assert.equal(result.code, 1, JSON.stringify(result))
+    // Apache's kafka-consumer-groups.sh prints its error and exits with 0.
+    assert.ok(result.code === 1 || /^Error: /m.test(result.out), JSON.stringify(result))
   }
 }
