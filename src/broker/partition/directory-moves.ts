@@ -180,7 +180,9 @@ export class DirectoryMoves {
     const isServed = partition.state === 'leader' || partition.state === 'follower'
     // A full disk is a reason to move, and its logs can be read.
     const isWhole = isServed || this.#options.fencing.isStarved(partition)
-    if (!isWhole || source.state !== 'open' || source.gapFrom < Infinity) return false
+    // A follower truncates its log at a gap. A leader keeps it: compaction leaves gaps too.
+    const awaitsTruncation = !partition.leads && source.gapFrom < Infinity
+    if (!isWhole || source.state !== 'open' || awaitsTruncation) return false
     if (this.#pauseMs() > 0) return true
     try {
       if (source.flushWrites() !== undefined) return false
