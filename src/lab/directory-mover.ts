@@ -43,22 +43,8 @@ export class DirectoryMover {
     this.#isOver = true
   }
 
-  /** A replica that moves, or is not where the metadata says; undefined when there is none. */
   get unsettled(): string | undefined {
-    for (const { name, partitions } of this.#cluster.metadata?.topicsById.values() ?? []) {
-      for (const { index, replicas, directories } of partitions) {
-        const id = replicas.find((node, place) => {
-          const own = this.#cluster.node(node)?.parts?.partitions
-          const held = own?.held(name, index)
-          if (own === undefined || held === undefined) return true
-          return (
-            own.futureOf(held) !== undefined || own.directories.of(held)?.id !== directories[place]
-          )
-        })
-        if (id !== undefined) return `${name}-${index} has not settled in a directory of node ${id}`
-      }
-    }
-    return undefined
+    return unsettledReplica(this.#cluster)
   }
 
   #next(): void {
@@ -83,4 +69,22 @@ export class DirectoryMover {
       below(random, LONGEST_PAUSE_MS),
     )
   }
+}
+
+/** Describes a replica that is moving, or is not where the metadata says; undefined without one. */
+export function unsettledReplica(cluster: Cluster): string | undefined {
+  for (const { name, partitions } of cluster.metadata?.topicsById.values() ?? []) {
+    for (const { index, replicas, directories } of partitions) {
+      const id = replicas.find((node, place) => {
+        const own = cluster.node(node)?.parts?.partitions
+        const held = own?.held(name, index)
+        if (own === undefined || held === undefined) return true
+        return (
+          own.futureOf(held) !== undefined || own.directories.of(held)?.id !== directories[place]
+        )
+      })
+      if (id !== undefined) return `${name}-${index} has not settled in a directory of node ${id}`
+    }
+  }
+  return undefined
 }

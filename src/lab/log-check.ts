@@ -7,6 +7,7 @@ import type { TxnOutcome } from './transactor.ts'
 
 export interface StoredRecord {
   readonly offset: number
+  readonly key: string
   readonly value: string
   /** Consumers of committed records do not see it. */
   isAborted: boolean
@@ -25,7 +26,12 @@ export function storedRecords(name: string, log: Uint8Array): readonly StoredRec
       continue
     }
     const records = recordsIn(batch.buffer.subarray(batch.start, batch.end)).map(
-      ({ offset, value }) => ({ offset, value: String(value), isAborted: false }),
+      ({ offset, key, value }) => ({
+        offset,
+        key: String(key),
+        value: String(value),
+        isAborted: false,
+      }),
     )
     pushAll(stored, records)
     if (!batch.isTransactional) continue

@@ -55,12 +55,17 @@ export class Preparation {
     return this.#raise({ [GROUP_VERSION]: 1, [SHARE_VERSION]: 2, [STREAMS_VERSION]: 1 })
   }
 
-  async createTopic(name: string, numPartitions: number): Promise<void> {
+  async createTopic(
+    name: string,
+    numPartitions: number,
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     const { seed, nodes, client, until } = this.#options
     let isThere = false
     const topic = { name, numPartitions, replicationFactor: Math.min(3, nodes.length) }
     const bytes = below(randomOf(seed, 'topic'), 2) === 0 ? 2000 : 1_000_000
-    const configs = [{ name: 'internal.segment.bytes', value: String(bytes) }]
+    const values = Object.entries({ 'internal.segment.bytes': String(bytes), ...settings })
+    const configs = values.map(([key, value]) => ({ name: key, value }))
     const topics = [{ ...topic, assignments: [], configs }]
     const draft = () => ({ topics, timeoutMs: TIMEOUT_MS, validateOnly: false })
     const create = (): void => {

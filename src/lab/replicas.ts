@@ -59,7 +59,7 @@ export function logOf(
     .map((id) => cluster.node(id)!.parts!.partitions.held(topic, index))
     .find((one) => one !== undefined)!
   const parts: Buffer[] = []
-  for (let offset = 0; offset < log.logEndOffset;) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const slice = log.read(offset, READ_BYTES, { minOneMessage: true })
     if (slice === 'OFFSET_OUT_OF_RANGE') throw new Error(`${offset} cannot be read`)
     const bytes = bytesOf(slice)

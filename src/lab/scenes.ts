@@ -1,10 +1,18 @@
 // The scenes of short runs. Seeds take turns among them.
 import { mixedGroup } from './mixed-group.ts'
+import { moveScene } from './move-scene.ts'
 import type { Scene } from './scene.ts'
+import { sequenceScene } from './sequence-scene.ts'
 import { shareScene } from './share-scene.ts'
 import { transactionScene } from './transaction-scene.ts'
 
-export const scenes: readonly Scene[] = [mixedGroup, shareScene, transactionScene]
+export const scenes: readonly Scene[] = [
+  mixedGroup,
+  shareScene,
+  transactionScene,
+  sequenceScene,
+  moveScene,
+]
 
 export function sceneOf(seed: number): Scene {
   return scenes[seed % scenes.length]!

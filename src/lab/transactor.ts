@@ -11,6 +11,7 @@ import { AddOffsetsToTxn } from '../../protocol/api/25-add-offsets-to-txn.ts'
 import { EndTxn } from '../../protocol/api/26-end-txn.ts'
 import { TxnOffsetCommit } from '../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../protocol/errors.ts'
+import type { BatchFields } from '../../protocol/records/builder.ts'
 import type { Read, Shape } from '../../protocol/schema/field.ts'
 import type { LinkCall } from '../link/link.ts'
 import { batchOf } from './batches.ts'
@@ -31,6 +32,8 @@ export interface TransactorOptions {
   readonly partitions: number
   /** transaction.version 2 (KIP-890): a write adds its partition, and each end brings an epoch. */
   readonly raisesEpochs: boolean
+  /** Builds the batch for a value. By default its record has no key. */
+  readonly batchOf?: (value: string, fields: BatchFields) => Buffer
   readonly note: (line: string) => void
 }
 
@@ -170,7 +173,8 @@ export class SimulatedTransactor {
       api: Produce,
       newest: this.#versions.produce,
       draft: () => {
-        const partitionData = [{ index, records: batchOf([value], fields) }]
+        const records = this.#options.batchOf?.(value, fields) ?? batchOf([value], fields)
+        const partitionData = [{ index, records }]
         const topicData = [{ name: this.#client.topic, partitionData }]
         return { transactionalId: this.id, acks: -1, timeoutMs: 3000, topicData }
       },

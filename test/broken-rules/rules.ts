@@ -292,9 +292,52 @@ const absentCoordinators: readonly Rule[] = [
   },
 ]
 
+const SEQUENCE_SEARCH = 'storage/log/sequence-search.ts'
+
+const storedRecords: readonly Rule[] = [
+  {
+    name: 'stored records: a retry after a restart has the content of the stored batch',
+    file: SEQUENCE_SEARCH,
+    text: 'stored !== undefined && hasSameContent(stored, sent) ? stored : undefined',
+    broken: 'stored',
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a retry after a restart is among the last five batches',
+    file: SEQUENCE_SEARCH,
+    text: 'lastBatchesOf(log, sent, unretained)',
+    broken: 'lastBatchesOf(log, sent, { ...unretained, count: 1000 })',
+    found: ['test/broker/partition/append.test.ts'],
+  },
+  {
+    name: 'stored records: a batch is not acknowledged because its place in the log is deleted',
+    file: SEQUENCE_SEARCH,
+    text: 'const candidates = ',
+    broken: `if (log.segments().first().baseOffset > 0 && !lastBatchesOf(log, sent, { ...unretained, count: 1000 }).some((one) => one.lastSequence === sent.lastSequence))
+      return { lastSequence: sent.lastSequence, lastOffset: unretained.endOffset - 1, offsetDelta: unretained.endOffset, timestamp: -1 }
+    const candidates = `,
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a partition is not compacted while it moves to another log directory',
+    file: 'src/broker/partition/log-cleaner.ts',
+    text: 'return this.#options.partitions.futureOf(partition) !== undefined',
+    broken: 'return false',
+    ...byShortRuns,
+  },
+  {
+    name: 'stored records: a leader moves a log that has gaps',
+    file: 'src/broker/partition/directory-moves.ts',
+    text: '!partition.leads && source.gapFrom < Infinity',
+    broken: 'source.gapFrom < Infinity',
+    ...byShortRuns,
+  },
+]
+
 export const rules: readonly Rule[] = [
   ...voters,
   ...eligibleLeaders,
   ...mixedGroups,
   ...absentCoordinators,
+  ...storedRecords,
 ]
