@@ -148,8 +148,9 @@ const STAGES: readonly Stage[] = [
   },
   {
     name: 'crash',
-    command: 'npm run interop -- crash',
-    covers: 'storage/, src/broker/partition: kill -9 under producers, a group and the cleaner',
+    command: 'npm run interop -- crash stored-records',
+    covers:
+      'storage/, src/broker/partition: kill -9 under load; restarts, moves and damaged segments',
     touchedBy: ['storage/', 'src/broker/partition/'],
   },
   {

@@ -39,6 +39,7 @@ import { recreatedTopic } from './recreated-topic.ts'
 import { security } from './security/check.ts'
 import { shareCutOff, shareKills } from './share-cluster.ts'
 import { shareGroups } from './share-groups.ts'
+import { storedRecords } from './stored-records.ts'
 import { streamsCluster } from './streams-cluster.ts'
 import { streamsFailures } from './streams-failures.ts'
 import { streamsCost, streamsKills, streamsState, streamsUpgrade } from './streams-instances.ts'
@@ -57,6 +58,7 @@ const checks: readonly Check[] = [
   shareGroups,
   groups,
   crash,
+  storedRecords,
   cluster,
   cutOff,
   shareKills,

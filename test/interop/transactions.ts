@@ -5,14 +5,13 @@ import path from 'node:path'
 import { hostPort } from '../apache/apache.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'
-import { programOutput, runProgram } from '../apache/program.ts'
+import { programOutput } from '../apache/program.ts'
 import { ask, createTopics } from './ask.ts'
-import { fetched } from './fetched.ts'
+import { goProgram } from './matrix/clients/go.ts'
 import { clients } from './matrix/clients/index.ts'
 import { JVM } from './toolbox.ts'
 import type { Check, Trial } from './trial.ts'
 
-const GO_MODULE = 'test/interop/matrix/programs/go'
 /** 12 transactions of 3 records, a quarter of them aborted. */
 const EXPECTED = { committed: 7, fenced: true, seen: 27, aborted: 0 }
 
@@ -23,7 +22,7 @@ const PROGRAMS: readonly Program[] = [
   ['librdkafka', () => pythonProgram('confluent-kafka', 'transactions_librdkafka.py')],
   ['aiokafka', () => pythonProgram('aiokafka', 'transactions_aiokafka.py')],
   ['kafkajs', () => [process.execPath, path.resolve('test/interop/node/transactions.cjs')]],
-  ['franz-go', goProgram],
+  ['franz-go', () => [goProgram('transactions')]],
 ]
 
 export const transactions: Check = {
@@ -62,15 +61,4 @@ function javaProgram(): string[] {
 function pythonProgram(library: string, file: string): string[] {
   const [interpreter] = clients.find(({ name }) => name === library)!.prepare()
   return [interpreter!, '-B', path.resolve('test/interop/python', file)]
-}
-
-function goProgram(): string[] {
-  const files = ['go.mod', 'go.sum', 'transactions/main.go'].map((name) => `${GO_MODULE}/${name}`)
-  const built = fetched('interop-franz-transactions', files, (fresh) => {
-    requireTool('go', ['version'], 'Go 1.26 or newer')
-    const target = path.join(fresh, 'transactions')
-    const build = ['go', 'build', '-C', GO_MODULE, '-o', target, './transactions']
-    runProgram('nice', build, { timeoutMs: 900_000 })
-  })
-  return [path.join(built, 'transactions')]
 }

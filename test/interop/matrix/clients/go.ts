@@ -30,15 +30,18 @@ function program(name: string, title: string, command: string): ClientProgram {
     title,
     language: 'Go',
     files,
-    prepare() {
-      const built = fetched(`matrix-${name}`, files, (fresh) => {
-        requireTool('go', ['version'], 'Go 1.26 or newer')
-        const build = ['go', 'build', '-C', MODULE, '-o', path.join(fresh, command)]
-        runProgram('nice', [...build, `./${command}`], { timeoutMs: 900_000 })
-      })
-      return [path.join(built, command)]
-    },
+    prepare: () => [goProgram(command)],
   }
+}
+
+/** Builds a command of the module, unless it is in the cache, and returns its path. */
+export function goProgram(command: string): string {
+  const built = fetched(`go-${command}`, [...SHARED, ...filesOf(command)], (fresh) => {
+    requireTool('go', ['version'], 'Go 1.26 or newer')
+    const build = ['go', 'build', '-C', MODULE, '-o', path.join(fresh, command)]
+    runProgram('nice', [...build, `./${command}`], { timeoutMs: 900_000 })
+  })
+  return path.join(built, command)
 }
 
 function filesOf(folder: string): string[] {
