@@ -1,6 +1,6 @@
-// The scene of a compacted partition that moves slowly between two log directories while the cleaner
-// runs. Keys are written and deleted, and transactions are committed and aborted. In the end every
-// key has its last value, no deleted key is back, and no aborted record is visible.
+// The scene of a compacted partition that moves slowly between two log directories while the
+// cleaner runs. Keys are written and deleted, and transactions are committed and aborted. In the
+// end every key has its last value, no deleted key is back, and no aborted record is visible.
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { AlterReplicaLogDirs } from '../../protocol/api/34-alter-replica-log-dirs.ts'
 import { type BatchFields, buildBatch } from '../../protocol/records/builder.ts'
