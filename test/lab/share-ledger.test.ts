@@ -99,7 +99,7 @@ test('each delivery counts, up to the limit; what a leader did not write down is
   ])
 })
 
-const storedAt = (offset) => [[{ offset, value: 'v', isAborted: false }]]
+const storedAt = (offset) => [[{ offset, key: 'k', value: 'v', isAborted: false }]]
 const startsAt = (startOffset) => ledger.written(0, { startOffset, stateBatches: [] })
 
 function loseAnswers(count): void {
