@@ -11,7 +11,7 @@ export function asTyped(text: string, program: string): string {
 }
 
 const COMMANDS =
-  'start|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage'
+  'start|run|cluster|ready|topics|produce|consume|transactions|mqtt|mirror|config|protocol|log|kafka|storage|schema-registry|rest-proxy'
 const COMMAND = new RegExp(`(?<![\\w/.-])samsa(?= (?:${COMMANDS})\\b)`, 'g')
 
 /** A topic wants more replicas than there are brokers: the way to go on. */

@@ -83,6 +83,8 @@ export class Instruments {
       }
     return {
       isDebug: log.isDebug,
+      ...(log.level !== undefined && { level: log.level }),
+      setLevel: (level) => log.setLevel?.(level),
       debug: (message, facts) => log.debug(message, facts),
       info: both('info'),
       warn: both('warn'),

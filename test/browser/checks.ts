@@ -8,7 +8,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { type Check, create, send, until } from './scene.ts'
 import { startConsole, Visitor } from './visitor.ts'
 import { classPath, TOOLS_VERSION } from '../apache/libs.ts'
-import { startProgram } from '../apache/program.ts'
+import { programOutput, startProgram } from '../apache/program.ts'
 import { pythonOf } from '../interop/matrix/clients/python.ts'
 import { JVM } from '../interop/toolbox.ts'
 
@@ -393,6 +393,9 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     // Apache Kafka takes metrics only with a plugin, and tells them to nobody.
     if (scene.start === undefined) return
     const own = await scene.start()
+    const subscription = ['--alter', '--name', 'all', '--metrics', '*', '--interval', '10000']
+    const at = ['--bootstrap-server', own.bootstrap]
+    await programOutput('bin/kafka-client-metrics.sh', [...at, ...subscription])
     const logFile = 'logs/console-pushed.log'
     const options = ['--bootstrap-server', own.bootstrap, '--topic', 'measured']
     const java = startProgram(

@@ -199,7 +199,7 @@ export const securityKeys = {
   }),
   'sasl.oauthbearer.expected.audience': list('', {
     distinct: true,
-    doc: 'A token must name one of these audiences. If empty, tokens with an aud claim are rejected.',
+    doc: 'A token must name one of these audiences; if empty, tokens with an aud claim are rejected.',
   }),
   'sasl.oauthbearer.expected.issuer': string(null, {
     doc: 'Issuer that a token must name.',
