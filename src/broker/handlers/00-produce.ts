@@ -69,14 +69,17 @@ function serve(context: RequestContext<Reply>, request: Request): Reply | Later<
 }
 
 function run(pending: PendingProduce, request: Request): Reply | Later<Reply> {
-  const isTransactional = hasTransactional(request)
-  const isForbidden = isTransactional && !pending.mayWriteIn(request.transactionalId)
   const { topicData, timeoutMs } = request
-  if (isTransactional && !isForbidden) return pending.runInTransaction(request)
-  if (partitionsIn(topicData) > PARTITIONS_AT_ONCE) {
-    return pending.runInSlices(topicData, isForbidden, timeoutMs)
+  let refusal: number | undefined
+  if (hasTransactional(request)) {
+    const write = pending.transactionOf(request)
+    if (typeof write !== 'number') return pending.runInTransaction(request, write)
+    refusal = write
   }
-  pending.run(topicData, isForbidden)
+  if (partitionsIn(topicData) > PARTITIONS_AT_ONCE) {
+    return pending.runInSlices(topicData, refusal, timeoutMs)
+  }
+  pending.run(topicData, refusal)
   return pending.start(timeoutMs)
 }
 
@@ -124,23 +127,30 @@ function partitionOf(
   return typeof topic === 'number' ? undefined : context.node.partitions.get(topic, index)
 }
 
-/** All transactional batches of a request are of one producer. */
-function transactionOf(context: RequestContext<Reply>, request: Request): TxnWrite {
+/** The transactional batches of a request, or the error code for all of its partitions. */
+function transactionOf(context: RequestContext<Reply>, request: Request): TxnWrite | number {
   const { version } = context
+  const { transactionalId } = request
+  // Nobody may append transactional records without naming the transaction.
+  if (transactionalId === null || !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+  }
   const places: TxnWrite['places'][number][] = []
   const producer = { producerId: -1, producerEpoch: -1 }
   for (const { name, topicId, partitionData } of request.topicData) {
     const topic = topicName(context, name, topicId)
     for (const { index, records } of partitionData) {
       if (typeof topic === 'number' || records === null || !startsTransactional(records)) continue
-      const batch = new BatchView(records)
-      producer.producerId = batch.producerId
-      producer.producerEpoch = batch.producerEpoch
-      places.push({ topic, index, baseSequence: batch.baseSequence })
+      const { producerId, producerEpoch, baseSequence } = new BatchView(records)
+      const isSame = producerId === producer.producerId && producerEpoch === producer.producerEpoch
+      // The coordinator is asked about one producer only.
+      if (places.length > 0 && !isSame) return errors.INVALID_PRODUCER_ID_MAPPING
+      Object.assign(producer, { producerId, producerEpoch })
+      places.push({ topic, index, baseSequence })
     }
   }
   const support = version >= 12 ? 'add' : version >= 11 ? 'abortable' : 'verify'
-  return { transactionalId: request.transactionalId ?? '', ...producer, places, support }
+  return { transactionalId, ...producer, places, support }
 }
 
 /** Producers know few errors of coordinators. This one makes them try again at once. */
@@ -173,11 +183,8 @@ class PendingProduce {
     this.#acks = acks
   }
 
-  /** Nobody may append transactional records without naming the transaction. */
-  mayWriteIn(transactionalId: string | null): boolean {
-    return (
-      transactionalId !== null && may(this.#context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
-    )
+  transactionOf(request: Request): TxnWrite | number {
+    return transactionOf(this.#context, request)
   }
 
   /** Looks at batches that unfold to much, in slices between other requests, and then does what any
@@ -224,23 +231,24 @@ class PendingProduce {
     return (this.#later ??= this.#context.later('effects to come'))
   }
 
-  run(topicData: readonly TopicData[], isForbidden: boolean): void {
+  /** `refusal` is an error code for all partitions. */
+  run(topicData: readonly TopicData[], refusal: number | undefined): void {
     // One topic and one partition are the rule: they cost no closures.
     this.#topics =
       topicData.length === 1
-        ? [this.#runTopic(topicData[0]!, isForbidden)]
-        : topicData.map((topic) => this.#runTopic(topic, isForbidden))
+        ? [this.#runTopic(topicData[0]!, refusal)]
+        : topicData.map((topic) => this.#runTopic(topic, refusal))
   }
 
   /** Once the coordinator of the transaction has said that its producer may write there. */
-  runInTransaction(request: Request): Reply | Later<Reply> {
+  runInTransaction(request: Request, write: TxnWrite): Reply | Later<Reply> {
     const { topicData, timeoutMs } = request
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
     let later: Later<Reply> | undefined
     let answer: Reply | Later<Reply> | undefined
-    admitWrites(this.#context.node, transactionOf(this.#context, request), (admission) => {
+    admitWrites(this.#context.node, write, (admission) => {
       this.#admission = admission
-      const steps = this.#steps(topicData, false, of)
+      const steps = this.#steps(topicData, undefined, of)
       while (steps.next().done !== true);
       answer = this.start(timeoutMs)
       if (later !== undefined && answer !== later) later.answer(answer as Reply)
@@ -255,7 +263,7 @@ class PendingProduce {
    * before the answer. */
   runInSlices(
     topicData: readonly TopicData[],
-    isForbidden: boolean,
+    refusal: number | undefined,
     timeoutMs: number,
   ): Later<Reply> {
     const { node } = this.#context
@@ -264,7 +272,7 @@ class PendingProduce {
     this.#open = 1
     const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
     let isRunning = true
-    inSlices(node.clock, this.#steps(topicData, isForbidden, of), (error) => {
+    inSlices(node.clock, this.#steps(topicData, refusal, of), (error) => {
       isRunning = false
       if (error !== undefined) {
         node.unexpected(error)
@@ -286,15 +294,13 @@ class PendingProduce {
 
   *#steps(
     topicData: readonly TopicData[],
-    isForbidden: boolean,
+    refusal: number | undefined,
     of: { readonly records: (view: Buffer) => Buffer },
   ): Generator<void, void> {
     const topics: TopicReply[] = []
     this.#topics = topics
     for (const { name, topicId, partitionData } of topicData) {
-      const topic = isForbidden
-        ? errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-        : topicName(this.#context, name, topicId)
+      const topic = refusal ?? topicName(this.#context, name, topicId)
       const partitionResponses: PartitionReply[] = []
       topics.push({ name, topicId, partitionResponses })
       for (const { index, records: view } of partitionData) {
@@ -305,10 +311,8 @@ class PendingProduce {
     }
   }
 
-  #runTopic({ name, topicId, partitionData }: TopicData, isForbidden: boolean): TopicReply {
-    const topic = isForbidden
-      ? errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-      : topicName(this.#context, name, topicId)
+  #runTopic({ name, topicId, partitionData }: TopicData, refusal: number | undefined): TopicReply {
+    const topic = refusal ?? topicName(this.#context, name, topicId)
     const partitionResponses =
       partitionData.length === 1
         ? [this.#runPartition(partitionData[0]!, topic)]

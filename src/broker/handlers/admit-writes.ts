@@ -8,7 +8,7 @@ import { effectiveValue } from '../../config/layers.ts'
 import type { PartitionsRequest } from '../coordinator/txn/messages.ts'
 import type { MarkerOutcome } from '../coordinator/txn/marker-sender.ts'
 import type { Partition } from '../partition/partition.ts'
-import { TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
+import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
 import type { Node } from './node.ts'
 import type { Check, WaitingWrite } from './verifications.ts'
 
@@ -62,16 +62,29 @@ interface Place {
 }
 
 /** The partitions in which this write would open a transaction. */
-function unopened(node: Node, { places, producerId, producerEpoch }: TxnWrite): Place[] {
+function unopened(node: Node, write: TxnWrite): Place[] {
   const found: Place[] = []
-  for (const { topic, index, baseSequence } of places) {
-    const partition = node.partitions.get(topic, index)
-    if (partition === undefined || partition.check(-1) !== errors.NONE) continue
-    const known = partition.log.producers.get(producerId)
-    if (known?.currentTxnFirstOffset !== undefined && known.epoch === producerEpoch) continue
+  for (const { topic, index, baseSequence } of write.places) {
+    const partition = served(node, topic, index)
+    if (partition === undefined || hasOpenTransaction(partition, write)) continue
     found.push({ partition, baseSequence })
   }
   return found
+}
+
+function served(node: Node, topic: string, index: number): Partition | undefined {
+  const partition = node.partitions.get(topic, index)
+  return partition?.check(-1) === errors.NONE ? partition : undefined
+}
+
+function hasOpenTransaction({ log }: Partition, { producerId, producerEpoch }: TxnWrite): boolean {
+  const known = log.producers.get(producerId)
+  return known?.currentTxnFirstOffset !== undefined && known.epoch === producerEpoch
+}
+
+interface Leadership {
+  readonly partition: Partition
+  readonly leaderEpoch: number
 }
 
 /** One write, until the coordinator has answered or a later epoch of its producer has come. */
@@ -84,6 +97,8 @@ class PendingAdmission implements WaitingWrite {
   readonly #admitted: (admission: Admission) => void
   /** By the name of the partition; undefined where the write was fenced before its check began. */
   readonly #checks = new Map<string, Check | undefined>()
+  /** Every partition of the write at the start, by name; undefined if it was not served. */
+  readonly #leaderships = new Map<string, Leadership | undefined>()
   #isOver = false
 
   constructor(node: Node, write: TxnWrite, admitted: (admission: Admission) => void) {
@@ -97,6 +112,11 @@ class PendingAdmission implements WaitingWrite {
 
   start(places: readonly Place[]): void {
     const { transactionalId, producerId, producerEpoch } = this.#write
+    for (const { topic, index } of this.#write.places) {
+      const partition = served(this.#node, topic, index)
+      const leadership = partition && { partition, leaderEpoch: partition.leaderEpoch }
+      this.#leaderships.set(`${topic}-${index}`, leadership)
+    }
     for (const { partition } of places) this.#checks.set(partition.name, undefined)
     for (const { partition, baseSequence } of places) {
       const logged = partition.log.producers.get(producerId)?.epoch ?? producerEpoch
@@ -131,7 +151,9 @@ class PendingAdmission implements WaitingWrite {
         !COORDINATOR_IS_BUSY.has(outcome(topic, index)),
     )
     this.#release()
-    if (isOutdated) admitWrites(this.#node, this.#write, this.#admitted)
+    // Only an epoch that changes with every transaction makes it safe to ask again. Otherwise the
+    // write could be verified against the producer's next transaction, and be committed with it.
+    if (isOutdated && this.supportsEpochBump) admitWrites(this.#node, this.#write, this.#admitted)
     else this.#admit(outcome)
   }
 
@@ -146,11 +168,29 @@ class PendingAdmission implements WaitingWrite {
     this.#admitted({
       of: (topic, index) => {
         const name = `${topic}-${index}`
-        if (!this.#checks.has(name)) return undefined
-        const errorCode = asProducersKnowIt(outcome(topic, index), this.#write.support)
-        return errorCode === errors.NONE ? this.#checks.get(name) : errorCode
+        if (!this.#leaderships.has(name)) return undefined
+        const errorCode = this.#checks.has(name) ? outcome(topic, index) : errors.NONE
+        if (errorCode !== errors.NONE) return asProducersKnowIt(errorCode, this.#write.support)
+        return this.#errorAfterWaiting(topic, index) ?? this.#checks.get(name)
       },
     })
+  }
+
+  /** Returns an error code if the partition has changed since the start in a way that makes the
+   * write unverified. This also applies to partitions that needed no check then. */
+  #errorAfterWaiting(topic: string, index: number): number | undefined {
+    const name = `${topic}-${index}`
+    const partition = served(this.#node, topic, index)
+    const before = this.#leaderships.get(name)
+    const isSame = partition === before?.partition && partition?.leaderEpoch === before?.leaderEpoch
+    if (partition === undefined || !isSame) {
+      return topic === GROUP_METADATA_TOPIC ? errors.NOT_COORDINATOR : errors.NOT_LEADER_OR_FOLLOWER
+    }
+    const check = this.#checks.get(name)
+    if (check !== undefined && this.#node.verifications.holds(check)) return undefined
+    if (hasOpenTransaction(partition, this.#write)) return undefined
+    const loggedEpoch = partition.log.producers.get(this.producerId)?.epoch ?? this.epoch
+    return loggedEpoch > this.epoch ? errors.INVALID_PRODUCER_EPOCH : errors.INVALID_TXN_STATE
   }
 }
 

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { Node } from '../../../src/broker/handlers/node.ts'
@@ -30,7 +31,7 @@ async function setUp() {
   const leader = await find(GROUPS, 'g')
   let [transactionalId, coordinator] = ['', leader]
   while (coordinator === leader) coordinator = await find(TRANSACTIONS, (transactionalId += 'x'))
-  await bench.createTopic('t', [leader])
+  await bench.createTopic('t', [leader], [leader])
   await bench.pass(500)
   bench.wires.delayMs = () => 2
   const nextEpoch = async () => {
@@ -45,7 +46,7 @@ async function setUp() {
     if (request.api.key === AddPartitionsToTxn.key) asked.push(bench.clock.monotonic())
     call(to, request, done)
   }
-  return { bench, leader, coordinator, nextEpoch, asked }
+  return { bench, links, leader, coordinator, nextEpoch, asked }
 }
 
 /** Each sends on a connection of its own, and returns how to read the answer. */
@@ -107,4 +108,106 @@ test('a coordinator that is gone is asked once for a write, also when a marker c
   await bench.pass(200)
   expect(answer()).toBe('NOT_ENOUGH_REPLICAS')
   expect(asked).toHaveLength(1)
+})
+
+/** One transactional batch for each partition of t. Returns how to read their errors. */
+function produceTo(link, version, transactionalId, batches) {
+  const partitionData = batches.map(({ index, ...fields }) => ({
+    index,
+    records: batchOf(['one'], { baseSequence: 0, ...fields, transactional: true }),
+  }))
+  const topicData = [{ name: 't', partitionData }]
+  const sent = link.send(Produce, version, { transactionalId, acks: 1, timeoutMs: 1000, topicData })
+  return () => sent.reply?.responses[0].partitionResponses.map((one) => errorName(one.errorCode))
+}
+
+describe('a write of the older transaction protocol, whose epoch stays the same', () => {
+  async function begin() {
+    const cluster = await setUp()
+    const { bench, links, leader, coordinator } = cluster
+    const { transactionalId, ...producer } = await cluster.nextEpoch()
+    await links.ask(coordinator, AddPartitionsToTxn, 3, {
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producer.producerId,
+      v3AndBelowProducerEpoch: producer.producerEpoch,
+      v3AndBelowTopics: [{ name: 't', partitions: [0, 1] }],
+    })
+    const write = (...batches) => {
+      const all = batches.map((batch) => ({ ...producer, ...batch }))
+      return produceTo(bench.link(leader), 9, transactionalId, all)
+    }
+    const abortInPartition0 = () => {
+      const topics = [{ name: 't', partitionIndexes: [0] }]
+      const marker = { ...producer, transactionResult: false, coordinatorEpoch: 0, topics }
+      return links.ask(leader, WriteTxnMarkers, 1, { markers: [marker] })
+    }
+    return { ...cluster, write, abortInPartition0 }
+  }
+
+  // It would become part of the producer's next transaction.
+  test('is rejected if its transaction ends while it is being verified', async () => {
+    const { bench, leader, coordinator, write, abortInPartition0 } = await begin()
+    bench.wires.cut(leader, coordinator)
+    const late = write({ index: 0 })
+    await bench.pass(50)
+    await abortInPartition0()
+    bench.wires.mend(leader, coordinator)
+    await bench.pass(1000)
+    expect([late(), bench.valuesOnDisk(leader, 't-0').includes('one')]).toEqual([
+      ['INVALID_TXN_STATE'],
+      false,
+    ])
+  })
+
+  // It would open a transaction that nobody ends.
+  test('is rejected if its transaction ends while another partition is being verified', async () => {
+    const { bench, leader, coordinator, write, abortInPartition0 } = await begin()
+    write({ index: 0 })
+    await bench.pass(200)
+    bench.wires.cut(leader, coordinator)
+    const late = write({ index: 0, baseSequence: 1 }, { index: 1 })
+    await bench.pass(50)
+    await abortInPartition0()
+    bench.wires.mend(leader, coordinator)
+    await bench.pass(1000)
+    expect(late()).toEqual(['INVALID_TXN_STATE', 'NONE'])
+  })
+
+  test('is acknowledged twice and written once if its retry is verified with it', async () => {
+    const { bench, leader, coordinator, write } = await begin()
+    bench.wires.cut(leader, coordinator)
+    const attempts = [write({ index: 0 }), write({ index: 0 })]
+    await bench.pass(50)
+    bench.wires.mend(leader, coordinator)
+    await bench.pass(1000)
+    expect(attempts.flatMap((errors) => errors())).toEqual(['NONE', 'NONE'])
+    expect(bench.valuesOnDisk(leader, 't-0')).toEqual(['one'])
+  })
+})
+
+test('a partition that gets its leader while a write waits does not skip verification', async () => {
+  const { bench, leader, coordinator, nextEpoch } = await setUp()
+  const { transactionalId, ...producer } = await nextEpoch()
+  const partition = (bench.node(leader).parts as Node).partitions.get('t', 0)
+  partition.fence()
+  bench.wires.cut(leader, coordinator)
+  const batches = [0, 1].map((index) => ({ ...producer, index }))
+  const written = produceTo(bench.link(leader), 12, transactionalId, batches)
+  await bench.pass(50)
+  partition.reopened(partition.log)
+  bench.wires.mend(leader, coordinator)
+  await bench.pass(1000)
+  // The coordinator does not know of t-0, so no marker would ever end the transaction there.
+  expect(written()).toEqual(['NOT_LEADER_OR_FOLLOWER', 'NONE'])
+})
+
+test('rejects a request with the transactional batches of two producers', async () => {
+  const { bench, leader, nextEpoch } = await setUp()
+  const { transactionalId, ...producer } = await nextEpoch()
+  const written = produceTo(bench.link(leader), 12, transactionalId, [
+    { ...producer, producerId: producer.producerId + 1, index: 0 },
+    { ...producer, index: 1 },
+  ])
+  await bench.pass(200)
+  expect(written()).toEqual(['INVALID_PRODUCER_ID_MAPPING', 'INVALID_PRODUCER_ID_MAPPING'])
 })
