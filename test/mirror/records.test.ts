@@ -5,6 +5,7 @@ import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
+import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/builder.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
@@ -179,6 +180,27 @@ test('local clients cannot write to a mirrored topic, not even a marker, but to 
   await bench.pass(2000)
   expect(logOf(here, 't')).toEqual(logOf(there, 't'))
   expect(readCommitted(here, 'own')).toEqual(['mine'])
+  await run.stop()
+})
+
+test('an administrator cannot end a transaction of the source in a mirrored topic', async () => {
+  const { bench, there } = await MirrorBench.withSource()
+  createTopic(there, 't')
+  const producer = producerOn(there, 'remote')
+  producer.add('t')
+  producer.produce('t', ['open'])
+  const run = await bench.follow()
+  const { producerId, epoch: producerEpoch } = producer
+  const topics = [{ name: 't', partitionIndexes: [0] }]
+  const marker = {
+    producerId,
+    producerEpoch,
+    transactionResult: false,
+    coordinatorEpoch: 0,
+    topics,
+  }
+  const reply = bench.link().ask(WriteTxnMarkers, 1, { markers: [marker] })
+  expect(reply.markers[0]!.topics[0]!.partitions[0]!.errorCode).toBe(errors.POLICY_VIOLATION)
   await run.stop()
 })
 

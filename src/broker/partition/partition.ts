@@ -7,6 +7,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { EMPTY_SLICE, type LogSlice } from '../../../storage/log/log-slice.ts'
 import type { Log, Truncated } from '../../../storage/log/log.ts'
@@ -314,18 +315,25 @@ export class Partition implements AppendTarget {
     try {
       return appendBatch(this, request)
     } catch (error) {
-      // The log has failed, or an invariant broke in the middle: what this partition knows of its
-      // log is not to be believed.
-      this.fence()
+      // The search for a retried batch changes nothing, so its I/O error is that of any other read.
+      const isRead = error instanceof LogFailure && error.operation === 'read'
+      // Otherwise the log has failed, or an invariant broke in the middle: what this partition
+      // knows of its log is not to be believed.
+      if (isRead) this.#readFailed(error)
+      else this.fence()
       if (!(error instanceof LogFailure)) throw error
       return { ...NOT_APPENDED, errorCode: errors.KAFKA_STORAGE_ERROR }
     }
   }
 
-  /** The next offset is the source's. A transaction that added this partition has no records in
-   * it, so it ends without a marker. */
-  #notInMirror({ origin }: AppendRequest): AppendResult {
-    if (origin === 'coordinator') return { ...NOT_APPENDED, errorCode: errors.NONE }
+  /** The next offset is the source's. A local transaction that added this partition has no records
+   * in it, so it ends without a marker. Only the source can end a transaction that has records. */
+  #notInMirror({ origin, bytes }: AppendRequest): AppendResult {
+    if (origin === 'coordinator') {
+      const producer = this.log.producers.get(new BatchView(bytes).producerId)
+      const hasRecords = producer?.currentTxnFirstOffset !== undefined
+      if (!hasRecords) return { ...NOT_APPENDED, errorCode: errors.NONE }
+    }
     const errorMessage = `${this.topic} takes no records while it is mirrored from another cluster.`
     return { ...NOT_APPENDED, errorCode: errors.POLICY_VIOLATION, errorMessage }
   }
@@ -397,10 +405,14 @@ export class Partition implements AppendTarget {
     try {
       return look()
     } catch (error) {
-      if (this.log.state === 'failed') this.fence()
-      else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
+      this.#readFailed(error)
       return refuse(errors[this.#isDamagedForGood() ? 'CORRUPT_MESSAGE' : 'KAFKA_STORAGE_ERROR'])
     }
+  }
+
+  #readFailed(error: unknown): void {
+    if (this.log.state === 'failed') this.fence()
+    else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
   }
 
   /** The waiter is told when what it requires is written (or also replicated). */

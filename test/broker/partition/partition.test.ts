@@ -148,6 +148,19 @@ test('a fenced partition serves again over its own log, and over one that was op
   expect(partition.highWatermark).toBe(9)
 })
 
+test('a waiting append is acknowledged when the log is cleared, and is not written later', () => {
+  const { partition, append, flush } = opened()
+  const results: number[] = []
+  append()
+  partition.awaitAppend({ requiredOffset: 3, settled: (_, code) => results.push(code) }, true)
+  expect(partition.clear()).toBeUndefined()
+  flush()
+  expect([results, partition.log.logEndOffset]).toEqual([[errors.NONE], 0])
+  append()
+  flush()
+  expect([results, partition.highWatermark]).toEqual([[errors.NONE], 3])
+})
+
 test('a waiter that throws keeps no other from being told', () => {
   const { partition, append, flush, unexpected } = opened()
   expect(append()).toBe(errors.NONE)
@@ -210,6 +223,22 @@ test('an append that meets damage is answered with a storage error and fences th
   expect(partition.log.failure?.damage).toMatchObject({ file, position: 0 })
   expect([append(), unexpected]).toEqual([errors.KAFKA_STORAGE_ERROR, []])
   expect(readFile(kit.memory, file)).toEqual(bytes)
+})
+
+test('a read that fails while a retry is looked up does not fence the partition', () => {
+  const send = ({ partition }: { partition: Partition }, baseSequence: number) => {
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence }
+    const bytes = buildBatch([{ timestamp: NOW, key: null, value: null }], producer)
+    return partition.append({ bytes, version: 9, origin: 'client' }).errorCode
+  }
+  const before = opened()
+  expect([send(before, 0), send(before, 1)]).toEqual([errors.NONE, errors.NONE])
+  expect(before.partition.log.close()).toBeUndefined()
+  const after = opened(before.kit, { cleanShutdown: true, recoveryPoint: 2 })
+  after.files.decide(({ kind }) => (kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined))
+  expect([send(after, 0), after.partition.state]).toEqual([errors.KAFKA_STORAGE_ERROR, 'leader'])
+  after.files.decide(() => undefined)
+  expect([send(after, 0), after.partition.log.logEndOffset]).toEqual([errors.NONE, 2])
 })
 
 test('bytes that cannot be read are a storage error and not an exception', () => {
