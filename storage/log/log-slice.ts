@@ -107,8 +107,14 @@ function fromFile(segments: SegmentList, span: Span): LogSlice {
 
 function regionSlice(segment: Segment, position: number, segmentEnd: number, span: Span): LogSlice {
   const { baseOffset, bytes, lastOffset } = segment.batchAt(position)
-  // The checksum does not cover the base offset. A damaged one would make the log look empty.
-  if (lastOffset >= segmentEnd) throw segment.damageAt(position)
+  // The checksum does not cover the base offset. A damaged one would make the reader skip records.
+  // Compaction leaves gaps too, but then the next batch starts above this one.
+  const next = position + bytes
+  const isAfterGap = baseOffset > span.offset && next < segment.writtenSize
+  const limitOffset = isAfterGap
+    ? Math.min(segment.batchAt(next).baseOffset, segmentEnd)
+    : segmentEnd
+  if (baseOffset < segment.baseOffset || lastOffset >= limitOffset) throw segment.damageAt(position)
   if (lastOffset >= span.end) return EMPTY_SLICE
   const most = span.minOneMessage ? Math.max(span.maxBytes, bytes) : span.maxBytes
   const limit = span.end >= segmentEnd ? segment.writtenSize : segment.positionOf(span.end)

@@ -241,11 +241,16 @@ export class Segment implements IndexOwner {
       if (from >= this.writtenSize) return this.writtenSize
       // The batch that the entry names must end with the entry's offset.
       let trusted = entry < 0
+      // A batch whose damaged base offset is too low would otherwise be skipped.
+      let isInOrder = true
+      let end = this.baseOffset
       const { position, damaged } = this.#file.scan(from, LOOKUP_WINDOW_BYTES, (batch) => {
         trusted ||= batch.lastOffset === index.offsetAt(entry)
-        return trusted && batch.lastOffset < offset
+        isInOrder = batch.baseOffset >= end
+        end = batch.nextOffset
+        return trusted && isInOrder && end <= offset
       })
-      if (trusted && !damaged) return position
+      if (trusted && isInOrder && !damaged) return position
       if (trusted || isRebuilt) throw this.damageAt(position)
       this.rebuildIndexes('an entry points at no batch')
     }

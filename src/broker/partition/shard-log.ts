@@ -1,7 +1,9 @@
 // A partition of __consumer_offsets as the log of its group shard: appends go through the leader's
 // own append, reads come from the written log. Knows no record of theirs.
 import { errorName, errors } from '../../../protocol/errors.ts'
+import { BatchView, checkBatch } from '../../../protocol/records/batch.ts'
 import type { Part } from '../../../protocol/wire/part.ts'
+import { whileInOrder } from '../../../storage/log/batch-order.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { Partition } from './partition.ts'
@@ -46,10 +48,37 @@ export class PartitionShardLog {
     return this.#partition.log.writtenEndOffset
   }
 
-  /** Whole batches from the one that holds `offset` on, copied out of the log. */
+  /** Whole batches from the one that holds `offset` on, copied out of the log. Damage fences the
+   * partition and throws, so that a coordinator never serves from a part of its state. */
   read(offset: number, maxBytes: number): Uint8Array {
-    const slice = this.#partition.log.read(offset, maxBytes, { minOneMessage: true })
-    return slice === 'OFFSET_OUT_OF_RANGE' ? new Uint8Array(0) : copyRead(slice)
+    try {
+      return this.#readIntact(offset, maxBytes)
+    } catch (error) {
+      if (this.#partition.log.state === 'failed') this.#partition.fence()
+      throw error
+    }
+  }
+
+  #readIntact(offset: number, maxBytes: number): Uint8Array {
+    const { log } = this.#partition
+    const slice = log.read(offset, maxBytes, { minOneMessage: true })
+    if (slice === 'OFFSET_OUT_OF_RANGE') return new Uint8Array(0)
+    const bytes = copyRead(slice)
+    let end = 0
+    for (const batch of whileInOrder(intactBatches(bytes))) end = batch.end
+    if (end > 0 || bytes.length === 0) return bytes.subarray(0, end)
+    const segments = log.segments()
+    const segment = segments.at(segments.floor(slice.firstOffset))!
+    throw log.failedRead(segment.damageAt(segment.positionOf(slice.firstOffset)))
+  }
+}
+
+/** Yields batches until one is incomplete or fails its CRC check. */
+function* intactBatches(bytes: Uint8Array): Generator<BatchView, void> {
+  for (let at = 0; checkBatch(bytes, at, bytes.length) === undefined;) {
+    const batch = new BatchView(bytes, at)
+    yield batch
+    at = batch.end
   }
 }
 

@@ -2,10 +2,13 @@
 // an empty or shorter log, and never an error that clients retry in silence.
 import { describe, expect, test } from 'vitest'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader-epoch.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { readFile, removeFile } from '../../../storage/fs/whole-file.ts'
-import { recordsIn } from '../../support/batches.ts'
+import { batchesIn, recordsIn } from '../../support/batches.ts'
 import { BrokerBench, DATA } from '../../support/broker-bench.ts'
 import { append, createTopic, fetchDraft, fetched, offsetAt } from '../../support/requests.ts'
 
@@ -16,7 +19,9 @@ const LATEST = -1
 
 /** Ten records are in the closed segment. After the restart none is served from memory. */
 async function withClosedSegment() {
-  const bench = await BrokerBench.start()
+  const bench = await BrokerBench.start({
+    set: ['share.coordinator.state.topic.num.partitions=1'],
+  })
   createTopic(bench.link(), 't', { configs: { 'segment.bytes': '1048576' } })
   for (let i = 0; i < RECORDS; i++) append(bench.link(), 't', [`${i}`.padEnd(100_000, '.')])
   await bench.stop()
@@ -25,9 +30,9 @@ async function withClosedSegment() {
 }
 
 /** Changes the file in place, so that open descriptors see the change. */
-function damage(bench, change) {
-  const bytes = change(Buffer.from(readFile(bench.memory, SEGMENT)!))
-  const file = bench.memory.open(SEGMENT, 'read-write')
+function damage(bench, change, path = SEGMENT) {
+  const bytes = change(Buffer.from(readFile(bench.memory, path)!))
+  const file = bench.memory.open(path, 'read-write')
   file.truncate(0)
   file.write(bytes, 0, bytes.length, 0)
   file.close()
@@ -48,6 +53,16 @@ function consume(bench) {
 
 const zerosInFront = (bytes) => Buffer.concat([Buffer.alloc(12), bytes])
 
+/** The checksum covers neither the base offset nor the length of a batch. */
+const setBaseOffset = (batch, offset) => (bytes) => {
+  batchesIn(bytes)[batch]!.setBaseOffset(offset)
+  return bytes
+}
+const setLength = (batch, length) => (bytes) => {
+  bytes.writeInt32BE(length, batchesIn(bytes)[batch]!.start + 8)
+  return bytes
+}
+
 describe('a closed segment that is damaged while the broker runs', () => {
   test.each([
     ['12 zero bytes in front', zerosInFront],
@@ -64,6 +79,22 @@ describe('a closed segment that is damaged while the broker runs', () => {
     expect(errorName(fetched(bench.link().ask(Fetch, 12, draft)).errorCode)).toBe('CORRUPT_MESSAGE')
     expect(consume(bench)).toBe('CORRUPT_MESSAGE')
     expect(bench.lines.join('\n')).toContain('samsa log repair')
+  })
+
+  test.each([
+    ['lower', 1],
+    ['higher', 7],
+  ])('does not skip the records of a batch whose base offset became %s', async (_, offset) => {
+    const bench = await withClosedSegment()
+    // Without entries in the index, which would disagree with the batch.
+    createTopic(bench.link(), 'small')
+    for (let i = 0; i < 10; i++) append(bench.link(), 'small', [`${i}`])
+    await bench.settled(bench.broker().logs.roll('small'))
+    await bench.stop()
+    await bench.start()
+    damage(bench, setBaseOffset(3, offset), SEGMENT.replace('t-0', 'small-0'))
+    const reply = bench.link().ask(Fetch, 12, fetchDraft('small', { offset: 3 }))
+    expect(errorName(fetched(reply).errorCode)).toBe('CORRUPT_MESSAGE')
   })
 
   test('a fetch that spans the cut end of the file fails before anything is sent', async () => {
@@ -104,4 +135,34 @@ test('an I/O error stays a retriable storage error', async () => {
     path === SEGMENT && kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined,
   )
   expect(consume(bench)).toBe('KAFKA_STORAGE_ERROR')
+})
+
+test.each([
+  ['a base offset beyond the end of the log', setBaseOffset(1, 1000)],
+  ['a lower base offset', setBaseOffset(2, 0)],
+  ['a length of zero', setLength(1, 0)],
+  ['a changed record', (bytes) => bytes.fill(7, bytes.length - 3)],
+])('a group coordinator does not load a damaged log: %s', async (_, change) => {
+  const bench = await BrokerBench.start({ set: ['offsets.topic.num.partitions=1'] })
+  const link = bench.link()
+  createTopic(link, 't')
+  link.ask(FindCoordinator, 3, { key: 'g' })
+  bench.settle()
+  for (const committedOffset of [1, 2, 3]) {
+    // The second batch ends the loader's first read.
+    const count = committedOffset === 2 ? 15 : 1
+    const partition = { partitionIndex: 0, committedOffset, committedMetadata: '.'.repeat(4000) }
+    const topics = [{ name: 't', partitions: Array.from({ length: count }, () => partition) }]
+    link.ask(OffsetCommit, 8, { groupId: 'g', memberId: '', topics })
+  }
+  await bench.settled(bench.broker().logs.roll('__consumer_offsets'))
+  await bench.stop()
+  damage(bench, change, SEGMENT.replace('t-0', '__consumer_offsets-0'))
+  await bench.start()
+  bench.advance(1000)
+  const groups = [{ groupId: 'g', topics: null }]
+  const [group] = bench.link().ask(OffsetFetch, 8, { groups, requireStable: false }).groups
+  const offset = group!.topics[0]?.partitions[0]?.committedOffset
+  expect([errorName(group!.errorCode), offset]).toEqual(['NOT_COORDINATOR', undefined])
+  expect(bench.lines.join('\n')).toContain('samsa log repair')
 })

@@ -1,0 +1,58 @@
+// A replicated partition whose leader finds damage in its log.
+import { expect, test } from 'vitest'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { batchOf, valuesIn } from '../../support/batches.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { fetchDraft, fetched, produceDraft } from '../../support/requests.ts'
+
+const imageOf = (bench) => bench.node(3).parts.metadata.image().topicsByName.get('t').partitions[0]
+
+/** Broker 1 leads, broker 2 follows, and every read comes from the file. */
+async function setUp() {
+  const bench = await ClusterBench.start({ set: ['samsa.tail.cache.bytes=0'] })
+  await bench.createTopic('t', [1, 2])
+  await bench.pass(500)
+  const sent = bench.link(1).send(Produce, 9, produceDraft('t', batchOf(['one']), { acks: -1 }))
+  await bench.until(() => sent.reply !== undefined)
+  // The next append makes room in the cache by evicting the batch.
+  await bench.createTopic('other', [1])
+  await bench.pass(500)
+  bench.link(1).send(Produce, 9, produceDraft('other', batchOf(['two'])))
+  await bench.pass(500)
+  return bench
+}
+
+function damageLeader(bench) {
+  const file = bench.disk(1).open('/data/t-0/00000000000000000000.log', 'read-write')
+  file.write(Buffer.alloc(20), 0, 20, 0)
+  file.close()
+}
+
+async function fetchFrom(bench, id) {
+  const sent = bench.link(id).send(Fetch, 12, fetchDraft('t'))
+  await bench.until(() => sent.reply !== undefined)
+  const { errorCode, records } = fetched(sent.reply)
+  return errorCode === 0 ? valuesIn(records) : errorName(errorCode)
+}
+
+test('consumers get a retriable error, and an in-sync follower takes over', async () => {
+  const bench = await setUp()
+  damageLeader(bench)
+  expect(await fetchFrom(bench, 1)).toBe('KAFKA_STORAGE_ERROR')
+  await bench.until(() => imageOf(bench).leader === 2)
+  await bench.pass(500)
+  expect(await fetchFrom(bench, 2)).toEqual(['one'])
+})
+
+test('without another in-sync replica the error is CORRUPT_MESSAGE, and nobody leads', async () => {
+  const bench = await setUp()
+  await bench.stop(2)
+  await bench.until(() => imageOf(bench).isr.length === 1)
+  await bench.pass(500)
+  damageLeader(bench)
+  expect(await fetchFrom(bench, 1)).toBe('CORRUPT_MESSAGE')
+  await bench.until(() => imageOf(bench).leader === -1)
+  expect(await fetchFrom(bench, 1)).toBe('KAFKA_STORAGE_ERROR')
+})
