@@ -3,8 +3,10 @@
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errorName } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import { batchesIn, codecs, recordsIn } from '../../support/batches.ts'
@@ -15,12 +17,12 @@ const FILLER = '.'.repeat(100_000)
 const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
 const ABORTED = { producerId: 7, producerEpoch: 0, baseSequence: 0, transactional: true }
 
-async function start() {
+async function start(policy = 'compact') {
   const bench = await BrokerBench.start({
     set: ['log.dirs=/data,/b', 'log.cleaner.backoff.ms=100'],
   })
   const configs = {
-    'cleanup.policy': 'compact',
+    'cleanup.policy': policy,
     'delete.retention.ms': '500',
     'min.cleanable.dirty.ratio': '0',
     'segment.ms': '200',
@@ -120,3 +122,25 @@ test('compaction resumes when the move is cancelled', async () => {
   keepWriting(bench, 2)
   expect([directoryOf(bench), valuesOf(bench, 'key')]).toEqual(['/data/t-0', ['new']])
 })
+
+test.each([1, 8])(
+  'DeleteRecords up to offset %i during the move holds after it',
+  async (offset) => {
+    const bench = await start('delete')
+    startSlowMove(bench)
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
+    const deleted = bench.link().ask(DeleteRecords, 2, { topics, timeoutMs: 0 })
+    expect(deleted.topics[0]!.partitions).toMatchObject([{ errorCode: 0, lowWatermark: offset }])
+    for (let second = 0; second < 15; second++) bench.advance(1000)
+    bench.crash()
+    await bench.start()
+    const fetch = (from) => fetched(bench.link().ask(Fetch, 12, fetchDraft('t', { offset: from })))
+    expect([directoryOf(bench), errorName(fetch(offset - 1).errorCode)]).toEqual([
+      '/b/t-0',
+      'OFFSET_OUT_OF_RANGE',
+    ])
+    for (let at = offset; at < 12; at++) {
+      expect(String(recordsIn(fetch(at).records)[0]!.key)).toBe(`filler-${at}`)
+    }
+  },
+)
