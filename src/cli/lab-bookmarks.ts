@@ -6,6 +6,7 @@ import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { exchangeFile, readFile } from '../../storage/fs/whole-file.ts'
 import { NO_BOOKMARKS, readBookmarks } from '../lab/bookmarks.ts'
+import { endResponse, readBody } from '../net/http-messages.ts'
 import type { CommandContext } from './context.ts'
 
 const MOST_BOOKMARK_BYTES = 64 * 1024
@@ -42,20 +43,18 @@ export function serveBookmarks(
       response.end(JSON.stringify(kept))
     })
   }
-  const chunks: Buffer[] = []
-  let bytes = 0
-  request.on('data', (chunk: Buffer) => {
-    bytes += chunk.length
-    if (bytes <= MOST_BOOKMARK_BYTES) chunks.push(chunk)
-  })
-  request.on('end', () => {
-    if (bytes > MOST_BOOKMARK_BYTES) return void response.writeHead(413).end()
-    const bookmarks = readBookmarks(Buffer.concat(chunks).toString())
+  const save = (body: Buffer | undefined): void => {
+    if (body === undefined) {
+      response.writeHead(413, { 'content-length': 0 }).flushHeaders()
+      return endResponse(response, '')
+    }
+    const bookmarks = readBookmarks(body.toString())
     if (bookmarks === undefined) return void response.writeHead(400).end()
     onDisk(() => {
       makeDirectory(fs, path.dirname(file))
       exchangeFile(fs, file, JSON.stringify(bookmarks))
       response.writeHead(204).end()
     })
-  })
+  }
+  void readBody(request, response, MOST_BOOKMARK_BYTES).then(save, () => response.destroy())
 }

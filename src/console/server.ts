@@ -2,6 +2,7 @@
 // downloads. It serves this machine and the pages that it has served itself, and nobody else.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { readFile } from '../../storage/fs/whole-file.ts'
+import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../net/http-messages.ts'
 import { mayBeJson, strangerIn } from '../net/stranger.ts'
 import { addressOf, Around, type ConsoleOptions } from './around.ts'
 import { calls } from './calls.ts'
@@ -46,10 +47,8 @@ export class ConsoleServer {
     this.#page = page
   }
 
-  /** For http.createServer. Never rejects. */
+  /** For `httpServer`. Never rejects. */
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const left = new AbortController()
-    response.once('close', () => left.abort())
     try {
       const url = new URL(request.url ?? '/', 'http://localhost')
       const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
@@ -67,7 +66,7 @@ export class ConsoleServer {
         return void response.end()
       }
       const around = this.#named(name)
-      const exchange = { request, response, signal: left.signal }
+      const exchange = { request, response }
       if (pathname.startsWith('/api/'))
         await answer(around, pathname.slice('/api/'.length), exchange)
       else if (request.method !== 'GET' && request.method !== 'HEAD') {
@@ -77,7 +76,7 @@ export class ConsoleServer {
       else this.#file(pathname.slice(1), response)
     } catch (error) {
       if (response.headersSent) response.destroy()
-      else if (!left.signal.aborted) refuse(response, error)
+      else if (!response.destroyed) refuse(response, error)
     }
   }
 
@@ -106,8 +105,6 @@ export class ConsoleServer {
 interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** Aborted when the browser has left. */
-  readonly signal: AbortSignal
 }
 
 async function metrics(around: Around, response: ServerResponse): Promise<void> {
@@ -119,14 +116,15 @@ async function metrics(around: Around, response: ServerResponse): Promise<void> 
 async function answer(
   around: Around,
   name: string,
-  { request, response, signal }: Exchange,
+  { request, response }: Exchange,
 ): Promise<void> {
   if (!Object.hasOwn(calls, name)) throw new Refused(`There is no /api/${name}.`, 404)
   if (request.method !== 'POST') throw new Refused(`/api/${name} takes POST.`, 405)
   if (around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
     throw new Refused('This console was started with --read-only.', 403)
   }
-  const asked = await bodyOf(request)
+  const asked = await bodyOf(request, response)
+  const signal = goneSignal(request, response)
   const call = calls[name as keyof Calls] as (
     around: Around,
     asked: unknown,
@@ -144,7 +142,7 @@ async function answer(
 async function download(
   around: Around,
   query: URLSearchParams,
-  { response, signal }: Exchange,
+  { response }: Exchange,
 ): Promise<void> {
   const topic = query.get('topic') ?? ''
   const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
@@ -171,7 +169,7 @@ async function download(
   })
   if (first.done !== true) await write(response, first.value)
   for await (const piece of pieces) {
-    if (signal.aborted) return
+    if (response.destroyed) return
     await write(response, piece)
   }
   response.end()
@@ -198,19 +196,14 @@ function numberIn(text: string | null): number | null {
   return text === null || text === '' ? null : Number(text)
 }
 
-async function bodyOf(request: IncomingMessage): Promise<unknown> {
+async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
   if (!mayBeJson(request)) {
     throw new Refused('The body has to be JSON, with Content-Type: application/json.', 415)
   }
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length
-    if (bytes > MOST_BODY_BYTES) throw new Refused('The body is over 256 MB.', 413)
-    chunks.push(chunk)
-  }
+  const bytes = await readBody(request, response, MOST_BODY_BYTES)
+  if (bytes === undefined) throw new Refused('The body is over 256 MB.', 413)
   try {
-    const body = JSON.parse(Buffer.concat(chunks).toString()) as unknown
+    const body = JSON.parse(bytes.toString()) as unknown
     if (typeof body === 'object' && body !== null) return body
   } catch {
     // Said below.
@@ -228,12 +221,14 @@ async function answerLines(
   response.flushHeaders()
   try {
     for await (const line of lines) {
-      if (signal.aborted) return
+      signal.throwIfAborted()
       await write(response, `${JSON.stringify(line)}\n`)
     }
+    signal.throwIfAborted()
     response.end()
   } catch (error) {
-    if (!signal.aborted) response.end(`${JSON.stringify({ error: sentenceOf(error) })}\n`)
+    const message = signal.aborted ? HALF_CLOSED : sentenceOf(error)
+    if (!response.destroyed) response.end(`${JSON.stringify({ error: message })}\n`)
   }
 }
 
@@ -247,6 +242,11 @@ async function write(response: ServerResponse, text: string): Promise<void> {
 }
 
 function refuse(response: ServerResponse, error: unknown): void {
-  response.writeHead(statusOf(error), { ...HEADERS, 'content-type': 'application/json' })
-  response.end(JSON.stringify({ error: sentenceOf(error) }))
+  const body = JSON.stringify({ error: sentenceOf(error) })
+  response.writeHead(statusOf(error), {
+    ...HEADERS,
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+  })
+  endResponse(response, body)
 }

@@ -23,18 +23,38 @@ export interface HttpOptions {
 
 type Socket = IncomingMessage['socket']
 
+/** `serve` reads bodies with `readBody`, or calls `sendContinue`: 100 Continue is not automatic. */
 export function httpServer(options: HttpOptions, serve: RequestListener): Server {
   const connections = new HttpConnections(options)
   // Node's own limit is the one for a head that stops on an idle connection.
   const ofIdle = { keepAliveTimeout: 0, headersTimeout: PATIENCE_MS }
   const server = createServer(options.keepsIdle === true ? ofIdle : {}, (request, response) => {
     response.once('close', connections.begin(request))
-    serve(request, response)
+    if (toOriginForm(request)) return serve(request, response)
+    response.writeHead(400, { 'content-type': 'text/plain' })
+    response.end('The URL in the request line must have a host and no user name.\n')
   })
+  // Without this listener Node sends 100 Continue before the request has been checked.
+  server.on('checkContinue', (request, response) => server.emit('request', request, response))
+  // Without this property Node drops the responses to a client that has closed its sending side.
+  Object.assign(server, { httpAllowHalfOpen: true })
   server.on('connection', (socket) => connections.add(socket))
   // What fails after listen() is one accept (too many open files); the server goes on.
   server.once('listening', () => server.on('error', () => undefined))
   return server
+}
+
+/**
+ * Rewrites a target such as `http://host/path`, whose authority replaces the Host header
+ * (RFC 9112, 3.2.2). Returns false if that authority is invalid.
+ */
+function toOriginForm(request: IncomingMessage): boolean {
+  const [, host, rest] = /^https?:\/\/([^/?#]*)\/?(.*)$/is.exec(request.url ?? '') ?? []
+  if (host === undefined) return true
+  if (host === '' || host.includes('@')) return false
+  request.headers.host = host
+  request.url = `/${rest}`
+  return true
 }
 
 class HttpConnections {
@@ -51,6 +71,8 @@ class HttpConnections {
   add(socket: Socket): void {
     // The system ends a connection whose peer has vanished.
     socket.setKeepAlive(true)
+    // A connection that another server accepted would otherwise close when its client half-closes.
+    socket.allowHalfOpen = true
     socket.once('close', () => this.#forget(socket))
     this.#open.set(socket, 0)
     this.#awaitRequest(socket, true)

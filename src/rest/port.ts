@@ -3,6 +3,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
+import { endResponse, goneSignal, readBody, sendContinue } from '../net/http-messages.ts'
 import { httpServer } from '../net/http-server.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
 import { isOfBrowser, strangerIn } from '../net/stranger.ts'
@@ -64,7 +65,6 @@ export class RestPort<User = RestUser> {
   readonly #server: Server
   readonly #sockets = new Map<object, Socket>()
   readonly #logins = new WeakMap<object, Login<User>>()
-  readonly #awaitsContinue = new WeakSet<IncomingMessage>()
   readonly #handler: Promise<RestHandler<User>>
   #serve!: (handler: RestHandler<User>) => void
   #listening!: Listening
@@ -82,13 +82,6 @@ export class RestPort<User = RestUser> {
     this.#server = httpServer({ clock, keepsIdle: true, isStream }, (request, response) => {
       void this.#answer(request, response)
     })
-    // Without this listener Node sends 100 Continue before the request has been checked.
-    this.#server.on('checkContinue', (request, response) => {
-      this.#awaitsContinue.add(request)
-      this.#server.emit('request', request, response)
-    })
-    // Without this property Node drops the responses to a client that has closed its sending side.
-    Object.assign(this.#server, { httpAllowHalfOpen: true })
   }
 
   /** Requests wait until `serve`. Rejects with Node's own `code` (EADDRINUSE, ...). */
@@ -129,15 +122,12 @@ export class RestPort<User = RestUser> {
     this.#unanswered++
     const held = { bytes: 0 }
     try {
-      toOriginForm(request)
       this.#refuseStranger(request)
       const handler = await this.#handler
       const user = await this.#userOf(request)
       const isStream = this.#options.isStream?.(request) === true
-      if (!isStream && Number(request.headers['content-length']) > this.#options.mostBodyBytes)
-        throw this.#tooLarge()
-      if (this.#awaitsContinue.delete(request)) response.writeContinue()
-      const body = isStream ? Buffer.alloc(0) : await this.#bodyOf(request, held)
+      if (isStream) sendContinue(request, response)
+      const body = isStream ? Buffer.alloc(0) : await this.#bodyOf(request, response, held)
       const chunks = isStream ? request.iterator({ destroyOnReturn: false }) : undefined
       const { method = 'GET', url: target = '/', headers } = request
       const asked = { method, target, ...partsOf(target), headers, body, user }
@@ -214,32 +204,22 @@ export class RestPort<User = RestUser> {
     throw new RestError(401, why)
   }
 
-  async #bodyOf(request: IncomingMessage, held: { bytes: number }): Promise<Buffer> {
+  async #bodyOf(
+    request: IncomingMessage,
+    response: ServerResponse,
+    held: { bytes: number },
+  ): Promise<Buffer> {
     const { mostBodyBytes } = this.#options
-    const chunks: Buffer[] = []
-    await new Promise((resolve, reject) => {
-      const fail = (error: RestError): void => {
-        request.off('data', collect)
-        chunks.length = 0
-        reject(error)
+    const body = await readBody(request, response, mostBodyBytes, (bytes) => {
+      if (this.#heldBytes + bytes > MOST_HELD_BYTES) {
+        return new RestError(503, 'Too many large requests are under way: try again.')
       }
-      const collect = (chunk: Buffer): void => {
-        if (held.bytes + chunk.length > mostBodyBytes) return fail(this.#tooLarge())
-        if (this.#heldBytes + chunk.length > MOST_HELD_BYTES) {
-          return fail(new RestError(503, 'Too many large requests are under way: try again.'))
-        }
-        chunks.push(chunk)
-        held.bytes += chunk.length
-        this.#heldBytes += chunk.length
-      }
-      request.on('data', collect).once('end', resolve).once('error', reject)
-      if (request.destroyed) reject(new Error('the client has gone'))
+      held.bytes += bytes
+      this.#heldBytes += bytes
+      return undefined
     })
-    return Buffer.concat(chunks)
-  }
-
-  #tooLarge(): RestError {
-    return new RestError(413, `The body is over ${this.#options.mostBodyBytes} bytes.`)
+    if (body === undefined) throw new RestError(413, `The body is over ${mostBodyBytes} bytes.`)
+    return body
   }
 
   #send(request: IncomingMessage, response: ServerResponse, reply: ServedReply): void {
@@ -256,15 +236,10 @@ export class RestPort<User = RestUser> {
       'x-content-type-options': 'nosniff',
       'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
     })
-    const isStillSending =
-      !request.complete &&
-      !this.#awaitsContinue.has(request) &&
-      this.#options.isStream?.(request) !== true
-    if (more === undefined && !isStillSending) return void response.end(body)
-    response.write(body)
-    // Ending the response may close the connection, and a client that is still sending would then
-    // get a reset instead of the response.
-    if (more === undefined) request.once('end', () => response.end())
+    if (more !== undefined) response.write(body)
+    // The body of a stream may never end.
+    else if (this.#options.isStream?.(request) === true) response.end(body)
+    else endResponse(response, body)
   }
 }
 
@@ -276,30 +251,6 @@ async function sendParts(response: ServerResponse, parts: AsyncIterable<string>)
     if (!response.write(part)) await new Promise<void>((resolve) => (wake = resolve))
   }
   response.end()
-}
-
-/** A client that has exited looks the same as one that has only closed its sending side. */
-function goneSignal({ socket }: IncomingMessage, response: ServerResponse): AbortSignal {
-  if (response.destroyed || socket.readableEnded) return AbortSignal.abort()
-  const controller = new AbortController()
-  const abort = (): void => {
-    socket.off('end', abort)
-    controller.abort()
-  }
-  socket.once('end', abort)
-  response.once('close', abort)
-  return controller.signal
-}
-
-/** The authority of a target such as `http://host/path` replaces the Host header (RFC 9112, 3.2.2). */
-function toOriginForm(request: IncomingMessage): void {
-  const [, host, rest] = /^https?:\/\/([^/?#]*)\/?(.*)$/is.exec(request.url ?? '') ?? []
-  if (host === undefined) return
-  if (host === '' || host.includes('@')) {
-    throw new RestError(400, 'The URL in the request line needs a host, and must not have a user.')
-  }
-  request.headers.host = host
-  request.url = `/${rest}`
 }
 
 /** Not by URL, which would take the segments `.` and `..` for steps. Throws RestError. */

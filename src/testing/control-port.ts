@@ -6,6 +6,7 @@ import { isError } from '../../base/built-in-types.ts'
 import { systemClock } from '../../base/clock.ts'
 import { ClientError, KafkaError } from '../client/errors.ts'
 import { StartFailure } from '../config/start-failure.ts'
+import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../net/http-messages.ts'
 import { httpServer } from '../net/http-server.ts'
 import type { Address } from '../net/network.ts'
 import { mayBeJson, strangerIn } from '../net/stranger.ts'
@@ -72,8 +73,7 @@ async function serve(
   response: ServerResponse,
   version: string,
 ): Promise<void> {
-  const left = new AbortController()
-  response.once('close', () => left.abort())
+  const signal = goneSignal(request, response)
   try {
     const stranger = strangerIn(request)
     if (stranger !== undefined) return fail(response, 403, stranger)
@@ -84,25 +84,28 @@ async function serve(
     const { cluster, pathname } = clusterIn(url.pathname)
     const found = routeTo(request.method ?? '', pathname)
     if (typeof found === 'string') return fail(response, 404, found)
-    const body = await bodyOf(request)
+    const body = await bodyOf(request, response)
     const known = await target
     const { clusters } = known
     const asked: ControlRequest = {
       path: found.path,
       query: url.searchParams,
       body,
-      signal: left.signal,
+      signal,
       clusters,
       origin: `http://${request.headers.host}`,
     }
     const kafka =
       cluster === undefined ? kafkaFor(known, request) : (await clusters.named(cluster)).kafka
     const result = await found.route.run(await kafka, asked)
-    if (result instanceof Lines) await answerLines(response, result, left.signal)
+    if (result instanceof Lines) await answerLines(response, result)
     else answer(response, result)
   } catch (error) {
+    if (response.destroyed) return
+    const isCancelled = signal.aborted && error === signal.reason
     if (response.headersSent) response.destroy()
-    else if (!left.signal.aborted) fail(response, statusOf(error), sentenceOf(error))
+    else if (isCancelled) fail(response, 400, HALF_CLOSED)
+    else fail(response, statusOf(error), sentenceOf(error))
   }
 }
 
@@ -163,20 +166,15 @@ function matched(
   return path
 }
 
-async function bodyOf(request: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length
-    if (bytes > MOST_BODY_BYTES) throw new BadRequest(413, 'The body is over 64 MB.')
-    chunks.push(chunk)
-  }
-  if (bytes === 0) return undefined
+async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  const body = await readBody(request, response, MOST_BODY_BYTES)
+  if (body === undefined) throw new BadRequest(413, 'The body is over 64 MB.')
+  if (body.length === 0) return undefined
   if (!mayBeJson(request)) {
     throw new BadRequest(415, 'The body has to be JSON, with Content-Type: application/json.')
   }
   try {
-    return JSON.parse(Buffer.concat(chunks).toString()) as unknown
+    return JSON.parse(body.toString()) as unknown
   } catch (error) {
     throw new BadRequest(400, `The body is no JSON: ${(error as Error).message}`)
   }
@@ -214,15 +212,11 @@ function answer(response: ServerResponse, result: unknown): void {
   response.end(`${JSON.stringify(result, plain)}\n`)
 }
 
-async function answerLines(
-  response: ServerResponse,
-  { values }: Lines,
-  left: AbortSignal,
-): Promise<void> {
+async function answerLines(response: ServerResponse, { values }: Lines): Promise<void> {
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson' })
   response.flushHeaders()
   for await (const value of values) {
-    if (left.aborted) return
+    if (response.destroyed) return
     if (response.write(`${JSON.stringify(value, plain)}\n`)) continue
     await new Promise<void>((resolve) => {
       response.once('drain', resolve)
@@ -247,6 +241,12 @@ function fail(
   error: string,
   headers: Readonly<Record<string, string>> = {},
 ): void {
-  response.writeHead(status, { ...HEADERS, ...headers, 'content-type': 'application/json' })
-  response.end(`${JSON.stringify({ error })}\n`)
+  const body = `${JSON.stringify({ error })}\n`
+  response.writeHead(status, {
+    ...HEADERS,
+    ...headers,
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+  })
+  endResponse(response, body)
 }

@@ -213,13 +213,14 @@ describe('HTTP/1.1', () => {
   })
 
   test('an absolute-form target is served, and its host replaces the Host header', async () => {
-    const { call } = await opened()
+    const { call, raw } = await opened()
     expect((await call('GET', 'HTTP://registry:8081/host?a=b')).body).toEqual([
       'registry:8081',
       '/host?a=b',
     ])
     expect((await call('GET', 'http://other.example/host')).status).toBe(403)
-    expect((await call('GET', 'http://user@localhost/host')).status).toBe(400)
+    const { received } = await raw('GET http://user@localhost/host HTTP/1.1\r\nhost: a\r\n\r\n')
+    expect(await received()).toMatch(/^HTTP\/1.1 400 /)
   })
 
   test('requests are answered after the client has closed its side', async () => {

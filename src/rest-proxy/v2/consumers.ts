@@ -1,5 +1,6 @@
 // Version 2: the requests to consumer instances.
 import type { TopicPartition } from '../../client/topic-partition.ts'
+import { HALF_CLOSED } from '../../net/http-messages.ts'
 import { json, RestError, type RestRequest, type ServedReply } from '../../rest/exchange.ts'
 import { type Call, isTopicName, NO_CONTENT, refuse, type Route, type Routes } from '../call.ts'
 import { Fields } from '../fields.ts'
@@ -161,8 +162,7 @@ async function read(instance: Instance, request: Asked): Promise<ServedReply> {
   const gone = request.gone?.()
   const body = await instance.read({ timeoutMs, maxBytes, gone })
   if (gone?.aborted === true && body === '[]') {
-    const why = 'The client has closed its side of the connection, so records could be lost'
-    refuse(400, `${why}. Keep the connection open until the response arrives.`)
+    refuse(400, HALF_CLOSED)
   }
   return { type, body }
 }
