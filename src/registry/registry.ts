@@ -46,7 +46,7 @@ export class Registry {
       texts,
       registration: new Registration(catalog, texts),
       about: () => ({ ...store.about(), version }),
-      requireAllPermissions: (request) => refuseUnlessWriter(request, [store.topic]),
+      mayChangeEverything: ({ user }) => user.mayWrite(store.topic),
       write: async (request, decide, topic) => {
         await refuseUnlessWriter(
           request,

@@ -16,8 +16,8 @@ import { asUuid, isSameContent } from './content.ts'
 import { rulesOf } from './contracts.ts'
 import { clearForImport, deleteContext, deleteSubject, deleteVersion } from './deletion.ts'
 import { unlessEmpty } from './fields.ts'
-import { CODES, noSchema, noSubject, noVersion, refusal } from './refusals.ts'
-import { type Offer, readOffer, type Registered, type Registration } from './registration.ts'
+import { noSchema, noSubject, noVersion, refusal } from './refusals.ts'
+import { type Offer, readOffer, type Registration } from './registration.ts'
 import { isInvalidSchema, type SchemaTexts, TYPES } from './schema-texts.ts'
 import { changedConfig, refuseReadOnly } from './settings.ts'
 import {
@@ -46,8 +46,7 @@ export interface Served {
   readonly texts: SchemaTexts
   readonly registration: Registration
   readonly about: () => { version: string; clusterId: string; groupId: string }
-  /** Rejects with RestError unless the user may make every change. */
-  readonly requireAllPermissions: (request: RestRequest) => Promise<void>
+  readonly mayChangeEverything: (request: RestRequest) => boolean | Promise<boolean>
   /** Whoever may write to `topic` may make this change, besides those who may make all. */
   readonly write: (
     request: RestRequest,
@@ -263,15 +262,10 @@ async function register(call: Call): Promise<RestReply> {
     throw error
   })
   if (known !== undefined) return reply(known)
-  const force = async (error: unknown): Promise<Registered> => {
-    const isIncompatible = (error as Partial<RestError>).errorCode === CODES.incompatibleSchema
-    if (!isIncompatible || !flagOf(request, 'force')) throw error
-    // Overriding the compatibility level needs the same permission as changing it.
-    await call.requireAllPermissions(request)
-    return registration.register(offer, true)
-  }
+  // Overriding the compatibility level needs the same permission as changing it.
+  const isForced = flagOf(request, 'force') && (await call.mayChangeEverything(request))
   const decide = async (): Promise<Decision> => {
-    const { version, id, content, changes } = await registration.register(offer, false).catch(force)
+    const { version, id, content, changes } = await registration.register(offer, isForced)
     const stored = (): Version => {
       const one = catalog.version(subject, version)
       if (one?.id === id && isSameContent(one, content)) return one
@@ -279,7 +273,16 @@ async function register(call: Call): Promise<RestReply> {
     }
     return { changes, reply: () => reply(stored()) }
   }
-  return call.write(request, decide, /^(.+)-(?:key|value)$/.exec(split(subject).name)?.[1])
+  const topic = /^(.+)-(?:key|value)$/.exec(split(subject).name)?.[1]
+  return call.write(isForced ? request : withoutForce(request), decide, topic)
+}
+
+/** The leader cannot check this permission: a client certificate is not forwarded to it. */
+function withoutForce(request: RestRequest): RestRequest {
+  if (!request.query.has('force')) return request
+  const query = new URLSearchParams(request.query)
+  query.delete('force')
+  return { ...request, query, target: `${request.target.split('?')[0]}?${query.toString()}` }
 }
 
 function referrers(call: Call): RestReply {

@@ -287,6 +287,27 @@ describe('several registries', () => {
     expect(await follower.register('a', ONE)).toBe(1)
   })
 
+  test("force=true needs the user's permission, although the leader sees only the forwarder's", async () => {
+    const kafka = await onKafka()
+    const leader = await kafka.start()
+    await leader.register('a-value', { schema: '"int"' })
+    const { registry } = await kafka.start(8082, {}, { isEligible: false })
+    // A user who authenticated with a certificate has no password that could be forwarded.
+    const force = async (writable: string) => {
+      const reply = registry.serve({
+        method: 'POST',
+        target: '/subjects/a-value/versions?f%6Frce=true&force=TRUE',
+        path: ['subjects', 'a-value', 'versions'],
+        query: new URLSearchParams('f%6Frce=true&force=TRUE'),
+        headers: {},
+        body: Buffer.from(JSON.stringify({ schema: '"string"' })),
+        user: { mayWrite: (topic) => topic === writable },
+      })
+      return (await played(kafka.clock, reply)).status
+    }
+    expect([await force('a'), await force('_schemas')]).toEqual([409, 200])
+  })
+
   test('give each schema its own id, and each reads what any has answered', async () => {
     const kafka = await onKafka()
     const all = [await kafka.start(8081), await kafka.start(8082), await kafka.start(8083)]

@@ -387,7 +387,7 @@ test('force=true needs the permission that changing the compatibility level need
       body: Buffer.from(JSON.stringify({ schema })),
       user: { mayWrite: (topic) => topic === 'a' },
     })
-  await expect(force('"string"')).rejects.toMatchObject({ errorCode: 40301 })
+  await expect(force('"string"')).rejects.toMatchObject({ errorCode: 40901 })
   expect(JSON.parse((await force('"long"')).body)).toMatchObject({ id: 2 })
 })
 
