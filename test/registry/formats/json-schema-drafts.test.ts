@@ -108,6 +108,22 @@ describe('a pattern', () => {
     expect(verdicts({ pattern }, [good, bad])).toEqual([true, false])
   })
 
+  test.each(String.raw`\p{InGreek} ^a\Rb$ ^\X$ \Ga`.split(' '))(
+    '%s, which cannot be matched, is rejected in a new schema and loads in a stored one',
+    (pattern) => {
+      for (const schema of [{ pattern }, { patternProperties: { [pattern]: true } }]) {
+        expect(() => parse(schema)).toThrow(/is not supported.*validateNewSchemas/)
+      }
+      const stored = parseSchema({ type: 'JSON', text: JSON.stringify({ pattern }) })
+      expect(() => validateJson(stored.model as JsonSchema, 'aRb')).toThrow('is not supported')
+      expect(verdicts({ $ref: 'a.json' }, [1], { 'a.json': { pattern } })).toEqual([true])
+    },
+  )
+
+  test('may backtrack as much as earlier releases allowed', () => {
+    expect(verdicts({ not: { pattern: '[a-z]+\\d' } }, ['a'.repeat(440)])).toEqual([true])
+  })
+
   test('may repeat a group thousands of times', () => {
     const pattern = '^(?:[A-Za-z0-9+/]{4})*$'
     expect(verdicts({ pattern }, ['abcd'.repeat(20_000), `${'abcd'.repeat(20_000)}a`])).toEqual([
@@ -120,7 +136,7 @@ describe('a pattern', () => {
     '%s is stopped when it needs too many steps',
     (pattern) => {
       expect(verdicts({ pattern }, [`${'a'.repeat(50)}b`])).toEqual([
-        expect.stringContaining('cannot be checked'),
+        expect.stringMatching(/cannot be checked.*it needs over \d+ steps/),
       ])
     },
   )
@@ -173,6 +189,12 @@ describe('the base URI', () => {
   test('is changed by $id beside $ref only from draft 2019-09 on', () => {
     expect(verdicts({ ...DRAFT_7, ...siblings }, [1, 'a'])).toEqual([true, false])
     expect(verdicts({ ...DRAFT_2019, ...siblings }, [1, 'a'])).toEqual([false, true])
+  })
+
+  test('is that of the embedded schema that a JSON pointer passes through', () => {
+    const inner = { $id: 'a.json', items: { $ref: '#/definitions/b' }, definitions: { b: string } }
+    const schema = { $ref: '#/$defs/a/items', $defs: { a: inner }, definitions: { b: number } }
+    expect(verdicts(schema, ['a', 1])).toEqual([true, false])
   })
 
   test('is not changed by "id" after draft 4', () => {

@@ -32,8 +32,10 @@ interface Resource {
   readonly schema: Json
   readonly anchors: Map<string, JsonObject>
   readonly draft: Draft
+  /** Whether it is part of a text that is being registered, which gets stricter checks. */
+  readonly isNew: boolean
   /** Set if the draft ignores the identifier of this resource. A `$ref` is then resolved against
-   * this base, and against the resource itself only if that fails, as earlier releases did. */
+   * this base first. The resource itself is the fallback, which earlier releases always used. */
   readonly base?: Resource | undefined
 }
 
@@ -43,8 +45,8 @@ export class JsonSchema {
   readonly #text: string
   /** The keywords that were removed from each schema. A `$ref` may still point into them. */
   readonly #ignored = new Map<JsonObject, JsonObject>()
-  /** The members of ignored `$defs`. They are read only if a `$ref` is not found otherwise. */
-  readonly #unread: { schema: JsonObject; resource: Resource; place: string }[] = []
+  /** The members of ignored `$defs`. They are read only if a `$ref` needs them. */
+  readonly #unread = new Map<JsonObject, { resource: Resource; place: string }>()
   readonly #modern = new Set<JsonObject>()
   readonly #resources = new Map<string, Resource>()
   readonly #targets = new Map<JsonObject, Subschema>()
@@ -55,20 +57,19 @@ export class JsonSchema {
   /** A schema that Confluent's registry stored may refer to the web. Any value fits there. */
   constructor(text: string, references: readonly { name: string; text: string }[], isNew: boolean) {
     const root = read(text)
-    const home = this.#add(root, HOME, undefined)
+    const home = this.#add(root, HOME, undefined, isNew)
     this.#text = text
     this.root = root as Subschema
     for (const { name, text: other } of references) {
-      const resource = this.#add(read(other), absolute(name, home.address), home.draft)
+      const resource = this.#add(read(other), absolute(name, home.address), home.draft, false)
       this.#resources.set(absolute(name, HOME), resource)
     }
     for (const { from, to, resource } of this.#referring) {
       const isMetaSchema = /^https?:\/\/json-schema\.org\//.test(to)
       let target = this.#resolve(to, resource)
-      while (target === undefined && this.#unread.length > 0) {
-        if (isMetaSchema) break
-        for (const each of this.#unread.splice(0))
-          this.#visit(each.schema, each.resource, each.place)
+      if (target === undefined && !isMetaSchema) {
+        // Reading a member may add nested ones, which this loop also reaches.
+        for (const member of this.#unread.keys()) this.#readMember(member)
         target = this.#resolve(to, resource)
       }
       if (target === undefined && isNew && !isMetaSchema) {
@@ -92,16 +93,16 @@ export class JsonSchema {
     return this.#targets.get(schema)
   }
 
-  /** undefined for a pattern that is accepted but cannot be matched here, such as `\p{InGreek}`. */
+  /** Returns undefined for an unsupported pattern of a stored schema, such as `\p{InGreek}`. */
   pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
     if (this.#patterns.size > MAX_PATTERNS) fail(`There are more than ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
-  #add(schema: Json, address: string, defaultDraft: Draft): Resource {
+  #add(schema: Json, address: string, defaultDraft: Draft, isNew: boolean): Resource {
     const draft = declaredDraft(schema) ?? defaultDraft
-    const resource: Resource = { address, schema, anchors: new Map(), draft }
+    const resource: Resource = { address, schema, anchors: new Map(), draft, isNew }
     this.#resources.set(address, resource)
     const own = this.#visit(schema, resource, '#')
     this.#resources.set(address, own)
@@ -136,9 +137,15 @@ export class JsonSchema {
       )
       for (const [name, each] of key === '$defs' && value instanceof Map ? value : []) {
         if (each instanceof Map)
-          this.#unread.push({ schema: each, resource, place: `${place}/$defs/${name}` })
+          this.#unread.set(each, { resource, place: `${place}/$defs/${name}` })
       }
     }
+  }
+
+  #readMember(schema: JsonObject): void {
+    const unread = this.#unread.get(schema)
+    this.#unread.delete(schema)
+    if (unread !== undefined) this.#visit(schema, unread.resource, unread.place)
   }
 
   #identify(schema: JsonObject, enclosing: Resource): Resource {
@@ -155,6 +162,7 @@ export class JsonSchema {
         schema,
         anchors: new Map(),
         draft,
+        isNew: enclosing.isNew,
         base,
       }
       const known = this.#resources.get(resource.address)
@@ -177,7 +185,7 @@ export class JsonSchema {
     else if (HOLDS_NAMED.has(key) || key === 'dependencies' || key === 'dependentRequired') {
       if (!(value instanceof Map)) return must('an object')
       for (const [name, each] of value) {
-        if (key === 'patternProperties') this.pattern(name)
+        if (key === 'patternProperties') this.#checkPattern(name, resource)
         const isList = !HOLDS_NAMED.has(key) && (key === 'dependentRequired' || Array.isArray(each))
         if (isList) this.#keyword('required', each, resource, `${place}/${name}`)
         else this.#visit(each, resource, `${place}/${name}`)
@@ -193,11 +201,20 @@ export class JsonSchema {
       if (!Array.isArray(value)) must('an array')
     } else if (key === 'pattern' || key === '$ref') {
       if (typeof value !== 'string') return must('a string')
-      if (key === 'pattern') this.pattern(value)
+      if (key === 'pattern') this.#checkPattern(value, resource)
     } else if (COUNTS.has(key) || NUMBERS.has(key)) {
       const isOfDraft4 = typeof value === 'boolean' && key.startsWith('exclusive')
       if (!(value instanceof JsonNumber) && !isOfDraft4) must('a number')
     }
+  }
+
+  #checkPattern(source: string, { isNew }: Resource): void {
+    if (this.pattern(source) !== undefined || !isNew) return
+    fail(
+      `The pattern ${quoted(source)} is not supported, so values cannot be checked against it. ` +
+        'Use ECMA 262 syntax, such as \\p{Script=Greek} for \\p{InGreek}, or set validateNewSchemas ' +
+        "to false in the subject's config",
+    )
   }
 
   #resolve(reference: string, from: Resource): Subschema | undefined {
@@ -224,6 +241,8 @@ export class JsonSchema {
           : Array.isArray(target)
             ? target[Number(key)]
             : undefined
+      // A member on the way may have an `$id`, which is the base URI of everything in it.
+      if (target instanceof Map) this.#readMember(target)
     }
     if (target === undefined) return undefined
     // The target may stand below a keyword that means nothing to JSON Schema.

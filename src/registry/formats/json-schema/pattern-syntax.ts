@@ -42,7 +42,7 @@ export interface ParsedPattern {
 /**
  * Throws PatternError. Escaped punctuation (`\-`) and a dash after a set (`[\w-.]`) are always
  * allowed. `isLenient` also allows the rest of Annex B: stray brackets, octal escapes, and unknown
- * escapes of letters.
+ * escapes of letters, except those that have a meaning in Java, such as `\R`.
  */
 export function parsePattern(source: string, isLenient: boolean): ParsedPattern {
   return new Parser(source, isLenient).pattern()
@@ -64,6 +64,7 @@ const SETS = { d: range(0x30, 0x39), s: matching(/\s/), w: WORD_CHARACTERS }
 const CONTROLS = 'tnvfr'
 const [TAB, BACKSPACE, BACKSLASH, DASH] = [0x09, 0x08, 0x5c, 0x2d]
 const LINE_TERMINATORS = [0x0a, 0x0d, 0x2028, 0x2029]
+const JAVA_ESCAPES = /[aehzAEGHNQRVXZ]/
 const QUANTIFIER = /(?:([?*+])|\{(\d+)(,(\d+)?)?\})(\?)?/y
 
 class Parser {
@@ -195,7 +196,7 @@ class Parser {
     if (known !== undefined) return known
     const literal = this.#take(/./suy)?.[0]
     if (literal === undefined) throw new PatternError('it ends unexpectedly')
-    if (isEscape && !this.#isLenient && /[a-z\d]/i.test(literal)) {
+    if (isEscape && (this.#isLenient ? JAVA_ESCAPES : /[a-z\d]/i).test(literal)) {
       throw new PatternError(`\\${literal} is not a known escape`)
     }
     return literal.codePointAt(0)!

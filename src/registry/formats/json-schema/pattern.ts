@@ -1,4 +1,4 @@
-// Matches the patterns of a JSON Schema. JavaScript's own engine cannot be interrupted, so this one
+// Matches the patterns of a JSON Schema. JavaScript's own engine has no step limit, so this one
 // backtracks as ECMA 262 specifies, on its own stack, and stops after a limited number of steps.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../../base/java-pattern.ts'
 import type { Character, ParsedPattern, Repeat, Term } from './pattern-syntax.ts'
@@ -26,7 +26,7 @@ export function compilePattern(source: string): Pattern {
 }
 
 /** A search may take BASE_STEPS, plus STEPS_PER_CHARACTER for each character, up to MAX_STEPS. */
-const BASE_STEPS = 300_000
+const BASE_STEPS = 1_000_000
 const STEPS_PER_CHARACTER = 10
 const MAX_STEPS = 3_000_000
 

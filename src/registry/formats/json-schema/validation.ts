@@ -199,6 +199,7 @@ class Validation {
   }
 
   #matches(source: string, text: string): boolean {
+    let reason = 'its syntax is not supported'
     try {
       const isFound = this.#schema
         .pattern(source)
@@ -206,8 +207,9 @@ class Validation {
       if (isFound !== undefined) return isFound
     } catch (error) {
       if (!(error instanceof MatchTooCostly)) throw error
+      reason = error.message
     }
-    this.#walk.fail(`cannot be checked against the pattern ${quoted(source)}`)
+    this.#walk.fail(`cannot be checked against the pattern ${quoted(source)}: ${reason}`)
   }
 }
 
