@@ -15,7 +15,7 @@ import {
 import { earlierSpelling } from './earlier-spelling.ts'
 import { optional, whole } from './fields.ts'
 import { refusal } from './refusals.ts'
-import { isInvalidSchema, type SchemaTexts } from './schema-texts.ts'
+import type { SchemaTexts } from './schema-texts.ts'
 import { refuseReadOnly } from './settings.ts'
 import { contextOf } from './subject-names.ts'
 
@@ -135,7 +135,7 @@ export class Registration {
     return this.#objections(offer.subject, content, earlier)
   }
 
-  /** Tries the current spelling of the schema, then the one that earlier releases stored. */
+  /** Tries today's spelling of the schema, then the one that earlier releases stored. */
   async #findBySpelling(
     offer: Offer,
     find: (content: Content) => Promise<Version | undefined>,
@@ -180,20 +180,9 @@ export class Registration {
     const isStored = (one: Version): boolean => isSameContent(one, pinned)
     if (!isNew && !isNormalized && this.#catalog.versions(subject).some(isStored)) return pinned
     const form = isNormalized ? 'normalized' : 'canonical'
-    const references = isNormalized ? sortedByName(pinned.references) : pinned.references
     const isStrict = isNew && config.validateNewSchemas !== false
-    const schema = await this.#texts
-      .spelled(subject, pinned, form, isStrict)
-      .catch(async (error: unknown) => {
-        if (!isStrict || !isInvalidSchema(error)) throw error
-        // The checks for new schemas do not apply to a schema that the subject already has.
-        const text = await this.#texts.spelled(subject, pinned, form).catch(() => undefined)
-        const has = (one: Version): boolean =>
-          one.schema === text &&
-          isSameContent(one, { ...one, schemaType: pinned.schemaType, references })
-        if (text === undefined || !this.#catalog.versions(subject).some(has)) throw error
-        return text
-      })
+    const schema = await this.#texts.spelled(subject, pinned, form, isStrict)
+    const references = isNormalized ? sortedByName(pinned.references) : pinned.references
     return { ...pinned, schema, references }
   }
 

@@ -394,8 +394,8 @@ export const CHECKS: Readonly<Record<string, Check>> = {
     if (scene.start === undefined) return
     const own = await scene.start()
     const subscription = ['--alter', '--name', 'all', '--metrics', '*', '--interval', '10000']
-    const at = ['--bootstrap-server', own.bootstrap]
-    await programOutput('bin/kafka-client-metrics.sh', [...at, ...subscription])
+    const server = ['--bootstrap-server', own.bootstrap]
+    await programOutput('bin/kafka-client-metrics.sh', [...server, ...subscription])
     const logFile = 'logs/console-pushed.log'
     const options = ['--bootstrap-server', own.bootstrap, '--topic', 'measured']
     const java = startProgram(

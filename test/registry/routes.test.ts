@@ -416,19 +416,3 @@ test('a text that adds only the visibility of edition 2024 is a new version', as
   expect(await register('a', proto('message A {}'))).toBe(1)
   expect(await register('a', proto('local message A {}'))).toBe(2)
 })
-
-test('an unsupported pattern is rejected only in a schema that the subject does not have', async () => {
-  const { register, ask } = await inMemory()
-  const greek = { schemaType: 'JSON', schema: String.raw`{ "pattern": "\\p{InGreek}" }` }
-  expect(await register('a', greek)).toBe(42201)
-  await ask('PUT /config/a', { validateNewSchemas: false })
-  expect(await register('a', greek)).toBe(1)
-  await ask('DELETE /config/a')
-  expect(await register('a', greek)).toBe(1)
-  expect(await ask('POST /compatibility/subjects/a/versions/latest', greek)).toEqual({
-    is_compatible: true,
-  })
-  expect(
-    await register('a', { schemaType: 'JSON', metadata: { properties: { owner: 'b' } } }),
-  ).toBe(2)
-})
