@@ -135,7 +135,7 @@ export class Registration {
     return this.#objections(offer.subject, content, earlier)
   }
 
-  /** Tries today's spelling of the schema, then the one that earlier releases stored. */
+  /** Tries the current spelling of the schema, then the one that earlier releases stored. */
   async #findBySpelling(
     offer: Offer,
     find: (content: Content) => Promise<Version | undefined>,

@@ -109,10 +109,10 @@ describe('a pattern', () => {
   })
 
   test.each(String.raw`\p{InGreek} ^a\Rb$ ^\X$ \Ga`.split(' '))(
-    '%s, which cannot be matched, is rejected in a new schema and loads in a stored one',
+    '%s, which cannot be matched, can be registered, and fails the values that need it',
     (pattern) => {
       for (const schema of [{ pattern }, { patternProperties: { [pattern]: true } }]) {
-        expect(() => parse(schema)).toThrow(/is not supported.*validateNewSchemas/)
+        expect(() => parse(schema)).not.toThrow()
       }
       const stored = parseSchema({ type: 'JSON', text: JSON.stringify({ pattern }) })
       expect(() => validateJson(stored.model as JsonSchema, 'aRb')).toThrow('is not supported')

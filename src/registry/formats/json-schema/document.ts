@@ -32,8 +32,6 @@ interface Resource {
   readonly schema: Json
   readonly anchors: Map<string, JsonObject>
   readonly draft: Draft
-  /** Whether it is part of a text that is being registered, which gets stricter checks. */
-  readonly isNew: boolean
   /** Set if the draft ignores the identifier of this resource. A `$ref` is then resolved against
    * this base first. The resource itself is the fallback, which earlier releases always used. */
   readonly base?: Resource | undefined
@@ -57,11 +55,11 @@ export class JsonSchema {
   /** A schema that Confluent's registry stored may refer to the web. Any value fits there. */
   constructor(text: string, references: readonly { name: string; text: string }[], isNew: boolean) {
     const root = read(text)
-    const home = this.#add(root, HOME, undefined, isNew)
+    const home = this.#add(root, HOME, undefined)
     this.#text = text
     this.root = root as Subschema
     for (const { name, text: other } of references) {
-      const resource = this.#add(read(other), absolute(name, home.address), home.draft, false)
+      const resource = this.#add(read(other), absolute(name, home.address), home.draft)
       this.#resources.set(absolute(name, HOME), resource)
     }
     for (const { from, to, resource } of this.#referring) {
@@ -93,16 +91,16 @@ export class JsonSchema {
     return this.#targets.get(schema)
   }
 
-  /** Returns undefined for an unsupported pattern of a stored schema, such as `\p{InGreek}`. */
+  /** Returns undefined for a pattern that cannot be matched here, such as `\p{InGreek}`. */
   pattern(source: string): Pattern | undefined {
     if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
     if (this.#patterns.size > MAX_PATTERNS) fail(`There are more than ${MAX_PATTERNS} patterns`)
     return this.#patterns.get(source)
   }
 
-  #add(schema: Json, address: string, defaultDraft: Draft, isNew: boolean): Resource {
+  #add(schema: Json, address: string, defaultDraft: Draft): Resource {
     const draft = declaredDraft(schema) ?? defaultDraft
-    const resource: Resource = { address, schema, anchors: new Map(), draft, isNew }
+    const resource: Resource = { address, schema, anchors: new Map(), draft }
     this.#resources.set(address, resource)
     const own = this.#visit(schema, resource, '#')
     this.#resources.set(address, own)
@@ -162,7 +160,6 @@ export class JsonSchema {
         schema,
         anchors: new Map(),
         draft,
-        isNew: enclosing.isNew,
         base,
       }
       const known = this.#resources.get(resource.address)
@@ -185,7 +182,7 @@ export class JsonSchema {
     else if (HOLDS_NAMED.has(key) || key === 'dependencies' || key === 'dependentRequired') {
       if (!(value instanceof Map)) return must('an object')
       for (const [name, each] of value) {
-        if (key === 'patternProperties') this.#checkPattern(name, resource)
+        if (key === 'patternProperties') this.pattern(name)
         const isList = !HOLDS_NAMED.has(key) && (key === 'dependentRequired' || Array.isArray(each))
         if (isList) this.#keyword('required', each, resource, `${place}/${name}`)
         else this.#visit(each, resource, `${place}/${name}`)
@@ -201,20 +198,11 @@ export class JsonSchema {
       if (!Array.isArray(value)) must('an array')
     } else if (key === 'pattern' || key === '$ref') {
       if (typeof value !== 'string') return must('a string')
-      if (key === 'pattern') this.#checkPattern(value, resource)
+      if (key === 'pattern') this.pattern(value)
     } else if (COUNTS.has(key) || NUMBERS.has(key)) {
       const isOfDraft4 = typeof value === 'boolean' && key.startsWith('exclusive')
       if (!(value instanceof JsonNumber) && !isOfDraft4) must('a number')
     }
-  }
-
-  #checkPattern(source: string, { isNew }: Resource): void {
-    if (this.pattern(source) !== undefined || !isNew) return
-    fail(
-      `The pattern ${quoted(source)} is not supported, so values cannot be checked against it. ` +
-        'Use ECMA 262 syntax, such as \\p{Script=Greek} for \\p{InGreek}, or set validateNewSchemas ' +
-        "to false in the subject's config",
-    )
   }
 
   #resolve(reference: string, from: Resource): Subschema | undefined {
