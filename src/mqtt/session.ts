@@ -24,6 +24,7 @@ export interface SessionOptions {
   readonly hungry: (session: Session) => void
   /** A message was left out because the subscriber does not take them, or none so large. */
   readonly dropped: () => void
+  readonly warn: (line: string) => void
 }
 
 /** How long a subscriber that takes nothing holds up the others. */
@@ -59,6 +60,7 @@ export class Session implements Subscriber {
   #link: PacketLink | null = null
   readonly #window = new SendWindow<Delivery>()
   readonly #qos2: Qos2Sender
+  #hasWarnedOfQos1 = false
   /** Retained messages that new subscriptions still have to get, by filter. */
   readonly #replays = new Map<
     string,
@@ -176,8 +178,21 @@ export class Session implements Subscriber {
   /** Whether a message with this QoS can be sent at once. */
   hasRoom(qos: Qos): boolean {
     if (this.#link === null || this.#throttle !== null) return false
-    if (qos === 2 && this.#qos2.freeId() === undefined) return false
+    if (qos === 2 && this.#qos2.freeId() === undefined && !this.#qos2.isUnavailable()) return false
     return this.#link.unsent() < MAX_UNSENT_BYTES && (qos === 0 || this.#window.hasRoom())
+  }
+
+  /** Returns the QoS to send a message with now: 1 instead of 2 while QoS 2 is unavailable. */
+  usableQos(qos: Qos): Qos {
+    if (qos !== 2 || !this.#qos2.isUnavailable()) return qos
+    if (!this.#hasWarnedOfQos1) {
+      this.#hasWarnedOfQos1 = true
+      this.#options.warn(
+        `Client ${this.clientId} has not responded to PUBREL with PUBCOMP. ` +
+          'Until it does, it gets QoS 2 messages with QoS 1',
+      )
+    }
+    return 1
   }
 
   #deliver(delivery: Delivery): void {
@@ -300,6 +315,7 @@ export class Session implements Subscriber {
     if (!this.mayGet(message) || isExpired(message.properties, ageMs)) share?.settled(delivery)
     else if (qos === 0) this.#send(delivery, 0, false)
     else if (qos === 1) this.#send(delivery, this.#window.add(delivery), false)
+    else if (this.usableQos(qos) === 1) this.transmit({ ...delivery, qos: 1 })
     else this.#send(delivery, this.#window.add(delivery, this.#qos2.freeId()), false)
   }
 

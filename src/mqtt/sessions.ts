@@ -84,9 +84,9 @@ export class Sessions {
 
   constructor(options: SessionsOptions) {
     this.#options = options
-    const { clock, feed, hungry, dropped } = options
+    const { clock, feed, hungry, dropped, warn } = options
     const fullness = (one: Session, isFull: boolean): void => feed.fullness(one, isFull)
-    this.#around = { clock, memory: { bytes: 0 }, hungry, dropped, fullness }
+    this.#around = { clock, memory: { bytes: 0 }, hungry, dropped, warn, fullness }
     this.#state = new StateTopic({ ...options, snapshot: () => this.#snapshot() })
   }
 

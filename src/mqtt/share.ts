@@ -87,8 +87,10 @@ export class Share implements Subscriber {
   /** False: no member takes it now. */
   #hand(message: OutgoingMessage): boolean {
     for (const [member, subscription] of this.members) {
-      const qos = lowerQos(subscription.qos, message.qos)
-      if (!member.hasRoom(qos) || !member.mayGet(message)) continue
+      const wanted = lowerQos(subscription.qos, message.qos)
+      if (!member.hasRoom(wanted) || !member.mayGet(message)) continue
+      // Lowered here, because the member must settle the same object that is in #handedOut.
+      const qos = member.usableQos(wanted)
       this.members.delete(member)
       this.members.set(member, subscription)
       const retain = message.isRetained && subscription.retainAsPublished

@@ -92,7 +92,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** These stand in docs/mqtt.md. */
-const NOT_KEPT = '3.1.2-8 3.3.2-17 4.4.0-1 4.6.0-6'
+const NOT_KEPT = '3.1.2-8 3.3.2-17 3.8.4-8 4.4.0-1 4.6.0-6'
 
 const RESUME = { clean: false }
 const HOUR = { sessionExpiryInterval: 3600 }
@@ -609,7 +609,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     retains,
   ],
   [
-    '3.3.4-2 3.3.4-3 3.3.4-4 3.8.4-8 4.3.1-1',
+    '3.3.4-2 3.3.4-3 3.3.4-4 4.3.1-1',
     'QoS and identifiers of all subscriptions',
     identifies,
   ],

@@ -74,7 +74,7 @@ const BUILT_SO: Record<string, string> = {
 }
 
 /** These stand in docs/mqtt.md. */
-const NOT_KEPT = '3.1.2-8 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
+const NOT_KEPT = '3.1.2-8 3.8.4-6 4.4.0-1 4.6.0-6 4.7.1-2 4.7.1-3 4.8.0-1'
 
 /** A CONNECT with these flags, and the fields behind the client id as they are. */
 const connect = (flags: number, ...rest: number[]): Buffer =>
@@ -408,7 +408,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     'topics have characters, and no wildcards',
     closes(publish('a/+'), publish('')),
   ],
-  ['3.3.5-1 3.8.4-6 4.5.0-1', 'the lower QoS of message and subscription', minimumOfBoth],
+  ['3.3.5-1 4.5.0-1', 'the lower QoS of message and subscription', minimumOfBoth],
   ['3.8.3-3', 'SUBSCRIBE names a filter', closes(packet(0x82, 0, 7))],
   ['3.8.3-4', 'reserved bits of a subscription', closes(subscribe('a', 3), subscribe('a', 4))],
   ['3.8.4-3', 'a second subscription replaces the first', replaces],

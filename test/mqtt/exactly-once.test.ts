@@ -145,17 +145,71 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
     },
   )
 
-  test('continues after a restart if the client ignores PUBREL for unknown identifiers', async () => {
-    const { resume, pass, restart, port, device } = await setUp(version)
-    await (await resume('reader')).subscribe(exactlyOnce('a'))
-    await restart(port)
-    const reader = await resume('reader', { completes: false })
-    const publisher = await device().connect('publisher')
-    publisher.publish('a', 'x', 2)
-    await pass(3000)
-    expect(reader.messages).toEqual([])
-    await pass(10_000)
-    expect(levels(reader)).toEqual(['x with 2'])
+  describe('after a restart', () => {
+    /** Restarts with a persistent session, then publishes `x` with QoS 2. */
+    async function restarted(filter = 'a') {
+      const on = await setUp(version)
+      await (await on.resume('reader')).subscribe(exactlyOnce(filter))
+      await on.restart(on.port)
+      const publisher = await on.device().connect('publisher')
+      publisher.publish('a', 'x', 2)
+      await on.pass(1500)
+      return { ...on, publisher }
+    }
+
+    test('uses QoS 1 until a client responds to PUBREL for unknown identifiers', async () => {
+      const { resume, pass, publisher, said } = await restarted()
+      const reader = await resume('reader', { completes: false })
+      await pass(3000)
+      expect(reader.messages).toEqual([])
+      await pass(10_000)
+      expect(said.join('\n')).toMatch(/reader .*QoS 1/)
+      reader.link.send({ cmd: 'pubcomp', messageId: releases(reader)[0]!.messageId! })
+      await pass(100)
+      publisher.publish('a', 'y', 2)
+      await pass(1500)
+      expect(levels(reader)).toEqual(['x with 1', 'y with 2'])
+    })
+
+    test.each(['a', '$share/g/a'])(
+      'delivers %s to a client that disconnects on PUBREL for an unknown identifier',
+      async (filter) => {
+        const { resume, pass, publisher } = await restarted(filter)
+        /** Reconnects as rumqttc does, and returns the first connection without a PUBREL. */
+        const reconnect = async () => {
+          for (let attempt = 0; attempt < 10; attempt++) {
+            const reader = await resume('reader', { completes: false })
+            await pass(100)
+            if (releases(reader).length === 0) return reader
+            reader.link.destroy(null)
+          }
+          throw new Error('every connection got a PUBREL')
+        }
+        expect(levels(await reconnect())).toEqual(['x with 1'])
+        const second = await reconnect()
+        publisher.publish('a', 'y', 2)
+        await pass(1500)
+        expect(levels(second)).toEqual(['y with 1'])
+
+        // If only the network was at fault, the next connection has QoS 2 again.
+        const third = await resume('reader')
+        publisher.publish('a', 'z', 2)
+        await pass(1500)
+        expect(levels(third)).toEqual(['z with 2'])
+      },
+    )
+
+    test('does not release the identifier of a message that it resends', async () => {
+      const { resume, pass } = await restarted()
+      const first = await resume('reader', MANUAL)
+      await pass(13_000)
+      const { messageId } = await first.packet('publish')
+      const second = await resume('reader', MANUAL)
+      await pass(100)
+      // A PUBREL would end the exchange, and the client would take the resent message as new.
+      expect(releases(second).map((one) => one.messageId)).not.toContain(messageId)
+      expect(second.published()).toMatchObject([{ messageId, dup: true }])
+    })
   })
 
   test('completes a shared delivery with the member that it was first sent to', async () => {
