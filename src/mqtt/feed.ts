@@ -31,7 +31,7 @@ export interface Progress {
 interface Reading {
   readonly topicId: string
   readonly sources: Map<number, Source>
-  /** At the last look. `sources` can be ahead of it, since they are created on demand. */
+  /** From the last metadata response. `sources` can have more entries: they are created on demand. */
   partitionCount?: number
   /** 'restored': it was read in an earlier run, and its end of today is not known yet. */
   state: 'restored' | 'waiting' | 'followed'

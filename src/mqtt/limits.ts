@@ -22,7 +22,8 @@ export const MAX_TOPIC_ALIASES = 64
 export const MAX_USER_PROPERTIES = 1000
 /** Messages on their way to a subscriber without its acknowledgement. */
 export const MAX_UNACKNOWLEDGED = 100
-/** How many of those may have QoS 2. After a restart a session gets a PUBREL for each. */
+/** Unacknowledged QoS 2 messages of one subscriber, and the number of packet identifiers that are
+ * reserved for them. After a restart a session gets a PUBREL for each identifier. */
 export const MAX_UNACKNOWLEDGED_QOS_2 = 20
 /** Messages that wait in memory for a subscriber, or for the MQTT broker of the bridge. */
 export const MAX_QUEUED_MESSAGES = 1000

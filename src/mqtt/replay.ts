@@ -42,9 +42,9 @@ export class Replay implements RetainedReplay {
   readonly #request: ReplayRequest
   readonly #levels: readonly string[]
   #topics: Iterator<string> | undefined
-  /** The number of the last topic that has had its turn. */
+  /** `Kept.number` of the last topic that `next` has visited. */
   #number = 0
-  /** Topics that were handled out of turn. */
+  /** Topics that `next` must skip, because they were handled out of order. */
   readonly #taken = new Set<string>()
   /** Topics that had a retained message on its way to Kafka at the start. The subscription may be
    * too late for the live copy, so they are sent when `started` writes have settled. */

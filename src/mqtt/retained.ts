@@ -40,7 +40,7 @@ export interface RetainedMessage {
 
 export interface RecordPosition extends TopicPartition {
   readonly offset: number
-  /** No earlier than the record's timestamp. Tells the record from those of a recreated topic. */
+  /** No earlier than the record's timestamp. Distinguishes it from records of a recreated topic. */
   readonly writtenAt: number
   /** Set if the feed was reading the partition. */
   readonly source?: Source
@@ -48,7 +48,7 @@ export interface RecordPosition extends TopicPartition {
 
 export interface Kept {
   readonly message: RetainedMessage
-  /** The version of the topic's first message, which is the order of the map. */
+  /** The version of the topic's first message. The map of messages is ordered by it. */
   readonly number: number
   /** Increases with every retained message. */
   readonly version: number

@@ -132,7 +132,7 @@ export class Session implements Subscriber {
     this.#look()
   }
 
-  /** Discards all messages. One of QoS 2 does not go to another member [MQTT-4.8.2-5]. */
+  /** Discards all messages. A QoS 2 message does not go to another member [MQTT-4.8.2-5]. */
   end(): void {
     this.disconnect()
     for (const messageId of this.#window.items.keys()) this.#settle(messageId)
