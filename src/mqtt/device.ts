@@ -98,8 +98,6 @@ export class Device implements Occupant {
   readonly #creating = new Set<string>()
   /** Packets that it has sent since its socket is full, and that are answered. */
   #untaken = 0
-  /** QoS 2 messages of this connection that count against the Receive Maximum of the port. */
-  readonly #unreleasedIds = new Set<number>()
   readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
 
   /** `left` is called when the connection has closed. */
@@ -245,7 +243,6 @@ export class Device implements Occupant {
         session.completed(packet.messageId!)
         break
       case 'pubrel': {
-        this.#unreleasedIds.delete(packet.messageId!)
         const isKnown = session.unreleased.delete(packet.messageId!)
         const reasonCode = isKnown ? REASONS.SUCCESS : REASONS.PACKET_IDENTIFIER_NOT_FOUND
         this.link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode })
@@ -422,15 +419,10 @@ export class Device implements Occupant {
     else this.#intake.take(packet)
   }
 
+  /** Receive Maximum is not enforced: MQTT.js ignores it, and after a disconnect it would publish
+   * everything again. The 65,535 packet identifiers limit `session.unreleased`. */
   #takeOnce(packet: Publish, session: Session): void {
     const { messageId } = packet
-    if (
-      this.link.version === 5 &&
-      this.#unreleasedIds.add(messageId).size > LIMITS.receiveMaximum
-    ) {
-      const why = `it has more than ${LIMITS.receiveMaximum} QoS 2 messages without PUBREL`
-      return this.#disconnect(REASONS.RECEIVE_MAXIMUM_EXCEEDED, why)
-    }
     const repeat = (): void => this.link.acknowledge(messageId, 2)
     // The device has not seen PUBREC: the message is in Kafka already, or on its way.
     const known = session.unreleased.get(messageId)

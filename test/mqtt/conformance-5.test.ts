@@ -608,11 +608,7 @@ const SHOWN: [statements: string, what: string, show: Show][] = [
     'retained messages',
     retains,
   ],
-  [
-    '3.3.4-2 3.3.4-3 3.3.4-4 4.3.1-1',
-    'QoS and identifiers of all subscriptions',
-    identifies,
-  ],
+  ['3.3.4-2 3.3.4-3 3.3.4-4 4.3.1-1', 'QoS and identifiers of all subscriptions', identifies],
   ['3.8.3-3', 'No Local', leavesOwnOut],
   [
     '2.2.1-4 3.3.1-1 3.3.1-3 3.3.4-9 3.3.4-10 4.3.2-1 4.3.2-2 4.3.2-3 4.4.0-2 4.6.0-5 4.9.0-1 4.9.0-2 4.9.0-3',

@@ -292,16 +292,15 @@ test('responds to PUBREC for an unknown identifier with reason code 0x92', async
   expect(await reader.packet('pubrel')).toMatchObject({ messageId: 77, reasonCode: 0x92 })
 })
 
-test('disconnects a publisher that exceeds the Receive Maximum of the port', async () => {
-  const { resume, bench } = await setUp(5)
-  const one = await resume('one')
-  for (let i = 0; i < MAX_WAITING_MESSAGES; i++) one.publish('a', 'x', 2)
-  await until(bench, () => one.acknowledged().length === MAX_WAITING_MESSAGES)
-  one.link.send({ cmd: 'pubrel', messageId: 1, reasonCode: 0 })
-  one.publish('a', 'within the limit', 2)
-  await until(bench, () => one.acknowledged().length > MAX_WAITING_MESSAGES)
-  one.publish('a', 'over the limit', 2)
-  expect(await one.packet('disconnect')).toMatchObject({ reasonCode: 0x93 })
+// MQTT.js does this. After a disconnect it would resend them all, and a clean session cannot
+// recognise the duplicates.
+test('accepts a burst of QoS 2 messages beyond the Receive Maximum of the port', async () => {
+  const { device, bench, port } = await setUp(5)
+  const one = await device().connectFive('one')
+  const count = MAX_WAITING_MESSAGES + 1
+  for (let i = 0; i < count; i++) one.publish('a', 'x', 2)
+  await until(bench, () => one.isClosed || one.acknowledged().length === count)
+  expect([one.isClosed, port.traffic().delivered]).toEqual([false, count])
 })
 
 test('a Kafka producer chooses QoS 2 with a header', async () => {
