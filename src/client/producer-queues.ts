@@ -38,6 +38,8 @@ export interface Batch {
   readonly records: readonly Queued[]
   /** An attempt may have been appended. Only the same bytes are then recognised as a retry. */
   isInDoubt: boolean
+  /** An attempt named the topic without its id, so it may have reached a recreated topic. */
+  wasSentByName: boolean
   /** Consecutive attempts after which the broker closed the connection without a response. */
   drops: number
 }
@@ -63,7 +65,9 @@ export interface Topic {
   found: TopicMetadata | null
   /** The id and partition count by which the records in the lanes were placed. */
   placedBy: { readonly topicId: string; readonly count: number } | null
-  /** Monotonic. */
+  /** The id that the topic had before it was last recreated. */
+  formerId: string | null
+  /** When `found` was last set, in monotonic time. */
   foundAt: number
   isAsked: boolean
   /** Counts records without a key. */
@@ -113,6 +117,7 @@ export function nextBatch(
     ),
     records,
     isInDoubt: false,
+    wasSentByName: false,
     drops: 0,
   }
 }

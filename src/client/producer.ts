@@ -51,6 +51,8 @@ export interface Transactions {
 }
 
 const METADATA_MAX_AGE_MS = 60_000
+/** The first version of Produce that addresses topics by id. */
+const FIRST_BY_ID = 13
 /** A longer throttle is reported as trouble. */
 const LONG_THROTTLE_MS = 5000
 /** A batch is sent alone after the broker has closed the connection on it this many times. */
@@ -74,6 +76,13 @@ const OF_ONE_RECORD: readonly number[] = [
   errors.MESSAGE_TOO_LARGE,
   errors.RECORD_LIST_TOO_LARGE,
   errors.INVALID_RECORD,
+]
+/** Errors that a broker only returns before it appends the batch. */
+const BEFORE_APPEND: readonly number[] = [
+  ...OF_ONE_RECORD,
+  errors.INVALID_TIMESTAMP,
+  errors.INVALID_TOPIC_EXCEPTION,
+  errors.TOPIC_AUTHORIZATION_FAILED,
 ]
 /** Whether others may fare better: this one is too large, or not as the topic wants it. */
 export function isOfOneRecord(error: Error): boolean {
@@ -148,7 +157,7 @@ export class Producer {
   }
 
   #addTopic(name: string): Topic {
-    const unknown = { found: null, placedBy: null, foundAt: 0, isAsked: false }
+    const unknown = { found: null, placedBy: null, formerId: null, foundAt: 0, isAsked: false }
     const topic: Topic = { name, ...unknown, turn: 0, unplaced: [], lanes: new Map() }
     this.#topics.set(name, topic)
     return topic
@@ -232,7 +241,7 @@ export class Producer {
     let link: Link | undefined
     try {
       link = await client.link(leaderId)
-      while (link.throttledMs() > 0 && link.isOpen() && !this.#isClosed) await this.#waitOut(link)
+      if (this.#isThrottled(link)) await this.#waitForThrottle(link)
       // Batches may have been given up meanwhile.
       lanes = all.filter(({ batch }) => batch !== null)
       for (const lane of all) if (lane.batch === null) this.#release(lane)
@@ -244,14 +253,21 @@ export class Producer {
     }
   }
 
+  #isThrottled(link: Link): boolean {
+    return link.throttledMs() > 0 && link.isOpen() && !this.#isClosed
+  }
+
   /** A throttled client is expected to send nothing until the throttle time is over (KIP-219). */
-  #waitOut(link: Link): Promise<void> {
+  async #waitForThrottle(link: Link): Promise<void> {
     const ms = Math.ceil(link.throttledMs())
     if (ms >= LONG_THROTTLE_MS) {
       const what = `the broker throttles this client for ${Math.ceil(ms / 1000)} s`
       this.#troubled(new KafkaError(errors.THROTTLING_QUOTA_EXCEEDED, what))
     }
-    return this.#client.sleep(ms)
+    // Sleeps in steps, because the throttle ends early if the connection is closed.
+    while (this.#isThrottled(link)) {
+      await this.#client.sleep(Math.min(Math.ceil(link.throttledMs()), LAST_RETRY_MS))
+    }
   }
 
   async #request(link: Link, lanes: readonly Lane[]): Promise<void> {
@@ -277,6 +293,8 @@ export class Producer {
       for (const lane of lanes) this.#answered(lane, { errorCode: errors.NONE })
       return
     }
+    const isByName = (link.version(Produce, produceVersion) ?? 0) < FIRST_BY_ID
+    for (const { batch } of lanes) batch!.wasSentByName ||= isByName
     const { responses } = await link.call({ api: Produce, draft, maxVersion: produceVersion })
     for (const [{ name, placedBy }, group] of asked) {
       // Up to version 12 a topic is answered by its name, from 13 on by its id.
@@ -304,7 +322,7 @@ export class Producer {
     batch.isInDoubt ||= wasSent
     const isDropped = wasSent && (error as { code?: unknown }).code === 'CONNECTION_LOST'
     batch.drops = isDropped ? batch.drops + 1 : 0
-    if (isHopeless(error)) return this.#giveUp(lane.topic, error)
+    if (isClientUnusable(error)) return this.#giveUp(lane.topic, error)
     if (batch.drops <= SUSPECT_DROPS) return this.#again(lane, error)
     const what =
       `the broker closed the connection ${batch.drops} times on a batch of ${batch.bytes.length} ` +
@@ -361,7 +379,8 @@ export class Producer {
       this.#again(lane, error)
       return
     }
-    if (lane.failures > 0) this.#renew(lane)
+    const isNeverAppended = lane.failures === 0 && BEFORE_APPEND.includes(errorCode)
+    if (!isNeverAppended) this.#renew(lane)
     if (OF_ONE_RECORD.includes(errorCode) && records.length > 1) {
       lane.most = Math.ceil(records.length / 2)
       unbatch(lane)
@@ -405,11 +424,22 @@ export class Producer {
     topic.isAsked = true
     // The broker that has named the same leader before may be cut off from its controller.
     if ([...topic.lanes.values()].some(({ failures }) => failures > 1)) this.#client.askAnother()
+    const { clock, requestTimeoutMs } = this.#client
+    let outdatedSince: number | undefined
     while (topic.found === null && !this.#isClosed) {
       try {
         const found = await (creatorsOf(topic).has(undefined)
           ? this.#client.topicInService(topic.name, true)
           : this.#findOrCreate(topic))
+        // A broker that lags still lists the deleted topic. If no broker lists another one for the
+        // request timeout, the cluster has really returned to its earlier data.
+        if (found.topicId === topic.formerId) {
+          outdatedSince ??= clock.monotonic()
+          if (clock.monotonic() - outdatedSince < requestTimeoutMs) {
+            this.#forget(topic)
+            throw new KafkaError(errors.INCONSISTENT_TOPIC_ID, `metadata of topic ${topic.name}`)
+          }
+        }
         // Records are partitioned again only when none is in flight, which keeps the order of keys.
         const isInFlight = (): boolean => [...topic.lanes.values()].some(({ isSent }) => isSent)
         if (!this.#isRecreated(topic, found) || !isInFlight()) topic.found = found
@@ -417,7 +447,10 @@ export class Producer {
       } catch (error) {
         if (isFinal(error)) {
           this.#giveUp(topic, asError(error))
-          break
+          // The callbacks of the failed records may have sent new ones.
+          if (topic.unplaced.length === 0) break
+          await this.#client.sleep(ASK_AGAIN_MS)
+          continue
         }
         this.#failing.add(topic)
         this.#troubled(asError(error))
@@ -429,10 +462,9 @@ export class Producer {
     this.#failing.delete(topic)
     const { found } = topic
     if (found === null || this.#isClosed) return
-    topic.foundAt = this.#client.clock.monotonic()
-    const count = found.partitions.length
-    const displaced = this.#isRecreated(topic, found) ? this.#takeBack(topic, count) : []
-    topic.placedBy = { topicId: found.topicId, count }
+    topic.foundAt = clock.monotonic()
+    const displaced = this.#isRecreated(topic, found) ? this.#takeBack(topic, found) : []
+    topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
     for (const queued of displaced.concat(topic.unplaced.splice(0)))
       this.#place(topic, found, queued)
     this.#flushLater()
@@ -446,13 +478,16 @@ export class Producer {
     return topicId !== placedBy.topicId
   }
 
-  /** Empties the lanes of a recreated topic that now has `count` partitions. */
-  #takeBack(topic: Topic, count: number): Queued[] {
+  /** Removes and returns the records that have to be partitioned again for a recreated topic. */
+  #takeBack(topic: Topic, { topicId, partitions }: TopicMetadata): Queued[] {
+    const isFormer = topicId === topic.formerId
+    if (topic.placedBy!.topicId !== ZERO_UUID) topic.formerId = topic.placedBy!.topicId
     const records: Queued[] = []
     for (const lane of topic.lanes.values()) {
       const { batch } = lane
-      // The new topic may have this batch already, if it was addressed by name.
-      const isKept = batch !== null && batch.isInDoubt && lane.partition < count
+      // A batch that this topic may have already is resent unchanged, so that it is deduplicated.
+      const mayBeThere = batch !== null && batch.isInDoubt && (batch.wasSentByName || isFormer)
+      const isKept = mayBeThere && lane.partition < partitions.length
       if (batch !== null && !isKept) {
         if (batch.isInDoubt) this.#renew(lane)
         unbatch(lane)
@@ -489,7 +524,7 @@ export class Producer {
         this.#identity = reply
       } catch (error) {
         // Without the right to an id, Produce says which topics may be written to.
-        if (isHopeless(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
+        if (isClientUnusable(error) || hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) {
           this.#identity = ANONYMOUS
           break
         }
@@ -531,12 +566,14 @@ export class Producer {
 /** The topic is refused, or was not there for as long as a new one may take. */
 function isFinal(error: unknown): boolean {
   return (
-    isMissing(error) || isHopeless(error) || (error instanceof KafkaError && !error.isRetriable)
+    isMissing(error) ||
+    isClientUnusable(error) ||
+    (error instanceof KafkaError && !error.isRetriable)
   )
 }
 
-/** The broker is too old, or the client was closed. */
-function isHopeless(error: unknown): boolean {
+/** Whether the broker is too old or the client was closed. */
+function isClientUnusable(error: unknown): boolean {
   const { code } = error as Partial<ClientError>
   return code === 'UNSUPPORTED_VERSION' || (code === 'CLOSED' && !isPassing(error))
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { partitionOfKey, produce, Producer } from '../../src/client/index.ts'
 import { recordsOf } from '../support/broker-client.ts'
-import { send, startHarness } from './cluster-harness.ts'
+import { type Outcome, send, startHarness } from './cluster-harness.ts'
 
 test.each([
   [6, 1],
@@ -101,4 +101,28 @@ test('pending records fail when the client is closed under the producer', async 
   const sent = send(new Producer({ client }), 't', { value: 'v' })
   await pass(client.close())
   expect((await pass(sent)).error).toMatchObject({ code: 'CLOSED' })
+})
+
+test('a record that is sent from the callback of a failed record settles', async () => {
+  const { newClient, pass } = await startHarness()
+  const producer = new Producer({ client: newClient({ requestTimeoutMs: 500 }) })
+  const second = new Promise<Outcome>((resolve) => {
+    const record = { timestamp: 1, key: null, value: null }
+    producer.send('missing', record, () => resolve(send(producer, 'missing', { value: 'v' })))
+  })
+  expect((await pass(second, 5000)).error).toMatchObject({ code: 'UNKNOWN_TOPIC_OR_PARTITION' })
+})
+
+test('a throttle ends with its connection', async () => {
+  const { cluster, create, newClient, pass, setQuota } = await startHarness()
+  await create('t', 1)
+  await setQuota('producer_byte_rate', 100)
+  const client = newClient()
+  const producer = new Producer({ client })
+  await pass(send(producer, 't', { value: 'x'.repeat(100_000) }))
+  const second = send(producer, 't', { value: 'second' })
+  await setQuota('producer_byte_rate', null)
+  await cluster.pass(100)
+  ;(await pass(client.link(1))).peer.close()
+  expect((await pass(second, 5000)).error).toBeNull()
 })
