@@ -10,6 +10,7 @@ import { abortedAmong } from './aborted.ts'
 import { asError, ClientError, isPassing, KafkaError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
 import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
+import { hasOlderEpoch } from './leader-epochs.ts'
 
 export const LATEST = -1
 export const EARLIEST = -2
@@ -180,8 +181,8 @@ interface Fetched {
 }
 
 /** The end of the pause after partitions have failed. */
-interface Rested {
-  readonly rested: readonly number[]
+interface PauseEnded {
+  readonly paused: readonly number[]
 }
 
 interface ReaderStart {
@@ -200,9 +201,11 @@ class TopicReader {
   readonly #positions: Map<number, number>
   readonly #ends: ReadonlyMap<number, number> | null
   #topic: TopicMetadata
+  /** The id that the topic had before it was last recreated. */
+  #formerId: string | undefined
   #refreshAt: number
   /** By the leader of a Fetch, or by the partitions that pause. */
-  readonly #running = new Map<number | readonly number[], Promise<Fetched | Rested>>()
+  readonly #running = new Map<number | readonly number[], Promise<Fetched | PauseEnded>>()
   /** Partitions that are part of a running Fetch or pause. */
   readonly #busy = new Set<number>()
   /** Since when each partition has been failing, in monotonic time. */
@@ -229,9 +232,9 @@ class TopicReader {
       if (this.#client.clock.monotonic() >= this.#refreshAt) await this.#refresh()
       this.#startFetches()
       const done = await Promise.race(this.#running.values())
-      this.#running.delete('rested' in done ? done.rested : done.leader)
-      for (const one of 'rested' in done ? done.rested : done.wanted.keys()) this.#busy.delete(one)
-      if ('rested' in done) this.#refreshAt = -Infinity
+      this.#running.delete('paused' in done ? done.paused : done.leader)
+      for (const one of 'paused' in done ? done.paused : done.wanted.keys()) this.#busy.delete(one)
+      if ('paused' in done) this.#refreshAt = -Infinity
       else if (done.topicId === this.#topic.topicId) {
         const answers = done.answers.filter(({ errorCode }) => errorCode === errors.NONE)
         yield* recordsOf(this.#client, { ...done, answers }, { positions, ends }, this.#options)
@@ -250,7 +253,12 @@ class TopicReader {
       for (const partition of group) this.#busy.add(partition)
       const wanted = new Map(group.map((partition) => [partition, this.#positions.get(partition)!]))
       const asked = { leader, topicId: topic.topicId, wanted }
-      const fetching = fetchBatches(this.#client, { leader, topic, wanted }, limits).then(
+      const what = `fetch ${this.#name}-${group[0]}`
+      const response =
+        leader < 0
+          ? Promise.reject(new KafkaError(errors.LEADER_NOT_AVAILABLE, what))
+          : fetchBatches(this.#client, { leader, topic, wanted }, limits)
+      const fetching = response.then(
         (answers) => ({ ...asked, answers }),
         (error: unknown) => ({ ...asked, answers: [], error: asError(error) }),
       )
@@ -278,11 +286,11 @@ class TopicReader {
       this.#busy.add(partition)
     }
     if (failingMs > 0) this.#client.askAnother()
-    const rested = [...failures.keys()]
+    const paused = [...failures.keys()]
     const pause = this.#client.sleep(Math.min(RETRY_MS + failingMs / 2, MAX_RETRY_MS))
     this.#running.set(
-      rested,
-      pause.then(() => ({ rested })),
+      paused,
+      pause.then(() => ({ paused })),
     )
   }
 
@@ -312,8 +320,8 @@ class TopicReader {
     const since = this.#failingSince.get(partition) ?? now
     this.#failingSince.set(partition, since)
     const hasErrorCode = 'errorCode' in error
-    const isPatient = hasErrorCode && now - since < this.#client.requestTimeoutMs
-    if (!isPassing(error) || (trouble === undefined && !isPatient)) {
+    const isWithinTimeout = hasErrorCode && now - since < this.#client.requestTimeoutMs
+    if (!isPassing(error) || (trouble === undefined && !isWithinTimeout)) {
       this.#client.forget(this.#name)
       throw error
     }
@@ -337,9 +345,16 @@ class TopicReader {
       throw error
     }
     const isRecreated = found.topicId !== this.#topic.topicId
-    // The broker that responded has not heard of the newest partitions yet.
-    if (!isRecreated && found.partitions.length < this.#topic.partitions.length) return
+    // The broker that responded has not heard of the new topic, partitions or leaders yet.
+    const lacksPartitions = !isRecreated && found.partitions.length < this.#topic.partitions.length
+    if (found.topicId === this.#formerId || lacksPartitions || hasOlderEpoch(found, this.#topic)) {
+      this.#client.forget(this.#name)
+      return this.#client.askAnother()
+    }
+    if (isRecreated) this.#formerId = this.#topic.topicId
     this.#topic = found
+    // Other users of the client expect every partition of a cached topic to have a leader.
+    if (found.partitions.some(({ leaderId }) => leaderId < 0)) this.#client.forget(this.#name)
     const { partitions, from } = this.#options
     const followsAll = this.#ends === null && partitions === undefined && !isMap(from)
     if (isRecreated) this.#restart(followsAll)

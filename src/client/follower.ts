@@ -10,7 +10,8 @@ import { Backoff } from './backoff.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { decodedParts, EARLIEST, listOffsets } from './consume.ts'
 import { asError, KafkaError } from './errors.ts'
-import { runsByTopic, type TopicPartition } from './topic-partition.ts'
+import { hasOlderEpoch } from './leader-epochs.ts'
+import { nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface FollowerOptions {
   /** For the reading alone: a request that waits for records holds up those behind it. */
@@ -52,13 +53,16 @@ export class Follower {
   readonly #options: FollowerOptions
   /** The next offset of each partition, by topic. */
   readonly #topics = new Map<string, Map<number, number>>()
-  /** The id of the topic that the offsets belong to, from its first fetch on. */
-  readonly #topicIds = new Map<string, string>()
+  /** The newest metadata of the topic that the offsets belong to, from its first fetch on. */
+  readonly #metadata = new Map<string, TopicMetadata>()
+  /** Running deliveries, by partition name. */
+  readonly #deliveries = new Map<string, Promise<void>>()
   /** Leaders that are being read from. */
   readonly #reading = new Set<number>()
   /** By leader. */
   readonly #backoffs = new Map<number, Backoff>()
-  /** When each partition last returned records, as a count. It goes last in the next fetch. */
+  /** The value of `#served` when each partition last returned records. Fetches list the partitions
+   * in this order. */
   readonly #servedAt = new WeakMap<Map<number, number>, Map<number, number>>()
   #served = 0
   #isLookingUp = false
@@ -72,13 +76,13 @@ export class Follower {
   add(topic: string, from: ReadonlyMap<number, number>): void {
     if (this.#isClosed || this.#topics.has(topic)) return
     this.#topics.set(topic, new Map(from))
-    this.#topicIds.delete(topic)
+    this.#metadata.delete(topic)
     this.#spread()
   }
 
   remove(topic: string): void {
     this.#topics.delete(topic)
-    this.#topicIds.delete(topic)
+    this.#metadata.delete(topic)
   }
 
   close(): void {
@@ -98,15 +102,19 @@ export class Follower {
     if (!this.#isLookingUp && this.#leaderless().length > 0) void this.#lookUp()
   }
 
-  /** The cached metadata of a topic. A recreated topic counts as gone. */
+  /** The cached metadata of a topic. A recreated topic counts as gone, and outdated metadata is
+   * discarded. */
   #metadataOf(name: string): TopicMetadata | undefined {
-    const found = this.#options.client.cachedTopic(name)
+    const { client } = this.#options
+    const found = client.cachedTopic(name)
     if (found === undefined) return undefined
-    if (found.topicId === (this.#topicIds.get(name) ?? found.topicId)) {
-      this.#topicIds.set(name, found.topicId)
+    const known = this.#metadata.get(name) ?? found
+    if (found.topicId !== known.topicId) this.#lose(name)
+    else if (hasOlderEpoch(found, known)) client.forget(name)
+    else {
+      this.#metadata.set(name, found)
       return found
     }
-    this.#lose(name)
     return undefined
   }
 
@@ -210,8 +218,9 @@ export class Follower {
         if (positions === undefined || positions !== this.#topics.get(name)) break
         const source = { topic: name, partition: answer.partitionIndex }
         try {
-          if (answer.errorCode === errors.NONE) await this.#deliver(source, positions, answer)
-          else await this.#recover(name, source.partition, answer.errorCode)
+          if (answer.errorCode === errors.NONE)
+            await this.#deliverInOrder(source, positions, answer)
+          else await this.#recover(source, positions, answer.errorCode)
         } catch (error) {
           // The other partitions of the response are still delivered.
           failure ??= asError(error)
@@ -221,12 +230,30 @@ export class Follower {
     if (failure !== undefined) throw failure
   }
 
+  /** After a leader change, `take` may still be busy with the former leader's records. */
+  async #deliverInOrder(
+    source: TopicPartition,
+    positions: Map<number, number>,
+    answer: Answer,
+  ): Promise<void> {
+    const { records } = answer
+    if (records === null || records.length === 0) return
+    const name = nameOf(source)
+    // A failed delivery is reported by the fetch that started it.
+    while (this.#deliveries.has(name)) await Promise.allSettled([this.#deliveries.get(name)!])
+    if (positions !== this.#topics.get(source.topic)) return
+    const delivery = this.#deliver(source, positions, { ...answer, records }).finally(() => {
+      this.#deliveries.delete(name)
+    })
+    this.#deliveries.set(name, delivery)
+    await delivery
+  }
+
   async #deliver(
     source: TopicPartition,
     positions: Map<number, number>,
-    { records, abortedTransactions }: Answer,
+    { records, abortedTransactions }: Answer & { readonly records: Uint8Array },
   ): Promise<void> {
-    if (records === null || records.length === 0) return
     const { client, codecs, take } = this.#options
     const { partition } = source
     const servedAt = this.#servedAt.get(positions) ?? new Map<number, number>()
@@ -253,10 +280,14 @@ export class Follower {
     }
   }
 
-  async #recover(topic: string, partition: number, errorCode: number): Promise<void> {
+  async #recover(
+    { topic, partition }: TopicPartition,
+    positions: Map<number, number>,
+    errorCode: number,
+  ): Promise<void> {
     if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
       const start = await listOffsets(this.#options.asking, topic, [partition], EARLIEST)
-      this.#topics.get(topic)?.set(partition, start.get(partition) ?? 0)
+      positions.set(partition, start.get(partition) ?? 0)
     } else if (OF_A_DELETED_TOPIC.includes(errorCode)) this.#lose(topic)
     else throw new KafkaError(errorCode, `fetch ${topic}-${partition}`)
   }
@@ -265,7 +296,7 @@ export class Follower {
     const { client, asking, gone } = this.#options
     client.forget(topic)
     asking.forget(topic)
-    this.#topicIds.delete(topic)
+    this.#metadata.delete(topic)
     if (this.#topics.delete(topic)) gone(topic)
   }
 }

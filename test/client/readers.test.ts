@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest'
 import { Codecs } from '../../protocol/records/index.ts'
 import { growTopics } from '../../src/client/admin.ts'
-import { type Client, consume, Consumer, Follower } from '../../src/client/index.ts'
+import { Client, consume, Consumer, Follower, produce } from '../../src/client/index.ts'
 import type { ConsumedRecord, ConsumeOptions } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
+import { FakeCluster } from './fake-cluster.ts'
 
 const codecs = new Codecs()
 const reset = () => 'earliest' as const
@@ -176,4 +177,41 @@ test('a member that never commits keeps its position through two rebalances in a
   await write('t', 'c')
   consumer.rejoin()
   expect([await poll(), joins]).toEqual(['c', 3])
+})
+
+test('consume waits for a partition that has no leader for a moment', async () => {
+  const cluster = await FakeCluster.start(1)
+  const [partition] = cluster.topic('t', [0])
+  const { network, clock } = cluster
+  const client = new Client({ network, clock, bootstrap: [cluster.address()] })
+  const seen = follow(client)
+  await cluster.run(client.sleep(1000))
+  partition!.leader = -1
+  await cluster.run(client.sleep(3000))
+  partition!.leader = 0
+  await cluster.run(produce(client, 't', [{ key: null, value: Buffer.from('a') }]))
+  await cluster.run(client.sleep(3000))
+  expect(seen).toEqual({ values: 'a', error: undefined })
+})
+
+test('Follower keeps the order when a leader changes while records are being taken', async () => {
+  const { cluster, admin, write, newClient, pass } = await startHarness({ nodes: 2 })
+  await cluster.createTopic('t', [1, 2], [2, 1])
+  await write('t', 'a')
+  const client = newClient()
+  const values: string[] = []
+  let release: (() => void) | undefined
+  const take = async (_from, records) => {
+    if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
+    for (const { value } of records) values.push(`${value}`)
+  }
+  new Follower({ client, asking: admin, codecs, take, gone: () => undefined }).add('t', new Map())
+  await cluster.until(() => release !== undefined)
+  await pass(moveLeader(admin, { topic: 't', partition: 0, to: 2 }))
+  await write('t', 'b')
+  await pass(client.metadata(['t']))
+  await cluster.pass(1000)
+  release!()
+  await cluster.pass(1000)
+  expect(values).toEqual(['a', 'b'])
 })
