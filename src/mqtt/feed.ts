@@ -4,6 +4,8 @@ import { pushAll, replaceRange } from '../../base/arrays.ts'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../protocol/records/index.ts'
+import { Backoff } from '../client/backoff.ts'
+import { asError } from '../client/errors.ts'
 import { type Client, Follower, LAST_STABLE, listOffsets } from '../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
@@ -42,6 +44,8 @@ const LOOK_AGAIN_MS = 1000
 export class Feed {
   readonly #options: FeedOptions
   readonly #follower: Follower
+  /** Reports topic lookups that keep failing. They are repeated at a fixed interval. */
+  readonly #backoff: Backoff
   /** Read whether somebody subscribes or not. */
   readonly #retainedTopics: ReadonlySet<string>
   /** Topics are read until nobody subscribes to anything. */
@@ -62,6 +66,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#options = options
     this.#retainedTopics = options.appearances.retainedTopics()
+    this.#backoff = new Backoff(options.asking, options.trouble)
     this.#follower = new Follower({
       client: options.reading,
       asking: options.asking,
@@ -164,7 +169,10 @@ export class Feed {
       this.#restoredFilters = []
       return true
     }
-    const reply = await asking.metadata(null).catch(() => null)
+    const reply = await asking.metadata(null).catch((error: unknown) => {
+      if (!this.#isClosed) this.#backoff.failed(asError(error))
+      return null
+    })
     if (reply !== null) await this.#followWanted(reply.topics)
     this.#lookLater(clock)
     return reply !== null
@@ -190,10 +198,11 @@ export class Feed {
     this.#known = new Set(topics.map(({ name }) => name!))
     this.#restoredFilters = []
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
+    const failure = results.find((result) => result.status === 'rejected')
+    if (failure === undefined) return this.#backoff.succeeded()
     // The next look tries them again.
-    if (results.some(({ status }) => status === 'rejected')) {
-      replaceRange(this.#newFilters, 0, 0, newFilters)
-    }
+    replaceRange(this.#newFilters, 0, 0, newFilters)
+    if (!this.#isClosed) this.#backoff.failed(asError(failure.reason))
   }
 
   /** The reading of a topic as the cluster has it now. A new one begins at its first record. */

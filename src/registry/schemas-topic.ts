@@ -5,9 +5,10 @@ import { DescribeConfigs } from '../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../protocol/records/index.ts'
 import { createTopics } from '../client/admin.ts'
+import { Backoff } from '../client/backoff.ts'
 import { Client, type ClientOptions, type TopicMetadata } from '../client/client.ts'
 import { decodedParts, EARLIEST, LATEST, listOffsets } from '../client/consume.ts'
-import { KafkaError } from '../client/errors.ts'
+import { asError, KafkaError } from '../client/errors.ts'
 import { fetchBatches } from '../client/fetch-batches.ts'
 import { produce } from '../client/produce.ts'
 import type { Logger } from '../telemetry/log.ts'
@@ -165,15 +166,26 @@ export class SchemasTopic {
 
   async #follow(): Promise<void> {
     const { clock } = this.#reader
+    const { log, topic } = this.#options
+    // Used for its report only: a request can end the pauses below.
+    const backoff = new Backoff(this.#reader, (error) => {
+      log.warn('The registry cannot read new schemas, retrying', { topic, why: messageOf(error) })
+    })
     let retryMs = RETRY_MS
     while (!this.#isClosed) {
       const wishes = this.#wishes
       try {
         // A broker may not know the topic yet, so the catalog stays until there is another one.
         const found = await this.#found(this.#reader)
-        if (found !== undefined) while (await this.#read(found)) retryMs = RETRY_MS
+        while (found !== undefined && (await this.#read(found))) {
+          retryMs = RETRY_MS
+          backoff.succeeded()
+        }
       } catch (error) {
         this.#problem = messageOf(error).replace(/\.$/, '')
+        // The store logs failures during the start.
+        const isRunning = this.#checkedId !== undefined && !this.#isClosed
+        if (isRunning) backoff.failed(asError(error))
       }
       const isWanted = (): boolean => this.#isClosed || this.#wishes !== wishes
       await this.#conditions.until(isWanted, clock.monotonic() + retryMs)

@@ -6,6 +6,7 @@ import { startBridge } from '../../src/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../src/mqtt/routes.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { clientOf, passing, recordsOf, until } from '../support/broker-client.ts'
+import { failRequests } from '../support/failing-requests.ts'
 import { FakeMqttBroker } from './fake-mqtt-broker.ts'
 import { mortal, recordsFrom } from './own-port.ts'
 
@@ -247,4 +248,16 @@ test('records of a partition that is added later are published', async () => {
   await passing(bench, produce(client, 'commands', [record]))
   await pass(3000)
   expect(mqtt.published).toEqual(['d/a/cmd before', 'd/a/cmd after'])
+})
+
+test('warns when fetches keep failing, and publishes the records afterwards', async () => {
+  const { bench, mqtt, run, write, pass, said } = await start()
+  await write(['a 1'])
+  const recover = failRequests('Fetch')
+  run()
+  await pass(3000)
+  expect(said).toContain('Records for the MQTT broker wait in Kafka: Fetch failed')
+  recover()
+  await until(bench, () => mqtt.published.length > 0)
+  expect(mqtt.published).toEqual(['d/a/cmd 1'])
 })
