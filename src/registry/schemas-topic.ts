@@ -177,9 +177,11 @@ export class SchemasTopic {
       try {
         // A broker may not know the topic yet, so the catalog stays until there is another one.
         const found = await this.#found(this.#reader)
-        while (found !== undefined && (await this.#read(found))) {
-          retryMs = RETRY_MS
-          backoff.succeeded()
+        if (found !== undefined) {
+          while (await this.#read(found)) {
+            retryMs = RETRY_MS
+            backoff.succeeded()
+          }
         }
       } catch (error) {
         this.#problem = messageOf(error).replace(/\.$/, '')

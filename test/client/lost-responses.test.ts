@@ -8,7 +8,7 @@ import { send, startHarness } from './cluster-harness.ts'
 
 // oxlint-disable-next-line typescript/unbound-method -- it is called with its own `this`
 const { call } = Link.prototype
-const KEYS = [...'abcdefghijkl']
+const KEYS = Array.from('abcdefghijkl')
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -29,8 +29,9 @@ test('warns when a returning subscriber cannot catch up', async () => {
   asleep.link.destroy(null)
   await write('t', ['k during'])
   await pass(2000)
-  const recover = failRequests('Fetch')
   await restart(port)
+  await pass(1000)
+  const recover = failRequests('Fetch')
   const back = await device().connect('asleep', { clean: false })
   await pass(5000)
   // One warning is from the reader of new records, and one from the reader that catches up.
