@@ -1,5 +1,6 @@
 // The MQTT port logs a warning when it cannot read from Kafka, and loses nothing meanwhile.
 import { expect, test } from 'vitest'
+import { MAX_QUEUED_MESSAGES } from '../../src/mqtt/limits.ts'
 import { passing, until } from '../support/broker-client.ts'
 import { failRequests } from '../support/failing-requests.ts'
 import { start } from './own-port.ts'
@@ -22,23 +23,26 @@ test('warns once when fetches for subscribers keep failing', async () => {
 })
 
 test('warns when a returning subscriber cannot catch up', async () => {
-  const { bench, device, write, pass, said, port, restart } = await start()
+  const { bench, device, write, pass, said } = await start()
   await write('t', ['k before'])
   const asleep = await device().connect('asleep', { clean: false })
   await asleep.subscribe('kafka/t')
   asleep.link.destroy(null)
-  await write('t', ['k during'])
+  // The records that exceed the session's queue have to be read from Kafka again.
+  const values = Array.from({ length: MAX_QUEUED_MESSAGES + 10 }, (_, i) => `${i}`)
+  await write(
+    't',
+    values.map((value) => `k ${value}`),
+  )
   await pass(2000)
-  await restart(port)
-  await pass(1000)
   const recover = failRequests('Fetch')
   const back = await device().connect('asleep', { clean: false })
   await pass(5000)
   // One warning is from the reader of new records, and one from the reader that catches up.
   expect(warningsIn(said)).toHaveLength(2)
   recover()
-  await until(bench, () => back.messages.length > 0)
-  expect(back.messages).toEqual(['kafka/t during'])
+  await until(bench, () => back.messages.length >= values.length)
+  expect(back.messages).toEqual(values.map((value) => `kafka/t ${value}`))
 })
 
 test.each(['Metadata', 'ListOffsets'])('warns once when %s blocks a subscription', async (api) => {
