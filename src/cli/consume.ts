@@ -53,45 +53,54 @@ export async function consume(context: CommandContext, words: readonly string[])
   )
   const stopping = new AbortController()
   void context.stopSignal().then(() => stopping.abort())
-  return withClient(
-    withCommandConfig(context, options['command-config']),
-    options['bootstrap-server'],
-    async (client) => {
-      let isSilent = true
+  const { signal } = stopping
+  let isSilent = true
+  const printRecords = async (client: Client, from: 'earliest' | 'latest'): Promise<void> => {
+    if (partitions !== undefined) await checkPartition(client, topic, partitions)
+    if (from === 'latest') explainSilence(context, topic, () => isSilent)
+    const batches = read(client, topic, {
+      codecs: new Codecs(),
+      from,
+      follow,
+      ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
+      signal,
+      committed: options.committed,
+      metadataMaxAgeMs: METADATA_MAX_AGE_MS,
+      ...(partitions === undefined ? {} : { partitions: [partitions] }),
+    })
+    for await (const records of batches) {
+      isSilent = false
+      const shown = await reader.read(records.slice(0, left))
+      context.out(Buffer.concat(shown.map(print)))
+      left -= shown.length
+      if (left === 0 || signal.aborted) break
+      await context.flushed()
+    }
+  }
+  const connected = withCommandConfig(context, options['command-config'])
+  return withClient(connected, options['bootstrap-server'], async (client) => {
+    for (let wasDeleted = false; ; wasDeleted = true) {
       try {
-        const hasWaited = options.wait && (await waitFor(context, client, topic, stopping.signal))
-        if (stopping.signal.aborted) return 0
-        if (partitions !== undefined) await checkPartition(client, topic, partitions)
-        // All that a topic holds came after the wait for it.
-        const from = options['from-beginning'] || hasWaited ? 'earliest' : 'latest'
-        if (from === 'latest') explainSilence(context, topic, () => isSilent)
-        const batches = read(client, topic, {
-          codecs: new Codecs(),
-          from,
-          follow,
-          ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
-          signal: stopping.signal,
-          committed: options.committed,
-          ...(partitions === undefined ? {} : { partitions: [partitions] }),
-        })
-        for await (const records of batches) {
-          isSilent = false
-          const shown = await reader.read(records.slice(0, left))
-          context.out(Buffer.concat(shown.map(print)))
-          left -= shown.length
-          if (left === 0 || stopping.signal.aborted) break
-          await context.flushed()
-        }
+        const hasWaited = options.wait && (await waitFor(context, client, topic, signal))
+        if (signal.aborted) return 0
+        // All records of a topic that had to be waited for are new.
+        const isNew = hasWaited || wasDeleted
+        await printRecords(client, options['from-beginning'] || isNew ? 'earliest' : 'latest')
+        return reader.finish()
       } catch (error) {
-        throw unknownTopic(error, topic, ', --wait waits for it')
+        const failure = unknownTopic(error, topic, options.wait ? '' : ', --wait waits for it')
+        if (failure === error || !options.wait || !follow) throw failure
+        client.forget(topic)
+        await client.sleep(LOOK_AGAIN_MS)
       } finally {
         isSilent = false
       }
-      return reader.finish()
-    },
-  )
+    }
+  })
 }
 
+/** A user who adds partitions expects their records soon. */
+const METADATA_MAX_AGE_MS = 5000
 const SILENCE_MS = 1000
 
 /** Tells a user who sees no output that the existing records are skipped. */

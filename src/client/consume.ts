@@ -49,6 +49,8 @@ export interface ConsumeOptions {
   readonly signal?: AbortSignal
   readonly maxWaitMs?: number
   readonly maxBytes?: number
+  /** metadata.max.age.ms: a follower finds new partitions within this time. Default 60,000. */
+  readonly metadataMaxAgeMs?: number
   /** Makes the reader wait out any outage once it has its starting offsets. Called with the error
    * when reading stalls, and with null when it resumes. Without it, a lost connection rejects at
    * once, and a retriable error code after the client's request timeout. */
@@ -57,7 +59,6 @@ export interface ConsumeOptions {
 
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-/** A follower finds new partitions within this time. */
 const METADATA_MAX_AGE_MS = 60_000
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
@@ -219,7 +220,11 @@ class TopicReader {
     this.#topic = topic
     this.#positions = positions
     this.#ends = ends
-    this.#refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
+    this.#refreshAt = this.#nextRefresh()
+  }
+
+  #nextRefresh(): number {
+    return this.#client.clock.monotonic() + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
   }
 
   async *read(): AsyncGenerator<ConsumedRecord[], void, void> {
@@ -336,7 +341,7 @@ class TopicReader {
   /** Keeps the old metadata if no broker responds: the next fetch then fails and is handled. */
   async #refresh(): Promise<void> {
     const reply = await this.#client.metadata([this.#name]).catch(() => undefined)
-    this.#refreshAt = this.#client.clock.monotonic() + METADATA_MAX_AGE_MS
+    this.#refreshAt = this.#nextRefresh()
     const found = reply?.topics[0]
     if (found === undefined) return
     if (found.errorCode !== errors.NONE) {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { consume } from '../../src/cli/consume.ts'
 import { topics } from '../../src/cli/topics.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
+import { append, deleteTopic } from '../support/requests.ts'
 import { run } from './apache/run-tool.ts'
 import { fakeContext } from './fake-context.ts'
 
@@ -47,6 +48,29 @@ test('consume --follow reports an outage and resumes without duplicates', async 
   expect(await reading).toBe(0)
   expect(printed.out).toBe('first\nsecond\n')
   expect(printed.error).toMatch(/^Cannot read t: .*\. Retrying until Ctrl-C\.\n/)
+})
+
+test('consume --follow reads a new partition within seconds', async () => {
+  const { bench, context, printed, until } = await withOneRecord()
+  const reading = consume(context, ['t', '--from-beginning', '--follow', '--max', '2'])
+  await until(() => printed.out !== '')
+  await run(bench, 'topics --alter --topic t --partitions 2', { takesTime: true })
+  append(bench.link(), 't', ['second'], 1)
+  const writtenAt = bench.clock.monotonic()
+  await until(() => printed.out.includes('second'))
+  expect(bench.clock.monotonic() - writtenAt).toBeLessThan(10_000)
+  expect(await reading).toBe(0)
+})
+
+test('consume --follow --wait waits again for a topic that is deleted', async () => {
+  const { bench, context, printed, send, until } = await withOneRecord()
+  const reading = consume(context, ['t', '--from-beginning', '--follow', '--wait', '--max', '2'])
+  await until(() => printed.out !== '')
+  deleteTopic(bench.link(), 't')
+  await until(() => printed.error.includes('Waiting for topic t'))
+  await send('second\n')
+  await until(() => printed.out.includes('second'))
+  expect([await reading, printed.out]).toEqual([0, 'first\nsecond\n'])
 })
 
 test('Ctrl-C ends consume during an outage', async () => {
