@@ -14,7 +14,7 @@ export type StreamsErrorCode =
   | 'PROCESSING_FAILED'
   | 'BUFFER_FULL'
   | 'CHANGELOG'
-  /** The state directory cannot be used, or a serde cannot read the entries of its store. */
+  /** The state directory cannot be used. */
   | 'STATE'
   | 'CLOSED'
 
@@ -27,6 +27,10 @@ export class StreamsError extends Error {
     super(message, cause === undefined ? {} : { cause })
     this.code = code
   }
+}
+
+export function isStreamsError(error: unknown, code: StreamsErrorCode): boolean {
+  return error instanceof StreamsError && error.code === code
 }
 
 /** The message of anything that was thrown, including errors of another realm. */

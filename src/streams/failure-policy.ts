@@ -1,6 +1,7 @@
 // Applies `unreadableRecords` and `failedRecords`: throws, skips, or builds the dead letter.
 import { isError } from '../../base/built-in-types.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
+import type { HeldResult } from './processor.ts'
 import type { Headers } from './record.ts'
 import type { RawRecord } from './record-queue.ts'
 
@@ -8,7 +9,7 @@ import type { RawRecord } from './record-queue.ts'
  * send it to a dead letter topic. */
 export type ErrorPolicy = 'fail' | 'skip' | { readonly deadLetterTopic: string }
 
-/** A punctuator in the place of an input record, with the values that Kafka Streams uses. */
+/** Stands in for the input record when a punctuator fails, with the values of Kafka Streams. */
 interface NoRecord extends Omit<RawRecord, 'topic'> {
   readonly topic: null
 }
@@ -46,8 +47,14 @@ export function processingError(task: string, raw: RawRecord | null, cause: unkn
   return new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(cause)}`, cause)
 }
 
-/** The input as received, with the headers of Kafka Streams' dead letter queues (KIP-1034). */
-export function deadLetter(topic: string, origin: Origin, error: StreamsError): DeadLetter {
+/** The input as received, with the headers of Kafka Streams' dead letter queues (KIP-1034). If a
+ * held result failed, the input only released it, and two more headers identify that result. */
+export function deadLetter(
+  topic: string,
+  origin: Origin,
+  error: StreamsError,
+  held?: HeldResult,
+): DeadLetter {
   const { key, value, timestamp } = origin
   const cause = isError(error.cause) ? error.cause : error
   const texts = {
@@ -62,7 +69,15 @@ export function deadLetter(topic: string, origin: Origin, error: StreamsError): 
     key: `__streams.errors.${name}`,
     value: text === null ? null : Buffer.from(text),
   }))
-  return { topic, partition: null, key, value, timestamp, headers: [...origin.headers, ...added] }
+  const headers = [...origin.headers, ...added, ...(held === undefined ? [] : headersOf(held))]
+  return { topic, partition: null, key, value, timestamp, headers }
+}
+
+function headersOf({ serializeKey, timestamp }: HeldResult): Headers {
+  return [
+    { key: '__samsa.errors.result.key', value: serializeKey() },
+    { key: '__samsa.errors.result.timestamp', value: Buffer.from(String(timestamp)) },
+  ]
 }
 
 function placeOf({ topic, partition, offset }: RawRecord): string {

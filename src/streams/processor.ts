@@ -56,6 +56,12 @@ export interface ObservedTime {
   ms: number
 }
 
+/** Identifies a result that a join or `suppress` held back. */
+export interface HeldResult {
+  readonly serializeKey: () => Uint8Array
+  readonly timestamp: number
+}
+
 /** What the operators of the DSL get besides. */
 export interface OperatorContext<KOut = unknown, VOut = unknown> extends ProcessorContext<
   KOut,
@@ -79,6 +85,9 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   reportFailure(error: unknown): void
   /** As `reportFailure`, for a failure that was reported before: nothing is counted or sent. */
   ignoreFailure(error: unknown): void
+  /** Calls `emit`, which forwards a result that was held back until the current record arrived.
+   * Reports its failure. Dead letters for failures in it or downstream identify `result`. */
+  emitHeldResult(result: HeldResult, emit: () => void): void
   /** Aborted when the task is given up. */
   readonly closed: AbortSignal
 }

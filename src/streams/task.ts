@@ -15,6 +15,7 @@ import {
 import type {
   Cancellable,
   DropReason,
+  HeldResult,
   ObservedTime,
   OperatorContext,
   PunctuationType,
@@ -58,6 +59,8 @@ interface Turn {
   readonly streamTime: number
   /** The timestamp of the record, or the time that the punctuator is called with. */
   readonly timestamp: number
+  /** Set while the processors work on a result of an earlier record. */
+  readonly held?: HeldResult
 }
 
 export class Task {
@@ -278,8 +281,21 @@ export class Task {
       },
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
+      emitHeldResult: (held, emit) => this.#emitHeldResult(held, emit),
     }
     return node.supplier(context)
+  }
+
+  #emitHeldResult(held: HeldResult, emit: () => void): void {
+    const turn = this.#turn!
+    this.#turn = { ...turn, held }
+    try {
+      emit()
+    } catch (error) {
+      this.#reportFailure(error)
+    } finally {
+      this.#turn = turn
+    }
   }
 
   #schedule(
@@ -342,9 +358,10 @@ export class Task {
     this.#throwUnlessTolerated(cause)
     const { failed: policy, send } = this.#options
     if (typeof policy === 'object') {
-      const { queued, timestamp } = this.#turn!
+      const { queued, timestamp, held } = this.#turn!
       const error = processingError(this.id, queued?.raw ?? null, cause)
-      send(deadLetter(policy.deadLetterTopic, queued?.raw ?? punctuatorOrigin(timestamp), error))
+      const origin = queued?.raw ?? punctuatorOrigin(timestamp)
+      send(deadLetter(policy.deadLetterTopic, origin, error, held))
     }
     this.dropped.failed++
   }

@@ -32,17 +32,29 @@ function drive(build: (builder: StreamsBuilder) => unknown, failedRecords: Error
   const builder = new StreamsBuilder()
   build(builder)
   const driver = new TopologyTestDriver(builder.build(), { failedRecords })
-  /** Sends records written as 'key=value' or 'key=value@timestamp'. */
+  /** Sends records written as 'key=value' or 'key=value@timestamp'. 'null' is a tombstone. */
   const send = (topic: string, ...records: string[]) => {
     for (const [key, value, time = 0] of records.map((record) => record.split(/[=@]/))) {
-      driver.createInputTopic(topic, text.key, text.value).pipeInput(key, value, Number(time))
+      const input = driver.createInputTopic(topic, text.key, text.value)
+      input.pipeInput(key, value === 'null' ? null : value, Number(time))
     }
   }
   const records = (topic: string) =>
     driver.createOutputTopic(topic, text.key, text.value).readRecordsToList()
   const read = (topic = 'out') => records(topic).map(({ key, value }) => `${key}=${value}`)
-  return { driver, send, read, records }
+  /** The dead letters as 'key=value', each with its headers as text. */
+  const letters = () =>
+    driver
+      .createOutputTopic('dead', text.key, Serdes.bytes)
+      .readRecordsToList()
+      .map(({ key, value, headers }) => ({
+        record: `${key}=${textOf(value)}`,
+        ...Object.fromEntries(headers.map((one) => [one.key, one.value && textOf(one.value)])),
+      }))
+  return { driver, send, read, records, letters }
 }
+
+const textOf = (bytes: Uint8Array) => Buffer.from(bytes).toString()
 
 function checked(stream: KStream<string, string>): void {
   stream.mapValues(check, Serdes.string).to('out', text)
@@ -261,6 +273,129 @@ test('a failed row counts as missing in joins of tables', () => {
   expect([read('by-key'), read('dead')]).toEqual([['k=good/1', 'k=null'], ['k=bad']])
 })
 
+describe('a failed row leaves no stale result', () => {
+  type Table = KTable<string, string>
+  const toOther = (value: string) => check(value) && 'k'
+  const strict = { ...text.value, serialize: (value) => Buffer.from(check(value)) }
+
+  test.each<[string, (table: Table, other: Table) => Table]>([
+    ['mapValues before a join', (table, other) => other.join(table.mapValues(check), slash)],
+    ['a join before a join', (table, other) => other.join(table.join(other, check), slash)],
+    ['the foreign key of an inner join', (table, other) => table.join(other, toOther, slash)],
+    ['the foreign key of a left join', (table, other) => table.leftJoin(other, toOther, slash)],
+    ['the joiner of a foreign-key join', (table, other) => table.join(other, () => 'k', check)],
+    [
+      'the serde before a foreign-key join',
+      (table, other) => table.mapValues((value) => value, strict).join(other, () => 'k', slash),
+    ],
+  ])('if it fails in %s', (_where, join) => {
+    const { driver, send, read } = drive((builder) =>
+      join(builder.table('in', text), builder.table('other', text)).toStream().to('out', text),
+    )
+    send('other', 'k=partner')
+    send('in', 'k=first')
+    const joined = read().at(-1)
+    send('in', 'k=bad')
+    expect([read(), driver.dropped.failed]).toEqual([['k=null'], 1])
+    send('in', 'k=first')
+    expect([read().at(-1), driver.dropped.failed]).toEqual([joined, 1])
+  })
+
+  test('and does not hide the result of a left join from the next join', () => {
+    const { send, read } = drive((builder) => {
+      const [left, right, third] = ['in', 'other', 'third'].map((name) => builder.table(name, text))
+      left.leftJoin(right.mapValues(check), slash).join(third, slash).toStream().to('out', text)
+    })
+    send('in', 'k=1')
+    send('other', 'k=bad')
+    send('third', 'k=3')
+    expect(read()).toEqual(['k=1/null/3'])
+  })
+
+  test('but is not deleted from an output topic if no join uses the table', () => {
+    const { send, read } = drive((builder) =>
+      builder.table('in', text).mapValues(check).toStream().to('out', text),
+    )
+    send('in', 'k=first', 'k=bad')
+    expect(read()).toEqual(['k=first'])
+  })
+})
+
+describe('an aggregation of a table', () => {
+  const listing = (checkAdded: typeof check) => (builder: StreamsBuilder) =>
+    builder
+      .table('in', text)
+      .groupBy((_key, value) => ['all', value], text)
+      .aggregate<string[]>(
+        () => [],
+        (_key, value, all) => (all.push(value), checkAdded(value), all),
+        (_key, value, all) => (all.splice(all.indexOf(value), 1), check(value), all),
+        { value: Serdes.json() },
+      )
+      .toStream()
+      .mapValues(String, Serdes.string)
+      .to('out')
+
+  test('treats a row as missing if the adder and the subtractor reject its value', () => {
+    const { send, read, letters } = drive(listing(check))
+    send('in', 'j=other', 'k=first', 'k=bad', 'k=last')
+    expect(read()).toEqual(['all=other', 'all=other,first', 'all=other', 'all=other,last'])
+    expect(letters().map((one) => one['__streams.errors.message'])).toEqual([
+      'rejected bad',
+      'the subtractor failed for the previous value of a row: rejected bad',
+    ])
+  })
+
+  test('reports a value that only the subtractor rejects, and adds the next one', () => {
+    const { driver, send, read } = drive(listing((value) => value))
+    send('in', 'k=bad', 'k=last')
+    expect([read(), driver.dropped.failed]).toEqual([['all=bad', 'all=bad,last'], 1])
+  })
+})
+
+describe('the dead letter of a healthy record says what failed', () => {
+  const held = (key: string, timestamp: number) => ({
+    '__samsa.errors.result.key': key,
+    '__samsa.errors.result.timestamp': String(timestamp),
+  })
+
+  test('for an expired record of a left join, also after an asynchronous call', async () => {
+    const { driver, send, letters } = drive((builder) =>
+      builder
+        .stream('in', text)
+        .leftJoin(builder.stream('paid', text), slash, NEAR)
+        .mapValuesAsync(async (value) => check(value)),
+    )
+    send('paid', 'c=bad@0')
+    send('in', 'a=bad@1', 'b=2@100', 'c=3@5')
+    await driver.settled()
+    const [expired, own] = letters()
+    expect(expired).toMatchObject({ record: 'b=2', ...held('a', 1) })
+    expect(own.record).toBe('c=3')
+    expect(own).not.toHaveProperty(['__samsa.errors.result.key'])
+  })
+
+  test('for a result that suppress held back', () => {
+    const { send, letters } = drive((builder) =>
+      checked(builder.table('in', text).suppress(Suppressed.untilTimeLimit(10)).toStream()),
+    )
+    send('in', 'a=bad@1', 'b=2@100')
+    expect(letters()).toMatchObject([{ record: 'b=2', ...held('a', 1) }])
+  })
+
+  test('for a failed row that a stream looks up', () => {
+    const { send, letters } = drive((builder) =>
+      builder.stream('in', text).join(builder.table('other', text).mapValues(check), slash),
+    )
+    send('other', 'k=bad')
+    send('in', 'k=1')
+    expect(letters().map((one) => [one.record, one['__streams.errors.message']])).toEqual([
+      ['k=bad', 'rejected bad'],
+      ['k=1', 'the table row that this record joins with failed: rejected bad'],
+    ])
+  })
+})
+
 describe.each<PunctuationType>(['stream-time', 'wall-clock-time'])('a %s punctuator', (type) => {
   function punctuating(policy: ErrorPolicy, ...punctuators: ((emit) => void)[]) {
     const driven = drive((builder) => {
@@ -322,7 +457,7 @@ describe('a store whose serde cannot read its entries', () => {
   /** Writes text and reads JSON, like a store whose serde was changed between two runs. */
   const value = {
     ...Serdes.string,
-    deserialize: (bytes) => Serdes.json<string>().deserialize(bytes),
+    deserialize: (bytes) => String(Serdes.json().deserialize(bytes)),
   }
   const grouped = (builder: StreamsBuilder) => builder.stream('in', text).groupByKey()
   const reduced = (windows) => (builder: StreamsBuilder) =>
@@ -361,15 +496,78 @@ describe('a store whose serde cannot read its entries', () => {
           { stores: [own] },
         ),
     ],
-  ])('stops the application, names the store and blames no record: %s', (_kind, build) => {
-    const { send, read } = drive(build)
-    expect(() => send('in', 'k=a@0', 'k=b@50')).toThrow(
+  ])('is named in the error, to which failedRecords applies: %s', (_kind, build) => {
+    const message = /the value serde of store my-store\S* cannot read/
+    expect(() => drive(build, 'fail').send('in', 'k=a@0', 'k=b@50')).toThrow(
       expect.objectContaining({
-        code: 'STATE',
-        message: expect.stringMatching(/^the value serde of store my-store\S* cannot read/),
+        code: 'PROCESSING_FAILED',
+        message: expect.stringMatching(message),
       }),
     )
-    expect(read('dead')).toEqual([])
+    const { send, letters } = drive(build)
+    send('in', 'k=a@0', 'k=b@50')
+    expect(letters()).toMatchObject([
+      { '__streams.errors.message': expect.stringMatching(message) },
+    ])
+  })
+
+  test.each<[string, (builder: StreamsBuilder) => KStream<string, string>, string[], number]>([
+    [
+      'an aggregation',
+      (builder) =>
+        grouped(builder)
+          .reduce((_, v) => v, { value })
+          .toStream(),
+      ['a=1@0'],
+      1,
+    ],
+    [
+      'suppress',
+      (builder) =>
+        builder
+          .stream('in', text)
+          .toTable()
+          .mapValues((same) => same, value)
+          .suppress(Suppressed.untilTimeLimit(10))
+          .toStream(),
+      [],
+      1,
+    ],
+    [
+      'a left join',
+      (builder) =>
+        builder
+          .stream('in', text)
+          .leftJoin(builder.stream('paid', text), (v) => v, NEAR, { value }),
+      ['a=x@0'],
+      2,
+    ],
+  ])('keeps the readable entries of %s', (_kind, build, more, failures) => {
+    const { driver, send, read } = drive((builder) => build(builder).to('out', text))
+    send('in', 'a=x@0', ...more, 'b=2@1', 'c=3@100')
+    expect([read().includes('b=2'), driver.dropped.failed]).toEqual([true, failures])
+  })
+
+  test('keeps the readable partners of a stream join', () => {
+    const { driver, send, read } = drive((builder) =>
+      builder
+        .stream('in', text)
+        .leftJoin(builder.stream('paid', text), slash, NEAR, { value })
+        .to('out', text),
+    )
+    send('in', 'k=x@0', 'k=2@1')
+    send('paid', 'k=paid@2')
+    expect([read(), driver.dropped.failed]).toEqual([['k=2/paid'], 1])
+  })
+
+  test('is not mistaken for a missing row in a join of tables', () => {
+    const { send, read } = drive((builder) => {
+      const other = builder.stream('other', text).toTable({ value })
+      builder.table('in', text).leftJoin(other, slash).toStream().to('out', text)
+    })
+    send('other', 'k=x')
+    send('in', 'k=1')
+    expect([read(), read('dead')]).toEqual([[], ['k=1']])
   })
 
   test('fails only the lookups of that row if it is a global table', () => {

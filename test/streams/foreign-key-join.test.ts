@@ -3,12 +3,15 @@ import assert from 'node:assert'
 import { expect, test } from 'vitest'
 import { below, seededRandom } from '../../base/random.ts'
 import type { RawRecord } from '../../src/streams/record-queue.ts'
-import { StreamsBuilder } from '../../src/streams/index.ts'
+import { type ErrorPolicy, StreamsBuilder } from '../../src/streams/index.ts'
 import { Task } from '../../src/streams/task.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 
-/** A row's value is its foreign key and a version. '-' is no foreign key. */
-const foreignKey = (value: string) => (value[0] === '-' ? null : value[0])
+/** A row's value is its foreign key and a version. '-' is no foreign key, and '!' throws. */
+function foreignKey(value: string): string | null {
+  if (value[0] === '!') throw new Error('invalid foreign key')
+  return value[0] === '-' ? null : value[0]
+}
 const slash = (one, other) => `${one}/${other}`
 
 function joining(kind: 'join' | 'leftJoin' = 'join'): StreamsBuilder {
@@ -20,7 +23,7 @@ function joining(kind: 'join' | 'leftJoin' = 'join'): StreamsBuilder {
 
 /** Runs the join in one task. Records of internal topics wait, by topic and key as on separate
  * partitions, until `deliver` picks them. */
-function delayed(kind: 'join' | 'leftJoin' = 'join') {
+function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail') {
   const topology = joining(kind).build()
   const results: [string, string | null][] = []
   const pending: (RawRecord & { lane: string })[] = []
@@ -41,7 +44,7 @@ function delayed(kind: 'join' | 'leftJoin' = 'join') {
     log: () => undefined,
     globalStores: new Map(),
     unreadable: 'fail',
-    failed: 'fail',
+    failed,
   })
   task.start()
   const process = (raw: RawRecord) => {
@@ -82,14 +85,21 @@ test.each([
   ])
 })
 
-test.each(['join', 'leftJoin'] as const)('%s converges for any delay of its messages', (kind) => {
+test.each([
+  ['join', 'fail'],
+  ['leftJoin', 'fail'],
+  ['join', 'skip'],
+  ['leftJoin', 'skip'],
+] as const)('%s converges for any delay of its messages (failedRecords: %s)', (kind, policy) => {
+  const values = ['a1', 'a2', 'b1', 'b2', '-1', '-2', null]
+  if (policy === 'skip') values.push('!1', '!2')
   for (let seed = 0; seed < 300; seed++) {
     const random = seededRandom(seed)
     const pick = <T>(from: readonly T[]) => from[below(random, from.length)]
-    const { send, deliver, pending, results } = delayed(kind)
+    const { send, deliver, pending, results } = delayed(kind, policy)
     const tables = { orders: new Map(), customers: new Map() }
     const write = (topic: keyof typeof tables, key: string, value: string | null) => {
-      tables[topic].set(key, value)
+      tables[topic].set(key, value?.startsWith('!') ? null : value)
       send(topic, key, value)
     }
     for (let step = 0; step < 40 || pending.length > 0; step++) {
@@ -97,7 +107,7 @@ test.each(['join', 'leftJoin'] as const)('%s converges for any delay of its mess
         deliver(below(random, pending.length))
       } else if (below(random, 3) === 0)
         write('customers', pick(['a', 'b']), pick(['X', 'Y', null]))
-      else write('orders', pick(['1', '2']), pick(['a1', 'a2', 'b1', 'b2', '-1', '-2', null]))
+      else write('orders', pick(['1', '2']), pick(values))
     }
     for (const [key, order] of tables.orders) {
       const customer = (order && tables.customers.get(foreignKey(order))) ?? null

@@ -91,7 +91,7 @@ test('a missing permission to raise the retention is a warning', async () => {
   const warn = vi.fn()
   await raiseRetention(client, [{ name: 'app-counts-changelog', partitions: 1, configs }], warn)
   expect(warn).toHaveBeenCalledExactlyOnceWith(
-    expect.stringContaining('retention.ms of app-counts-changelog is at least 691200000'),
+    expect.stringContaining('retention.ms of app-counts-changelog must be at least 691200000'),
     expect.objectContaining({ code: 'TOPIC_AUTHORIZATION_FAILED' }),
   )
 })

@@ -1,7 +1,8 @@
 // The processors behind count, reduce and aggregate: of streams, of streams in windows and
 // sessions, and of tables. Late records are dropped and counted; timestamps of results are those of
 // the latest record that went into them.
-import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
+import { messageOf, StreamsError } from '../errors.ts'
+import type { OperatorContext, OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { Change, StreamRecord, Window, Windowed } from '../record.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { SessionStore } from '../state/session-store.ts'
@@ -23,6 +24,23 @@ export interface Input<K, V, VR> {
 
 export interface SendsOldValues {
   readonly sendsOldValues: boolean
+}
+
+/** Returns a function that runs the update of one window, and returns false if it failed. A record
+ * that fails in several windows is reported once. */
+export function windowUpdater(context: OperatorContext): (update: () => void) => boolean {
+  let hasFailed = false
+  return (update) => {
+    try {
+      update()
+      return true
+    } catch (error) {
+      if (hasFailed) context.ignoreFailure(error)
+      else context.reportFailure(error)
+      hasFailed = true
+      return false
+    }
+  }
 }
 
 export function aggregateStream<K, V, VR>(
@@ -67,20 +85,10 @@ export function aggregateWindows<K, V, VR>(
     return (record) => {
       if (record.key === null) return context.drop('null-key-or-value')
       time.ms = Math.max(time.ms, record.timestamp)
-      let hasFailed = false
+      const attempt = windowUpdater(context)
       for (const window of windows.windowsFor(record.timestamp)) {
-        if (window.end <= time.ms - windows.graceMs) {
-          context.drop('late')
-          continue
-        }
-        try {
-          update(record, window)
-        } catch (error) {
-          // A record that fails in several windows is reported once.
-          if (hasFailed) context.ignoreFailure(error)
-          else context.reportFailure(error)
-          hasFailed = true
-        }
+        if (window.end <= time.ms - windows.graceMs) context.drop('late')
+        else attempt(() => update(record, window))
       }
     }
   }
@@ -134,24 +142,43 @@ export function aggregateSessions<K, V, VR>(
   }
 }
 
-/** Takes the old value of each change out of the aggregate of its key, and puts the new one in. */
+/** Takes the old value of each change out of the aggregate of its key, and puts the new one in. If
+ * one of the two steps fails, the other still takes effect. */
 export function aggregateTable<K, V, VR>(
   store: StoreBuilder<KeyValueStore<K, VR>>,
   add: Fold<K, V, VR>,
   subtract: (key: K, value: V, aggregate: VR) => VR | null,
   flags: SendsOldValues,
-): ProcessorSupplier<K, Change<V>, K, Change<VR>> {
+): OperatorSupplier<K, Change<V>, K, Change<VR>> {
   return (context) => {
     const kept = context.getStateStore(store)
     return (record) => {
       const { key, value: change } = record
       const old = kept.getWithTimestamp(key)
       const oldValue = flags.sendsOldValues && old !== null ? kept.get(key) : null
+      // A function may modify the aggregate before it throws, so it is read again after a failure.
       let newValue: VR | null = old?.value ?? null
-      if (change.oldValue !== null && newValue !== null) {
-        newValue = subtract(key, change.oldValue, newValue)
+      let hasSubtracted = false
+      try {
+        if (change.oldValue !== null && newValue !== null) {
+          newValue = subtract(key, change.oldValue, newValue)
+          hasSubtracted = true
+        }
+      } catch (error) {
+        // With the default policy, this rethrows the user's own error.
+        context.ignoreFailure(error)
+        const what = `the subtractor failed for the previous value of a row: ${messageOf(error)}`
+        context.reportFailure(new StreamsError('PROCESSING_FAILED', what, error))
+        if (change.newValue === null) return
+        newValue = kept.get(key)
       }
-      if (change.newValue !== null) newValue = add(key, change.newValue, newValue)
+      try {
+        if (change.newValue !== null) newValue = add(key, change.newValue, newValue)
+      } catch (error) {
+        context.reportFailure(error)
+        if (!hasSubtracted) return
+        newValue = subtract(key, change.oldValue!, kept.get(key)!)
+      }
       const timestamp = Math.max(record.timestamp, old?.timestamp ?? 0)
       kept.put(key, newValue, timestamp)
       context.forward({ ...record, value: { newValue, oldValue }, timestamp })

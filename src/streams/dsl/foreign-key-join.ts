@@ -2,7 +2,7 @@
 // topic. The task that has this key keeps the subscription, and answers through a second topic: at
 // once, and whenever its own row changes. An answer for a row that has changed since is dropped.
 // An inner join does not answer every subscription, so a dropped answer may have been the only one
-// that deletes the old result. The row then asks again whether its partner is missing.
+// that deletes the old result. The resolver then asks again whether the row's partner is missing.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import { packed, type Serde, Serdes } from '../serdes.ts'
@@ -152,18 +152,19 @@ function subscribe<K, V, KO>(
       context.ignoreFailure(error)
       mayHaveResult = true
     }
-    const row = {
-      rowKey: serdes.key.serialize(record.key),
-      partition: context.partition,
-      hash: newValue === null ? null : hashOf(serdes.value.serialize(newValue)),
-    }
+    const row = { rowKey: serdes.key.serialize(record.key), partition: context.partition }
+    let hash: Uint8Array | null = null
     const send = (key: KO | null, wish: Subscription['wish']) =>
-      context.forward({ ...record, key, value: { ...row, wish } })
+      context.forward({ ...record, key, value: { ...row, hash, wish } })
     try {
-      if (newValue !== null) to = foreignKey(newValue, record.key) ?? null
+      if (newValue !== null) {
+        to = foreignKey(newValue, record.key) ?? null
+        hash = hashOf(serdes.value.serialize(newValue))
+      }
     } catch (error) {
       context.reportFailure(error)
-      if (from !== null) send(from, 'leave')
+      // The failed row counts as deleted.
+      if (from !== null || (isLeft && oldValue !== null)) send(from, 'leave-and-answer')
       return
     }
     if (to === null && !isLeft) {
@@ -228,35 +229,49 @@ function resolve<K, V, KO, VO, VR>(
 ): OperatorSupplier<K, Answer<VO>, K | KO, VR | Subscription | null> {
   return (context) => {
     const get = tolerantGetter(context, rows)
-    const foreignKeyOf = (row: V, key: K): KO | null => {
+    /** Null if the row is missing, or if it failed when it subscribed. The foreign key is computed
+     * only if the answer is for another value of the row. */
+    const currentRow = (key: K, answered: Uint8Array | null) => {
+      const row = get(key)
+      if (row === null) return null
       try {
-        return foreignKey(row, key) ?? null
+        const hash = hashOf(serdes.value.serialize(row.value))
+        const isAnswered = answered !== null && Buffer.compare(answered, hash) === 0
+        const foreign = isAnswered ? null : (foreignKey(row.value, key) ?? null)
+        return { ...row, hash, isAnswered, foreignKey: foreign }
       } catch (error) {
         context.ignoreFailure(error)
         return null
       }
     }
+    /** A failed result is null, which deletes the previous one. */
+    const join = (value: V, other: VO | null): VR | null => {
+      try {
+        return joiner(value, other)
+      } catch (error) {
+        context.reportFailure(error)
+        return null
+      }
+    }
     return (record) => {
       const { hash, other } = record.value
-      const row = get(record.key)
-      const current = row === null ? null : hashOf(serdes.value.serialize(row.value))
-      const isCurrent =
-        current === null || hash === null ? current === hash : Buffer.compare(hash, current) === 0
-      if (isCurrent) {
+      const row = currentRow(record.key, hash)
+      if (row === null ? hash === null : row.isAnswered) {
         const isJoined = row !== null && (other !== null || isLeft)
-        const value = isJoined ? joiner(row.value, other) : null
+        const value = isJoined ? join(row.value, other) : null
         return context.forward({ ...record, value }, children.result)
       }
       context.drop('late')
       if (isLeft || other !== null) return
+      if (row === null || row.foreignKey === null) {
+        return context.forward({ ...record, value: null }, children.result)
+      }
       // Forwarding the outdated tombstone could delete a newer result from another partition.
-      const key = row === null ? null : foreignKeyOf(row.value, record.key)
-      if (key === null) return context.forward({ ...record, value: null }, children.result)
       const rowKey = serdes.key.serialize(record.key)
       const { partition } = context
-      const value: Subscription = { wish: 'answer-if-missing', rowKey, partition, hash: current }
-      const timestamp = Math.max(record.timestamp, row!.timestamp)
-      context.forward({ ...record, key, value, timestamp }, children.recheck)
+      const value: Subscription = { wish: 'answer-if-missing', rowKey, partition, hash: row.hash }
+      const timestamp = Math.max(record.timestamp, row.timestamp)
+      context.forward({ ...record, key: row.foreignKey, value, timestamp }, children.recheck)
     }
   }
 }

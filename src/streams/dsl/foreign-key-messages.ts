@@ -11,7 +11,7 @@ export const WISHES = [
   'leave-and-answer',
   'answer',
   'answer-if-found',
-  /** Only a question: the row is already subscribed. */
+  /** Asks for a tombstone if the partner is missing. The stored subscription does not change. */
   'answer-if-missing',
 ] as const
 

@@ -23,7 +23,7 @@ export class GlobalKTable<K, V> {
 }
 
 /** The store of a global table holds the bytes of its topic unchecked. An unreadable row is
- * therefore bad input, which fails only its lookups, and not a broken store. */
+ * therefore bad input, and the error names the topic instead of the store. */
 export function globalSerde<T>(topic: string, serde: Serde<T>): Serde<T> {
   return {
     ...(serde.prepare !== undefined && { prepare: (bytes) => serde.prepare!(bytes) }),

@@ -329,7 +329,7 @@ export class KStream<K, V> {
       sources = copartition(`the join ${name}`, from, table.source.stage)
       stores = table.source.view.stores()
     }
-    const supplier: ProcessorSupplier<K, V, K> = (context) => {
+    const supplier: OperatorSupplier<K, V, K> = (context) => {
       const get = ('source' in table ? table.source.view : table).getter(context)
       return joinRecords(context, get as ValueGetter<unknown, unknown>, { select, joiner, isLeft })
     }

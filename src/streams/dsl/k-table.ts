@@ -118,11 +118,12 @@ export class KTable<K, V> {
     const { graph } = this.#stage
     const name = grouped.name ?? graph.newName('KTABLE-SELECT-')
     const select = synchronous('groupBy', selector)
+    const needs = { sendsOldValues: true, retractsFailedRows: true }
     graph.process<K, Change<V>, KR, Change<VR>>(
       name,
       (context) => (record) => {
         const pairOf = (value: V | null) => (value === null ? null : select(record.key, value))
-        const pairs = mapChange(context, record.value, pairOf, true)
+        const pairs = mapChange(context, record.value, pairOf, needs)
         const [newKey, fresh] = pairs?.newValue ?? [null, null]
         const [oldKey, old] = pairs?.oldValue ?? [null, null]
         const hasNew = newKey !== null && fresh !== null

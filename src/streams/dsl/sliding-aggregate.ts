@@ -7,7 +7,7 @@ import type { Change, StreamRecord, Windowed } from '../record.ts'
 import { readStored, type StoreBuilder, type ValueAndTimestamp } from '../state/state-store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
-import type { Input, SendsOldValues } from './aggregate-processors.ts'
+import { type Input, type SendsOldValues, windowUpdater } from './aggregate-processors.ts'
 
 /** What one record can do to the windows of its key. */
 interface Moves {
@@ -48,30 +48,28 @@ export function aggregateSliding<K, V, VR>(
       }
       const read = (start: number) => readStored(kept, before.get(start)!.value)
       let [hasAdded, hasFailed] = [false, false]
+      const attempt = windowUpdater(context)
       return {
         timestamp,
         sizeMs,
         latest: new Map(Array.from(before, ([start, stored]) => [start, stored.timestamp])),
         add(start, base) {
           if (start + sizeMs < time.ms - graceMs) return context.drop('late')
-          try {
+          const isAdded = attempt(() => {
             const sum = fold(key, value, base === null ? null : read(base))
             const isUpdate = base === start
             const latest = Math.max(timestamp, isUpdate ? before.get(start)!.timestamp : 0)
             const oldValue = isUpdate && flags.sendsOldValues ? read(start) : null
             write(start, { value: sum, timestamp: latest }, oldValue)
-            hasAdded = true
-          } catch (error) {
-            // A record that fails in several windows is reported once.
-            if (hasFailed) context.ignoreFailure(error)
-            else context.reportFailure(error)
-            hasFailed = true
-          }
+          })
+          hasAdded ||= isAdded
+          hasFailed ||= !isAdded
         },
         copy(start, base) {
           // A record that is in no window does not open one.
           if (hasFailed && !hasAdded) return
-          write(start, { value: read(base), timestamp: before.get(base)!.timestamp }, null)
+          const latest = before.get(base)!.timestamp
+          attempt(() => write(start, { value: read(base), timestamp: latest }, null))
         },
       }
     }

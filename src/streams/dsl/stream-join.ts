@@ -5,7 +5,7 @@ import { invalid, kindOf, synchronous } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
 import type { Serde } from '../serdes.ts'
-import type { StoreBuilder } from '../state/state-store.ts'
+import { readStored, type StoreBuilder } from '../state/state-store.ts'
 import { type Sides, type UnmatchedStore, unmatchedStoreBuilder } from '../state/unmatched-store.ts'
 import { type WindowStore, windowStoreBuilder } from '../state/window-store.ts'
 import { JoinWindows } from '../windows.ts'
@@ -111,9 +111,14 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     const theirs = context.getStateStore(stores[opposite])
     const unmatched = parts.unmatched && context.getStateStore(parts.unmatched)
     const time = context.observedTime(stores.left.name)
-    const send = (record: StreamRecord<K, unknown>, partner: unknown, timestamp: number) => {
+    const send = (
+      record: StreamRecord<K, unknown>,
+      bytes: Uint8Array | null,
+      timestamp: number,
+    ) => {
       const { key, value } = record
       try {
+        const partner = bytes === null ? null : readStored(theirs, bytes)
         const result = isLeft ? joiner(value, partner, key) : joiner(partner, value, key)
         context.forward({ ...record, value: result, timestamp })
       } catch (error) {
@@ -131,10 +136,10 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
       if (isDue && timestamp === time.ms) sendUnmatched(parts, context, record)
       let isMatched = false
       const to = Math.max(0, timestamp + aheadMs)
-      for (const [at, partner] of theirs.fetchRange(key, timestamp - backMs, to)) {
+      for (const [at, partner] of theirs.storedRange(key, timestamp - backMs, to)) {
         isMatched = true
         unmatched?.take({ side: opposite, key, timestamp: at })
-        send(record, partner, Math.max(timestamp, at))
+        send(record, partner.value, Math.max(timestamp, at))
       }
       if (isMatched || needsPartner) return
       if (to < time.ms) send(record, null, timestamp)
@@ -150,22 +155,22 @@ function reachOf(windows: JoinWindows, side: 'left' | 'right'): number {
 
 /** Joins the records whose window has closed with null. `latest` has moved the time. */
 function sendUnmatched<K>(
-  { joiner, windows, unmatched: store }: Parts<K>,
+  { joiner, windows, stores, unmatched: store }: Parts<K>,
   context: OperatorContext<K>,
   latest: StreamRecord<K, unknown>,
 ): void {
   const unmatched = context.getStateStore(store!)
+  const keys = context.getStateStore(stores.left).serdes.key
   const isClosed = (side: 'left' | 'right', timestamp: number) =>
     timestamp + reachOf(windows, side) + windows.graceMs < latest.timestamp
   for (const place of unmatched.closed(isClosed)) {
     const { side, key, timestamp } = place
-    for (const value of unmatched.take(place)) {
-      try {
-        const result = side === 'left' ? joiner(value, null, key) : joiner(null, value, key)
+    const held = { serializeKey: () => keys.serialize(key), timestamp }
+    for (const read of unmatched.take(place)) {
+      context.emitHeldResult(held, () => {
+        const result = side === 'left' ? joiner(read(), null, key) : joiner(null, read(), key)
         context.forward({ ...latest, key, value: result, timestamp })
-      } catch (error) {
-        context.reportFailure(error)
-      }
+      })
     }
   }
 }

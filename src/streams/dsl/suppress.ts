@@ -1,9 +1,10 @@
 // suppress: holds the changes of a table back, and passes on the last one of each key when its
 // window has closed or its time is up. Time is that of the records.
 import { invalid, kindOf } from '../arguments.ts'
-import { StreamsError } from '../errors.ts'
+import { isStreamsError, StreamsError } from '../errors.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'
+import type { Serde } from '../serdes.ts'
 import { resumable, type StoreBuilder } from '../state/state-store.ts'
 import { SuppressBuffer } from '../state/suppress-buffer.ts'
 import { notNegative, positive } from '../windows.ts'
@@ -69,12 +70,13 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
     build: (context) => new SuppressBuffer(storeName, serdes, context),
   })
   view.sendOldValues(true)
-  graph.process(name, holdBack(store, how, waitMs), [stage.name], [store])
+  graph.process(name, holdBack(store, serdes.key, how, waitMs), [stage.name], [store])
   return graph.factories.table({ ...stage, name }, viewOf(view, store))
 }
 
 function holdBack<K, V>(
   store: StoreBuilder<SuppressBuffer<K, V>>,
+  keys: Serde<K>,
   { limitMs, buffer: config }: Suppressed,
   waitMs: number,
 ): OperatorSupplier<K, Change<V>, K, Change<V>> {
@@ -84,14 +86,27 @@ function holdBack<K, V>(
     const buffer = context.getStateStore(store)
     const time = context.observedTime(store.name)
     const isFull = () => buffer.records > maxRecords || buffer.bytes > maxBytes
+    const takeDue = () => {
+      for (;;) {
+        try {
+          return buffer.takeFirst(whenFull === 'emit' && isFull() ? Infinity : time.ms - waitMs)
+        } catch (error) {
+          // The unreadable entry has been removed, and the next one may be due too.
+          if (!isStreamsError(error, 'UNREADABLE_RECORD')) throw error
+          context.reportFailure(error)
+        }
+      }
+    }
     return (record) => {
       time.ms = Math.max(time.ms, record.timestamp)
       buffer.hold(isFinal ? endOf(record.key) : record.timestamp, record)
       for (;;) {
-        const due = buffer.takeFirst(whenFull === 'emit' && isFull() ? Infinity : time.ms - waitMs)
+        const due = takeDue()
         if (due === null) break
         // No earlier result of the window was passed on, so there is none to delete.
-        if (!isFinal || due.value.newValue !== null) context.forward(due)
+        if (isFinal && due.value.newValue === null) continue
+        const held = { serializeKey: () => keys.serialize(due.key), timestamp: due.timestamp }
+        context.emitHeldResult(held, () => context.forward(due))
       }
       if (!isFull()) return
       const what = `${store.name} holds ${buffer.records} records in ${buffer.bytes} bytes`

@@ -1,7 +1,15 @@
 // How table operators continue when a user's function throws for the value of a row.
+import { isStreamsError, messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
+
+/** What the operators after a table need to know about its changes. */
+export interface ChangeNeeds {
+  sendsOldValues: boolean
+  /** A join of tables follows, which has to remove the previous result of a failed row. */
+  retractsFailedRows: boolean
+}
 
 /**
  * Returns the mapped change, or null if the record failed and there is nothing to forward.
@@ -15,7 +23,7 @@ export function mapChange<V, VR>(
   context: Pick<OperatorContext, 'reportFailure' | 'ignoreFailure'>,
   change: Change<V>,
   map: (value: V | null) => VR | null,
-  sendsOldValues: boolean,
+  { sendsOldValues, retractsFailedRows }: Readonly<ChangeNeeds>,
 ): Change<VR> | null {
   let newValue: VR | null = null
   let oldValue: VR | null = null
@@ -31,7 +39,20 @@ export function mapChange<V, VR>(
   } catch (error) {
     context.ignoreFailure(error)
   }
-  return hasFailed && oldValue === null ? null : { newValue, oldValue }
+  const needsRetraction = sendsOldValues ? oldValue !== null : retractsFailedRows
+  return hasFailed && !needsRetraction ? null : { newValue, oldValue }
+}
+
+/** Computes a row for a lookup. The error of a failed row says that the row is the cause, and not
+ * the record that looks it up. */
+export function computeRow<V>(context: OperatorContext, compute: () => V): V {
+  try {
+    return compute()
+  } catch (error) {
+    context.ignoreFailure(error)
+    const what = 'the table row that this record joins with failed'
+    throw new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(error)}`, error)
+  }
 }
 
 /** A lookup for joins of tables, in which a value that failed counts as a missing row too. */
@@ -44,7 +65,8 @@ export function tolerantGetter<K, V>(
     try {
       return get(key)
     } catch (error) {
-      context.ignoreFailure(error)
+      // Other errors, such as an unreadable store, have not been reported yet.
+      if (!isStreamsError(error, 'PROCESSING_FAILED')) throw error
       return null
     }
   }

@@ -1,9 +1,9 @@
 // The processors between tables: filter, mapValues and the joins of two tables. They keep nothing;
 // looking into one computes its value from the tables before it.
-import type { OperatorSupplier, ProcessorContext } from '../processor.ts'
+import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'
-import { mapChange, tolerantGetter } from './table-changes.ts'
+import { type ChangeNeeds, computeRow, mapChange, tolerantGetter } from './table-changes.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
 
 /** filter and mapValues: the new value is made from the old one alone; null is none. */
@@ -12,7 +12,7 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
   readonly #map: (key: K, value: V) => VR | null
   /** A filter passes no change on whose record was and is left out. */
   readonly #isFilter: boolean
-  #sendsOldValues: boolean
+  readonly #needs: ChangeNeeds
 
   constructor(
     parent: TableView<K, V>,
@@ -22,7 +22,8 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
     this.#parent = parent
     this.#map = map
     this.#isFilter = isFilter
-    this.#sendsOldValues = isFilter && parent.sendOldValues(false)
+    const sendsOldValues = isFilter && parent.sendOldValues(false)
+    this.#needs = { sendsOldValues, retractsFailedRows: false }
   }
 
   stores(): readonly StoreBuilder[] {
@@ -30,15 +31,20 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
   }
 
   sendOldValues(force: boolean): boolean {
-    if (this.#parent.sendOldValues(force)) this.#sendsOldValues = true
-    return this.#sendsOldValues
+    if (this.#parent.sendOldValues(force)) this.#needs.sendsOldValues = true
+    return this.#needs.sendsOldValues
   }
 
-  getter(context: ProcessorContext): ValueGetter<K, VR> {
+  retractFailedRows(): void {
+    this.#needs.retractsFailedRows = true
+    this.#parent.retractFailedRows?.()
+  }
+
+  getter(context: OperatorContext): ValueGetter<K, VR> {
     const inner = this.#parent.getter(context)
     return (key) => {
       const found = inner(key)
-      const value = found === null ? null : this.#map(key, found.value)
+      const value = found === null ? null : computeRow(context, () => this.#map(key, found.value))
       return value === null ? null : { value, timestamp: found!.timestamp }
     }
   }
@@ -46,10 +52,10 @@ export class MappedTable<K, V, VR> implements TableView<K, VR> {
   readonly supplier: OperatorSupplier<K, Change<V>, K, Change<VR>> = (context) => (record) => {
     const { key, value: change } = record
     const map = (value: V | null) => (value === null ? null : this.#map(key, value))
-    const mapped = mapChange(context, change, map, this.#sendsOldValues)
+    const mapped = mapChange(context, change, map, this.#needs)
     if (mapped === null) return
     const isNothing = mapped.newValue === null && mapped.oldValue === null
-    if (this.#isFilter && this.#sendsOldValues && isNothing) return
+    if (this.#isFilter && this.#needs.sendsOldValues && isNothing) return
     context.forward({ ...record, value: mapped })
   }
 }
@@ -62,7 +68,7 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   readonly #left: TableView<K, V>
   readonly #right: TableView<K, VO>
   readonly #join: (left: V | null, right: VO | null) => VR | null
-  #sendsOldValues = false
+  readonly #needs: ChangeNeeds = { sendsOldValues: false, retractsFailedRows: false }
 
   constructor(
     left: TableView<K, V>,
@@ -82,6 +88,8 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     // Without the old value a side cannot tell a deletion from a record that was never there.
     if (kind !== 'inner') left.sendOldValues(true)
     if (kind === 'outer') right.sendOldValues(true)
+    left.retractFailedRows?.()
+    right.retractFailedRows?.()
     this.fromLeft = this.#side(right, this.#join, kind === 'inner')
     this.fromRight = this.#side(left, (other, one) => this.#join(one, other), kind !== 'outer')
   }
@@ -96,17 +104,21 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   sendOldValues(): boolean {
     this.#left.sendOldValues(true)
     this.#right.sendOldValues(true)
-    this.#sendsOldValues = true
+    this.#needs.sendsOldValues = true
     return true
   }
 
-  getter(context: ProcessorContext): ValueGetter<K, VR> {
-    const left = this.#left.getter(context)
-    const right = this.#right.getter(context)
+  retractFailedRows(): void {
+    this.#needs.retractsFailedRows = true
+  }
+
+  getter(context: OperatorContext): ValueGetter<K, VR> {
+    const left = tolerantGetter(context, this.#left)
+    const right = tolerantGetter(context, this.#right)
     return (key) => {
       const one = left(key)
       const other = right(key)
-      const value = this.#join(one?.value ?? null, other?.value ?? null)
+      const value = computeRow(context, () => this.#join(one?.value ?? null, other?.value ?? null))
       return value === null ? null : { value, timestamp: latest(one, other) }
     }
   }
@@ -126,12 +138,7 @@ export class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
         const isNothing = change.newValue === null && change.oldValue === null
         if (found === null && (needsOther || isNothing)) return
         const theirs = found?.value ?? null
-        const joined = mapChange(
-          context,
-          change,
-          (mine) => join(mine, theirs),
-          this.#sendsOldValues,
-        )
+        const joined = mapChange(context, change, (mine) => join(mine, theirs), this.#needs)
         if (joined === null) return
         const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
         context.forward({ ...record, value: joined, timestamp })

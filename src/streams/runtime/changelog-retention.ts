@@ -11,8 +11,8 @@ const SET = 0
 const KEY = 'retention.ms'
 const UNLIMITED = -1
 
-/** Never lowers a retention. Rejects with retriable errors; others, such as a missing permission,
- * are warnings. */
+/** Raises retention.ms where it is too low, and never lowers it. Rejects on retriable errors. Other
+ * errors, such as a missing permission, are passed to `warn`. */
 export async function raiseRetention(
   client: Client,
   topics: readonly InternalTopic[],
@@ -28,7 +28,7 @@ export async function raiseRetention(
     } catch (error) {
       if (isPassing(error)) throw error
       warn(
-        `make sure that ${KEY} of ${name} is at least ${neededMs}; the application cannot`,
+        `${KEY} of ${name} must be at least ${neededMs}, but the application cannot check or set it`,
         error,
       )
     }

@@ -79,8 +79,8 @@ export interface ValueAndTimestamp<V> {
   readonly timestamp: number
 }
 
-/** Deserializes a value of a store. Throws StreamsError with the code STATE, which stops the
- * application: the fault is the store's and not that of the record that is being processed. */
+/** Deserializes a value of a store. Throws StreamsError with the code UNREADABLE_RECORD, which
+ * names the store, because the record that is being processed is not the cause. */
 export function readStored<V>(
   store: { readonly name: string; readonly serdes: { readonly value: Serde<V> } },
   bytes: Uint8Array,
@@ -108,7 +108,7 @@ function unreadableEntry(store: string, part: 'key' | 'value', cause: unknown): 
   if (cause instanceof StreamsError) return cause
   const what = `the ${part} serde of store ${store} cannot read an entry: ${messageOf(cause)}`
   const hint = 'use a serde that reads the stored format, or rename the store to start it empty'
-  return new StreamsError('STATE', `${what}; ${hint}`, cause)
+  return new StreamsError('UNREADABLE_RECORD', `${what}; ${hint}`, cause)
 }
 
 /** Bytes as the key of a Map; the order of these strings is the order of the bytes. */

@@ -58,12 +58,13 @@ export class UnmatchedStore<K> implements StateStore {
     this.lookedTo = this.lookedTo === -Infinity ? timestamp : Math.min(this.lookedTo, timestamp)
   }
 
-  /** Deletes the values of a key and returns them. */
-  take(place: UnmatchedKey<K>): unknown[] {
+  /** Deletes the values of a key. Returns a reader for each, so that an unreadable value does not
+   * affect the others. */
+  take(place: UnmatchedKey<K>): (() => unknown)[] {
     const found = this.#records.delete(place)
     if (found === null) return []
     const store = { name: this.name, serdes: { value: this.#values[place.side] } }
-    return unpacked(found.subarray(1)).map((part) => readStored(store, part!))
+    return unpacked(found.subarray(1)).map((part) => () => readStored(store, part!))
   }
 
   /** The keys whose window has closed, earliest first. */
