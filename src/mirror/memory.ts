@@ -15,7 +15,7 @@ export interface RememberedTopic {
   /** Partitions whose open transactions the mirror has aborted, each with the first offset of
    * those: from there on the next run copies again. */
   aborted: (readonly [partition: number, offset: number])[]
-  /** Of a compacted topic, by partition: the last wall-clock time at which the copy was empty or
+  /** By partition: the last wall-clock time at which the copy was empty or, for a compacted topic,
    * had all records of the source. Earlier releases do not write it. */
   currentAt?: (number | null)[]
 }

@@ -30,7 +30,7 @@ export interface CopiedTopic {
   readonly deleteRetentionMs: number
   /** The last time at which the copy was empty or had all records of the source. */
   currentAt(partition: number): number | undefined
-  /** Reaches the disk later. An older time there only makes the next run more careful. */
+  /** The time is saved later. If that never happens, the next run may copy again needlessly. */
   setCurrentAt(partition: number, time: number): void
   log(partition: number): MirroredLog | undefined
   /** Called before each append. */
@@ -190,7 +190,9 @@ export class PartitionCopy {
     this.#floor = Math.max(this.#floor, answer.logStartOffset)
     if (log.isEmpty) {
       this.#firstPass = 'running'
-      this.topic.setCurrentAt(this.partition, sentAt)
+      // A topic that was compacted in the past has gaps too.
+      if (this.topic.mayHaveGaps || batches.length > 0)
+        this.topic.setCurrentAt(this.partition, sentAt)
     }
     if (this.#phase === 'copying') await this.#copy(log, batches, isExhausted)
     else if (batches.length > 0 || isExhausted) await this.#check(log, batches, isExhausted)
@@ -198,7 +200,8 @@ export class PartitionCopy {
     if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
       this.#firstPass = 'none'
       this.#caughtUpTo = this.#sourceEnd
-      this.topic.setCurrentAt(this.partition, sentAt)
+      // For other topics, a new time would only rewrite the file at each refresh.
+      if (this.topic.mayHaveGaps) this.topic.setCurrentAt(this.partition, sentAt)
     }
     return batches.length > 0
   }
@@ -298,7 +301,8 @@ export class PartitionCopy {
     log.moveStartTo(Math.max(this.#floor, isSized ? log.startWithin(maxBytes) : 0))
   }
 
-  /** The batches are all that the source has from the end of the copy up to `to`. */
+  /** True if the copy may have missed a tombstone. `batches` are all that the source has between the
+   * end of the copy and `to`. */
   #mayKeepDeletedKeys(log: MirroredLog, batches: readonly BatchView[], to: number): boolean {
     if (log.isEmpty || !hasGaps(batches, Math.max(log.end, this.#caughtUpTo), to)) return false
     const { topic, partition } = this

@@ -206,7 +206,6 @@ export class MirroredTopics {
       },
       currentAt: (partition) => remembered.currentAt?.[partition] ?? undefined,
       setCurrentAt(partition, time) {
-        if (!this.mayHaveGaps) return
         remembered.currentAt ??= []
         remembered.currentAt[partition] = time
       },

@@ -6,6 +6,7 @@ import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { DeleteRecords } from '../../protocol/api/21-delete-records.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { WriteTxnMarkers } from '../../protocol/api/27-write-txn-markers.ts'
+import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/builder.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
@@ -348,6 +349,21 @@ describe('a tombstone that the source has cleaned', () => {
     const run = await bench.once()
     expect(run.printed()).not.toContain('WARN')
     expect(run.printed()).toContain('Copied: 1 topic, 1 record')
+  })
+
+  test('is not assumed during the first copy of a topic that is no longer compacted', async () => {
+    const { bench, there, write, compact } = await compactedSource(HOUR)
+    for (const key of ['a', 'b', 'c', 'd']) {
+      write([key, 'replaced'])
+      write([key, 'x'.repeat(600_000)])
+    }
+    await compact()
+    const configs = [{ name: 'cleanup.policy', value: 'delete', configOperation: 0 }]
+    const resources = [{ resourceType: 2, resourceName: 'table', configs }]
+    there.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+    const run = await bench.once()
+    expect(run.outcome).toBe(0)
+    expect(run.printed()).not.toContain('WARN')
   })
 
   test('during a copy from the start is a warning, so that the copy ends', async () => {
