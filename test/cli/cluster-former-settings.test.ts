@@ -5,7 +5,7 @@ import { Produce } from '../../protocol/api/00-produce.ts'
 import { buildBatch } from '../../protocol/records/builder.ts'
 import { cluster } from '../../src/cli/cluster.ts'
 import { moveIntoNode } from '../../src/cli/cluster/grow.ts'
-import { retentionChangeFindings } from '../../src/cli/cluster/new-settings.ts'
+import { retentionChangeFindings, startFindings } from '../../src/cli/cluster/new-settings.ts'
 import { planFor, readPlan, writePlan } from '../../src/cli/cluster/plan.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
 import { AclBench, WITH_ACLS } from '../support/acl-bench.ts'
@@ -186,4 +186,52 @@ test('reports records that only samsa.record.age=arrival keeps, which Apache Kaf
     { kind: 'obstacle', text: expect.stringContaining('audit, orders') },
   ])
   expect(retentionChangeFindings(context, DATA, after, before)).toEqual([])
+})
+
+test('checks the retention of a cluster with several voters', async () => {
+  const { memory: fs, clock } = await clusterWithOldRecords('log.retention.ms=-1')
+  const currentVoters = [1, 2, 3].map((voterId) => ({ voterId }))
+  const state = { leaderId: 1, leaderEpoch: 1, votedId: -1, currentVoters, data_version: 0 }
+  const file = `${DATA}/node1/__cluster_metadata-0/quorum-state`
+  writeFile(fs, file, Buffer.from(JSON.stringify(state)))
+  const before = { ...readPlan(fs, DATA)!, voters: 3, nodes: 3 }
+  const findingsOf = (...settings) =>
+    retentionChangeFindings(fakeContext({ fs, clock }), DATA, before, { ...before, set: settings })
+  expect(findingsOf('log.retention.hours=1000')).toEqual([])
+  expect(findingsOf('num.partitions=3')).toEqual([
+    { kind: 'obstacle', text: expect.stringContaining('audit, orders') },
+  ])
+})
+
+test('does not blame the default retention time for a loss to log.retention.bytes', async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    for (const topic of ['orders', 'audit'])
+      changeConfig(link, topic, 'retention.ms', { text: '-1' })
+  })
+  const text = await checked(bench, set('log.retention.bytes=0'))
+  expect(text).toMatch(/^risk +.*log\.retention\.bytes=0/m)
+  expect(text).not.toContain('obstacle')
+})
+
+test("reports records that exceed their topic's own retention.ms unless they age by arrival", async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    expect(changeConfig(link, 'orders', 'retention.ms', { text: String(DAY_MS) })).toBe(0)
+  })
+  const unlimited = 'log.retention.ms=-1'
+  expect(await checked(bench, set(unlimited))).toMatch(
+    /^obstacle +.* of orders right.*samsa\.record\.age/m,
+  )
+  expect(await checked(bench, set(unlimited, 'samsa.record.age=timestamp'))).toMatch(
+    /^risk +.* of orders right/m,
+  )
+  expect(await checked(bench, set(unlimited, 'samsa.record.age=arrival'))).toContain(
+    'Nothing stands',
+  )
+})
+
+test('accepts the settings of a start that resumes an interrupted conversion', async () => {
+  const { memory: fs, clock } = await clusterWithOldRecords('num.partitions=3')
+  const plan = { ...readPlan(fs, DATA)!, growing: 'files' as const }
+  writePlan(fs, DATA, plan)
+  expect(startFindings(fakeContext({ fs, clock }), DATA, plan)).toEqual([])
 })

@@ -8,7 +8,7 @@ import type { CommandContext } from '../context.ts'
 import { addOnCommands } from './add-ons.ts'
 import { formerFindings, formerRetentionFindings } from './former-settings.ts'
 import { type Finding, obstacle } from './hand-over/findings.ts'
-import { checkPlan, type ClusterPlan, configOf, dataDirectory, nodeIds } from './plan.ts'
+import { checkPlan, type ClusterPlan, configOf, nodeIds, readPlan } from './plan.ts'
 import { RETENTION_KEYS, retentionFindings } from './retention-check.ts'
 
 type Machine = Pick<CommandContext, 'fs' | 'clock' | 'random'>
@@ -42,8 +42,9 @@ export function startFindings(machine: Machine, directory: string, plan: Cluster
   try {
     checkPlan(plan, directory)
     const config = configOf(plan, directory, plan.first)
+    // Once cluster.json exists, the files of the single broker may have moved already.
     const layers =
-      plan.growing === 'files'
+      plan.growing === 'files' && readPlan(machine.fs, directory) === undefined
         ? storedLayers(config, inspectDirectory(machine.fs, directory, undefined))
         : layersOnDisk(machine.fs, config)
     checkListeners(machine, layers)
@@ -70,8 +71,8 @@ export function retentionChangeFindings(
   if (retentionOf(before) === retentionOf(after)) return []
   const nodes = nodeIds(after).map((id) => {
     const config = configOf(after, directory, id)
-    const metadataDirectory = config.get('metadata.log.dir') ?? dataDirectory(directory, id)
-    return { config, metadataDirectory, logDirectories: config.logDirectories }
+    const { metadataDirectory, logDirectories } = config
+    return { config, metadataDirectory, logDirectories }
   })
   return retentionFindings(machine, nodes)
 }

@@ -37,11 +37,23 @@ interface Machine {
   readonly clock: Clock
 }
 
-/** The limits that a topic takes from the static configuration; Infinity if there is none. */
+/** The limits of a topic; Infinity if there is none. */
 interface Retention {
   readonly ms: number
+  /** `ms` is a topic config or a dynamic broker config, so it applied before too. */
+  readonly isTimeStored: boolean
+  /** Only a limit from the static configuration. */
   readonly bytes: number
   readonly agesByArrival: boolean
+}
+
+/** Why records would be deleted: the static retention time, the static retention size, or a stored
+ * retention time that they exceed by their timestamps but not by their arrival. */
+type Cause = 'time' | 'size' | 'timestamps'
+
+interface Loss {
+  readonly topic: string
+  readonly cause: Cause
 }
 
 const TIME_KEYS = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const
@@ -54,73 +66,79 @@ export const RETENTION_KEYS: ReadonlySet<string> = new Set([
   'samsa.record.age',
 ])
 
-/** Losing records is an obstacle if the retention time is only the default, and a risk if the user
- * has chosen it. Throws StartFailure. */
+/** Losing records is an obstacle if a default causes it, and a risk if the user has chosen the
+ * setting. Throws StartFailure. */
 export function retentionFindings(machine: Machine, nodes: readonly NodeData[]): Finding[] {
-  const topics = [
-    ...new Set(nodes.flatMap((node) => topicsLosingRecords(machine, node))),
-  ].toSorted()
-  if (topics.length === 0) return []
-  const { config } = nodes[0]!
-  const loss = `The node would delete records of ${listed(topics, MAX_TOPIC_NAMES)} right after it starts`
-  const isSet = (key: BrokerKeyName): boolean => config.sourceOf(key) !== 'default'
-  if (!TIME_KEYS.some(isSet)) {
-    return [
-      obstacle(
-        `${loss}, because its retention time is the default of 7 days. Use --set ` +
-          'log.retention.ms=-1 to keep them, or set the log.retention.* and log.cleanup.policy ' +
-          'values that it had before. To accept the loss, use --set log.retention.hours=168.',
-      ),
-    ]
-  }
-  const limits = [...TIME_KEYS, 'log.retention.bytes' as const].filter(isSet)
-  const settings = limits.map((key) => `${key}=${config.text(key)}`).join(', ')
-  return [risk(`${loss}: they exceed the retention limits (${settings}).`)]
+  const losses = nodes.flatMap((node) => lossesOf(machine, node))
+  return [...new Set(losses.map(({ cause }) => cause))].toSorted().map((cause) => {
+    const topics = new Set(losses.flatMap((loss) => (loss.cause === cause ? loss.topic : [])))
+    return findingOf(cause, [...topics].toSorted(), nodes[0]!.config)
+  })
 }
 
 const MAX_TOPIC_NAMES = 50
 
-/** Returns the names of the topics that would lose records to the node's static retention
- * settings. Limits in topic configs and dynamic broker configs are ignored: they are stored in the
- * metadata log and already applied before. Throws StartFailure. */
-function topicsLosingRecords(machine: Machine, node: NodeData): string[] {
-  const { fs } = machine
-  const retentions = staticRetentions(fs, node)
-  const losing = new Set<string>()
-  for (const directory of node.logDirectories) {
-    if (fs.stat(directory) === undefined) continue
-    const starts = logStartOffsets(fs, directory)
-    for (const name of fs.readdir(directory)) {
-      const found = parsePartitionDirectory(name)
-      if (found?.state !== 'live' || losing.has(found.topic)) continue
-      const retention = retentions.get(found.topic)
-      if (retention === undefined) continue
-      if (losesRecords(machine, join(directory, name), starts.get(name) ?? 0, retention)) {
-        losing.add(found.topic)
-      }
+function findingOf(cause: Cause, topics: readonly string[], config: BrokerConfig): Finding {
+  const loss = `The node would delete records of ${listed(topics, MAX_TOPIC_NAMES)} right after it starts`
+  const isSet = (key: BrokerKeyName): boolean => config.sourceOf(key) !== 'default'
+  if (cause === 'timestamps') {
+    const text = `${loss}: they arrived recently, but their timestamps are older than retention.ms.`
+    if (isSet('samsa.record.age')) {
+      return risk(`${text} Raise retention.ms of these topics to keep them.`)
     }
+    return obstacle(
+      `${text} Use --set samsa.record.age=arrival to keep them, or --set ` +
+        'samsa.record.age=timestamp to accept the loss.',
+    )
   }
-  return [...losing]
+  const limits = cause === 'size' ? ['log.retention.bytes' as const] : TIME_KEYS.filter(isSet)
+  if (limits.length === 0) {
+    return obstacle(
+      `${loss}, because its retention time is the default of 7 days. Use --set ` +
+        'log.retention.ms=-1 to keep them, or set the log.retention.* and log.cleanup.policy ' +
+        'values that it had before. To accept the loss, use --set log.retention.hours=168.',
+    )
+  }
+  const settings = limits.map((key) => `${key}=${config.text(key)}`).join(', ')
+  return risk(`${loss}: they exceed the retention limits (${settings}).`)
+}
+
+/** Returns an entry for each partition and cause. Throws StartFailure. */
+function lossesOf(machine: Machine, node: NodeData): Loss[] {
+  const { fs } = machine
+  const retentions = retentionsOf(fs, node)
+  return node.logDirectories.flatMap((directory) => {
+    if (fs.stat(directory) === undefined) return []
+    const starts = logStartOffsets(fs, directory)
+    return fs.readdir(directory).flatMap((name) => {
+      const found = parsePartitionDirectory(name)
+      const retention = found?.state === 'live' ? retentions.get(found.topic) : undefined
+      if (found === undefined || retention === undefined) return []
+      const causes = causesOfLoss(machine, join(directory, name), starts.get(name) ?? 0, retention)
+      return causes.map((cause) => ({ topic: found.topic, cause }))
+    })
+  })
 }
 
 /** By name, for each topic whose cleanup.policy includes delete. */
-function staticRetentions(fs: FileSystem, node: NodeData): Map<string, Retention> {
-  const inspection = inspectDirectory(fs, node.metadataDirectory, undefined)
+function retentionsOf(fs: FileSystem, node: NodeData): Map<string, Retention> {
+  // Only the records matter here. The node checks its voters and log directories when it starts.
+  const anyLayout = { isObserver: true, hasSeveralDirectories: true }
+  const inspection = inspectDirectory(fs, node.metadataDirectory, undefined, anyLayout)
   const layers = storedLayers(node.config, inspection)
   const agesByArrival = node.config.get('samsa.record.age') === 'arrival'
   const retentions = new Map<string, Retention>()
   for (const [topic, own] of topicOverrides(inspection)) {
     const config = topicConfig(layers, own)
     if (!config['cleanup.policy'].includes('delete')) continue
-    const limit = (key: 'retention.ms' | 'retention.bytes'): number => {
-      const isDynamic = [layers.brokerOverrides, layers.clusterOverrides].some((overrides) =>
-        overrides.has(`log.${key}`),
-      )
-      return own.has(key) || isDynamic || config[key] < 0 ? Infinity : config[key]
-    }
+    const isStored = (key: 'retention.ms' | 'retention.bytes'): boolean =>
+      own.has(key) ||
+      [layers.brokerOverrides, layers.clusterOverrides].some((each) => each.has(`log.${key}`))
+    const { 'retention.ms': ms, 'retention.bytes': bytes } = config
     retentions.set(topic, {
-      ms: limit('retention.ms'),
-      bytes: limit('retention.bytes'),
+      ms: ms < 0 ? Infinity : ms,
+      isTimeStored: isStored('retention.ms'),
+      bytes: bytes < 0 || isStored('retention.bytes') ? Infinity : bytes,
       agesByArrival,
     })
   }
@@ -154,12 +172,13 @@ function logStartOffsets(fs: FileSystem, directory: string): Map<string, number>
 }
 
 /** Retention deletes from the start of a log, so the oldest segment with records decides. */
-function losesRecords(
-  { fs, clock }: Machine,
+function causesOfLoss(
+  machine: Machine,
   directory: string,
   logStartOffset: number,
   retention: Retention,
-): boolean {
+): Cause[] {
+  const { fs } = machine
   try {
     const bases = offsetsInNames(fs.readdir(directory), LOG_SUFFIX)
     const [oldest, ...newer] = bases.flatMap((base, i) => {
@@ -168,19 +187,34 @@ function losesRecords(
       const stat = fs.stat(path)
       return stat === undefined || stat.size === 0 ? [] : { path, ...stat }
     })
-    if (oldest === undefined) return false
-    if (newer.reduce((sum, { size }) => sum + size, 0) >= retention.bytes) return true
-    if (retention.ms === Infinity) return false
-    const cutoff = clock.now() - retention.ms
-    if (retention.agesByArrival) return oldest.mtimeMs < cutoff
-    const timestamp = largestTimestamp(fs, oldest.path, cutoff)
-    // A segment without timestamps is as old as its file.
-    return (timestamp < 0 ? oldest.mtimeMs : timestamp) < cutoff
+    if (oldest === undefined) return []
+    const causes: Cause[] = []
+    if (newer.reduce((sum, { size }) => sum + size, 0) >= retention.bytes) causes.push('size')
+    if (isNewlyExpired(machine, oldest, retention)) {
+      causes.push(retention.isTimeStored ? 'timestamps' : 'time')
+    }
+    return causes
   } catch (error) {
     // A broker that is still running has just deleted the segment or the topic.
-    if (codeOf(error) === 'ENOENT') return false
+    if (codeOf(error) === 'ENOENT') return []
     throw error
   }
+}
+
+/** Returns false for a segment that the previous settings would have deleted in any case. */
+function isNewlyExpired(
+  { fs, clock }: Machine,
+  segment: { readonly path: string; readonly mtimeMs: number },
+  { ms, isTimeStored, agesByArrival }: Retention,
+): boolean {
+  if (ms === Infinity) return false
+  const cutoff = clock.now() - ms
+  const isOldFile = segment.mtimeMs < cutoff
+  if (isTimeStored && isOldFile) return false
+  if (agesByArrival) return isOldFile
+  const timestamp = largestTimestamp(fs, segment.path, cutoff)
+  // A segment without timestamps is as old as its file.
+  return timestamp < 0 ? isOldFile : timestamp < cutoff
 }
 
 const WINDOW_BYTES = 64 * 1024

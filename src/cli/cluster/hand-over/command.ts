@@ -177,7 +177,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   return exitCode === 0 && reportNodesLeft(on, resumption) ? EXIT_FAILURE : exitCode
 }
 
-/** What the nodes would lose with the settings that they are about to get. */
+/** Reports the records and settings that the nodes would lose with their new configuration. */
 function settingsFindings(
   { context, on, options }: Run,
   plan: ClusterPlan,
@@ -186,7 +186,8 @@ function settingsFindings(
   // Apache Kafka always computes the age of a record from its timestamp.
   const isByArrival = configOf(plan, on.directory, plan.first).get('samsa.record.age') === 'arrival'
   const set = [...plan.set, 'samsa.record.age=timestamp']
-  const next = options.to !== undefined && isByArrival ? { ...plan, set } : plan
+  const goesToApache = options.to !== undefined || options.plan !== undefined
+  const next = goesToApache && isByArrival ? { ...plan, set } : plan
   if (!isAlone) {
     return retentionChangeFindings(context, on.directory, readPlan(on.fs, on.directory)!, next)
   }
@@ -335,6 +336,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
     ...moveFindings(plan, survey, newNodes),
     ...findings,
     ...unverifiedClaimFindings(settings, risk),
+    ...settingsFindings(run, plan, false),
   ])
   if (options['dry-run']) {
     on.tell({ event: 'checked' }, 'Nothing stands in the way.')
