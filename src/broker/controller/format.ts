@@ -211,6 +211,8 @@ const HARMLESS = new Set([
   'desktop.ini',
   '$RECYCLE.BIN',
   'System Volume Information',
+  // Written by docker/bin/samsa-init, in /bitnami/kafka.
+  '.user_scripts_initialized',
   BOOTSTRAP_CHECKPOINT,
   `${BOOTSTRAP_CHECKPOINT}.tmp`,
   `${META_PROPERTIES}.tmp`,
@@ -237,11 +239,15 @@ export function refuseForeignFiles(fs: FileSystem, directory: string): void {
 
 function mayStand(fs: FileSystem, directory: string, name: string): boolean {
   if (HARMLESS.has(name) || name.startsWith('.samsa-lock')) return true
-  // macOS stores the extended attributes of NAME in ._NAME on foreign file systems.
-  if (name.startsWith('._')) return true
+  const path = join(directory, name)
+  // macOS stores the extended attributes of NAME in the file ._NAME on foreign file systems. A
+  // directory with such a name may be a partition.
+  if (name.startsWith('._')) return fs.stat(path)?.kind === 'file'
+  // The container image has this mount point in /bitnami/kafka, which log.dirs may name.
+  if (name === 'data') return fs.stat(path)?.kind === 'directory' && fs.readdir(path).length === 0
   if (name !== METADATA_DIRECTORY) return false
   // An interrupted format: nothing but the voters of a quorum that never started.
   const first = snapshotFile(BOOTSTRAP_SNAPSHOT)
-  const inside = fs.readdir(join(directory, name))
+  const inside = fs.readdir(path)
   return inside.every((each) => each === first || each === `${first}.tmp`)
 }

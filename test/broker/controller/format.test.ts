@@ -53,6 +53,7 @@ describe('a new directory', () => {
   test.each([
     ['.kafka_cleanshutdown', '.samsa-reserve', '.gitignore'],
     ['.gitkeep'],
+    ['.user_scripts_initialized'],
     ['.DS_Store', '._.DS_Store'],
     ['Thumbs.db', 'desktop.ini'],
   ])('is formatted if it holds only leftovers such as %s', (...names) => {
@@ -65,13 +66,25 @@ describe('a new directory', () => {
     expect(kit.fs.readdir(DATA)).toEqual(expect.arrayContaining(kept))
   })
 
-  test.each(['.env', '.git', 'orders-0'])('is not formatted if it holds %s too', (name) => {
-    const kit = new MetadataKit()
-    kit.fs.mkdir(join(DATA, name))
-    writeFile(kit.fs, join(DATA, '.kafka_cleanshutdown'), Buffer.from('x'))
-    expect(() => kit.open()).toThrow(`holds ${name}: choose an empty directory`)
-    expect(kit.fs.readdir(DATA).toSorted()).toEqual(['.kafka_cleanshutdown', name].toSorted())
+  test("is formatted if it holds the image's mount point data/, but only while that is empty", () => {
+    const [empty, used] = [new MetadataKit(), new MetadataKit()]
+    for (const { fs } of [empty, used]) fs.mkdir(join(DATA, 'data'))
+    empty.start()
+    expect(readMetaProperties(empty.fs, DATA)).toMatchObject({ nodeId: 1 })
+    writeFile(used.fs, join(DATA, 'data/meta.properties'), Buffer.from('x'))
+    expect(() => used.open()).toThrow('holds data: choose an empty directory')
   })
+
+  test.each(['.env', '.git', 'orders-0', '._topic-0'])(
+    'is not formatted if it holds %s too',
+    (name) => {
+      const kit = new MetadataKit()
+      kit.fs.mkdir(join(DATA, name))
+      writeFile(kit.fs, join(DATA, '.kafka_cleanshutdown'), Buffer.from('x'))
+      expect(() => kit.open()).toThrow(`holds ${name}: choose an empty directory`)
+      expect(kit.fs.readdir(DATA).toSorted()).toEqual(['.kafka_cleanshutdown', name].toSorted())
+    },
+  )
 
   test('is not formatted over data from ZooKeeper mode, and the error says so', () => {
     const kit = new MetadataKit()
