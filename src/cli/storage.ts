@@ -8,12 +8,15 @@ import { directoryFailure } from '../config/data-directory.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
 import { parseProperties } from '../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../config/start-failure.ts'
+import { inspectDirectory } from '../broker/assembly/inspect-directory.ts'
 import { METADATA_VERSION, supportsScram } from '../broker/controller/features.ts'
 import {
   firstLevels,
   formatDirectory,
   formatLogDirectory,
   type FormatOptions,
+  identityOf,
+  refuseForeignFiles,
 } from '../broker/controller/format.ts'
 import {
   FEATURE_LEVELS,
@@ -38,6 +41,7 @@ export const storageDeclaration = {
   actions: {
     'random-uuid': 'Prints an id for a cluster.',
     info: 'Says whose the directories are.',
+    check: 'Checks that a broker could use the data in the directories.',
     format: 'Prepares the directories of a node.',
     'version-mapping': 'Prints the feature levels of a release.',
     'feature-dependencies': 'Prints what a feature level needs.',
@@ -101,6 +105,8 @@ function act(context: CommandContext, action: string, options: Options): number 
       return 0
     case 'info':
       return info(context, configOf(context, options))
+    case 'check':
+      return check(context, configOf(context, options))
     case 'format':
       return format(context, options)
     case 'version-mapping': {
@@ -175,6 +181,22 @@ function info(context: CommandContext, config: BrokerConfig): number {
   }
   if (problems.length > 0) context.out(listed('Found problem', ['', 's'], problems))
   return problems.length > 0 ? 1 : 0
+}
+
+/** Throws StartFailure for foreign files and for data that Samsa does not support. It writes
+ * nothing, and does not compare the node id or the voters with the configuration. */
+function check({ fs }: CommandContext, config: BrokerConfig): number {
+  const anyLayout = { isObserver: true, hasSeveralDirectories: true }
+  for (const directory of directoriesOf(config)) {
+    try {
+      if (directory === config.metadataDirectory)
+        inspectDirectory(fs, directory, undefined, anyLayout)
+      else if (identityOf(fs, directory, undefined) === undefined) refuseForeignFiles(fs, directory)
+    } catch (error) {
+      throw directoryFailure(directory, error)
+    }
+  }
+  return 0
 }
 
 function listed(title: string, [one, many]: readonly string[], lines: readonly string[]): string {

@@ -295,3 +295,17 @@ test('format removes the clean shutdown marker of deleted data', async () => {
   expect(await storage(context, FORMAT)).toBe(0)
   for (const marker of markers) expect(context.fs.stat(marker)).toBeUndefined()
 })
+
+test('check reports a directory that the broker would reject, and changes nothing', async () => {
+  const context = prepared()
+  const check = () => storage(context, ['check', '-c', FILE])
+  expect(await check()).toBe(0)
+  expect(context.fs.stat('/a')).toBeUndefined()
+  context.addFile('/a/server.log', '')
+  await expect(check()).rejects.toThrow('holds server.log')
+  context.fs.unlink('/a/server.log')
+  await storage(context, FORMAT)
+  expect(await check()).toBe(0)
+  context.addFile('/a/meta.properties', 'version=0\nbroker.id=4\n')
+  await expect(check()).rejects.toThrow('ZooKeeper mode')
+})

@@ -158,3 +158,18 @@ test('a failed init script does not stop the start, and runs again at the next o
   const start = () => run(path.join(bin, 'samsa-init'), ['echo', 'started'], root).stdout
   expect([start(), start()]).toEqual(['tried\nstarted\n', 'tried\nstarted\n'])
 })
+
+test.each(['exit 0', 'exit 3', 'set -eu; echo "$UNSET"'])(
+  'a sourced init script that ends with `%s` does not stop the start',
+  (text) => {
+    const root = imageRoot({ '/docker-entrypoint-initdb.d/1.sh': `export NAME=ann\n${text}\n` })
+    const started = run(path.join(bin, 'samsa-init'), ['sh', '-c', 'echo started $NAME'], root)
+    expect(started).toEqual({ status: 0, stdout: 'started ann\n' })
+  },
+)
+
+test('init scripts run once on a volume at /bitnami that is still empty', () => {
+  const root = imageRoot({ '/docker-entrypoint-initdb.d/1.sh': 'echo ran\n' })
+  const start = () => run(path.join(bin, 'samsa-init'), ['true'], root).stdout
+  expect([start(), start()]).toEqual(['ran\n', ''])
+})

@@ -8,10 +8,13 @@ import { afterAll, describe, expect, test } from 'vitest'
 
 const script = path.resolve(import.meta.dirname, '../../docker/bin/samsa-volume')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-volume-'))
+// Stands in for `samsa storage check`, which rejects the directories that have a file `rejected`.
+const check = `! [ -e "$KAFKA_LOG_DIRS/rejected" ] || { echo 'samsa: its reason.' >&2; exit 1; }`
+writeFileSync(path.join(home, 'samsa'), `#!/bin/sh\n${check}\n`, { mode: 0o755 })
 afterAll(() => rmSync(home, { recursive: true }))
 
 interface Layout {
-  /** Mount points besides / and /data. The suffix `:ro` makes one read-only. */
+  /** Mount points besides / and /data. */
   readonly mounts: readonly string[]
   readonly files?: Readonly<Record<string, string>>
   readonly variables?: Readonly<Record<string, string>>
@@ -19,10 +22,9 @@ interface Layout {
 
 function select({ mounts, files = {}, variables }: Layout) {
   const root = mkdtempSync(path.join(home, 'root-'))
-  const lines = ['/', '/data', ...mounts].map((mount) => {
-    const [point, mode = 'rw'] = mount.split(':')
-    return `36 35 98:0 / ${point} ${mode},relatime - ext4 /dev/sda1 rw\n`
-  })
+  const lines = ['/', '/data', ...mounts].map(
+    (point) => `36 35 98:0 / ${point} rw,relatime - ext4 /dev/sda1 rw\n`,
+  )
   for (const [file, text] of Object.entries({ ...files, '/proc/self/mountinfo': lines.join('') })) {
     mkdirSync(path.dirname(root + file), { recursive: true })
     writeFileSync(root + file, text)
@@ -30,7 +32,7 @@ function select({ mounts, files = {}, variables }: Layout) {
   const settings = Object.keys(files).filter((file) => file.endsWith('server.properties'))
   const command = ['sh', '-c', 'printf %s "${KAFKA_LOG_DIR-/data}"', 'sh']
   const { stdout, stderr } = spawnSync(script, [...command, ...settings.map((it) => root + it)], {
-    env: { PATH: process.env['PATH'], TEST_IMAGE_ROOT: root, ...variables },
+    env: { PATH: `${home}:${process.env['PATH']}`, TEST_IMAGE_ROOT: root, ...variables },
     encoding: 'utf8',
   })
   return { directory: stdout, warning: stderr }
@@ -46,7 +48,6 @@ describe.skipIf(process.platform === 'win32')('the data directory of a container
     ['/tmp/kraft-combined-logs', '/tmp/kraft-combined-logs'],
     ['/tmp/kafka-logs', '/tmp/kafka-logs'],
     ['/bitnami/kafka/config', '/data'],
-    ['/bitnami:ro', '/data'],
     ['/tmp', '/data'],
   ])('with a new volume at %s is %s', (mount, directory) => {
     expect(select({ mounts: [mount] })).toEqual({ directory, warning: '' })
@@ -82,6 +83,43 @@ describe.skipIf(process.platform === 'win32')('the data directory of a container
       const files = { [`${directory}/meta.properties`]: '' }
       expect(select({ mounts, files }).directory).toBe(directory)
     }
+  })
+
+  test.each([
+    ['/bitnami', '/bitnami/kafka/data'],
+    ['/bitnami/kafka/data', '/bitnami/kafka/data'],
+    ['/var/lib/kafka', '/var/lib/kafka/data'],
+    ['/tmp/kafka-logs', '/tmp/kafka-logs'],
+  ])('is /data, with a warning, if the broker would reject the volume at %s', (mount, data) => {
+    for (const more of [{}, { [`${data}/meta.properties`]: '' }]) {
+      const files = { [`${data}/rejected`]: '', ...more }
+      const { directory, warning } = select({ mounts: [mount], files })
+      expect(directory).toBe('/data')
+      expect(warning).toMatch(new RegExp(`^WARN.*${data}.*its reason.*lost`, 's'))
+    }
+  })
+
+  test('is /data, with a warning, if the directory cannot be created on the volume', () => {
+    const { directory, warning } = select({ mounts: ['/bitnami'], files: { '/bitnami/kafka': '' } })
+    expect(directory).toBe('/data')
+    expect(warning).toContain('not writable')
+  })
+
+  test('stays a volume that Samsa has written, even if the broker will reject it', () => {
+    const names = ['meta.properties', '.samsa-reserve', 'rejected']
+    const files = Object.fromEntries(names.map((name) => [`/bitnami/kafka/data/${name}`, '']))
+    expect(select({ mounts: ['/bitnami'], files }).directory).toBe('/bitnami/kafka/data')
+  })
+
+  test('stays a volume that earlier images used, even if the broker will reject it', () => {
+    const data = '/var/lib/kafka/data'
+    const files = { [`${data}/meta.properties`]: '', [`${data}/rejected`]: '' }
+    expect(select({ mounts: [data], files }).directory).toBe(data)
+  })
+
+  test('is the volume that earlier images used if a second one is empty too', () => {
+    const mounts = ['/bitnami', '/var/lib/kafka/data']
+    expect(select({ mounts }).directory).toBe('/var/lib/kafka/data')
   })
 
   test('is not changed if a variable or the properties file sets it', () => {
