@@ -7,26 +7,36 @@ import { malformedResource } from '../controller/alter-configs.ts'
 import { apiError, type ApiError, NO_ERROR } from '../controller/api-error.ts'
 import type { RequestTo } from '../controller/calls.ts'
 import { DELETE, SET } from '../controller/configs.ts'
+import { RESOURCE_BROKER_LOGGER } from '../controller/image.ts'
 import type { RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
 
 type Request = RequestTo<'incrementalAlterConfigs'>
 type Resource = Request['resources'][number]
 
-/** Applies one resource of the request, unless it is invalid or the request only validates. */
-export function alterLogger(
+/** Applies the logger resources of the request, unless they are invalid or the request only
+ * validates. Returns a result for each resource, undefined for those of other types. */
+export function alterLoggers(
   context: RequestContext<never>,
-  request: Request,
-  resource: Resource,
+  { resources, validateOnly }: Request,
+): (ApiError | undefined)[] {
+  const counts = new Map<string, number>()
+  for (const { resourceType, resourceName: name } of resources) {
+    if (resourceType === RESOURCE_BROKER_LOGGER) counts.set(name, (counts.get(name) ?? 0) + 1)
+  }
+  return resources.map((resource) => {
+    if (resource.resourceType !== RESOURCE_BROKER_LOGGER) return undefined
+    const isRepeated = counts.get(resource.resourceName)! > 1
+    return alterLogger(context, resource, { isRepeated, validateOnly })
+  })
+}
+
+function alterLogger(
+  context: RequestContext<never>,
+  { resourceName, configs }: Resource,
+  { isRepeated, validateOnly }: { readonly isRepeated: boolean; readonly validateOnly: boolean },
 ): ApiError {
   const { node, connection } = context
-  const { resourceType, resourceName, configs } = resource
-  const isRepeated = request.resources.some(
-    (other) =>
-      other !== resource &&
-      other.resourceType === resourceType &&
-      other.resourceName === resourceName,
-  )
   const changes = configs.map((config) => ({ ...config, operation: config.configOperation }))
   const malformed = malformedResource(changes, isRepeated)
   if (malformed !== undefined) return malformed
@@ -44,7 +54,7 @@ export function alterLogger(
     if (typeof found !== 'string') return found
     level = found
   }
-  if (level !== undefined && !request.validateOnly) node.logger.setRootLevel(level)
+  if (level !== undefined && !validateOnly) node.logger.setRootLevel(level)
   return NO_ERROR
 }
 

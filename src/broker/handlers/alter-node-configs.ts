@@ -8,8 +8,8 @@ import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import type { Overrides } from '../../config/layers.ts'
 import { DELETE, listAfter, SET } from '../controller/configs.ts'
 import type { ReplyTo, RequestTo } from '../controller/calls.ts'
-import { RESOURCE_BROKER, RESOURCE_BROKER_LOGGER } from '../controller/image.ts'
-import { alterLogger } from './alter-logger.ts'
+import { RESOURCE_BROKER } from '../controller/image.ts'
+import { alterLoggers } from './alter-logger.ts'
 import { askController, isDecidedElsewhere } from './ask-controller.ts'
 import type { Later, RequestContext } from './handler.ts'
 import { mayOnCluster } from './rights.ts'
@@ -33,11 +33,23 @@ export function askToAlterConfigs<K extends Kind>(
   if (isStranger && faults.length === 1 && faults[0] !== undefined) {
     return tellIfEntitled(context, kind, faults[0])
   }
+  // A logger belongs to the node that receives the request, so the controller is not asked.
+  const loggerResults =
+    kind === 'incrementalAlterConfigs'
+      ? alterLoggers(context, request as RequestTo<'incrementalAlterConfigs'>)
+      : []
   const ownResults = request.resources.map((resource, i) => {
     const fault = faults[i]
     if (fault !== undefined) return isStranger ? { ...fault, errorMessage: REASON_WITHHELD } : fault
-    if (kind === 'incrementalAlterConfigs' && resource.resourceType === RESOURCE_BROKER_LOGGER) {
-      return loggerResult(context, request as RequestTo<'incrementalAlterConfigs'>, i)
+    const ofLogger = loggerResults[i]
+    if (ofLogger !== undefined) {
+      const { resourceType, resourceName } = resource
+      return {
+        errorCode: ofLogger.code,
+        errorMessage: ofLogger.message,
+        resourceType,
+        resourceName,
+      }
     }
     if (isChecked) return undefined
     return refusalOf(resource, node.id) ?? ownRefusal(context, kind, resource)
@@ -50,18 +62,6 @@ export function askToAlterConfigs<K extends Kind>(
   if (allowed.length === 0 && ownResults.length > 0)
     return merged({ throttleTimeMs: 0, responses: [] })
   return askController(context, kind, { ...request, resources: allowed }, merged)
-}
-
-/** A logger belongs to the node that receives the request, so the controller is not asked. */
-function loggerResult(
-  context: RequestContext<Reply>,
-  request: RequestTo<'incrementalAlterConfigs'>,
-  index: number,
-): Result {
-  const resource = request.resources[index]!
-  const { code: errorCode, message: errorMessage } = alterLogger(context, request, resource)
-  const { resourceType, resourceName } = resource
-  return { errorCode, errorMessage, resourceType, resourceName }
 }
 
 const REASON_WITHHELD =
