@@ -269,7 +269,18 @@ function Asked({ client: { key, asked }, rates }: AskedProps) {
 const PREFIX = /^org\.apache\.kafka\./
 
 function Metrics({ client: { metrics } }: { readonly client: ClientFacts }) {
-  if (metrics.length === 0) return null
+  if (metrics.length === 0) {
+    return (
+      <p class="faint">
+        This client has pushed no metrics. Java clients (3.7+) and librdkafka (2.5+) push them if a
+        subscription exists when they connect:{' '}
+        <code>
+          kafka-client-metrics.sh --bootstrap-server HOST:PORT --alter --name all --metrics '*'
+          --interval 10000
+        </code>
+      </p>
+    )
+  }
   return (
     <details>
       <summary>{plural(metrics.length, 'figure')} that it has measured itself</summary>
