@@ -174,7 +174,7 @@ function ignoredBecause(name: string): string {
 function splitAssignment(assignment: string, option: string): { name: string; value: string } {
   const equals = assignment.indexOf('=')
   if (equals < 1) {
-    throw usageFailure(`${option} is given '${assignment}': allowed is key=value.`)
+    throw usageFailure(`Invalid value '${assignment}' for ${option}: expected key=value.`)
   }
   return { name: assignment.slice(0, equals).trim(), value: assignment.slice(equals + 1) }
 }

@@ -74,7 +74,7 @@ test('a setting that no node starts with is refused before it is written, and a 
   expect(() => checkPlan(planned('num.partitions=x'), '/c')).toThrow(
     "num.partitions is 'x' (--set)",
   )
-  expect(() => checkPlan(planned('num.partitions'), '/c')).toThrow('allowed is key=value')
+  expect(() => checkPlan(planned('num.partitions'), '/c')).toThrow('expected key=value')
   expect(checkPlan(planned('num.partition=3'), '/c')).toEqual([
     expect.stringContaining('did you mean num.partitions?'),
   ])

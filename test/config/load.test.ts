@@ -94,7 +94,7 @@ test.each([
     { set: ['num.partition=3'] },
     'num.partition (--set) is not a known key: did you mean num.partitions?',
   ],
-  [{ set: ['=3'] }, "--set is given '=3': allowed is key=value."],
+  [{ set: ['=3'] }, "Invalid value '=3' for --set: expected key=value."],
   [
     { environment: { SAMSA_PROFIL: 'kafka' } },
     'samsa.profil (environment variable SAMSA_PROFIL) is not a known key: did you mean samsa.profile?',
