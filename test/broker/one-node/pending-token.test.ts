@@ -1,0 +1,96 @@
+// Signed tokens are validated asynchronously. These tests act on a connection in the meantime.
+import { generateKeyPairSync, sign } from 'node:crypto'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
+import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { oauthBearerToken } from '../../../src/security/oauthbearer.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { RawLink } from '../../support/raw-link.ts'
+
+const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
+const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+let bench
+
+beforeEach(async () => {
+  const jwks = JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] })
+  bench = await BrokerBench.start({
+    prepare: (fs) => writeFile(fs, '/keys.json', Buffer.from(jwks)),
+    set: [
+      'listeners=PLAINTEXT://localhost:9092,CLIENTS://localhost:9094',
+      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms=OAUTHBEARER',
+      'sasl.oauthbearer.jwks.endpoint.url=file:/keys.json',
+      'samsa.login.timeout.ms=5000',
+      `listener.name.clients.oauthbearer.sasl.jaas.config=${OAUTH}LoginModule required;`,
+      `listener.name.clients.oauthbearer.sasl.server.callback.handler.class=${OAUTH}ValidatorCallbackHandler`,
+    ],
+  })
+})
+
+afterEach(async () => {
+  await bench.stop()
+  expect(bench.failures).toEqual([])
+  expect(bench.lines.join('\n')).not.toContain('ERROR')
+})
+
+const connect = () => new RawLink(bench.clock, bench.network, { port: 9094 })
+
+/** Sends a token for `sub`, and returns while the broker is validating it. */
+function beginLogin(link, sub) {
+  const iat = Math.floor(bench.clock.now() / 1000)
+  const text = [{ alg: 'EdDSA' }, { sub, iat, exp: iat + 100 }]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.')
+  const token = `${text}.${sign(null, Buffer.from(text), privateKey).toString('base64url')}`
+  link.ask(SaslHandshake, 1, { mechanism: 'OAUTHBEARER' })
+  const sent = link.send(SaslAuthenticate, 2, { authBytes: oauthBearerToken(token) })
+  bench.settle()
+  expect(sent.reply).toBeUndefined()
+  return sent
+}
+
+/** The signature is verified in Node's thread pool, so this waits without advancing the clock. */
+async function until(isDone) {
+  while (!isDone()) {
+    await new Promise((resolve) => setImmediate(resolve))
+    bench.settle()
+  }
+}
+
+test('a request after the token waits for the validation', async () => {
+  const link = connect()
+  const login = beginLogin(link, 'ann')
+  const next = link.send(Metadata, 12, { topics: [] })
+  bench.settle()
+  expect(next.reply).toBeUndefined()
+  await until(() => next.reply !== undefined)
+  expect(login.reply.errorCode).toBe(errors.NONE)
+  expect(next.reply.brokers).toHaveLength(1)
+})
+
+test('a request after a re-authentication as another user is never served', async () => {
+  const link = connect()
+  const first = beginLogin(link, 'ann')
+  await until(() => first.reply !== undefined)
+  const second = beginLogin(link, 'bob')
+  const next = link.send(Metadata, 12, { topics: [] })
+  await until(() => bench.lines.some((line) => line.includes('"bob" after "ann"')))
+  bench.advance(1000)
+  expect(second.reply.errorCode).toBe(errors.SASL_AUTHENTICATION_FAILED)
+  expect([next.reply, link.state()]).toEqual([undefined, 'closed'])
+})
+
+test('a connection may close or time out while its token is validated', async () => {
+  const [closing, slow] = [connect(), connect()]
+  const abandoned = [beginLogin(closing, 'ann'), beginLogin(slow, 'ann')]
+  closing.close()
+  bench.advance(5000)
+  expect(slow.state()).toBe('closed')
+  const login = beginLogin(connect(), 'bob')
+  await until(() => login.reply !== undefined)
+  expect(login.reply.errorCode).toBe(errors.NONE)
+  expect(abandoned.map(({ reply }) => reply)).toEqual([undefined, undefined])
+})
