@@ -1,8 +1,15 @@
 // The batches of a read of a log, by their headers alone: the leader of a share partition has to
 // know where batches begin and end, and sends them without looking at their records.
 import { isBytes } from '../../../base/built-in-types.ts'
-import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import {
+  BatchView,
+  MAGIC_AT,
+  MAGIC_V2,
+  nextBatch,
+  RECORD_BATCH_OVERHEAD,
+} from '../../../protocol/records/batch.ts'
 import type { Part, RecordParts } from '../../../protocol/wire/part.ts'
+import { whileInOrder } from '../../../storage/log/batch-order.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { AbortedTxn } from '../../../storage/segment/txn-index.ts'
@@ -15,31 +22,36 @@ export interface SentBatch extends LoggedBatch {
   readonly bytes: number
 }
 
-/** Whole batches from the start of `records`, as far as the one that holds `lastOffset`. */
+/** Whole batches from the start of `records`, as far as the one that holds `lastOffset`. Ends before
+ * a damaged header, because a share group archives the offsets that it finds in no batch. */
 export function batchesIn(
   records: LogSlice,
   lastOffset: number,
   aborted: readonly AbortedTxn[],
 ): SentBatch[] {
+  const all = allBatches(records, aborted)
   const batches: SentBatch[] = []
+  for (const batch of records.parts.every(isBytes) ? all : whileInOrder(all)) {
+    batches.push(batch)
+    if (batch.lastOffset >= lastOffset) break
+  }
+  return batches
+}
+
+function* allBatches(
+  records: LogSlice,
+  aborted: readonly AbortedTxn[],
+): Generator<SentBatch, void> {
   for (const [part, source] of records.parts.entries()) {
     const headers = new Headers(source)
     for (let position = 0; ;) {
       const batch = headers.at(position)
       if (batch === undefined) break
-      const bytes = batch.sizeInBytes
-      const { baseOffset } = batch
-      const found = {
-        baseOffset,
-        lastOffset: batch.lastOffset,
-        isAborted: isAborted(batch, aborted),
-      }
-      batches.push({ ...found, part, position, bytes })
-      if (batch.lastOffset >= lastOffset) return batches
+      const { baseOffset, lastOffset, sizeInBytes: bytes } = batch
+      yield { baseOffset, lastOffset, isAborted: isAborted(batch, aborted), part, position, bytes }
       position += bytes
     }
   }
-  return batches
 }
 
 /** The bytes from batch `first` to batch `last`. */
@@ -97,7 +109,9 @@ class Headers {
     const isHeld = inWindow >= 0 && inWindow + RECORD_BATCH_OVERHEAD <= this.#window.length
     if (!isHeld) this.#read(position)
     const batch = this.#view.at(this.#window, position - this.#windowStart)
-    return position + batch.sizeInBytes > byteLength ? undefined : batch
+    const { sizeInBytes } = batch
+    const isWhole = sizeInBytes >= RECORD_BATCH_OVERHEAD && position + sizeInBytes <= byteLength
+    return isWhole && this.#window[batch.start + MAGIC_AT] === MAGIC_V2 ? batch : undefined
   }
 
   #read(position: number): void {

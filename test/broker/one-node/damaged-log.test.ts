@@ -11,6 +11,12 @@ import { readFile, removeFile } from '../../../storage/fs/whole-file.ts'
 import { batchesIn, recordsIn } from '../../support/batches.ts'
 import { BrokerBench, DATA } from '../../support/broker-bench.ts'
 import { append, createTopic, fetchDraft, fetched, offsetAt } from '../../support/requests.ts'
+import {
+  enableShareGroups,
+  findShareCoordinator,
+  initializeGroup,
+  ShareMember,
+} from '../../support/share-member.ts'
 
 const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
 const RECORDS = 12
@@ -135,6 +141,32 @@ test('an I/O error stays a retriable storage error', async () => {
     path === SEGMENT && kind === 'read' ? { kind: 'fail', code: 'EIO' } : undefined,
   )
   expect(consume(bench)).toBe('KAFKA_STORAGE_ERROR')
+})
+
+// A share group archives the offsets that it finds in no batch, so it would lose them for good.
+test.each([
+  ['12 zero bytes in front', zerosInFront, 0],
+  ['a length of zero', setLength(3, 0), 3],
+  ['a negative length', setLength(3, -12), 3],
+  ['a lower base offset', setBaseOffset(3, 1), 3],
+  ['a higher base offset', setBaseOffset(3, 7), 3],
+  ['a base offset beyond the end of the log', setBaseOffset(3, 1000), 3],
+])('ShareFetch acquires nothing from the damage on: %s', async (_, change, intact) => {
+  const bench = await withClosedSegment()
+  const link = bench.link()
+  enableShareGroups(link)
+  const { topicId } = bench.parts.partitions.get('t', 0)
+  findShareCoordinator(link, 'g', topicId)
+  bench.advance(1000)
+  initializeGroup(link, 'g', topicId)
+  // The broker reads the indexes now, and compares them with the batches only once.
+  expect(consume(bench)).toBe('all records')
+  damage(bench, change)
+  const member = new ShareMember(link, topicId)
+  const results = [1, 2, 3].map(() => member.fetch({ maxBytes: 2_000_000 }))
+  const acquired = results.flatMap((result) => result.acquired ?? [])
+  expect(acquired).toEqual(intact === 0 ? [] : [`0-${intact - 1} x1`])
+  expect(results.at(-1)).toEqual({ error: 'CORRUPT_MESSAGE' })
 })
 
 test.each([
