@@ -3,6 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import type { AppendRequest } from '../partition/append.ts'
 import type { Partition } from '../partition/partition.ts'
+import { lacksReplicas } from '../partition/settings.ts'
 import type { AppendWaiter } from '../partition/waiters.ts'
 import type { Node } from './node.ts'
 
@@ -19,6 +20,11 @@ export function appendReplicated(
   batch: Pick<AppendRequest, 'bytes' | 'origin'>,
   written: (errorCode: number) => void,
 ): void {
+  // The append would time out but stay in the log, and every retry would add a duplicate.
+  const { replicas, settings } = partition
+  if (replicas !== undefined && lacksReplicas(replicas.assignment, settings)) {
+    return written(errors.NOT_ENOUGH_REPLICAS)
+  }
   const { errorCode, lastOffset } = partition.append({ ...batch, version: NEWEST })
   if (errorCode !== errors.NONE) return written(errorCode)
   node.turn.dirty(partition)

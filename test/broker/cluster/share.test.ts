@@ -101,9 +101,8 @@ test('the next leader gives out what nobody has accepted', async () => {
   expect(sharedIn(second).acquired).toEqual(['1-1 x2', '3-3 x1'])
 })
 
-test('dead letters go to the leader of their topic', async () => {
-  const { bench, acknowledge } = await setUp()
-  await bench.createTopic('dlq.t', [3])
+async function createDeadLetterTopic(bench, replicas, topicConfigs = {}) {
+  await bench.createTopic('dlq.t', replicas)
   const set = (resourceType, resourceName, values) => {
     const configs = Object.entries(values).map(([name, value]) => ({
       name,
@@ -113,7 +112,7 @@ test('dead letters go to the leader of their topic', async () => {
     return { resourceType, resourceName, configs }
   }
   const resources = [
-    set(TOPIC, 'dlq.t', { 'errors.deadletterqueue.group.enable': 'true' }),
+    set(TOPIC, 'dlq.t', { 'errors.deadletterqueue.group.enable': 'true', ...topicConfigs }),
     set(GROUPS, GROUP, {
       'errors.deadletterqueue.topic.name': 'dlq.t',
       'errors.deadletterqueue.copy.record.enable': 'true',
@@ -125,9 +124,29 @@ test('dead letters go to the leader of their topic', async () => {
   })
   expect(altered.responses.map(({ errorCode }) => errorCode)).toEqual([0, 0])
   await bench.pass(1000)
+}
+
+test('dead letters go to the leader of their topic', async () => {
+  const { bench, acknowledge } = await setUp()
+  await createDeadLetterTopic(bench, [3])
   await acknowledge(accept, reject)
   // A partition that was never written has no directory.
   await bench.until(() => bench.disk(3).readdir('/data').includes('dlq.t-0'))
   await bench.pass(1000)
   expect(bench.valuesOnDisk(3, 'dlq.t-0')).toEqual(['two'])
+})
+
+test('a dead letter is not appended while its topic has too few in-sync replicas', async () => {
+  const { bench, acknowledge } = await setUp()
+  await createDeadLetterTopic(bench, [1, 3], { 'min.insync.replicas': '2' })
+  const letters = bench.node(1).parts.partitions.get('dlq.t', 0)
+  await bench.stop(3)
+  await bench.until(() => letters.replicas.assignment.isr.length === 1)
+  await acknowledge(accept, reject)
+  await bench.pass(500)
+  // Each attempt would time out and leave a copy, which becomes visible with the follower's return.
+  expect(letters.log.logEndOffset).toBe(0)
+  bench.boot(3)
+  await bench.until(() => letters.highWatermark > 0)
+  expect(bench.valuesOnDisk(1, 'dlq.t-0')).toEqual(['two'])
 })
