@@ -7,7 +7,7 @@ import { type DecodedPart, decodeParts } from '../../protocol/records/decode-pie
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { abortedAmong } from './aborted.ts'
-import { asError, ClientError, isPassing, KafkaError } from './errors.ts'
+import { asError, ClientError, isPassing, KafkaError, readError } from './errors.ts'
 import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
 import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
 import { hasOlderEpoch } from './leader-epochs.ts'
@@ -311,7 +311,7 @@ class TopicReader {
       return new KafkaError(errors.OFFSET_NOT_AVAILABLE, why)
     }
     const from = errorCode === errors.OFFSET_OUT_OF_RANGE ? resetOf(this.#options) : undefined
-    if (from === undefined) return new KafkaError(errorCode, what)
+    if (from === undefined) return readError(errorCode, what)
     const options = { ...this.#options, from }
     const offsets = await startingOffsets(this.#client, this.#name, [partition], options)
     this.#moveTo(partition, offsets.get(partition)!)

@@ -1,7 +1,7 @@
 // What a client can fail with beyond the connection itself (PeerError): an answer that is an error
 // code, or no broker that can be asked.
 import { isError } from '../../base/built-in-types.ts'
-import { errorFacts, errorName } from '../../protocol/errors.ts'
+import { errorFacts, errorName, errors } from '../../protocol/errors.ts'
 import { PeerError } from '../net/peer.ts'
 import { LoginRefused, LoginUnanswered } from '../net/session.ts'
 
@@ -13,12 +13,18 @@ export class KafkaError extends Error {
   readonly errorCode: number
   readonly isRetriable: boolean
 
-  constructor(errorCode: number, what: string) {
+  constructor(errorCode: number, what: string, isRetriable = errorFacts(errorCode)?.retriable) {
     super(`${what}: ${errorName(errorCode)}`)
     this.code = errorName(errorCode)
     this.errorCode = errorCode
-    this.isRetriable = errorFacts(errorCode)?.retriable ?? false
+    this.isRetriable = isRetriable ?? false
   }
+}
+
+/** The error of one partition in a read. CORRUPT_MESSAGE is retriable only for producers: here it
+ * means that the broker's log is damaged. */
+export function readError(errorCode: number, what: string): KafkaError {
+  return new KafkaError(errorCode, what, errorCode === errors.CORRUPT_MESSAGE ? false : undefined)
 }
 
 /** Nobody could be asked. */

@@ -14,7 +14,7 @@ import {
   LATEST,
   type StartingPoint,
 } from './consume.ts'
-import { asError, isPassing, KafkaError, NoOffset } from './errors.ts'
+import { asError, isPassing, KafkaError, NoOffset, readError } from './errors.ts'
 import { Fetched, type Room } from './fetched.ts'
 import { type CommittedPlace, NO_EPOCH } from './group-offsets.ts'
 import { METADATA_MAX_AGE_MS } from './membership.ts'
@@ -465,7 +465,7 @@ class Problems {
   #worst: KafkaError | undefined
 
   add(errorCode: number, what: string): void {
-    if (this.#worst?.isRetriable !== false) this.#worst = new KafkaError(errorCode, what)
+    if (this.#worst?.isRetriable !== false) this.#worst = readError(errorCode, what)
   }
 
   check(): void {
