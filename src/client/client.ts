@@ -121,7 +121,7 @@ export class Client {
       } catch (error) {
         if (error instanceof ClientError) throw error
         if (error instanceof PeerError && error.cause instanceof LoginRefused) {
-          const what = `${textOf(address)} and this client did not come to terms: ${error.cause.message}`
+          const what = `Authentication with ${textOf(address)} failed: ${error.cause.message}`
           refusal = new ClientError('LOGIN_REFUSED', what, error)
           if (!(error.cause instanceof LoginUnanswered)) break
         }

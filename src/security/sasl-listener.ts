@@ -224,7 +224,15 @@ function tokenCheck(
   around: SaslSurroundings,
 ): CheckToken {
   const { clock } = around
+  const url = value('sasl.oauthbearer.jwks.endpoint.url', 'OAUTHBEARER')
   if (handler === UNSECURED) {
+    if (url !== null) {
+      around.warn(
+        `Listener ${listener} accepts unsigned OAUTHBEARER tokens from anybody and ignores ` +
+          `sasl.oauthbearer.jwks.endpoint.url. To require signed tokens, set listener.name.${listener.toLowerCase()}` +
+          `.oauthbearer.sasl.server.callback.handler.class=${SIGNED[0]}`,
+      )
+    }
     const rules = unsecuredRules(options)
     return (token) => checkUnsecured(token, rules, clock.now())
   }
@@ -234,10 +242,15 @@ function tokenCheck(
         'are accepted: Samsa has OAuthBearerValidatorCallbackHandler of Apache Kafka only.',
     )
   }
-  const url = value('sasl.oauthbearer.jwks.endpoint.url', 'OAUTHBEARER')
   if (url === null) {
     throw new SaslError(
       'sasl.oauthbearer.jwks.endpoint.url is not set: signed tokens need the keys to check them with.',
+    )
+  }
+  if (!/^(https?|file):/i.test(url)) {
+    around.warn(
+      `Listener ${listener} cannot load signing keys from '${url}' (sasl.oauthbearer.jwks.endpoint.url): ` +
+        'expected a URL such as https://HOST/jwks or file:///PATH/jwks.json.',
     )
   }
   const rules = signedRules(value)

@@ -158,7 +158,7 @@ test('a command whose security does not fit the listener is not told to start a 
       `127.0.0.1:${port}`,
       async () => 0,
     )
-    await expect(using).rejects.toThrow(/--command-config|did not come to terms/)
+    await expect(using).rejects.toThrow(/--command-config|Authentication with .* failed/)
   }
 })
 

@@ -92,6 +92,20 @@ test('verifies the expected audience and issuer even if unverified ones are allo
   expect(await authenticate(tokenOf({ claims: { iss: 'other' } }))).toMatch(/^rejected.*iss/)
 })
 
+test('warns that the JWKS is ignored if the listener takes unsecured tokens', () => {
+  const handler = 'listener.name.clients.oauthbearer.sasl.server.callback.handler.class'
+  const unsecured = `${OAUTH.replace(/OAuthBearer$/, '')}internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
+  const { warnings } = listenerWith([...STRICT, `${handler}=${unsecured}`])
+  expect(warnings).toEqual([
+    expect.stringMatching(/accepts unsigned .* from anybody.*handler.class/),
+  ])
+})
+
+test('warns at the start if the JWKS address is not a URL', () => {
+  const { warnings } = listenerWith([...STRICT, 'sasl.oauthbearer.jwks.endpoint.url=/keys.json'])
+  expect(warnings).toEqual([expect.stringContaining('expected a URL')])
+})
+
 test('only warns if no issuer is expected', async () => {
   const { authenticate, warnings } = listenerWith([`${AUDIENCE}=kafka`])
   expect(await authenticate(tokenOf({ claims: { iss: 'other' } }))).toBe('ann')
