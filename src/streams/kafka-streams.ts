@@ -184,6 +184,13 @@ export class KafkaStreams {
       if (Object.hasOwn(OPTION_NAMES, name)) continue
       this.#warn(`there is no option ${name}: it has no effect`, null)
     }
+    for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
+      if (typeof policy !== 'object' || policy === null) continue
+      const topic = policy.deadLetterTopic
+      if (!topology.sources().some((source) => topology.reads(source, topic))) continue
+      const loop = 'a record that keeps failing is processed for ever'
+      this.#warn(`the dead letter topic ${topic} is also a source topic: ${loop}`, null)
+    }
   }
 
   get state(): KafkaStreamsState {

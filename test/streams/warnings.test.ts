@@ -9,6 +9,13 @@ function copying(): StreamsBuilder {
   return builder
 }
 
+test('warns if the dead letter topic is also a source', async () => {
+  const { run } = await stage({ in: 1, out: 1 })
+  const warn = vi.fn()
+  await run(copying(), { failedRecords: { deadLetterTopic: 'in' }, warn })
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('also a source topic')]])
+})
+
 test('a first start is silent while its coordinator and leaders become ready', async () => {
   const { kafka, run, results } = await stage({ in: 1, out: 1 })
   const faults = [
