@@ -12,6 +12,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
@@ -61,7 +62,7 @@ export async function lockDirectory(
 
 /** Whether a process holds it; asks only, and leaves no trace. */
 export async function isDirectoryHeld(directory: string): Promise<boolean> {
-  if (process.platform === 'win32') return answers(pipeOf(directory))
+  if (process.platform === 'win32') return existsSync(directory) && answers(lockPipeName(directory))
   if (isHeldByKafka(directory)) return true
   const place = openPlace(directory, process.platform)
   try {
@@ -216,11 +217,25 @@ function hasOpen(pid: number, { dev, ino }: BigIntStats): boolean {
 }
 
 async function lockByPipe(directory: string): Promise<DirectoryLock | undefined> {
-  const server = await listen(pipeOf(directory))
+  const server = await listen(lockPipeName(directory))
   return server === undefined ? undefined : { release: () => void server.close() }
 }
 
-function pipeOf(directory: string): string {
-  const digest = createHash('sha256').update(directory.toLowerCase()).digest('hex').slice(0, 32)
+/** The named pipe that locks a directory on Windows. Pipe names are global, so the name derives
+ * from the real path: it must not depend on the working directory or on the spelling. */
+export function lockPipeName(directory: string): string {
+  const identity = realPathOf(directory).toLowerCase()
+  const digest = createHash('sha256').update(identity).digest('hex').slice(0, 32)
   return `\\\\.\\pipe\\samsa-${digest}`
+}
+
+function realPathOf(directory: string): string {
+  try {
+    // Only the native form also resolves short (8.3) names and substituted drives.
+    return realpathSync.native(directory)
+  } catch (error) {
+    if (shortageOf(error) !== undefined) throw error
+    // Some drivers, such as those of RAM disks, do not support the native form.
+    return realpathSync(directory)
+  }
 }

@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { relative } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { isHeldByKernelLock, lockByKernel } from '../../../storage/fs/kernel-lock.ts'
-import { lockDirectory, lockHolders } from '../../../storage/fs/node-lock.ts'
+import { lockDirectory, lockHolders, lockPipeName } from '../../../storage/fs/node-lock.ts'
 import {
   descriptorLimitIn,
   descriptorLimitOf,
@@ -53,6 +54,29 @@ test.runIf(process.platform === 'linux')('a long path is locked like a short one
   expect(lock).toBeDefined()
   expect(await fs.lock(directory)).toBeUndefined()
   lock?.release()
+})
+
+test('the Windows lock has one name for all spellings of a directory', () => {
+  const { directory } = fresh()
+  const data = `${directory}/data`
+  mkdirSync(data)
+  symlinkSync(data, `${directory}/link`, 'junction')
+  const spellings = [`${data}/`, `${data}/../data`, relative('.', data), `${directory}/link`]
+  for (const spelling of spellings) expect(lockPipeName(spelling)).toBe(lockPipeName(data))
+})
+
+test('the Windows lock has different names for one relative path in two projects', () => {
+  const workingDirectory = process.cwd()
+  try {
+    const names = [fresh(), fresh()].map(({ directory }) => {
+      process.chdir(directory)
+      mkdirSync('samsa-data')
+      return lockPipeName('./samsa-data')
+    })
+    expect(names[0]).not.toBe(names[1])
+  } finally {
+    process.chdir(workingDirectory)
+  }
 })
 
 function shortcutsTo(directory: string): string[] {
