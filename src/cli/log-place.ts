@@ -1,6 +1,6 @@
 // What a path on the command line of `samsa log` names: a data directory, a partition's directory
 // or one of their files.
-import { join, nameOf, parentOf } from '../../storage/fs/path.ts'
+import { join, nameOf, parentOf, withoutTrailingSeparators } from '../../storage/fs/path.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { META_PROPERTIES } from '../../storage/directory/identity.ts'
@@ -27,7 +27,7 @@ export interface Choice {
 
 /** Throws StartFailure. */
 export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
-  const path = given.length > 1 ? given.replace(/\/+$/, '') : given
+  const path = withoutTrailingSeparators(given)
   const isChosen = choice.topic !== undefined || choice.partition !== undefined
   try {
     const found = fs.stat(path)

@@ -69,8 +69,8 @@ function* partsOf(request: LogRequest): Generator<Found> {
 
 function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Finding): void {
   const { file, position, severity, what } = finding
-  const isInside = file.startsWith(`${place.path}/`)
-  const name = isInside ? file.slice(place.path.length + 1) : file
+  const prefix = join(place.path, '')
+  const name = file.startsWith(prefix) ? file.slice(prefix.length) : file
   // Byte 0 may also stand for the file as a whole.
   const isByte = position > 0 || (severity === 'error' && name.includes('.'))
   const byte = isByte ? `, byte ${position}` : ''

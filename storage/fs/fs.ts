@@ -1,6 +1,6 @@
 // The FileSystem seam. Implementations: `node-fs.ts`, the only user of node:fs; `memory-fs.ts` for
 // tests and brokers in memory; `faulty-fs.ts`, which loses, tears and fails writes. Paths are
-// absolute or relative to the process, with '/' as separator. Every implementation throws Errors
+// absolute or relative to the process, in the syntax of `path.ts`. Every implementation throws Errors
 // with Node's `code` (ENOENT, EEXIST, ENOSPC, EIO, EROFS, EACCES, ...).
 
 export type OpenMode = 'read' | 'read-write' | 'create' | 'create-exclusive'

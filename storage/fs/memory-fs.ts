@@ -5,6 +5,7 @@ import { assert } from '../../base/assert.ts'
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { FsError } from './fs-error.ts'
 import { MemoryContent } from './memory-content.ts'
+import { namesOf as pathNames, rootOf } from './path.ts'
 
 export interface MemoryFileSystemOptions {
   /** Runs a completion later, never at once: Clock.endOfTurn. */
@@ -357,9 +358,11 @@ function newDirectory(): DirectoryNode {
   return { kind: 'directory', entries: new Map(), durable: new Map() }
 }
 
-/** Absolute and relative paths meet at one root. */
+/** Absolute and relative paths meet at one root. A Windows drive or share is a directory in it. */
 function namesOf(path: string): string[] {
-  return path.split('/').filter((name) => name !== '' && name !== '.')
+  const names = pathNames(path)
+  const root = rootOf(path)
+  return root.length > 1 ? [...root.split(/[/\\]/).filter((name) => name !== ''), ...names] : names
 }
 
 function refuseReplacement(node: Node, replaced: Node, to: string): void {

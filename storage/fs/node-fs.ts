@@ -30,7 +30,7 @@ import {
 import type { FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { codeOf, FsError } from './fs-error.ts'
 import { isDirectoryHeld, lockDirectory } from './node-lock.ts'
-import { parentOf } from './path.ts'
+import { parentOf, withoutTrailingSeparators } from './path.ts'
 
 const FLAGS = {
   read: 'r',
@@ -47,7 +47,7 @@ export function nodeFileSystem(): FileSystem {
   return {
     open: (path, mode) => new NodeFile(path, mode),
     readdir: (path) => readdirSync(path),
-    mkdir: (path) => makeDirectory(path.replace(/(?<=[^/])\/+$/, '')),
+    mkdir: (path) => makeDirectory(withoutTrailingSeparators(path)),
     rename: (from, to) => renameSync(from, to),
     unlink: (path) => unlinkSync(path),
     rmdir: (path) => rmdirSync(path),
@@ -70,7 +70,8 @@ function makeDirectory(path: string): void {
   } catch (error) {
     const code = codeOf(error)
     const parent = parentOf(path)
-    if (code === 'EEXIST' && stat(path)?.kind === 'directory') return
+    // Windows reports EPERM for the root of a drive.
+    if ((code === 'EEXIST' || code === 'EPERM') && stat(path)?.kind === 'directory') return
     if (code !== 'ENOENT' || parent === path || stat(parent) !== undefined) throw error
     makeDirectory(parent)
     makeDirectory(path)

@@ -1,5 +1,6 @@
 // AlterReplicaLogDirs (KIP-113): moves replicas of this broker to another of its log directories,
 // or says where one shall be that a reassignment will bring. Answers when the moves have begun.
+import { isSamePath } from '../../../storage/fs/path.ts'
 import { inSlices } from '../../../base/slices.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -52,7 +53,7 @@ function move(node: Node, asked: string, topic: string, index: number): number {
   const { directories } = partitions
   if (!hasFutureName(topic, index)) return errors.INVALID_TOPIC_EXCEPTION
   const wanted = directories.absolute(asked)
-  const path = directories.paths.find((each) => directories.absolute(each) === wanted)
+  const path = directories.paths.find((each) => isSamePath(directories.absolute(each), wanted))
   if (path === undefined) return errors.LOG_DIR_NOT_FOUND
   const target = directories.online().find((each) => each.path === path)
   if (target === undefined) return errors.KAFKA_STORAGE_ERROR

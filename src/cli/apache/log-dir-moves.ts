@@ -3,7 +3,7 @@
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { isSamePath, plainPath } from '../../../storage/fs/path.ts'
+import { endsWithPath, isSamePath, platformOfPath } from '../../../storage/fs/path.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
 import { javaError } from './java-error.ts'
@@ -136,5 +136,6 @@ function inOrder(moves: readonly DirectoryMove[]): DirectoryMove[] {
 
 /** Brokers describe absolute paths; Samsa also moves partitions to a relative one. */
 function isNamedBy(described: string, path: string): boolean {
-  return isSamePath(described, path) || described.endsWith(`/${plainPath(path)}`)
+  const platform = platformOfPath(described)
+  return isSamePath(described, path, platform) || endsWithPath(described, path, platform)
 }
