@@ -34,9 +34,15 @@ const clearTimeout = real(timers, 'clearTimeout')
 const WallTime = real(globalThis, 'Date')
 const MACHINE = {
   now: WallTime.now,
-  // Of the prototype: Sinon replaces the property of the object.
-  monotonic: (Object.getPrototypeOf(performance) as typeof performance).now.bind(performance),
+  monotonic: monotonicOf(performance),
   setImmediate: real(timers, 'setImmediate') as (run: () => void) => void,
+}
+
+/** Returns the bound `now` method of a Performance object. The prototype's method is preferred,
+ * because Sinon replaces the object's own property. Bun defines the method only on the object. */
+export function monotonicOf(source: { readonly now: () => number }): () => number {
+  const prototype = Object.getPrototypeOf(source) as Partial<typeof source>
+  return (prototype.now ?? source.now).bind(source)
 }
 
 /** What `place` offers. Where fake timers were there first, because a setup file switches them on,

@@ -52,7 +52,8 @@ function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
   const program = { exports: {} }
   const run = script.runInThisContext()
   run(program.exports, createRequire(file), program, file, path.dirname(file))
-  const isFromCache = script.cachedDataRejected === false
+  // Deno reports `cachedDataRejected: false` even if it was given no cached data.
+  const isFromCache = found !== undefined && script.cachedDataRejected === false
   return {
     exports: program.exports,
     isFromCache,

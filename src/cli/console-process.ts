@@ -57,7 +57,8 @@ export function startConsole(options: DoorOptions, ended: () => void): ConsolePr
     } else if (message.taken === given) end()
   })
   child.unref()
-  child.channel?.unref()
+  // In Bun the parent's end of the channel has no unref().
+  child.channel?.unref?.()
   return {
     take: (socket) => {
       given++

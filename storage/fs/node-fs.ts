@@ -53,7 +53,8 @@ export function nodeFileSystem(): FileSystem {
     rmdir: (path) => rmdirSync(path),
     stat,
     syncDirectory,
-    unlinkLater: (path, done) => unlink(path, (error) => done(error)),
+    // On success Deno calls back without arguments, and callers compare the error with null.
+    unlinkLater: (path, done) => unlink(path, (error) => done(error ?? null)),
     syncDirectoryLater,
     space,
     descriptorLimit,

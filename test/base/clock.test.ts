@@ -66,3 +66,14 @@ test('fake timers of a test runner do not stop it, whether they come later or we
   expect(loadedUnderFakes.systemClock).not.toBe(systemClock)
   await runsOn(loadedUnderFakes)
 })
+
+test('reads monotonic time from a Performance object whose prototype has no now(), as in Bun', () => {
+  const source = {
+    elapsedMs: 7,
+    now() {
+      return this.elapsedMs
+    },
+  }
+  const monotonic = clockModule.monotonicOf(source)
+  expect(monotonic()).toBe(7)
+})

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } f
 import { utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import vm from 'node:vm'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { loadWithCodeCache, type Loaded } from '../../bin/code-cache.cjs'
 
 let home: string
@@ -98,4 +99,15 @@ test('a run that fails to keep its code leaves no file behind', () => {
 test('the directory is private, because its content is executed', () => {
   load().keep()
   expect(statSync(cache).mode & 0o777).toBe(0o700)
+})
+
+test('writes the first cache file if the runtime reports absent data as accepted, as Deno does', () => {
+  const { Script } = vm
+  vi.spyOn(vm, 'Script').mockImplementation(function (code, options) {
+    return Object.assign(new Script(code, options), { cachedDataRejected: false })
+  })
+  const first = load()
+  expect(first.isFromCache).toBe(false)
+  first.keep()
+  expect(readdirSync(cache)).toHaveLength(1)
 })
