@@ -18,8 +18,8 @@ export const root = path.resolve(import.meta.dirname, '../..')
 
 /** All files that git tracks or would track, relative to the root, existing only. */
 export function listFiles(): string[] {
-  const out = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: root })
-  const names = out.toString().split('\n')
+  const out = execFileSync('git', ['ls-files', '-coz', '--exclude-standard'], { cwd: root })
+  const names = out.toString().split('\0')
   return names.filter((name) => name !== '' && existsSync(path.join(root, name))).toSorted()
 }
 
