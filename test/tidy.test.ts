@@ -470,7 +470,7 @@ describe('the package', () => {
       .flatMap((name) => {
         const text = readFileSync(path.join(root, name), 'utf8')
         return [...text.matchAll(/\]\((?!https?:|mailto:|#)([^)#\s]+)/g)]
-          .map((match) => path.join(path.dirname(name), match[1]!).replace(/\/$/, ''))
+          .map((match) => path.posix.join(path.dirname(name), match[1]!).replace(/\/$/, ''))
           .filter((to) => !existsSync(path.join(root, to)) || (isPacked(name) && !isPacked(to)))
           .map((target) => `${name} -> ${target}`)
       })

@@ -6,6 +6,7 @@ import path from 'node:path'
 import vm from 'node:vm'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { loadWithCodeCache, type Loaded } from '../../bin/code-cache.cjs'
+import { skipWithout } from '../support/platform.ts'
 
 let home: string
 let file: string
@@ -96,7 +97,8 @@ test('a run that fails to keep its code leaves no file behind', () => {
   expect(readdirSync(cache)).toEqual(names)
 })
 
-test('the directory is private, because its content is executed', () => {
+test('the directory is private, because its content is executed', (context) => {
+  skipWithout(context, 'file modes')
   load().keep()
   expect(statSync(cache).mode & 0o777).toBe(0o700)
 })

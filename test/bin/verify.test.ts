@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { buildSync } from 'esbuild'
 import { afterAll, expect, test } from 'vitest'
+import { skipWithout } from '../support/platform.ts'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-verify-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
@@ -65,7 +66,8 @@ test('--changed chooses by new, changed and committed files', () => {
   expect([status, stderr]).toEqual([2, expect.stringContaining('no commit nowhere')])
 })
 
-test('a run says before it starts how long each stage took last time', () => {
+test('a run says before it starts how long each stage took last time', (context) => {
+  skipWithout(context, 'shell')
   write('examples/verify.sh', 'exit 0')
   expect(verify('demos').stderr).toMatch(/^demos +\? /)
   expect(verify('demos').stderr).toMatch(/^demos +\d+:\d\d /)

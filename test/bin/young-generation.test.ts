@@ -1,9 +1,9 @@
 // The young generation of the process that bin/samsa starts, seen from inside a process of its own.
 import { execFileSync } from 'node:child_process'
-import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 
-const MODULE = path.resolve('bin/young-generation.cjs')
+const MODULE = pathToFileURL('bin/young-generation.cjs').href
 
 /** Bytes of both halves after so many turns with a megabyte of garbage each, a fifth of which lives
  * until the next. */

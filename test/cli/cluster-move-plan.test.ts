@@ -18,6 +18,7 @@ import {
 import { nodeIds, planFor } from '../../src/cli/cluster/plan.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { fakeContext } from './fake-context.ts'
+import { skipWithout } from '../support/platform.ts'
 
 const partitionsOf = (topic, count, more = {}) =>
   Array.from({ length: count }, (_, index) => {
@@ -95,7 +96,8 @@ test('new nodes know all controllers, and an odd number of them votes', () => {
   expect(files.get('2-node104.sh')).not.toMatch(/add-controller|--no-initial-controllers/)
 })
 
-test('the scripts are shell, also with spaces and quotes in paths', () => {
+test('the scripts are shell, also with spaces and quotes in paths', (context) => {
+  skipWithout(context, 'shell')
   const scripts = [...moveFiles(scene().move())].filter(([name]) => name.endsWith('.sh'))
   const checked = spawnSync('sh', ['-n'], {
     input: scripts.map(([, text]) => text).join('\n'),
@@ -104,7 +106,8 @@ test('the scripts are shell, also with spaces and quotes in paths', () => {
   expect([checked.status, checked.stderr]).toEqual([0, ''])
 })
 
-test('a new node is allowed its token server and told of its JAAS file', () => {
+test('a new node is allowed its token server and told of its JAAS file', (context) => {
+  skipWithout(context, 'shell')
   const move = scene().move()
   const url = new Map([['sasl.oauthbearer.jwks.endpoint.url', 'https://id.example/keys?a&b']])
   const settings = { ...move.settings, settings: url, jaasFile: '/my jaas' }

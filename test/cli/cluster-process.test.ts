@@ -8,11 +8,13 @@ import { runningApache } from '../../src/cli/cluster/apache-process.ts'
 import { pidFile, settingsFile } from '../../src/cli/cluster/plan.ts'
 import { endLeftovers, reasonIn } from '../../src/cli/cluster/process.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
+import { skipWithout } from '../support/platform.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'samsa-cluster-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('a paused node that a killed launcher has left goes on and ends', async () => {
+test('a paused node that a killed launcher has left goes on and ends', async (context) => {
+  skipWithout(context, 'signals')
   const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
   const words = ['-e', program, settingsFile(directory, 2)]
   const node = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
@@ -27,7 +29,8 @@ test('a paused node that a killed launcher has left goes on and ends', async () 
   expect(await ended).toBe(7)
 })
 
-test('an Apache Kafka is found by its settings file, and no pid file gets it killed', async () => {
+test('an Apache Kafka is found by its settings file, and no pid file gets it killed', async (context) => {
+  skipWithout(context, '/proc')
   const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
   const words = ['-e', program, 'kafka.Kafka', 'node4.properties']
   const node = spawn(process.execPath, words, {
@@ -41,8 +44,6 @@ test('an Apache Kafka is found by its settings file, and no pid file gets it kil
   const found = [4, 5].map((id) => runningApache(directory, id))
   node.disconnect()
   expect(await ended).toBe(7)
-  // Only Linux tells the working directory of another process.
-  if (process.platform !== 'linux') return
   expect(found).toEqual([{ pid: node.pid, isByHand: true, wasPaused: false }, undefined])
 })
 

@@ -21,6 +21,7 @@ import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { writeFile } from '../../storage/fs/whole-file.ts'
 import { BrokerBench, DATA } from '../support/broker-bench.ts'
 import { fakeContext } from './fake-context.ts'
+import { skipWithout } from '../support/platform.ts'
 
 const JAAS = 'listener.name.secure.plain.sasl.jaas.config'
 const DRY_RUN = ['hand-over', '--host', '127.0.0.1', '--dry-run']
@@ -129,7 +130,8 @@ test.each([[['start']], [DRY_RUN], [['hand-over', '--back']]])(
   },
 )
 
-test.skipIf(process.platform === 'win32')('only the owner can read files with settings', () => {
+test('only the owner can read files with settings', (context) => {
+  skipWithout(context, 'file modes')
   const directory = mkdtempSync(path.join(tmpdir(), 'samsa-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const plan = planOf(1, ['ssl.key.password=secret'])

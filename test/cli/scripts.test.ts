@@ -10,7 +10,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, beforeEach, expect, test } from 'vitest'
+import { skipWithout } from '../support/platform.ts'
 
 const bin = path.resolve(import.meta.dirname, '../../bin')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
@@ -20,6 +21,7 @@ writeFileSync(path.join(home, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\n')
 chmodSync(path.join(home, 'node'), 0o755)
 
 afterAll(() => rmSync(home, { recursive: true }))
+beforeEach((context) => skipWithout(context, 'shell'))
 
 function run(script: string, words: readonly string[], more: Record<string, string> = {}) {
   const env = { PATH: `${home}:${process.env['PATH']}`, ...more }

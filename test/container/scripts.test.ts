@@ -4,11 +4,13 @@ import { spawnSync } from 'node:child_process'
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, beforeEach, expect, test } from 'vitest'
+import { skipWithout } from '../support/platform.ts'
 
 const bin = path.resolve(import.meta.dirname, '../../docker/bin')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-image-'))
 afterAll(() => rmSync(home, { recursive: true }))
+beforeEach((context) => skipWithout(context, 'container tools'))
 
 function program(name: string, text: string) {
   writeFileSync(path.join(home, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })

@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeEach, describe, expect, test } from 'vitest'
+import { skipWithout } from '../support/platform.ts'
 
 const script = path.resolve(import.meta.dirname, '../../docker/bin/samsa-volume')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-volume-'))
@@ -12,6 +13,7 @@ const home = mkdtempSync(path.join(tmpdir(), 'samsa-volume-'))
 const check = `! [ -e "$KAFKA_LOG_DIRS/rejected" ] || { echo 'samsa: its reason.' >&2; exit 1; }`
 writeFileSync(path.join(home, 'samsa'), `#!/bin/sh\n${check}\n`, { mode: 0o755 })
 afterAll(() => rmSync(home, { recursive: true }))
+beforeEach((context) => skipWithout(context, 'container tools'))
 
 interface Layout {
   /** Mount points besides / and /data. */
@@ -38,7 +40,7 @@ function select({ mounts, files = {}, variables }: Layout) {
   return { directory: stdout, warning: stderr }
 }
 
-describe.skipIf(process.platform === 'win32')('the data directory of a container', () => {
+describe('the data directory of a container', () => {
   test.each([
     ['/bitnami', '/bitnami/kafka/data'],
     ['/bitnami/kafka', '/bitnami/kafka/data'],

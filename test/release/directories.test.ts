@@ -29,7 +29,7 @@ const directories = readdirSync(here, { withFileTypes: true })
   .flatMap(({ name }) =>
     readdirSync(path.join(here, name), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
-      .map((entry) => path.join(name, entry.name))
+      .map((entry) => `${name}/${entry.name}`)
       .filter((directory) => existsSync(path.join(here, directory, 'meta.properties'))),
   )
 

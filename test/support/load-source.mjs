@@ -1,7 +1,7 @@
 // For `node --import`: lets Node load TypeScript files as ES modules of its own. Through Vite, which parses and
 // rewrites each module, the first test of a broker costs five seconds more of CPU; tsx names every closure at run time.
 import { createHash } from 'node:crypto'
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { transformSync, version } from 'esbuild'
@@ -43,6 +43,12 @@ function transformed(sourcefile) {
   const temporary = new URL(`${file.href}.${process.pid}`)
   mkdirSync(CACHE, { recursive: true })
   writeFileSync(temporary, code)
-  renameSync(temporary, file)
+  try {
+    renameSync(temporary, file)
+  } catch (error) {
+    // Windows cannot replace the identical file that another worker has just written and is reading.
+    if (error.code !== 'EPERM' && error.code !== 'EBUSY') throw error
+    rmSync(temporary, { force: true })
+  }
   return code
 }

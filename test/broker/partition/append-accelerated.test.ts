@@ -1,6 +1,6 @@
 // An append with the accelerator and one without it: the same answer and the same bytes in the log, for
 // whole batches of every shape and for damaged ones.
-import { expect, test, vi } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { accelerator } from '../../../base/accelerator.ts'
 import { below, seededRandom } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -11,6 +11,7 @@ import { appendBatch } from '../../../src/broker/partition/append.ts'
 import { goldenBatches } from '../../protocol/records/golden.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { SETTINGS } from './partition-kit.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 const NOW = 1_700_000_000_000
 const ROUNDS = 800
@@ -85,28 +86,30 @@ function settingsOf(random) {
   }
 }
 
-test.skipIf(!accelerator().isNative).each(seedsOf(1, 4))(
-  'no answer and no byte depends on the accelerator, seed %i',
-  (seed) => {
-    const check = vi.spyOn(accelerator(), 'checkBatch')
-    const random = seededRandom(seed)
-    let fine = 0
-    let taken = 0
-    for (let round = 0; round < ROUNDS; round++) {
-      const bytes = batchOf(random)
-      const kind = below(random, 4)
-      if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
-      if (kind === 2) damage(bytes, random, CRC_AT)
-      const settings = settingsOf(random)
-      check.mockReset()
-      const fast = appended(bytes, settings)
-      if (check.mock.results[0]?.value === true) fine++
-      check.mockReturnValue(false)
-      const slow = appended(bytes, settings)
-      expect(fast, `round ${round}`).toEqual(slow)
-      if (slow.result.errorCode === errors.NONE) taken++
-    }
-    expect(ROUNDS - taken).toBeGreaterThan(taken / 4)
-    expect(fine).toBeGreaterThan(taken / 2)
-  },
-)
+beforeEach((context) => {
+  skipWithout(context, 'native module')
+  context.skip(!accelerator().isNative, 'the native module is not built or is disabled')
+})
+
+test.each(seedsOf(1, 4))('no answer and no byte depends on the accelerator, seed %i', (seed) => {
+  const check = vi.spyOn(accelerator(), 'checkBatch')
+  const random = seededRandom(seed)
+  let fine = 0
+  let taken = 0
+  for (let round = 0; round < ROUNDS; round++) {
+    const bytes = batchOf(random)
+    const kind = below(random, 4)
+    if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
+    if (kind === 2) damage(bytes, random, CRC_AT)
+    const settings = settingsOf(random)
+    check.mockReset()
+    const fast = appended(bytes, settings)
+    if (check.mock.results[0]?.value === true) fine++
+    check.mockReturnValue(false)
+    const slow = appended(bytes, settings)
+    expect(fast, `round ${round}`).toEqual(slow)
+    if (slow.result.errorCode === errors.NONE) taken++
+  }
+  expect(ROUNDS - taken).toBeGreaterThan(taken / 4)
+  expect(fine).toBeGreaterThan(taken / 2)
+})

@@ -11,6 +11,7 @@ import {
   reportWithoutNetwork,
   nodeFileSystem,
 } from '../../../storage/fs/node-fs.ts'
+import { skipWithout } from '../../support/platform.ts'
 import { ended, firstOutput, startSource } from '../../support/source-process.ts'
 import { fileSystemConformance } from './conformance.ts'
 
@@ -37,7 +38,8 @@ async function leaveStaleLock(directory: string): Promise<void> {
   await new Promise((resolve) => child.once('exit', resolve))
 }
 
-test('the lock of a killed process is replaced, by one', async () => {
+test('the lock of a killed process is replaced, by one', async (context) => {
+  skipWithout(context, 'Unix sockets')
   const { fs, directory } = fresh()
   await leaveStaleLock(directory)
   expect(readdirSync(directory)).toEqual(['.samsa-lock'])
@@ -48,7 +50,8 @@ test('the lock of a killed process is replaced, by one', async () => {
   expect(readdirSync(directory)).toEqual([])
 })
 
-test.runIf(process.platform === 'linux')('a long path is locked like a short one', async () => {
+test('a long path is locked like a short one', async (context) => {
+  skipWithout(context, '/proc')
   const { fs, directory } = fresh(`samsa-${'long'.repeat(40)}-`)
   const lock = await fs.lock(directory)
   expect(lock).toBeDefined()
@@ -89,24 +92,22 @@ function shortcutsTo(directory: string): string[] {
   })
 }
 
-test.runIf(process.platform === 'linux')(
-  'where a long path cannot be opened as a descriptor, the lock is the same by a short one',
-  async () => {
-    const { fs, directory } = fresh(`samsa-${'long'.repeat(40)}-`)
-    const lock = await lockDirectory(directory, 'darwin')
-    expect(lock).toBeDefined()
-    expect(shortcutsTo(directory)).toEqual([])
-    expect(await fs.lock(directory)).toBeUndefined()
-    expect(await lockDirectory(directory, 'darwin')).toBeUndefined()
-    lock?.release()
-    expect(readdirSync(directory)).toEqual([])
-    await leaveStaleLock(directory)
-    const next = await lockDirectory(directory, 'darwin')
-    expect(next).toBeDefined()
-    expect(await fs.isHeld(directory)).toBe(true)
-    next?.release()
-  },
-)
+test('where a long path cannot be opened as a descriptor, the lock is the same by a short one', async (context) => {
+  skipWithout(context, '/proc')
+  const { fs, directory } = fresh(`samsa-${'long'.repeat(40)}-`)
+  const lock = await lockDirectory(directory, 'darwin')
+  expect(lock).toBeDefined()
+  expect(shortcutsTo(directory)).toEqual([])
+  expect(await fs.lock(directory)).toBeUndefined()
+  expect(await lockDirectory(directory, 'darwin')).toBeUndefined()
+  lock?.release()
+  expect(readdirSync(directory)).toEqual([])
+  await leaveStaleLock(directory)
+  const next = await lockDirectory(directory, 'darwin')
+  expect(next).toBeDefined()
+  expect(await fs.isHeld(directory)).toBe(true)
+  next?.release()
+})
 
 /** A process that holds the kernel's lock of `directory`, and has said so. */
 async function holdByKernel(directory: string): Promise<ChildProcess> {
@@ -118,7 +119,8 @@ async function holdByKernel(directory: string): Promise<ChildProcess> {
   return child
 }
 
-test('without sockets a lock of the kernel is held by one, and gone with a killed process', async () => {
+test('without sockets a lock of the kernel is held by one, and gone with a killed process', async (context) => {
+  skipWithout(context, 'file locks')
   const { directory } = fresh()
   expect(await isHeldByKernelLock(directory)).toBe(false)
   expect(readdirSync(directory)).toEqual([])
@@ -164,7 +166,8 @@ test('the limit of descriptors is the soft one of this process', () => {
   expect(nodeFileSystem().descriptorLimit()).toBeGreaterThan(3)
 })
 
-test.runIf(process.platform === 'linux')('a directory that was synced is closed again', () => {
+test('a directory that was synced is closed again', (context) => {
+  skipWithout(context, '/proc')
   const directory = mkdtempSync(`${tmpdir()}/samsa-sync-`)
   const open = (): string[] =>
     readdirSync('/proc/self/fd').filter((fd) => {
