@@ -1,6 +1,7 @@
 // The text of a configuration value to its typed value and back, by the kind and rules of its key.
 // Accepts what Apache Kafka's ConfigDef accepts, Java's spellings included; Java classes are names
 // only. Knows no source and no key by name.
+import { directoryOfEntry } from './directory-list.ts'
 import { type ConfigValue, type Key, LONG_MAX } from './keys/key.ts'
 
 export interface ParsedValue {
@@ -141,7 +142,7 @@ function parseList(key: Key, text: string): ParsedValue | string {
   if (key.distinct && new Set(value).size !== value.length) return `${allowed}, none of them twice`
   if (key.distinct && value.includes('')) return `${allowed}, none of them empty`
   if (value.some((element) => textFault(key, element))) return allowed
-  return { value, text: value.join(',') }
+  return { value: key.directories ? value.map(directoryOfEntry) : value, text: value.join(',') }
 }
 
 function allowedList(key: Key): string {

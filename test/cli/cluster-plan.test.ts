@@ -1,3 +1,4 @@
+import path from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
@@ -9,6 +10,7 @@ import {
   planOfNode,
   readPlan,
   settingsFile,
+  settingsOf,
   withPlace,
   writePlan,
 } from '../../src/cli/cluster/plan.ts'
@@ -110,4 +112,18 @@ test('the directory of one node becomes that of the first, wherever the move is 
   expect(fs.readdir('/c/node7').toSorted()).toEqual(before)
   expect(readFile(fs, '/c/node7/orders-0/00000000000000000000.log')!.toString()).toBe('x')
   expect(configOf(8).listeners[0]!.port).toBe(9093)
+})
+
+test.each(['/Doe, John/p', 'C:\\new\\temp\\u0041', '/a%2Cb', '/100%2C, or so', '/a\rb', '/Jürgen'])(
+  'a node of the cluster in %j stores its data in that directory',
+  (directory) => {
+    const text = settingsOf(planFor(undefined, NOTHING, random), directory, 1)
+    const { logDirectories } = loadConfig({ file: { name: 'node1.properties', text } })
+    expect(logDirectories).toEqual([path.resolve(directory, 'node1')])
+  },
+)
+
+test('only a file: entry of log.dirs with an encoded comma is decoded', () => {
+  const set = ['log.dirs=file:/a%2C b, file:/c%25,/d%2Ce', 'cordoned.log.dirs=file:/a%2C b']
+  expect(loadConfig({ set }).logDirectories).toEqual(['/a, b', 'file:/c%25', '/d%2Ce'])
 })

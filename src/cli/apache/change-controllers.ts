@@ -5,6 +5,7 @@ import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
+import { directoryOfEntry } from '../../config/directory-list.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import { type CommandContext, readText } from '../context.ts'
@@ -100,7 +101,8 @@ function controllerId(config: Config): number {
 }
 
 function directoryId({ fs }: CommandContext, config: Config): string {
-  const directory = config.get('metadata.log.dir') ?? config.get('log.dirs')?.trim().split(',')[0]
+  const logDirectories = config.get('log.dirs')?.trim().split(',').map(directoryOfEntry)
+  const directory = config.get('metadata.log.dir') ?? logDirectories?.[0]
   if (directory === undefined) {
     throw new ToolFailure(`Neither metadata.log.dir nor log.dirs were found. ${NOT_A_CONTROLLER}`)
   }

@@ -12,6 +12,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { directoryEntry } from '../../config/directory-list.ts'
 import { isWildcard } from '../../config/listeners.ts'
 import { effectiveValue, staticLayers } from '../../config/layers.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
@@ -351,7 +352,7 @@ export function pidFile(directory: string, id: number): string {
 
 /** In a properties file a backslash changes what follows it. */
 function escaped(assignment: string): string {
-  return assignment.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
+  return assignment.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
 }
 
 export function votes({ first, voters, joined = [] }: ClusterPlan, id: number): boolean {
@@ -388,7 +389,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     ...quorum,
     `samsa.cluster.id=${plan.clusterId}`,
     // By hand a node may be started from anywhere.
-    `log.dirs=${path.resolve(dataDirectory(directory, id))}`,
+    escaped(`log.dirs=${directoryEntry(path.resolve(dataDirectory(directory, id)))}`),
     'samsa.profile=development',
     // A node that was started again soon leads its partitions again; Apache Kafka waits 300 s.
     'leader.imbalance.check.interval.seconds=10',

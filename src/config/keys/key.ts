@@ -33,6 +33,8 @@ export interface Rules {
   readonly notEmpty?: true
   /** Elements of a list may not repeat. */
   readonly distinct?: true
+  /** Elements of a list are directories, written as directory-list.ts describes. */
+  readonly directories?: true
   /** The whole text, or each element of a list, must match; `shape` says so in words. */
   readonly pattern?: RegExp
   readonly shape?: string

@@ -28,6 +28,7 @@ export const logKeys = {
     doc: '`compression.zstd.level` of topics that do not set it.',
   }),
   'cordoned.log.dirs': list('', {
+    directories: true,
     distinct: true,
     dynamic: 'per-broker',
     doc: 'Log directories that take no new partitions, or *; from metadata.version 30 on, and no assignment may name a broker whose directories are all cordoned.',
@@ -91,6 +92,7 @@ export const logKeys = {
     doc: '`cleanup.policy` of topics that do not set it.',
   }),
   'log.dir': list('/tmp/kafka-logs', {
+    directories: true,
     distinct: true,
     notEmpty: true,
     doc: 'Directory for topics and metadata, used when `log.dirs` is not set.',
@@ -100,6 +102,7 @@ export const logKeys = {
     doc: 'Time after which a broker stops that cannot report a failed log directory.',
   }),
   'log.dirs': list(null, {
+    directories: true,
     distinct: true,
     notEmpty: true,
     doc: 'Directories for topics, comma separated; the first has the metadata too.',
