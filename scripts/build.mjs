@@ -71,6 +71,7 @@ const entryPoints = {
  * dependencies that it imports. */
 const APART = {
   console: 'src/console/index.ts',
+  'cross-spawn': 'src/cli/platform/bundled-cross-spawn.ts',
   formats: 'src/registry/bundled-formats.ts',
   jose: 'src/security/bundled-jose.ts',
   'mqtt-packet': 'src/mqtt/bundled-mqtt-packet.ts',

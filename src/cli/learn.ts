@@ -14,6 +14,7 @@ import { builtFiles } from './built-files.ts'
 import { portNumber } from './configuration.ts'
 import { listenNear } from './console-port.ts'
 import { type CommandContext, readText } from './context.ts'
+import { browserOpener } from './platform/spawn.ts'
 import { asTyped } from './hints.ts'
 import { bookmarksFile, serveBookmarks } from './lab-bookmarks.ts'
 import { withOwnFiles } from './lab-library.ts'
@@ -114,8 +115,7 @@ function builtFile(name: string): string {
 
 /** The address is printed as well, so it does no harm where there is no browser. */
 function openBrowser(address: string): void {
-  const program = { darwin: 'open', win32: 'explorer' }[process.platform as string] ?? 'xdg-open'
-  spawn(program, [address], { stdio: 'ignore', detached: true })
+  spawn(browserOpener(process.platform), [address], { stdio: 'ignore', detached: true })
     .on('error', () => undefined)
     .unref()
 }

@@ -9,7 +9,15 @@ import { runCommand } from './commands.ts'
 import type { CommandContext } from './context.ts'
 import { shellWord } from './hints.ts'
 import { thisMachine } from './machine.ts'
-import { logLine, outliveTerminal, stopSignal, tellLauncher, watchOutput } from './process-life.ts'
+import { launcherSignal } from './platform/signals.ts'
+import {
+  logLine,
+  OF_CLUSTER,
+  outliveTerminal,
+  stopSignal,
+  tellLauncher,
+  watchOutput,
+} from './process-life.ts'
 
 /** Runs the command line of this process; ends by setting the exit code. */
 export async function main(): Promise<void> {
@@ -50,8 +58,12 @@ function contextOfProcess(): CommandContext {
     },
     run: async (words, environment) => (await import('./child.ts')).runProgram(words, environment),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
-    stopSignal,
+    stopSignal: process.env[OF_CLUSTER] === undefined ? stopSignal : stopSignalOfNode,
   }
+}
+
+function stopSignalOfNode(): Promise<string> {
+  return Promise.race([launcherSignal(process.platform), stopSignal()])
 }
 
 function flushed(): Promise<void> {

@@ -4,6 +4,8 @@
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, realpathSync, statSync } from 'node:fs'
 import path from 'node:path'
+import { signalChild, signalTo } from '../platform/signals.ts'
+import { IN_BACKGROUND } from '../platform/spawn.ts'
 import type { ApacheProcess, NodeProcess, ProcessEvents } from './nodes.ts'
 import { apacheScript, apacheSettingsFile, logFile, settingsFile } from './plan.ts'
 import {
@@ -11,7 +13,6 @@ import {
   isApacheKafka,
   processOf,
   settingsArgument,
-  signalTo,
   workingDirectoryOf,
 } from './process-table.ts'
 import { textFrom } from './process.ts'
@@ -25,7 +26,7 @@ export function startApache(directory: string, id: number, events: ProcessEvents
   const { size: start } = fstatSync(output)
   const child = spawn('sh', [path.resolve(apacheScript(directory, id))], {
     // Ctrl-C reaches the launcher alone, which stops the nodes.
-    detached: true,
+    ...IN_BACKGROUND,
     stdio: ['ignore', output, output],
   })
   closeSync(output)
@@ -52,7 +53,7 @@ export function startApache(directory: string, id: number, events: ProcessEvents
     child.unref()
   }
   const apache = { isByHand: false, wasPaused: false, release }
-  return nodeProcess(child.pid ?? -1, (name) => child.kill(name), apache)
+  return nodeProcess(child.pid ?? -1, (name) => signalChild(child, name), apache)
 }
 
 export function findApache(

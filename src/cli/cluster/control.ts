@@ -1,9 +1,9 @@
 // How `samsa cluster kill 2` in one terminal reaches the launcher in another: one line of JSON each
-// way over a socket in the cluster's directory, which only its owner may open.
+// way over a local socket of the cluster's directory, which only its owner may write to.
 import { connect, createServer, type Server } from 'node:net'
-import path from 'node:path'
 import { StartFailure } from '../../config/start-failure.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { type LocalSocket, localSocket } from '../platform/local-socket.ts'
 import type { ApacheKafka } from './plan.ts'
 
 export interface Command {
@@ -37,8 +37,6 @@ const SOCKET = 'control.sock'
 const MAX_BYTES = 64 * 1024
 /** Before a command is whole. */
 const SILENCE_MS = 30_000
-/** Longest name of a socket on macOS; Linux has some more. */
-const MAX_PATH = 103
 
 /** Rejects with StartFailure when the socket cannot be made. */
 export async function serveCommands(
@@ -61,8 +59,15 @@ export async function serveCommands(
     })
   })
   await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(socketPath(directory), resolve)
+    const { address } = controlSocket(directory)
+    server.once('error', (error) => {
+      const advice = 'Choose a directory on a local disk with --data-dir.'
+      const text = `Cannot listen for cluster commands on ${address} (${codeOf(error)}).`
+      const isTaken = codeOf(error) === 'EADDRINUSE'
+      const next = isTaken ? 'Another launcher is starting this cluster.' : advice
+      reject(new StartFailure(`${text} ${next}`, 1, error))
+    })
+    server.listen(address, resolve)
   })
   return server
 }
@@ -83,7 +88,7 @@ async function answerTo(
 export function sendCommand(directory: string, command: Command): Promise<unknown> {
   return new Promise((resolve, reject) => {
     let text = ''
-    const socket = connect(socketPath(directory))
+    const socket = connect(controlSocket(directory).address)
     socket.setEncoding('utf8')
     socket.on('connect', () => socket.write(`${JSON.stringify(command)}\n`))
     socket.on('data', (chunk: string) => {
@@ -103,13 +108,6 @@ export function sendCommand(directory: string, command: Command): Promise<unknow
   })
 }
 
-/** The system limits the length of the name, not of the place: the shorter way there is taken. */
-export function socketPath(directory: string): string {
-  const absolute = path.resolve(directory, SOCKET)
-  const relative = path.relative('', absolute)
-  const shorter = relative.length < absolute.length ? relative : absolute
-  if (Buffer.byteLength(shorter) <= MAX_PATH) return shorter
-  throw new StartFailure(
-    `${directory} has too long a path for a socket: change into it, or choose another --data-dir.`,
-  )
+export function controlSocket(directory: string): LocalSocket {
+  return localSocket(process.platform, directory, SOCKET)
 }

@@ -13,7 +13,7 @@ import { type ConsoleWishes, openConsole } from '../start-console.ts'
 import { nameAndVersion } from '../version.ts'
 import { addOnCommands } from './add-ons.ts'
 import { findApache, runningApache, startApache } from './apache-process.ts'
-import { type Command, sendCommand, serveCommands, socketPath } from './control.ts'
+import { type Command, controlSocket, sendCommand, serveCommands } from './control.ts'
 import { ClusterNodes, type ClusterNodesOptions } from './nodes.ts'
 import {
   addressText,
@@ -231,8 +231,9 @@ export class Launcher {
     const asked = new Promise<string>((resolve) => {
       this.#stop = resolve
     })
+    const socket = controlSocket(directory)
     // A launcher that was killed has left it.
-    removeFile(this.#context.fs, socketPath(directory))
+    if (socket.isFile) removeFile(this.#context.fs, socket.address)
     const server = await serveCommands(directory, (command) => this.obey(command))
     let exitCode = 0
     const ids = nodeIds(this.#plan)

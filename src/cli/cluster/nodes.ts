@@ -3,13 +3,14 @@
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Question } from '../../telemetry/report.ts'
 import type { Report } from '../asking.ts'
+import type { NodeSignal } from '../platform/signals.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 
 export type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'
 
 export interface NodeProcess {
   readonly pid: number
-  signal(name: 'SIGTERM' | 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
+  signal(name: NodeSignal): void
   /** Settles with undefined when it does not answer. */
   ask(question: Question): Promise<unknown>
   /** Asks for a stop without successors, as all nodes stop. */
@@ -157,15 +158,15 @@ export class ClusterNodes {
   pause(id: number): void {
     const node = this.#withProcess(id)
     if (node.state === 'paused') throw usageFailure(`Node ${id} is paused already.`)
-    node.state = 'paused'
     node.process!.signal('SIGSTOP')
+    node.state = 'paused'
   }
 
   resume(id: number): void {
     const node = this.#withProcess(id)
     if (node.state !== 'paused') throw usageFailure(`Node ${id} is not paused.`)
-    node.state = 'running'
     node.process!.signal('SIGCONT')
+    node.state = 'running'
     // It may have been paused while it started.
     wake(node)
   }

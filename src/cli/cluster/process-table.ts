@@ -1,7 +1,9 @@
 // The processes of this machine, for those that are no children of this one: nodes that a killed
-// launcher has left, and nodes of Apache Kafka. Reads /proc on Linux and asks `ps` elsewhere.
+// launcher has left, and nodes of Apache Kafka. Reads /proc on Linux and asks `ps` on macOS.
+// Finds nothing on Windows, where no node is handed over to Apache Kafka.
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { hasPosixTools } from '../platform/spawn.ts'
 
 export interface ListedProcess {
   readonly pid: number
@@ -54,14 +56,6 @@ export function workingDirectoryOf(pid: number): string {
   }
 }
 
-export function signalTo(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal)
-  } catch {
-    // It has ended just now.
-  }
-}
-
 function wordsOf(pid: number): string[] {
   return procFile(pid, 'cmdline').split('\0').slice(0, -1)
 }
@@ -78,6 +72,7 @@ function procFile(pid: number, name: string): string {
 const MOST_PS_BYTES = 64 * 1024 * 1024
 
 function fromPs(which: readonly string[]): ListedProcess[] {
+  if (!hasPosixTools(process.platform)) return []
   const words = [...which, '-ww', '-o', 'pid=', '-o', 'stat=', '-o', 'args=']
   const printed = spawnSync('ps', words, { encoding: 'utf8', maxBuffer: MOST_PS_BYTES }).stdout
   return (printed ?? '').split('\n').flatMap((line) => {

@@ -8,9 +8,11 @@ import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { CommandContext } from '../context.ts'
 import { OF_CLUSTER, READY } from '../process-life.ts'
 import { Asker } from '../asking.ts'
+import { hasSignals, isAlive, nodeInput, nodeSignaller, signalTo } from '../platform/signals.ts'
+import { IN_BACKGROUND } from '../platform/spawn.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
 import { logFile, pidFile, settingsFile } from './plan.ts'
-import { isApacheKafka, processOf, signalTo } from './process-table.ts'
+import { isApacheKafka, processOf } from './process-table.ts'
 
 export function startProcess(
   context: CommandContext,
@@ -30,8 +32,8 @@ export function startProcess(
     [...process.execArgv, process.argv[1]!, 'start', settingsFile(directory, id)],
     {
       // Ctrl-C reaches the launcher alone, which stops the nodes.
-      detached: true,
-      stdio: ['ignore', output, output, 'ipc'],
+      ...IN_BACKGROUND,
+      stdio: [nodeInput(process.platform), output, output, 'ipc'],
       env: { ...Object.fromEntries(others), [OF_CLUSTER]: path.basename(directory) },
     },
   )
@@ -51,20 +53,19 @@ export function startProcess(
     else asker.heard(message)
   })
   child.on('error', (error) => events.ended('no process', error.message))
-  child.on('exit', (code, signal) => {
+  child.on('exit', (code, killedBy) => {
     removeFile(context.fs, pidFile(directory, id))
-    events.ended(signal ?? `exit code ${code}`, reasonIn(textFrom(log, start), log))
+    events.ended(killedBy ?? `exit code ${code}`, reasonIn(textFrom(log, start), log))
   })
+  const signal = nodeSignaller(process.platform, child)
   return {
     pid: child.pid ?? -1,
-    signal: (name) => {
-      child.kill(name)
-    },
+    signal,
     ask: (question) => asker.ask(question),
     end: () => {
       // Before it listens to the launcher there is nothing to close.
       if (child.connected) child.disconnect()
-      else child.kill('SIGTERM')
+      else signal('SIGTERM')
     },
   }
 }
@@ -103,19 +104,23 @@ export async function endLeftovers(
   { fs, pause }: Pick<CommandContext, 'fs' | 'pause'>,
   directory: string,
   ids: readonly number[],
+  platform = process.platform,
 ): Promise<void> {
   for (const id of ids) {
     const file = pidFile(directory, id)
     const [pidText = '', settings = ''] = readFile(fs, file)?.toString().split('\n') ?? []
     const pid = Number(pidText)
     const isLeft = (): boolean => {
+      if (!hasSignals(platform)) return isAlive(pid)
       const words = processOf(pid)?.words ?? []
       return words.join(' ').includes(settings) && !isApacheKafka(words)
     }
     if (pid > 0 && settings !== '' && isLeft()) {
-      signalTo(pid, 'SIGCONT')
+      // Without signals a paused node resumes when its launcher exits. The pid may belong to
+      // another program by now, so it is only waited for.
+      if (hasSignals(platform)) signalTo(pid, 'SIGCONT')
       for (let waited = 0; waited < LONGEST_MS && isLeft(); waited += LOOK_MS) await pause(LOOK_MS)
-      if (isLeft()) signalTo(pid, 'SIGKILL')
+      if (hasSignals(platform) && isLeft()) signalTo(pid, 'SIGKILL')
     }
     removeFile(fs, file)
   }

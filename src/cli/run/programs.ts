@@ -3,6 +3,7 @@
 // container, has no answer here.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { hasPosixTools } from '../platform/spawn.ts'
 import process from 'node:process'
 
 export interface Program {
@@ -160,6 +161,7 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
 
 /** Empty where there is no such tool. */
 function output(program: string, words: readonly string[]): Promise<string> {
+  if (!hasPosixTools(process.platform)) return Promise.resolve('')
   return new Promise((resolve) => {
     const options = { env: { ...process.env, LC_ALL: 'C' }, maxBuffer: 64 * 1024 * 1024 }
     execFile(program, words, options, (_, text) => resolve(text))

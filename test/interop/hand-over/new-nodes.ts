@@ -14,8 +14,8 @@ import {
   apacheProcesses,
   processOf,
   settingsArgument,
-  signalTo,
 } from '../../../src/cli/cluster/process-table.ts'
+import { signalTo } from '../../../src/cli/platform/signals.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'

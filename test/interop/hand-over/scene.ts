@@ -12,11 +12,8 @@ import { AlterClientQuotas } from '../../../protocol/api/49-alter-client-quotas.
 import { errors } from '../../../protocol/errors.ts'
 import { standingOf } from '../../../src/cli/cluster/hand-over/survey.ts'
 import type { LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
-import {
-  apacheProcesses,
-  settingsArgument,
-  signalTo,
-} from '../../../src/cli/cluster/process-table.ts'
+import { apacheProcesses, settingsArgument } from '../../../src/cli/cluster/process-table.ts'
+import { signalTo } from '../../../src/cli/platform/signals.ts'
 import { bootstrapOf } from '../../../src/cli/connection.ts'
 import { createTopics } from '../../../src/client/admin.ts'
 import { type Client, connectClient } from '../../../src/client/index.ts'

@@ -1,0 +1,50 @@
+// The address at which processes of this machine reach the owner of a directory: a Unix domain
+// socket in the directory, or a named pipe on Windows.
+import { createHash } from 'node:crypto'
+import { realpathSync } from 'node:fs'
+import path from 'node:path'
+import { StartFailure } from '../../config/start-failure.ts'
+
+export interface LocalSocket {
+  /** The path for `listen` and `connect`. */
+  readonly address: string
+  /** A socket file outlives a killed server, and must be removed before the next one listens. */
+  readonly isFile: boolean
+}
+
+/** The limit of macOS; Linux allows a few more bytes. */
+const MAX_PATH_BYTES = 103
+
+/** `resolve` returns the one absolute spelling of a directory. Throws StartFailure if the path is
+ * too long for a socket. */
+export function localSocket(
+  platform: NodeJS.Platform,
+  directory: string,
+  name: string,
+  resolve = realDirectory,
+): LocalSocket {
+  if (platform === 'win32') {
+    // All pipes of a machine share one namespace, and paths are case-insensitive.
+    const file = path.win32.join(resolve(directory), name).toLowerCase()
+    const digest = createHash('sha256').update(file).digest('hex').slice(0, 32)
+    return { address: `\\\\.\\pipe\\samsa-${digest}`, isFile: false }
+  }
+  // The limit applies to the path as it is passed, so a relative path may fit.
+  const absolute = path.posix.resolve(directory, name)
+  const relative = path.posix.relative('', absolute)
+  const address = relative.length < absolute.length ? relative : absolute
+  if (Buffer.byteLength(address) <= MAX_PATH_BYTES) return { address, isFile: true }
+  throw new StartFailure(
+    `${directory} has too long a path for a socket: change into it, or choose another --data-dir.`,
+  )
+}
+
+/** Resolves junctions, substituted drives and 8.3 short names. */
+function realDirectory(directory: string): string {
+  try {
+    return realpathSync.native(directory)
+  } catch {
+    // The directory does not exist yet, or its file system cannot report real paths.
+    return path.resolve(directory)
+  }
+}

@@ -1,0 +1,29 @@
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { localSocket } from '../../../src/cli/platform/local-socket.ts'
+
+function onWindows(workingDirectory: string, directory: string) {
+  const resolve = (name: string): string => path.win32.resolve(workingDirectory, name)
+  return localSocket('win32', directory, 'control.sock', resolve)
+}
+
+test('Windows gets a named pipe, however long the path is', () => {
+  expect(onWindows('C:\\p', 'x'.repeat(200))).toEqual({
+    address: expect.stringMatching(/^\\\\\.\\pipe\\samsa-[\da-f]{32}$/),
+    isFile: false,
+  })
+})
+
+test('all spellings of a directory share a pipe, and other directories do not', () => {
+  const pipe = onWindows('C:\\p', './cluster')
+  expect(onWindows('D:\\', 'c:/P/Cluster/')).toEqual(pipe)
+  expect(onWindows('C:\\q', './cluster')).not.toEqual(pipe)
+})
+
+test('other platforms get a socket file in the directory', () => {
+  expect(localSocket('darwin', 'cluster', 'control.sock')).toEqual({
+    address: 'cluster/control.sock',
+    isFile: true,
+  })
+  expect(() => localSocket('darwin', 'x'.repeat(100), 'control.sock')).toThrow('too long a path')
+})
