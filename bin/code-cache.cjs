@@ -59,6 +59,8 @@ function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
     isFromCache,
     keep() {
       const compiled = compiledBytes()
+      // Bun has no V8 and reports 0. Its cached data covers the whole file, and slows every command.
+      if (compiled === 0) return
       if (isFromCache && compiled < found.compiled * WORTH_KEEPING) return
       try {
         mkdirSync(directory, { recursive: true, mode: 0o700 })

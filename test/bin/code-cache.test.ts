@@ -113,3 +113,8 @@ test('writes the first cache file if the runtime reports absent data as accepted
   first.keep()
   expect(readdirSync(cache)).toHaveLength(1)
 })
+
+test('writes no cache file if the runtime reports no V8 bytecode, as Bun does', () => {
+  load(cache, () => 0).keep()
+  expect(readdirSync(home)).toEqual(['program.cjs'])
+})
