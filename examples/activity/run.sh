@@ -17,6 +17,6 @@ wait_for 'the site' 20 says site 'HTTP server runs'
 
 if [ -z "$verify" ]; then
   echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
-  wait "${running[site]}"
+  wait "$(pid_of site)"
 fi
 node "$here/verify.js"

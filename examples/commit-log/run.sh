@@ -28,7 +28,7 @@ In a second terminal, write to one node and read from another:
 
 Ctrl-C ends everything.
 TEXT
-  wait "${running[broker]}"
+  wait "$(pid_of broker)"
 fi
 
 verify() { node "$here/verify.js" "$@" | tee -a "$work/results"; }

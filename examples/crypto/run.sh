@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
-needs influxdb command -v influxd
+needs influxdb influxdb@1 command -v influxd
 stop_if_missing
 
 KAFKA_PORT=$(port KAFKA_PORT 9092) EXCHANGES_PORT=$(port EXCHANGES_PORT 8082)
@@ -21,7 +21,7 @@ if [ -n "$verify" ]; then
 fi
 
 start_influxdb 7d
-start_broker "${control[@]}"
+start_broker ${control[@]+"${control[@]}"}
 create_topics prices best-prices users receipts inboxes --partitions 3 --config cleanup.policy=compact
 create_topics mean-prices predictions transfers alarms unreadable --partitions 3
 create_topics ledger --partitions 3 --config retention.ms=-1
@@ -61,7 +61,7 @@ for part in 0 1 2; do
   echo "kill -9 in the middle of a transaction: ${victims[part]/ / and }"
   verify wallets send "$part" >/dev/null || { cat "$work/results"; exit 1; }
   kill_now ${victims[part]}
-  if [[ ${victims[part]} == *broker* ]]; then start_broker "${control[@]}"; fi
+  if [[ ${victims[part]} == *broker* ]]; then start_broker ${control[@]+"${control[@]}"}; fi
   if [[ ${victims[part]} == *wallets* ]]; then start_services wallets; fi
   verify wallets audit "$part"
 done

@@ -42,8 +42,10 @@ start_worker() {
 }
 program() { # NAME ARGUMENT...: becomes js/name.js or java/Name.java, whose output goes to $work/NAME.txt
   if [ "$language" = java ]; then
+    local class
+    class=$(printf %s "${1:0:1}" | tr '[:lower:]' '[:upper:]')${1:1}
     exec "${JAVA[@]}" -Xmx128m -Djava.io.tmpdir="$work" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
-      -cp "$clients/*" "$here/java/${1^}.java" "${@:2}"
+      -cp "$clients/*" "$here/java/$class.java" "${@:2}"
   else
     exec node "$here/js/$1.js" "${@:2}"
   fi >"$work/$1.txt"
@@ -54,7 +56,7 @@ launch() { # NAME ARGUMENT...
 }
 run() { # NAME ARGUMENT...: to its end
   launch "$@"
-  wait "${running[$1]}" || { echo "$name: $1 has failed:"; tail -n 20 "$work/$1.log"; exit 1; } >&2
+  wait "$(pid_of "$1")" || { echo "$name: $1 has failed:"; tail -n 20 "$work/$1.log"; exit 1; } >&2
   show "$work/$1.txt"
 }
 follow() { # NAME FILE LINES: until that program has written so many, which are shown
@@ -66,8 +68,8 @@ has_lines() { # NAME FILE LINES
   [ "$(wc -l <"$2")" -ge "$3" ]
 }
 stop() { # NAME: as Ctrl-C does
-  kill "${running[$1]}"
-  wait "${running[$1]}" || true
+  kill "$(pid_of "$1")"
+  wait "$(pid_of "$1")" || true
 }
 show() { # [FILE]: --verify collects it instead
   if [ -n "$verify" ]; then cat "$@" >>"$work/shown"; else cat "$@"; fi

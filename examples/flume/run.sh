@@ -34,7 +34,7 @@ done
 for id in 0 1 2; do wait_for "broker $id" 60 says "broker-$id" 'KafkaServer id=[0-9]*\] started'; done
 topics() { "$root/bin/kafka-topics.sh" --bootstrap-server "$KAFKA" --topic $topic "$@"; }
 producer=("$root/bin/kafka-console-producer.sh" --bootstrap-server "$KAFKA" --topic $topic)
-send() { seq -f 'message %g' "$1" "$2" | "${producer[@]}" >/dev/null; } # FIRST LAST
+send() { seq "$1" "$2" | sed 's/^/message /' | "${producer[@]}" >/dev/null; } # FIRST LAST
 topics --create --replication-factor 3 --partitions 1 >"$work/topics.log"
 
 # Hadoop looks for core-site.xml and hdfs-site.xml on the class path.
@@ -48,7 +48,7 @@ start_flume() {
 
 tell 'Starting HDFS ...'
 start format "${hadoop[@]}" org.apache.hadoop.hdfs.server.namenode.NameNode -format
-wait "${running[format]}" || { tail -n 20 "$work/format.log" >&2; exit 1; }
+wait "$(pid_of format)" || { tail -n 20 "$work/format.log" >&2; exit 1; }
 start namenode "${hadoop[@]}" org.apache.hadoop.hdfs.server.namenode.NameNode
 start datanode "${hadoop[@]}" org.apache.hadoop.hdfs.server.datanode.DataNode
 wait_for 'the NameNode' 90 says namenode 'NameNode RPC up'

@@ -1,9 +1,13 @@
 # For the run.sh of the demos, which source it: options, missing packages, a directory for this run, programs that
 # end with it, and checks. Everything a demo writes is below $work and goes at the end.
+# The scripts must run with macOS's bash 3.2 and BSD tools; test/bin/shell-portability.test.ts checks that.
 set -euo pipefail
 name=$(basename "$here")
 root=$(cd "$here/../.." && pwd)
 PATH=$PATH:/usr/sbin # where Debian has servers
+homebrew=${HOMEBREW_PREFIX:-$(brew --prefix 2>/dev/null || true)}
+# Homebrew installs Mosquitto in sbin, and does not link versioned formulae into bin.
+[ -z "$homebrew" ] || PATH=$PATH:$homebrew/sbin:$homebrew/opt/influxdb@1/bin
 
 exec 3>&2 # wait_for silences what its command prints
 switches+=(verify) # --NAME sets $NAME; a demo may have named others before
@@ -14,27 +18,33 @@ for option in "$@"; do
   exit 2
 done
 
-packages=()
-needs() { # PACKAGE COMMAND...: the Debian package is missing when the command fails
-  local package=$1
-  shift
-  "$@" >/dev/null 2>&1 || packages+=("$package")
+apt_packages= brew_formulae=
+needs() { # PACKAGE FORMULA COMMAND...: if the command fails, the Debian package or Homebrew formula is missing
+  "${@:3}" >/dev/null 2>&1 && return
+  apt_packages+=" $1"
+  [[ "$brew_formulae " == *" $2 "* ]] || brew_formulae+=" $2"
 }
-stop_if_missing() { # the one line to paste
-  local line=()
-  [ ${#packages[@]} -eq 0 ] || line+=("apt-get install -y ${packages[*]}")
-  if [ -d "$root/src" ]; then
-    [ -e "$root/dist/streams.js" ] && [ -d "$root/node_modules/kafkajs" ] || line+=("npm --prefix '$root' ci")
-  elif [ ${#line[@]} -eq 0 ]; then
-    fetch_libraries
+stop_if_missing() { # [COMMAND]: exits with the commands that install what is missing; COMMAND follows `brew install`
+  local npm=
+  if [ ! -d "$root/src" ]; then
+    [ -n "$apt_packages" ] || fetch_libraries
+  elif [ ! -e "$root/dist/streams.js" ] || [ ! -d "$root/node_modules/kafkajs" ]; then
+    npm="npm --prefix '$root' ci"
+  elif [ -n "$(cd "$root" && find src base protocol storage -newer dist/streams.js)" ]; then
+    # The source is newer than the build, as after a pull.
+    npm="npm --prefix '$root' run build"
   fi
-  # A checkout whose source is newer than what was built of it, as after a pull.
-  if [ ${#line[@]} -eq 0 ] && [ -d "$root/src" ] &&
-    [ -n "$(cd "$root" && find src base protocol storage -newer dist/streams.js -print -quit)" ]; then
-    line+=("npm --prefix '$root' run build")
-  fi
-  [ ${#line[@]} -eq 0 ] && return
-  printf '%s: something is missing. This brings it:\n  %s\n' "$name" "${line[0]}${line[1]:+ && ${line[1]}}" >&2
+  if [ -n "$apt_packages" ]; then
+    echo "$name: required packages are missing. To install them on Debian or Ubuntu, run:"
+    echo "  apt-get install -y$apt_packages${npm:+ && $npm}"
+    echo 'On macOS with Homebrew, run:'
+    echo "  brew install$brew_formulae${1:+ && $1}${npm:+ && $npm}"
+  elif [ -n "$npm" ]; then
+    echo "$name: the build is missing or out of date. Run:"
+    echo "  $npm"
+  else
+    return 0
+  fi >&2
   exit 1
 }
 # The installed package lacks the libraries that only the demos use. They go into its folder of examples, so the
@@ -59,7 +69,7 @@ chmod 711 "$work"
 pids=()
 finish() {
   local pid
-  for pid in "${pids[@]}"; do kill "$pid" 2>/dev/null || true; done
+  for pid in ${pids[@]+"${pids[@]}"}; do kill "$pid" 2>/dev/null || true; done
   wait 2>/dev/null || true
   rm -rf "$work"
 }
@@ -83,30 +93,38 @@ listen() { # PORT: for a moment, and prints it; 0 is any free one
   node -e 'const s = require("net").createServer().listen(process.argv[1], "127.0.0.1", () => { console.log(s.address().port); s.close() })' "$1"
 }
 
-declare -A running=()
+running=() # program names, indexed by process ID, because bash 3.2 has no associative arrays
+pid_of() { # PROGRAM: prints the process ID of its latest start
+  local pid
+  for pid in "${!running[@]}"; do
+    if [ "${running[pid]}" = "$1" ]; then echo "$pid"; return; fi
+  done
+  return 1
+}
 start() { # NAME COMMAND...: in the background, with its output in $work/NAME.log, which begins anew
-  local program=$1
+  local program=$1 previous
   shift
+  if previous=$(pid_of "$program"); then unset "running[$previous]"; fi
   : >"$work/$program.log"
   "$@" >>"$work/$program.log" 2>&1 &
-  running[$program]=$!
+  running[$!]=$program
   pids+=($!)
 }
 kill_now() { # PROGRAM...: as a power cut does
   local program
   for program in "$@"; do
-    kill -9 "${running[$program]}"
-    wait "${running[$program]}" 2>/dev/null || true
+    kill -9 "$(pid_of "$program")"
+    wait "$(pid_of "$program")" 2>/dev/null || true
   done
 }
 watch_programs() { # PROGRAM: for as long as that one runs, says which programs end, since nothing starts them again
-  local program status
+  local pid program status
   while :; do
-    for program in "${!running[@]}"; do
-      kill -0 "${running[$program]}" 2>/dev/null && continue
-      status=0
-      wait "${running[$program]}" 2>/dev/null || status=$?
-      unset "running[$program]"
+    for pid in "${!running[@]}"; do
+      kill -0 "$pid" 2>/dev/null && continue
+      program=${running[pid]} status=0
+      wait "$pid" 2>/dev/null || status=$?
+      unset "running[$pid]"
       echo "$name: $program has ended with status $status. Its last lines:" >&2
       tail -n 5 "$work/$program.log" >&2
       [ "$program" != "$1" ] || exit "$status"
@@ -128,7 +146,7 @@ wait_for() { # WHAT SECONDS COMMAND...: until the command succeeds
   done
 }
 says() { # PROGRAM TEXT: whether it has printed that
-  kill -0 "${running[$1]}" 2>/dev/null || { echo "$name: $1 has ended:"; tail -n 20 "$work/$1.log"; exit 1; } >&3
+  kill -0 "$(pid_of "$1")" 2>/dev/null || { echo "$name: $1 has ended:"; tail -n 20 "$work/$1.log"; exit 1; } >&3
   grep -qs -- "$2" "$work/$1.log"
 }
 start_broker() {

@@ -11,14 +11,15 @@ JAVA=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
 why=
 
 has_java() { # VERSION [jdk]: that one or a later; with jdk, one that can compile
-  local modules found package=default-jre-headless
+  local modules found package=default-jre-headless advice
   [ -z "${2:-}" ] || package=default-jdk-headless
+  advice="apt-get install -y $package, or brew install --cask temurin@21"
   modules=$(java --list-modules 2>/dev/null) || modules=
   found=$(sed -n 's/^java\.base@\([0-9]*\).*/\1/p' <<<"$modules")
   if [ "${found:-0}" -lt "$1" ]; then
-    why="it needs Java $1 or later${found:+, and this is Java $found} (apt-get install -y $package)"
+    why="it needs Java $1 or later${found:+, and this is Java $found} ($advice)"
   elif [ -n "${2:-}" ] && [[ $modules != *jdk.compiler@* ]]; then
-    why="it needs Java's compiler (apt-get install -y $package)"
+    why="it needs Java's compiler ($advice)"
   else
     return 0
   fi
@@ -51,19 +52,20 @@ maven_zip() { # VARIABLE WHAT MEGABYTES GROUP:ARTIFACT:VERSION: the zip, unpacke
 }
 
 from_maven() { # VARIABLE WHAT MEGABYTES DIRECTORY GOAL OPTION...
-  local what=$2 megabytes=$3 directory=$cache/$4 goal=$5
+  local what=$2 megabytes=$3 directory=$cache/$4 goal=$5 shown=$cache
   printf -v "$1" %s "$directory"
   shift 5
   [ ! -d "$directory" ] || return 0
-  command -v mvn >/dev/null || { why="it needs Maven to fetch $what (apt-get install -y maven)"; return 1; }
+  command -v mvn >/dev/null || { why="it needs Maven to fetch $what (apt-get install -y maven, or brew install maven)"; return 1; }
   echo "$name: fetching $what with Maven, about $megabytes MB." >&2
-  echo "  This happens once; it is kept in ${cache/#"$HOME"/\~}." >&2
+  [[ $cache != "$HOME"/* ]] || shown="~${cache#"$HOME"}"
+  echo "  This happens once; it is kept in $shown." >&2
   # Maven keeps each file that has arrived, so an interrupted download goes on where it was. -U makes it ask again
   # for a file that it could not get last time.
   start maven run_maven "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:$goal" -B -U \
     -DoutputDirectory="$work/maven/fetched" "$@"
   show_download
-  if ! wait "${running[maven]}"; then
+  if ! wait "$(pid_of maven)"; then
     echo "$name: Maven could not fetch $what. The next run goes on from here. Maven says:" >&2
     { grep -m 1 '^\[ERROR\]' "$work/maven.log" || tail -n 5 "$work/maven.log"; } >&2
     exit 1
@@ -79,7 +81,7 @@ run_maven() { # in a directory of its own, because Maven leaves files where it r
 }
 show_download() { # until Maven has ended: one line that changes on a terminal, elsewhere a line every ten seconds
   local began=$SECONDS told=$SECONDS line
-  while kill -0 "${running[maven]}" 2>/dev/null; do
+  while kill -0 "$(pid_of maven)" 2>/dev/null; do
     sleep 0.5
     line=$(awk -v seconds=$((SECONDS - began)) '
       /Downloading from/ { now = $NF; sub(/.*\//, "", now) }

@@ -5,8 +5,12 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
-postgres=$(find /usr/lib/postgresql -name initdb -printf '%h\n' 2>/dev/null | sort -V | tail -n 1)
-needs postgresql test -n "$postgres"
+# Neither Debian nor Homebrew puts the server on the PATH. The last match is the newest version.
+postgres=
+for directory in /usr/lib/postgresql/[1-9][0-9]/bin "$homebrew"/opt/postgresql@*/bin; do
+  [ ! -x "$directory/initdb" ] || postgres=$directory
+done
+needs postgresql postgresql@17 test -n "$postgres"
 stop_if_missing
 
 KAFKA_PORT=$(port KAFKA_PORT 9092) API_PORT=$(port API_PORT 8081) PAGE_PORT=$(port PAGE_PORT 8080)
@@ -22,8 +26,8 @@ if [ "$(id -u)" = 0 ]; then
   chown postgres "$PGHOST"
   as=(setpriv --reuid=postgres --regid=postgres --clear-groups)
 fi
-(cd "$PGHOST" && "${as[@]}" "$postgres/initdb" -U demo -A trust -E UTF8 --locale=C "$PGHOST/data") >"$work/initdb.log"
-start postgresql "${as[@]}" "$postgres/postgres" -D "$PGHOST/data" -k "$PGHOST" -c listen_addresses= -c fsync=off
+(cd "$PGHOST" && ${as[@]+"${as[@]}"} "$postgres/initdb" -U demo -A trust -E UTF8 --locale=C "$PGHOST/data") >"$work/initdb.log" || exit
+start postgresql ${as[@]+"${as[@]}"} "$postgres/postgres" -D "$PGHOST/data" -k "$PGHOST" -c listen_addresses= -c fsync=off
 start_broker --schema-registry-port "$REGISTRY_PORT"
 wait_for 'PostgreSQL' 30 "$postgres/pg_isready"
 "$postgres/../bin/psql" -qf "$here/schema.sql"
@@ -36,7 +40,7 @@ start_services api fraud statistics sink page
 if [ -z "$verify" ]; then
   echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
   start play node "$here/play.js"
-  wait "${running[play]}"
+  wait "$(pid_of play)"
 fi
 
 node "$here/verify.js" exact | tee "$work/exact"
@@ -46,6 +50,6 @@ wait_for 'half of the reviews' 60 says crash half
 kill_now statistics broker
 start_broker --schema-registry-port "$REGISTRY_PORT"
 start statistics node "$here/statistics.js"
-wait "${running[crash]}" || true
+wait "$(pid_of crash)" || true
 grep -v '^half$' "$work/crash.log" | tee "$work/crash"
 total 13 "$work/exact" "$work/crash"

@@ -5,8 +5,8 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
-needs mosquitto command -v mosquitto
-needs mosquitto-clients command -v mosquitto_pub
+needs mosquitto mosquitto command -v mosquitto
+needs mosquitto-clients mosquitto command -v mosquitto_pub
 stop_if_missing
 
 KAFKA_PORT=$(port KAFKA_PORT 9092) MQTT_PORT=$(port MQTT_PORT 1883)

@@ -7,9 +7,13 @@ here=$(cd "$(dirname "$0")" && pwd)
 switches=(fast)
 . "$here/../lib/demo.sh"
 
+# Homebrew has no formula for the client, so on macOS it goes into a virtual environment.
+venv=${TEST_CACHE_DIR:-$HOME/.cache/samsa}/taxi-venv
 python=/usr/bin/python3
-needs python3-kafka "$python" -c 'import kafka'
-stop_if_missing
+[ ! -x "$venv/bin/python" ] || python=$venv/bin/python
+needs python3-kafka python@3.11 "$python" -c 'import kafka'
+# The tutorial's email.py breaks newer versions of the client, and this version needs Python 3.11 or older.
+stop_if_missing "python3.11 -m venv '$venv' && '$venv/bin/pip' install kafka-python==2.0.2"
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 start_broker --log-level debug

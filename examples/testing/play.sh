@@ -8,7 +8,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 play() { # SUITE
-  cp -r "$here/$1" "$work/$1" # what is fetched and built does not stay
+  cp -R "$here/$1" "$work/$1" # what is fetched and built does not stay
   cd "$work/$1"
   local run=("$samsa" run --topic orders --topic invoices --)
   case $1 in

@@ -19,7 +19,7 @@ produce() { # MESSAGE...
   printf '%s\n' "$@" | "$bin/kafka-console-producer.sh" --broker-list "$brokers" --topic $topic --request-required-acks all >/dev/null
 }
 describe() { show kafka-topics.sh --describe --bootstrap-server "$brokers" --topic $topic >"$work/described"; }
-described() { sed -n "s/.*\s$1: \([0-9,]*\).*/\1/p" "$work/described" | tr , '\n' | sort | paste -sd ,; } # Leader or Isr
+described() { sed -n "s/.*[[:space:]]$1: \([0-9,]*\).*/\1/p" "$work/described" | tr , '\n' | sort | paste -sd , -; } # Leader or Isr
 start_server() { # FILE
   echo "\$ bin/kafka-server-start.sh config/$1.properties &"
   start "$1" "$bin/kafka-server-start.sh" "$work/$1.properties"
@@ -54,12 +54,12 @@ produce 'my test message 1' 'my test message 2'
 show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 2 --topic $topic
 
 leader=$(described Leader)
-printf '\n$ kill -9 %s   # broker %s, the leader\n' "${running[${files[leader - 1]}]}" "$leader"
+printf '\n$ kill -9 %s   # broker %s, the leader\n' "$(pid_of "${files[leader - 1]}")" "$leader"
 kill_now "${files[leader - 1]}"
 has_other_leader() { describe && [[ $(described Leader) == [123] && $(described Leader) != "$leader" ]]; }
 wait_for 'another leader' 60 has_other_leader
 cat "$work/described"
-expect_equal 'replicas in sync without the leader' "$(seq 3 | grep -v "$leader" | paste -sd ,)" "$(described Isr)"
+expect_equal 'replicas in sync without the leader' "$(seq 3 | grep -v "$leader" | paste -sd , -)" "$(described Isr)"
 produce 'my test message 3'
 
 printf '\n'
@@ -68,7 +68,7 @@ is_back() { describe && [ "$(described Isr)" = 1,2,3 ]; }
 wait_for "broker $leader to catch up" 60 is_back
 cat "$work/described"
 show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 3 --timeout-ms 30000 --topic $topic | tee "$work/read"
-expect_equal 'messages' '1,2,3' "$(sed -n 's/^my test message //p' "$work/read" | paste -sd ,)"
+expect_equal 'messages' '1,2,3' "$(sed -n 's/^my test message //p' "$work/read" | paste -sd , -)"
 
 echo
 summary=$(total 4 "$work/expected") || { echo "$summary"; exit 1; }

@@ -24,7 +24,7 @@ CONF
     as=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups)
   fi
   cd "$home"
-  start opensearch "${as[@]}" env -u PASSWORD OPENSEARCH_JAVA_HOME="$java_home" OPENSEARCH_TMPDIR="$home/tmp" \
+  start opensearch ${as[@]+"${as[@]}"} env -u PASSWORD OPENSEARCH_JAVA_HOME="$java_home" OPENSEARCH_TMPDIR="$home/tmp" \
     OPENSEARCH_JAVA_OPTS='-Xms256m -Xmx256m -XX:TieredStopAtLevel=1' bash bin/opensearch
   cd "$OLDPWD"
 }

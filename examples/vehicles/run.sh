@@ -8,11 +8,13 @@ here=$(cd "$(dirname "$0")" && pwd -P)
 . "$here/../lib/maven.sh"
 . "$here/opensearch.sh"
 
-export ISO_CODES=${ISO_CODES:-/usr/share/iso-codes/json}
-needs mosquitto command -v mosquitto
-needs mosquitto-clients command -v mosquitto_pub
-needs influxdb command -v influxd
-needs iso-codes test -r "$ISO_CODES/iso_3166-2.json"
+iso_codes=/usr/share/iso-codes/json
+[ -d "$iso_codes" ] || iso_codes=$homebrew/share/iso-codes/json
+export ISO_CODES=${ISO_CODES:-$iso_codes}
+needs mosquitto mosquitto command -v mosquitto
+needs mosquitto-clients mosquitto command -v mosquitto_pub
+needs influxdb influxdb@1 command -v influxd
+needs iso-codes iso-codes test -r "$ISO_CODES/iso_3166-2.json"
 stop_if_missing
 if [ -d "$root/src" ] && [ ! -d "$root/node_modules/jose" ]; then
   printf '%s: the library jose is missing. This brings it:\n  %s\n' "$name" "npm --prefix '$root' ci" >&2
