@@ -161,7 +161,7 @@ async function publishOverMqtt(): Promise<void> {
 function checkNotices(): void {
   const file = path.join(home, 'node_modules', 'samsa', 'dist', 'THIRD-PARTY-NOTICES.txt')
   const notices = readFileSync(file, 'utf8')
-  for (const name of ['jose', 'mqtt-packet', 'bl', 'preact']) {
+  for (const name of ['jose', 'mqtt-packet', 'bl', 'cross-spawn', 'preact']) {
     assert.match(notices, new RegExp(`^${name} \\d.*\\(MIT\\)$`, 'm'))
   }
   step('the licences of bundled packages are included')
@@ -169,7 +169,7 @@ function checkNotices(): void {
 
 /** A plain start that loaded one of these files would fail from here on. */
 function removeLazyLibraries(): void {
-  for (const name of ['jose.cjs', 'mqtt-packet.cjs']) {
+  for (const name of ['jose.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
     rmSync(path.join(home, 'node_modules', 'samsa', 'dist', name))
   }
 }

@@ -12,6 +12,7 @@ import type { Command } from './cluster/control.ts'
 import { type LauncherStatus, launch, obeyed } from './cluster/launcher.ts'
 import { DEFAULT_DIRECTORY, hostIn, MOST_VOTERS, placeOf, withPlace } from './cluster/plan.ts'
 import { withPrivateFiles } from './cluster/private-files.ts'
+import { pager } from './platform/shell.ts'
 import { CONSOLE_OPTIONS } from './start-console.ts'
 import type { ClusterView } from './cluster/view.ts'
 
@@ -230,7 +231,7 @@ async function status(
         context.out(`\x1b[H${lines.map((line) => `${line}\x1b[K\n`).join('')}\x1b[J`)
       } else if (before === undefined) {
         const height = context.isInteractive === true ? size().rows - 1 : Infinity
-        const longer = `samsa cluster status${placeOf(directory)} | less`
+        const longer = `samsa cluster status${placeOf(directory)} | ${pager(process.platform)}`
         const lines = drawn(view, { height, longer })
         context.out(asTyped(`${lines.join('\n')}\n`, context.program))
       } else context.out(told.map((line) => `${line}\n`).join(''))

@@ -31,7 +31,7 @@ import {
 import { clustersOf, type NamedCluster, registryOf } from './console-clusters.ts'
 import { listenNear } from './console-port.ts'
 import type { CommandContext } from './context.ts'
-import { bracketed, DEFAULT_ADDRESS, shellWord } from './hints.ts'
+import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from './hints.ts'
 import type { Address } from '../net/network.ts'
 import { version } from './version.ts'
 
@@ -153,7 +153,7 @@ function firstRecord(program: string, bootstrap: readonly Address[], login?: str
   const address = `${bracketed(host)}:${port}`
   const at = address === DEFAULT_ADDRESS ? '' : ` -b ${shellWord(address)}`
   const as = login === undefined ? '' : ` --command-config ${shellWord(login)}`
-  return `echo hello | ${program} produce greetings${at}${as}`
+  return `${produceHello(program)}${at}${as}`
 }
 
 /** The broker, or the launcher of several, that started this process. */

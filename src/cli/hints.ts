@@ -3,6 +3,7 @@
 import type { BrokerConfig } from '../config/load.ts'
 import type { Listener } from '../config/listeners.ts'
 import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../broker/controller/releases.ts'
+import { echoInto, quoted } from './platform/shell.ts'
 
 /** Sentences and examples call this program `samsa`; here it gets the name by which it was started
  * (`npx samsa`, `bin/samsa`), where a command follows. */
@@ -28,7 +29,12 @@ export const LEVEL_LINE =
 
 /** A word of a command that people paste: quoted where a shell would split or change it. */
 export function shellWord(text: string): string {
-  return /^[\w./:@%+,=~-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
+  return quoted(process.platform, text)
+}
+
+/** The command that produces a first record. */
+export function produceHello(program: string): string {
+  return `${echoInto(process.platform, 'hello')} ${program} produce greetings`
 }
 
 interface BoundListener {

@@ -18,6 +18,7 @@ import { LogFailure } from '../../storage/segment/log-failure.ts'
 import { TailCache } from '../../storage/segment/tail-cache.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { METADATA_DIRECTORY } from '../broker/controller/format.ts'
+import { shellWord } from './hints.ts'
 import { directoriesOf } from './log-place.ts'
 import { grouped, json, LinePrinter, plural } from './log-print.ts'
 import type { LogRequest } from './log.ts'
@@ -74,7 +75,7 @@ function inWords(loss: Loss, isCut: boolean): string {
 function conclusion({ context, place, options }: LogRequest, damaged: number): string {
   if (damaged === 0) return `${place.path}: no log is damaged, nothing was changed`
   if (options.cut) return `\n${plural(damaged, 'log')} cut; the next start serves what is left.`
-  return `\nNothing was changed. Keep a copy, and cut with: ${context.program} log repair ${place.path} --cut`
+  return `\nNothing was changed. Keep a copy, and cut with: ${context.program} log repair ${shellWord(place.path)} --cut`
 }
 
 function cut(request: LogRequest, directory: string): void {

@@ -1,14 +1,13 @@
 // The `samsa` program. Owns the process: arguments, environment, streams, signals, exit code. It
 // hands them to the commands as one context; nothing else in src/cli touches the process.
-import path from 'node:path'
 import tty from 'node:tty'
 import { pause, systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
 import type { CommandContext } from './context.ts'
-import { shellWord } from './hints.ts'
 import { thisMachine } from './machine.ts'
+import { programName } from './platform/shell.ts'
 import { launcherSignal } from './platform/signals.ts'
 import {
   logLine,
@@ -28,7 +27,13 @@ export async function main(): Promise<void> {
 
 function contextOfProcess(): CommandContext {
   return {
-    program: programName(process.argv[1] ?? 'samsa', process.cwd(), process.env['PATH'] ?? ''),
+    program: programName({
+      platform: process.platform,
+      runtime: (['bun', 'deno'] as const).find((name) => name in process.versions) ?? 'node',
+      script: process.argv[1] ?? 'samsa',
+      workingDirectory: process.cwd(),
+      environment: process.env,
+    }),
     environment: process.env,
     fs: nodeFileSystem(),
     network: async () => (await import('../net/tcp-network.ts')).tcpNetwork(),
@@ -71,17 +76,4 @@ function flushed(): Promise<void> {
   return new Promise((resolve) => {
     process.stdout.once('drain', resolve)
   })
-}
-
-/** What a person types in `directory` to run this program again. */
-export function programName(script: string, directory: string, searchPath: string): string {
-  const name = path.basename(script, '.js')
-  const folders = searchPath.split(path.delimiter)
-  // npm and npx put this folder on the path of what they start; it is not on that of a terminal.
-  const [project, ...inModules] = script.split(`${path.sep}node_modules${path.sep}`)
-  const ofProject = path.join(project!, 'node_modules', '.bin')
-  if (inModules.length > 0 && folders.includes(ofProject)) return `npx ${name}`
-  if (folders.includes(path.dirname(script))) return name
-  const relative = path.relative(directory, script)
-  return shellWord(relative.startsWith('..') ? script : relative)
 }

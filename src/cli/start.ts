@@ -15,7 +15,7 @@ import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from './configur
 import type { Address } from '../net/network.ts'
 import type { ConsoleDoor } from './console-door.ts'
 import type { CommandContext } from './context.ts'
-import { asTyped, bootstrapOption, bracketed, LEVEL_LINE } from './hints.ts'
+import { asTyped, bootstrapOption, bracketed, LEVEL_LINE, produceHello } from './hints.ts'
 import { writeClientFiles } from './image-clients.ts'
 import { OtherPorts, type PortSurroundings } from './other-ports.ts'
 import { type PortToken, portToken } from './port-token.ts'
@@ -322,7 +322,7 @@ function announce(
       (config.get('process.roles')?.includes('broker') === false
         ? 'This node is a controller only: clients connect to the brokers.\n'
         : 'Try it in another terminal:\n' +
-          `  echo hello | ${context.program} produce greetings${at}\n` +
+          `  ${produceHello(context.program)}${at}\n` +
           `  ${context.program} consume greetings --from-beginning${at}\n`),
   )
 }

@@ -8,7 +8,7 @@ test('the commands to try name the directory once, and kill a node that they do 
   })
   const text = readyText({ clusterId: 'c', directory: 'my data', nodes }, 900)
   expect(withPlace(text, 'my data').split('Try it in another terminal:\n')[1]).toBe(
-    '  echo hello | samsa produce greetings --bootstrap-server localhost:5001\n' +
+    `  echo hello${process.platform === 'win32' ? '' : ' '}| samsa produce greetings --bootstrap-server localhost:5001\n` +
       "  samsa cluster status --data-dir 'my data' --watch\n" +
       "  samsa cluster kill 2 --data-dir 'my data'\n",
   )

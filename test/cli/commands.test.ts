@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { runCommand } from '../../src/cli/commands.ts'
-import { programName } from '../../src/cli/main.ts'
 import { fakeContext } from './fake-context.ts'
 
 test('without words the commands are listed', async () => {
@@ -74,18 +73,6 @@ test('a file that is not there is one sentence and exit code 2', async () => {
   const context = fakeContext()
   expect(await runCommand(context, ['config', '/nowhere'])).toBe(2)
   expect(context.printed.error).toBe('samsa: Cannot read /nowhere: there is no such file.\n')
-})
-
-test.each([
-  ['/home/me/samsa/bin/samsa', '/home/me/samsa', '/usr/bin', 'bin/samsa'],
-  ['/usr/local/bin/samsa', '/home/me', '/usr/bin:/usr/local/bin', 'samsa'],
-  ['/opt/samsa/bin/samsa', '/home/me', '/usr/bin', '/opt/samsa/bin/samsa'],
-  ['/p/node_modules/.bin/samsa', '/p', '/p/node_modules/.bin:/usr/bin', 'npx samsa'],
-  ['/p/node_modules/samsa/bin/samsa', '/p', '/p/node_modules/.bin:/usr/bin', 'npx samsa'],
-  ['/p/node_modules/.bin/samsa', '/p', '/usr/bin', 'node_modules/.bin/samsa'],
-  ['/my projects/samsa/bin/samsa', '/home/me', '/usr/bin', "'/my projects/samsa/bin/samsa'"],
-])('%s in %s is called %s', (script, directory, searchPath, name) => {
-  expect(programName(script, directory, searchPath)).toBe(name)
 })
 
 test('the help of every command and tool fits into 80 columns', async () => {

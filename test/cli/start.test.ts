@@ -37,7 +37,7 @@ test('the start message says where, who, what, how long, and ends with two comma
       '  node       3 of cluster MkU3OEVBNTcwNTJENDM2Qk\n' +
       '  data       /data\n\n' +
       'Try it in another terminal:\n' +
-      '  echo hello | bin/samsa produce greetings\n' +
+      `  echo hello${process.platform === 'win32' ? '' : ' '}| bin/samsa produce greetings\n` +
       '  bin/samsa consume greetings --from-beginning\n',
   )
 })

@@ -8,7 +8,7 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-fai
 import type { ConsoleDoor } from '../console-door.ts'
 import type { CommandContext } from '../context.ts'
 import type { Address } from '../../net/network.ts'
-import { asTyped, LEVEL_LINE, shellWord } from '../hints.ts'
+import { asTyped, LEVEL_LINE, produceHello, shellWord } from '../hints.ts'
 import { type ConsoleWishes, openConsole } from '../start-console.ts'
 import { nameAndVersion } from '../version.ts'
 import { addOnCommands } from './add-ons.ts'
@@ -45,6 +45,7 @@ import {
 import { endLeftovers, startProcess } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
 import { swap, written } from './swap.ts'
+import { withUnescapedPaths } from './unescaped-paths.ts'
 
 export interface LaunchOptions extends PlanWishes {
   readonly directory: string
@@ -136,7 +137,8 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const { directory, json } = options
   rejectIfRetired(fs, directory)
   const alone = planOfNode(fs, directory)
-  const before = readPlan(fs, directory)
+  const stored = readPlan(fs, directory)
+  const before = stored && withUnescapedPaths(fs, directory, stored)
   let plan = planFor(before, options, random)
   if (before === undefined && alone !== undefined) {
     const { withSecureListener } = await import('./secure-listener.ts')
@@ -591,7 +593,7 @@ export function readyText(
   return (
     `\n${nameAndVersion()}: ${ready} after ${took} ms.\n${rows}${page}  data       ${directory}\n\n` +
     'Try it in another terminal:\n' +
-    `  echo hello | samsa produce greetings${at}\n` +
+    `  ${produceHello('samsa')}${at}\n` +
     '  samsa cluster status --watch\n' +
     `  samsa cluster kill ${victim.id}\n`
   )

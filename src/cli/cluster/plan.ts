@@ -71,6 +71,8 @@ export interface ClusterPlan {
   /** The listener that the first node had from `samsa start --secure`: its port there, and its
    * key=value settings, which every node gets before those of `set`. */
   readonly secure?: { readonly port: number; readonly set: readonly string[] }
+  /** The data is where an unescaped log.dirs leads: see unescaped-paths.ts. */
+  readonly hasUnescapedPaths?: true
 }
 
 /** An unpacked Apache Kafka. */
@@ -379,6 +381,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     const port = id === plan.first ? plan.secure.port : clientPort(plan, id) + SECURE_PORT_OFFSET
     listeners.push(`${SECURE_LISTENER}://:${port}`)
   }
+  const data = path.resolve(dataDirectory(directory, id))
   const copies = Math.min(3, plan.voters)
   const inSync = Math.max(1, copies - 1)
   const settings = [
@@ -389,7 +392,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     ...quorum,
     `samsa.cluster.id=${plan.clusterId}`,
     // By hand a node may be started from anywhere.
-    escaped(`log.dirs=${directoryEntry(path.resolve(dataDirectory(directory, id)))}`),
+    `log.dirs=${plan.hasUnescapedPaths === true ? data : escaped(directoryEntry(data))}`,
     'samsa.profile=development',
     // A node that was started again soon leads its partitions again; Apache Kafka waits 300 s.
     'leader.imbalance.check.interval.seconds=10',

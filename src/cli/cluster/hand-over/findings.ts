@@ -7,7 +7,9 @@ import {
   nameOfLevel,
   NEWEST_RELEASED_LEVEL,
 } from '../../../broker/controller/releases.ts'
+import { directoryOfEntry } from '../../../config/directory-list.ts'
 import { size } from '../../log-print.ts'
+import { hasPosixTools } from '../../platform/spawn.ts'
 import type { PartitionFacts, Survey } from './survey.ts'
 
 export interface Finding {
@@ -26,6 +28,28 @@ export function risk(text: string): Finding {
 
 export function note(text: string): Finding {
   return { kind: 'note', text }
+}
+
+/** Whether Apache Kafka can be started in place on this platform, with this value of log.dirs. */
+export function platformFindings(platform: NodeJS.Platform, logDirs: string): Finding[] {
+  if (!hasPosixTools(platform)) {
+    return [
+      obstacle(
+        'A hand-over in place is not supported on Windows. Run the cluster in WSL, or use --plan ' +
+          'to move it to other machines.',
+      ),
+    ]
+  }
+  return logDirs
+    .split(',')
+    .map((entry) => directoryOfEntry(entry.trim()))
+    .filter((directory) => directory.includes(','))
+    .map((directory) =>
+      obstacle(
+        `Apache Kafka cannot use the log directory ${directory}, because its path contains a ` +
+          'comma. Stop the cluster and move its directory to a path without one.',
+      ),
+    )
 }
 
 /** Such as 4.3: the first release that knows this metadata.version. */

@@ -45,6 +45,7 @@ import {
   memoryFindings,
   note,
   obstacle,
+  platformFindings,
   risk,
 } from './findings.ts'
 import { nodesNamed } from './survey.ts'
@@ -90,6 +91,7 @@ export function toApache(place: Place, tools: Tools, apache: Installation, words
     async check(plan, moving) {
       const settings = settingsForApache(place, plan, moving[0]!)
       const findings = [
+        ...platformFindings(process.platform, settings.settings.get('log.dirs') ?? ''),
         ...(await javaFindings(tools, apache)),
         ...diskFindings(place.directory, place.fs.space(place.directory).usableBytes),
         ...memoryFindings(heapBytes(apache), moving.length, tools.freeMemory()),

@@ -2,7 +2,7 @@
 // scripts around Apache Kafka's own tools. Each script may be run again after an interruption.
 // Knows nothing of the launcher: the old nodes come with the commands that stop them.
 import type { Address } from '../../../net/network.ts'
-import { shellWord } from '../../hints.ts'
+import { posixWord } from '../../platform/shell.ts'
 import { size } from '../../log-print.ts'
 import { addressText } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
@@ -167,10 +167,10 @@ const OF_ONE_NODE = [
 function toolsScript({ oldNodes, newNodes, clientFile }: Move): string {
   return `# Read by the other scripts.
 : "\${KAFKA:?set it to the folder of an unpacked Apache Kafka}"
-OLD=${shellWord(serversOf(oldNodes))}
-NEW=${shellWord(serversOf(newNodes))}
+OLD=${posixWord(serversOf(oldNodes))}
+NEW=${posixWord(serversOf(newNodes))}
 # A file of client properties, where the cluster asks for a login.
-CLIENT=\${CLIENT-${shellWord(clientFile ?? '')}}
+CLIENT=\${CLIENT-${posixWord(clientFile ?? '')}}
 
 # tool NAME WORDS...: one of Apache Kafka's tools, at $SERVERS.
 tool() {
@@ -223,17 +223,17 @@ function nodeScript(
   const file = `node${id}.properties`
   const { jaasFile } = settings
   const options = [
-    ...allowedUrls(settings).map(shellWord),
+    ...allowedUrls(settings).map(posixWord),
     '"${KAFKA_OPTS-}"',
-    ...(jaasFile === undefined ? [] : [shellWord(`-Djava.security.auth.login.config=${jaasFile}`)]),
+    ...(jaasFile === undefined ? [] : [posixWord(`-Djava.security.auth.login.config=${jaasFile}`)]),
   ]
   const login = options.length === 1 ? '' : `KAFKA_OPTS=${options.join("' '")} \\\n    `
-  const own = shellWord(addressText(address))
+  const own = posixWord(addressText(address))
   const start = `has_joined() { tool cluster list-endpoints | grep -Eq '^${id}[[:space:]]'; }
 
 if ! has_joined; then
   "$KAFKA/bin/kafka-storage.sh" format --ignore-formatted --config ${file} \\
-    --cluster-id=${shellWord(clusterId)}${controller === undefined ? '' : ' --no-initial-controllers'}
+    --cluster-id=${posixWord(clusterId)}${controller === undefined ? '' : ' --no-initial-controllers'}
   ${login}LOG_DIR=$PWD/node${id}-logs "$KAFKA/bin/kafka-server-start.sh" -daemon "$PWD/${file}"
   patiently has_joined || { echo "Node ${id} has not joined: see node${id}-logs." >&2; exit 1; }
 fi
@@ -297,7 +297,7 @@ function retireScript({ oldNodes, newNodes, retirementMarker, end }: Move): stri
   const newVoters = idsOf(newNodes.filter(({ controller }) => controller !== undefined))
   let voting = newVoters.length + oldNodes.filter(({ controller }) => controller).length
   const retired = oldNodes.map(({ id, controller, directoryId, stop }) => {
-    const unvote = `patiently take_vote ${id} ${shellWord(directoryId)}\n`
+    const unvote = `patiently take_vote ${id} ${posixWord(directoryId)}\n`
     // A controller of Apache Kafka that loses its vote while it runs may not find the others. Of
     // two voters both have to run, though.
     const leave =
@@ -319,7 +319,7 @@ for id in ${newVoters.join(' ')}; do
 done
 
 # samsa cluster does not start nodes in a directory with this file.
-echo 'These nodes were retired by 4-retire.sh. Do not start them again.' >${shellWord(retirementMarker)}
+echo 'These nodes were retired by 4-retire.sh. Do not start them again.' >${posixWord(retirementMarker)}
 
 take_vote() {
   find_voters || return 1

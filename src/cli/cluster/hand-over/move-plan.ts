@@ -13,7 +13,7 @@ import {
 import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
 import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
-import { shellWord } from '../../hints.ts'
+import { posixWord } from '../../platform/shell.ts'
 import {
   addressText,
   clientAddress,
@@ -134,7 +134,7 @@ export function moveOf(place: Place, plan: ClusterPlan, survey: Survey, wishes: 
   const { newNodes, program, clientFile } = wishes
   const level = survey.levels.get(METADATA_VERSION) ?? 0
   const cluster = (words: string): string =>
-    `${program} cluster ${words} --data-dir ${shellWord(path.resolve(place.directory))}`
+    `${program} cluster ${words} --data-dir ${posixWord(path.resolve(place.directory))}`
   // A status that fails means that the cluster has stopped, unless the program is not found.
   const stop = (words: string): string =>
     `${program} --version >/dev/null\nif ${cluster('status')} >/dev/null 2>&1; then\n  ${cluster(words)}\nfi`
