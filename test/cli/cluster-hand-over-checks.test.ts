@@ -26,6 +26,7 @@ import {
   writePlan,
 } from '../../src/cli/cluster/plan.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
+import { skipWithout } from '../support/platform.ts'
 import { fakeContext } from './fake-context.ts'
 
 const NOTHING = { voters: undefined, port: undefined, set: [] }
@@ -167,7 +168,8 @@ describe('the machine', () => {
     expect(await checked(machine)).toMatch(sentence)
   })
 
-  test('a folder is an Apache Kafka 4 by its jar, and its variables are those of its scripts', () => {
+  test('a folder is an Apache Kafka 4 by its jar, and its variables are those of its scripts', (context) => {
+    skipWithout(context, 'POSIX paths')
     const { fs, addFile } = fakeContext()
     addFile('/old/libs/kafka_2.13-3.9.2.jar', '')
     addFile('/new/libs/kafka_2.13-4.3.1.jar', '')

@@ -109,9 +109,9 @@ test('a site has the lessons that it counts, with the translations beside them',
 })
 
 test.for([
-  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^\/bad\.md is no lesson\. Line 3: /],
-  ['/01-log.de.md', 'Nur Text', /^\/01-log\.de\.md is no lesson\. .*title/],
-  ['/fr.txt', 'language: Français\n  Écrire', /^\/fr\.txt is no phrase book\. Line 2: /],
+  ['/bad.md', '# Mine\n## Do it\ndo: fly', /^[/\\]bad\.md is no lesson\. Line 3: /],
+  ['/01-log.de.md', 'Nur Text', /^[/\\]01-log\.de\.md is no lesson\. .*title/],
+  ['/fr.txt', 'language: Français\n  Écrire', /^[/\\]fr\.txt is no phrase book\. Line 2: /],
 ] as const)('no site is written with %s', async ([file, text, why]) => {
   const context = withBuiltLab()
   context.addFile(file, text)
