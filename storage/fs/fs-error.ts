@@ -1,9 +1,11 @@
 // Failures of the twins look like Node's own: an Error with `code`, `syscall` and `path`. Also the
 // one place that asks an unknown error for its code.
+import { isError } from '../../base/built-in-types.ts'
 
 export type FsErrorCode =
   | 'EACCES'
   | 'EBADF'
+  | 'EBUSY'
   | 'EDQUOT'
   | 'EEXIST'
   | 'EIO'
@@ -15,6 +17,7 @@ export type FsErrorCode =
   | 'ENOSPC'
   | 'ENOTDIR'
   | 'ENOTEMPTY'
+  | 'EPERM'
   | 'EROFS'
 
 export class FsError extends Error {
@@ -39,4 +42,24 @@ export class FsError extends Error {
 export function codeOf(error: unknown): string {
   if (typeof error !== 'object' || error === null || !('code' in error)) return ''
   return typeof error.code === 'string' ? error.code : ''
+}
+
+/** Windows rejected an operation because a file is open. It may succeed later. Never thrown on
+ * other platforms, where the same codes mean a permanent failure. */
+export class FileInUseError extends Error {
+  override readonly name = 'FileInUseError'
+  readonly code: string
+  readonly path: string
+
+  constructor(path: string, cause?: unknown) {
+    const code = codeOf(cause) || 'EBUSY'
+    super(`${code}: ${path} is in use, or access to it is denied`, { cause })
+    this.code = code
+    this.path = path
+  }
+}
+
+/** Whether `error` is a FileInUseError or was caused by one. */
+export function isFileInUse(error: unknown): boolean {
+  return isError(error) && (error.name === 'FileInUseError' || isFileInUse(error.cause))
 }

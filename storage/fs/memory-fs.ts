@@ -5,6 +5,7 @@ import { assert } from '../../base/assert.ts'
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { FsError } from './fs-error.ts'
 import { MemoryContent } from './memory-content.ts'
+import { type WindowsMode, WindowsRules } from './memory-windows.ts'
 import { namesOf as pathNames, rootOf } from './path.ts'
 
 export interface MemoryFileSystemOptions {
@@ -15,6 +16,8 @@ export interface MemoryFileSystemOptions {
   readonly crashable?: boolean
   /** 'A' and 'a' are one name, and the first spelling stays: macOS, Windows. */
   readonly ignoresCase?: boolean
+  /** Applies the restrictions of NTFS (`memory-windows.ts`), and implies `ignoresCase`. */
+  readonly windows?: WindowsMode
 }
 
 /** What a power loss leaves of a file that was written after its last sync. */
@@ -45,13 +48,16 @@ type Node = FileNode | DirectoryNode
 
 export class MemoryFileSystem implements FileSystem {
   readonly #options: MemoryFileSystemOptions
+  readonly #windows: WindowsRules | undefined
   #root: DirectoryNode = newDirectory()
   #locked = new Set<string>()
   /** Handles of an earlier generation are of a process that is gone. */
   #generation = 0
 
   constructor(options: MemoryFileSystemOptions) {
-    this.#options = options
+    const { windows } = options
+    this.#options = windows === undefined ? options : { ...options, ignoresCase: true }
+    this.#windows = windows && new WindowsRules(windows)
   }
 
   open(path: string, mode: OpenMode): FileHandle {
@@ -92,17 +98,23 @@ export class MemoryFileSystem implements FileSystem {
     const target = this.#locate(to, 'rename')
     const replaced = target.directory.entries.get(target.name)
     if (replaced === node) return
+    this.#windows?.checkRename(node, replaced, from)
     if (replaced !== undefined) refuseReplacement(node, replaced, to)
     source.directory.entries.delete(source.name)
     target.directory.entries.set(target.name, node)
   }
 
   unlink(path: string): void {
+    this.#unlink(path)
+  }
+
+  #unlink(path: string): void {
     const { directory, name } = this.#locate(path, 'unlink')
     const node = directory.entries.get(name)
     if (node === undefined) throw new FsError('ENOENT', 'unlink', path)
     if (node.kind === 'directory') throw new FsError('EISDIR', 'unlink', path)
-    directory.entries.delete(name)
+    if (this.#windows === undefined) directory.entries.delete(name)
+    else this.#windows.unlink(node, path, () => directory.entries.delete(name))
   }
 
   rmdir(path: string): void {
@@ -138,7 +150,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   unlinkLater(path: string, done: (error: Error | null) => void): void {
-    this.#later(() => this.unlink(path), done)
+    this.#later(() => this.#unlink(path), done)
   }
 
   syncDirectoryLater(path: string, done: (error: Error | null) => void): void {
@@ -151,7 +163,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   lock(directory: string): Promise<DirectoryLock | undefined> {
-    const key = `/${namesOf(directory).join('/')}`
+    const key = this.#lockKey(directory)
     if (this.#locked.has(key)) return Promise.resolve(undefined)
     if (this.#find(directory)?.kind !== 'directory') {
       return Promise.reject(new FsError('ENOENT', 'lock', directory))
@@ -166,7 +178,12 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   isHeld(directory: string): Promise<boolean> {
-    return Promise.resolve(this.#locked.has(`/${namesOf(directory).join('/')}`))
+    return Promise.resolve(this.#locked.has(this.#lockKey(directory)))
+  }
+
+  #lockKey(directory: string): string {
+    const key = namesOf(directory).join('/')
+    return this.#options.ignoresCase === true ? key.toLowerCase() : key
   }
 
   /** kill -9: open handles and locks die. What they wrote stays, and is as unsynced as before: a
@@ -174,6 +191,7 @@ export class MemoryFileSystem implements FileSystem {
   kill(): void {
     this.#generation++
     this.#locked = new Set()
+    this.#windows?.closeAll()
   }
 
   /** Power loss: open handles and locks die; `survives` says what is left of unsynced bytes and
@@ -197,6 +215,7 @@ export class MemoryFileSystem implements FileSystem {
       writable,
       options: this.#options,
       alive: () => generation === this.#generation,
+      closed: this.#windows?.open(node, path),
     })
   }
 
@@ -245,6 +264,7 @@ interface MemoryFileParts {
   readonly writable: boolean
   readonly options: MemoryFileSystemOptions
   readonly alive: () => boolean
+  readonly closed: (() => void) | undefined
 }
 
 class MemoryFile implements FileHandle {
@@ -290,6 +310,7 @@ class MemoryFile implements FileHandle {
   close(): void {
     if (!this.#open) throw new FsError('EBADF', 'close', this.path)
     this.#open = false
+    if (this.#parts.alive()) this.#parts.closed?.()
   }
 
   readLater(

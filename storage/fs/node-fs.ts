@@ -31,6 +31,7 @@ import type { FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { codeOf, FsError } from './fs-error.ts'
 import { isDirectoryHeld, lockDirectory } from './node-lock.ts'
 import { parentOf, withoutTrailingSeparators } from './path.ts'
+import { adaptToWindows } from './windows-fs.ts'
 
 const FLAGS = {
   read: 'r',
@@ -44,7 +45,7 @@ const WINDOWS_DESCRIPTORS = 8192
 
 /** The file system of this process. */
 export function nodeFileSystem(): FileSystem {
-  return {
+  const fs: FileSystem = {
     open: (path, mode) => new NodeFile(path, mode),
     readdir: (path) => readdirSync(path),
     mkdir: (path) => makeDirectory(withoutTrailingSeparators(path)),
@@ -61,6 +62,11 @@ export function nodeFileSystem(): FileSystem {
     lock: lockDirectory,
     isHeld: isDirectoryHeld,
   }
+  return process.platform === 'win32' ? { ...fs, ...adaptToWindows(fs, sleep) } : fs
+}
+
+function sleep(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 
 /** With its parents. Node's own recursive form answers ENOENT on a read-only file system, and does

@@ -14,8 +14,9 @@ import { createLogger } from '../../src/telemetry/log.ts'
 import { Telemetry } from '../../src/telemetry/telemetry.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { FaultyFileSystem } from '../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem, type Survival } from '../../storage/fs/memory-fs.ts'
+import { type MemoryFileSystem, type Survival } from '../../storage/fs/memory-fs.ts'
 import { RawLink } from './raw-link.ts'
+import { memoryFiles } from './memory-files.ts'
 
 export const DATA = '/data'
 
@@ -29,6 +30,8 @@ export interface BenchOptions {
   readonly prepare?: (files: FileSystem) => void
   /** Of the file system, as on macOS. */
   readonly ignoresCase?: boolean
+  /** The file system has the rules of NTFS. */
+  readonly isWindows?: boolean
   /** The broker remembers what its clients ask and are refused. */
   readonly isWatched?: boolean
   readonly interceptor?: Interceptor
@@ -63,12 +66,15 @@ export class BrokerBench {
   private constructor(options: BenchOptions) {
     this.#options = options
     this.clock = new VirtualClock(options.epoch)
-    this.memory = new MemoryFileSystem({
-      defer: (run) => this.clock.endOfTurn(run),
-      now: () => this.clock.now(),
-      crashable: true,
-      ignoresCase: options.ignoresCase === true,
-    })
+    this.memory = memoryFiles(
+      {
+        defer: (run) => this.clock.endOfTurn(run),
+        now: () => this.clock.now(),
+        crashable: true,
+        ignoresCase: options.ignoresCase === true,
+      },
+      options.isWindows,
+    )
     options.prepare?.(this.memory)
     this.files = new FaultyFileSystem(this.memory)
     this.network = memoryNetwork(this.clock, { names: this.#options.names })
