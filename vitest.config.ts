@@ -18,8 +18,30 @@ const ACCELERATED = [
   'test/net/send-file.test.ts',
   'test/net/tcp-network.test.ts',
 ]
+/** Rename or delete files, and are run once more under the rules of NTFS. */
+const ON_WINDOWS_FILES = [
+  'test/broker/one-node/move-and-compaction.test.ts',
+  'test/broker/one-node/restart.test.ts',
+  'test/broker/partition/checkpoints.test.ts',
+  'test/broker/partition/log-cleaner.test.ts',
+  'test/broker/partition/partitions.test.ts',
+  'test/broker/partition/retention.test.ts',
+  'test/broker/partition/truncations.test.ts',
+  'test/broker/raft/quorum-state.test.ts',
+  'test/broker/raft/snapshot.test.ts',
+  'test/storage/cleaner/cleaning.test.ts',
+  'test/storage/cleaner/cleaning-crash.test.ts',
+  'test/storage/cleaner/cleaning-readers.test.ts',
+  'test/storage/cleaner/cleaning-retention.test.ts',
+  'test/storage/cleaner/cleaning-transactions.test.ts',
+  'test/storage/cleaner/swap-names.test.ts',
+  'test/storage/log/log-files.test.ts',
+  'test/storage/log/retention.test.ts',
+  'test/storage/log/truncation.test.ts',
+  'test/streams/disk-entries.test.ts',
+]
 // Vitest passes over a name that leads to no file, and that run would be lost without a word.
-for (const file of [...APART, ...ACCELERATED]) accessSync(file)
+for (const file of [...APART, ...ACCELERATED, ...ON_WINDOWS_FILES]) accessSync(file)
 const NOT_HERE = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
 /** Take ten seconds or more. Begun last, one of them would run while the other cores are idle. */
 const LONG = /test\/(simulation|streams)\/|log-crash/
@@ -104,6 +126,15 @@ export default defineConfig({
       {
         extends: true,
         test: { name: 'not native', include: ACCELERATED, env: { SAMSA_NATIVE: '0' }, ...shared },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'windows files',
+          include: ON_WINDOWS_FILES,
+          env: { SAMSA_TEST_FILES: 'windows' },
+          ...shared,
+        },
       },
     ],
   },

@@ -8,7 +8,7 @@ import { Page, PageCache } from '../../src/streams/state/disk/page.ts'
 import { type Entries, MemoryEntries } from '../../src/streams/state/entries.ts'
 import { TimedEntries } from '../../src/streams/state/timed-entries.ts'
 import { FaultyFileSystem } from '../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
+import { memoryFiles } from '../support/memory-files.ts'
 
 const DIRECTORY = '/state'
 const entry = (number: number, bytes = 8) => ({
@@ -19,7 +19,7 @@ const placeAt = (offset: number) => ({ topicId: 't', offsets: [[0, offset]] as c
 
 function machine() {
   const clock = new VirtualClock()
-  const memory = new MemoryFileSystem({
+  const memory = memoryFiles({
     defer: (run) => clock.endOfTurn(run),
     now: () => 0,
     crashable: true,
@@ -150,6 +150,7 @@ test('damage is no missing entry, and the next start begins anew', () => {
   first.close()
   memory.open(`${DIRECTORY}/1.run`, 'read-write').write(Buffer.from('b'), 0, 1, 16)
   expect(() => open().get('a')).toThrow('is damaged: a page has the wrong checksum; the next start')
+  memory.kill()
   expect([open().place, memory.readdir(DIRECTORY)]).toEqual([null, []])
 })
 

@@ -7,7 +7,7 @@ import type { Random } from '../../../base/random.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { codeOf, isFileInUse } from '../../../storage/fs/fs-error.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { readFile, removeFile, syncFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import {
@@ -47,6 +47,9 @@ export type AssignedPlace = (
 /** In a copy that may lag: the id of the log directory from which the partition moves. */
 export const MOVING_FROM = 'samsa.moving.from'
 
+/** Time between attempts while Windows reports that a file is in use. */
+export const IN_USE_RETRY_MS = 200
+
 export class PartitionDirectories {
   readonly #options: DirectoriesOptions
   readonly #toRemove: string[] = []
@@ -65,6 +68,11 @@ export class PartitionDirectories {
   #futures: Map<string, string[]> | undefined
   /** Of the last process, by name. */
   readonly #topicIds: ReadonlyMap<string, Uuid>
+  /** Directories whose files could not be removed yet, because they are in use. */
+  readonly #toRemoveAgain: string[] = []
+  /** Paths that were logged as in use and are still being retried. */
+  readonly #inUse = new Set<string>()
+  #isRetryScheduled = false
   #isRemoving = false
   #isLeaving = false
   #state: 'open' | 'closed' = 'open'
@@ -98,7 +106,7 @@ export class PartitionDirectories {
     const seen = this.#names()
     const key = this.#keyOf(name)
     const there = seen.get(key)
-    if (there !== undefined && this.#leaving.delete(there)) this.#rename(there)
+    if (there !== undefined && this.#leaving.has(there)) this.#freeName(there)
     if (!seen.has(key)) {
       seen.set(key, name)
       return 'missing'
@@ -121,7 +129,7 @@ export class PartitionDirectories {
       }
     }
     if (this.#isDeleted(owner)) {
-      this.#rename(name)
+      this.#freeName(name)
       seen.set(key, name)
       return 'missing'
     }
@@ -192,12 +200,19 @@ export class PartitionDirectories {
     if (removeFile(fs, join(future, MOVING_FROM))) fs.syncDirectory(future)
   }
 
+  /** Undoes `markWhole`, durably, before the source takes new records. */
+  markIncomplete(future: string, from: Uuid): void {
+    const { fs } = this.#options
+    writeFile(fs, join(future, MOVING_FROM), Buffer.from(from), true)
+    fs.syncDirectory(future)
+  }
+
   /** The copy becomes the partition's directory, durably. */
   promote(future: string, topic: string, index: number): void {
     const { fs, directory } = this.#options
     const name = `${topic}-${index}`
     const there = this.#names().get(this.#keyOf(name))
-    if (there !== undefined && this.#leaving.delete(there)) this.#rename(there)
+    if (there !== undefined && this.#leaving.has(there)) this.#freeName(there)
     const path = this.pathOf(topic, index)
     if (fs.stat(path) !== undefined) this.#putAside(path, `${name} is moved here`)
     this.markWhole(future)
@@ -248,12 +263,21 @@ export class PartitionDirectories {
     // What a power loss tore says nothing; the last process may have noted it.
     const owner = readPartitionMetadata(this.#options.fs, path) ?? this.#topicIds.get(topic)
     const isOfTopic = owner !== undefined && owner === place?.topicId
-    if ((isOfTopic && place.where === 'gone') || this.#isDeleted(owner)) return this.#rename(name)
+    if ((isOfTopic && place.where === 'gone') || this.#isDeleted(owner)) {
+      this.#rename(name)
+      return
+    }
     const why = isOfTopic
       ? 'the partition is in another log directory by now'
       : 'it belongs to no topic of this cluster'
-    this.#putAside(path, why)
-    this.#names().delete(this.#keyOf(name))
+    try {
+      this.#putAside(path, why)
+      this.#names().delete(this.#keyOf(name))
+    } catch (error) {
+      if (!isFileInUse(error)) throw error
+      // The directory is not served. A claim of its name, or the next start, tries again.
+      this.#options.note('warn', `${path} could not be renamed (${why}): ${String(error)}`)
+    }
   }
 
   /** Whether no start would find anything that was released under its old name, after a power loss
@@ -322,26 +346,56 @@ export class PartitionDirectories {
 
   *#renames(): Generator<void, void> {
     for (const name of this.#leaving) {
-      this.#leaving.delete(name)
       this.#rename(name)
       yield
     }
   }
 
-  #rename(name: string): void {
+  /** Renames a directory whose name is needed now. Throws if the directory is in use. */
+  #freeName(name: string): void {
+    const inUse = this.#rename(name)
+    if (inUse !== undefined) throw inUse
+  }
+
+  /** If the directory is in use, it stays in `#leaving` for a retry and the error is returned. */
+  #rename(name: string): unknown {
     const { fs, random, directory } = this.#options
     const path = join(directory, name)
     try {
       this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
       this.#renamed++
     } catch (error) {
+      if (isFileInUse(error)) {
+        this.#leaving.add(name)
+        this.#retryLater(path, error)
+        return error
+      }
       if (codeOf(error) !== 'ENOENT') {
+        this.#leaving.delete(name)
         // Its topic id keeps it from being served; the next start tries again.
         this.#options.note('error', `${path} could not be removed: ${String(error)}`)
-        return
+        return undefined
       }
     }
+    this.#leaving.delete(name)
+    this.#inUse.delete(path)
     this.#seen?.delete(this.#keyOf(name))
+    return undefined
+  }
+
+  #retryLater(path: string, error: unknown): void {
+    const { clock } = this.#options
+    if (!this.#inUse.has(path)) {
+      this.#inUse.add(path)
+      this.#options.note('warn', `${path} is in use; retrying its removal: ${String(error)}`)
+    }
+    if (this.#isRetryScheduled || this.#state === 'closed') return
+    this.#isRetryScheduled = true
+    clock.at(clock.monotonic() + IN_USE_RETRY_MS, () => {
+      this.#isRetryScheduled = false
+      for (const directory of this.#toRemoveAgain.splice(0)) this.#toRemove.push(directory)
+      this.removeReleased()
+    })
   }
 
   /** The last process may have ended before it had renamed the topic's directories, or a power loss
@@ -366,9 +420,15 @@ export class PartitionDirectories {
     const next = this.#state === 'closed' ? undefined : this.#toRemove.pop()
     if (next === undefined) return
     const done = (error: Error | null): void => {
-      // The next start tries again.
-      if (error !== null) {
-        this.#options.note('warn', `${next} could not be removed: ${String(error)}`)
+      if (isFileInUse(error)) {
+        this.#toRemoveAgain.push(next)
+        this.#retryLater(next, error)
+      } else {
+        this.#inUse.delete(next)
+        // The next start tries again.
+        if (error !== null) {
+          this.#options.note('warn', `${next} could not be removed: ${String(error)}`)
+        }
       }
       this.#isRemoving = false
       this.#scheduleRemoval()

@@ -5,7 +5,8 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
-import type { Log } from '../../../storage/log/log.ts'
+import { isFileInUse } from '../../../storage/fs/fs-error.ts'
+import type { Log, LogOptions } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Fencing } from './fencing.ts'
 import { FutureReplica } from './future-replica.ts'
@@ -24,15 +25,17 @@ export interface MoveRules {
   reassign(partition: Partition): void
 }
 
+type LogStop = Partial<Pick<LogOptions, 'cleanShutdown' | 'recoveryPoint' | 'logStartOffset'>>
+
 export interface DirectoryMovesOptions {
   rules(): MoveRules
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly directories: LogDirectories
   /** The log of the partition in the directory where it is placed. Throws LogFailure. */
-  open(partition: Partition): Log
+  open(partition: Partition, stop: LogStop): Log
   openFuture(partition: Partition, path: string): Log
-  readonly fencing: Pick<Fencing, 'isStarved' | 'moved'>
+  readonly fencing: Pick<Fencing, 'isStarved' | 'moved' | 'pause' | 'unpause'>
   settleSoon(partition: Partition): void
   readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
 }
@@ -43,6 +46,8 @@ interface Move {
   readonly future: FutureReplica
   /** It is synced before each later step, so that little is left for the last one. */
   step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
+  /** Set while both logs are closed and a rename is retried, because a file is in use (Windows). */
+  blocked?: { readonly sinceMs: number; isSourceRemoved: boolean; isReported: boolean }
 }
 
 function isTold({ step }: Move): boolean {
@@ -57,6 +62,8 @@ const MOST_STEPS = 32
 const WAIT_MS = 50
 /** A changed throttle counts within this time. */
 const LONGEST_PAUSE_MS = 1000
+/** A move is cancelled if its source directory stays in use for this long. */
+const MAX_BLOCKED_MS = 5000
 
 export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions
@@ -73,6 +80,8 @@ export class DirectoryMoves {
   begin(partition: Partition, target: LogDirectory): void {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
+    // The copy may be the only one by now.
+    if (running?.blocked !== undefined) throw new Error('its previous move is being completed')
     if (running !== undefined) this.#giveUp(running)
     const from = this.#options.directories.of(partition)!
     if (from === target) return
@@ -123,8 +132,10 @@ export class DirectoryMoves {
     return move && { directory: move.target, log: move.future.log }
   }
 
-  /** The copies stay, and tell the next start what is to move. */
-  stop(): void {
+  /** The copies stay, and tell the next start what is to move. Returns false if the log of a
+   * blocked move was closed without a sync. */
+  stop(): boolean {
+    const isClean = [...this.#moves.values()].every(({ blocked }) => blocked === undefined)
     for (const { future, target } of this.#moves.values()) {
       // Apache Kafka would go on with the copy; that it fails to close loses nothing.
       if (target.isOnline) closed(future.log)
@@ -132,6 +143,7 @@ export class DirectoryMoves {
     }
     this.#moves.clear()
     if (typeof this.#next === 'object') this.#options.deadlines.cancel(this.#next)
+    return isClean
   }
 
   #goOn(afterMs: number): void {
@@ -174,6 +186,10 @@ export class DirectoryMoves {
     const { partition, target, future } = move
     const { directories, note } = this.#options
     if (!this.#moves.has(partition)) return false
+    if (move.blocked !== undefined && partition.state !== 'deleted') {
+      this.#switchDirectories(move)
+      return false
+    }
     const isLost = !target.isOnline || directories.of(partition)?.isOnline !== true
     if (partition.state === 'deleted' || isLost) return this.#giveUp(move)
     const source = partition.log
@@ -219,10 +235,9 @@ export class DirectoryMoves {
   }
 
   /** In one turn, so that no record comes between. Throws only before the log is touched. */
-  #finish({ partition, target, future }: Move): void {
-    const { directories, note } = this.#options
+  #finish(move: Move): void {
+    const { partition, target, future } = move
     const { topic, index, log: source, highWatermark } = partition
-    const from = directories.of(partition)!
     future.close(source)
     const { logStartOffset, logEndOffset: recoveryPoint, cleaned } = source
     const ends = { logStartOffset, recoveryPoint, highWatermark, cleanedOffset: cleaned.upTo }
@@ -232,29 +247,85 @@ export class DirectoryMoves {
       throw new Error('its offset checkpoints cannot be written')
     }
     target.names.markWhole(future.log.directory)
-    this.#moves.delete(partition)
     source.abandon()
+    this.#switchDirectories(move)
+  }
+
+  /** Replaces the source directory by the copy. Both logs are closed. */
+  #switchDirectories(move: Move): void {
+    const { partition, target, future, blocked } = move
+    const { directories, fencing, note } = this.#options
+    const { topic, index } = partition
+    const from = directories.of(partition)!
     let blamed = from
     try {
+      if (!target.isOnline) throw new Error('that log directory is offline')
       // A start that finds only the copy takes it; one that found both could not tell them apart.
-      from.names.removeNow(topic, index)
+      if (blocked?.isSourceRemoved !== true) from.names.removeNow(topic, index)
       blamed = target
       directories.set(partition, target)
-      target.names.promote(future.log.directory, topic, index)
-      partition.moved(this.#options.open(partition))
-      this.#options.fencing.moved(partition)
+      // An earlier attempt may have failed after the rename, while opening the log.
+      if (blocked === undefined || !target.names.holds(topic, index, partition.topicId)) {
+        target.names.promote(future.log.directory, topic, index)
+      }
+      const log = this.#options.open(partition, { cleanShutdown: true })
+      this.#moves.delete(partition)
+      if (blocked === undefined) partition.moved(log)
+      else fencing.unpause(partition, log)
+      fencing.moved(partition)
+      target.unopenable.delete(partition.name)
       note('info', `${partition.name} was moved from ${from.path} to ${target.path}`)
     } catch (error) {
+      if (isFileInUse(error)) {
+        directories.set(partition, from)
+        return this.#retryLater(move, blamed === target, error)
+      }
+      this.#moves.delete(partition)
       note('error', `${partition.name} was not opened in ${target.path}: ${String(error)}`)
       directories.failed(blamed, error)
       partition.fence()
+      fencing.unpause(partition)
       this.#options.rules().reassign(partition)
     }
     from.checkpoints.partitionLeft(topic)
     this.#options.settleSoon(partition)
   }
 
-  #giveUp({ partition, target, future }: Move): false {
+  #retryLater(move: Move, isSourceRemoved: boolean, error: unknown): void {
+    const { partition, target } = move
+    const { clock, fencing, note } = this.#options
+    const nowMs = clock.monotonic()
+    const blocked = (move.blocked ??= { sinceMs: nowMs, isSourceRemoved, isReported: false })
+    blocked.isSourceRemoved = isSourceRemoved
+    // Keeps the checkpoint entries of the copy until it is opened.
+    target.unopenable.add(partition.name)
+    fencing.pause(partition)
+    if (nowMs - blocked.sinceMs < MAX_BLOCKED_MS || blocked.isReported) return
+    blocked.isReported = true
+    const outcome = isSourceRemoved ? 'is offline until it can be opened in' : 'was not moved to'
+    note('error', `${partition.name} ${outcome} ${target.path}: ${String(error)}`)
+    if (!isSourceRemoved) this.#returnToSource(move)
+  }
+
+  /** Cancels a blocked move. The source log was not closed cleanly, so it is recovered. */
+  #returnToSource(move: Move): void {
+    const { partition, target, future } = move
+    const { directories, fencing, note } = this.#options
+    const { recoveryPoint, logStartOffset } = partition.log
+    let log: Log | undefined
+    try {
+      target.names.markIncomplete(future.log.directory, directories.of(partition)!.id)
+      log = this.#options.open(partition, { cleanShutdown: false, recoveryPoint, logStartOffset })
+    } catch (error) {
+      note('error', `${partition.name} could not be reopened: ${String(error)}`)
+    }
+    fencing.unpause(partition, log)
+    this.#giveUp(move)
+    this.#options.settleSoon(partition)
+  }
+
+  #giveUp({ partition, target, future, blocked }: Move): false {
+    if (blocked !== undefined) target.unopenable.delete(partition.name)
     this.#moves.delete(partition)
     future.log.abandon()
     if (target.isOnline) target.names.removeFuture(future.log.directory)

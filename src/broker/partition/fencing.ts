@@ -27,6 +27,8 @@ export class Fencing {
   readonly #replicated = new Set<Partition>()
   /** Those that were last fenced for want of room. */
   readonly #starved = new WeakSet<Partition>()
+  /** Partitions that are fenced without a failure, until their directory can be renamed. */
+  readonly #paused = new WeakSet<Partition>()
 
   constructor(
     options: FencingOptions,
@@ -42,6 +44,7 @@ export class Fencing {
 
   /** For want of room it waits; what failed otherwise is not to be believed before it was read. */
   fenced(partition: Partition): void {
+    if (this.#paused.has(partition)) return this.#options.fenced(partition)
     const { failure } = partition.log
     this.#starved.delete(partition)
     const directory = this.#directories.of(partition)
@@ -97,6 +100,19 @@ export class Fencing {
     if (this.isStarved(partition)) this.#reopened(partition, partition.log)
   }
 
+  /** Fences a partition whose log was closed for a move. Clients get a retriable error. */
+  pause(partition: Partition): void {
+    this.#paused.add(partition)
+    partition.fence()
+  }
+
+  /** Ends a pause. Without a log, the partition stays fenced as after any other failure. */
+  unpause(partition: Partition, log?: Log): void {
+    if (!this.#paused.delete(partition)) return
+    if (log === undefined) this.fenced(partition)
+    else this.#reopened(partition, log)
+  }
+
   #resume(partition: Partition): unknown {
     try {
       if (partition.log.isHalfDone) return this.#openAgain(partition)
@@ -117,6 +133,7 @@ export class Fencing {
   }
 
   #isFenced(partition: Partition): boolean {
+    if (this.#paused.has(partition)) return false
     const isOnline = this.#directories.of(partition)?.isOnline === true
     return partition.state === 'failed' && isOnline && this.#isOurs(partition)
   }

@@ -4,7 +4,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
-import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { codeOf, isFileInUse } from '../../../storage/fs/fs-error.ts'
 import { absolutePath, join } from '../../../storage/fs/path.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { isReservedDirectory } from '../controller/brokers.ts'
@@ -297,8 +297,8 @@ export class LogDirectories {
   }
 }
 
-/** The file system has refused, and not for want of space or descriptors. */
+/** Whether the file system failed, other than for lack of space or descriptors or a file in use. */
 export function isOfDisk(error: unknown): boolean {
-  if (!isError(error) || shortageOf(error) !== undefined) return false
+  if (!isError(error) || shortageOf(error) !== undefined || isFileInUse(error)) return false
   return /^E[A-Z]+$/.test(codeOf(error)) || isOfDisk(error.cause)
 }

@@ -8,11 +8,12 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { isFileInUse } from '../../../storage/fs/fs-error.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
 import { whatToDo } from './damage.ts'
-import type { AssignedPlace } from './directories.ts'
+import { type AssignedPlace, IN_USE_RETRY_MS } from './directories.ts'
 import { DirectoryMoves, type MoveRules } from './directory-moves.ts'
 import { Fencing } from './fencing.ts'
 import { Leaving } from './leaving.ts'
@@ -93,6 +94,9 @@ export class Partitions {
   /** Names of the offline partitions whose only in-sync replica is damaged. */
   readonly #damaged = new Set<string>()
   readonly #unopened = new Unopened<TopicLimits, ReplicaRole>()
+  /** Offline partitions that are opened again shortly, because a file was in use. */
+  readonly #postponed = new Unopened<TopicLimits, ReplicaRole>()
+  #isRetryScheduled = false
   #isOpening = false
   /** Changes at the start, and what came behind them. */
   readonly #slices: SliceQueue
@@ -145,8 +149,7 @@ export class Partitions {
       rules: moves,
       fencing: this.#fencing,
       directories: this.directories,
-      open: (partition) =>
-        this.#logs.open(partition, partition.log.limits, { cleanShutdown: true }),
+      open: (partition, stop) => this.#logs.open(partition, partition.log.limits, stop),
       openFuture: (partition, path) => this.#logs.openFuture(partition, path),
     })
   }
@@ -379,12 +382,12 @@ export class Partitions {
     this.reopening.stop()
     this.truncations.stop()
     this.#leaving.finishAll()
-    this.#moves?.stop()
+    const areMovesClean = this.#moves?.stop() ?? true
     for (const { names, reopening } of this.directories.all) {
       reopening.stop()
       names.close()
     }
-    let clean = this.#offline.size === 0
+    let clean = areMovesClean && this.#offline.size === 0
     for (const partition of this.opened()) {
       if (!this.directories.of(partition)!.isOnline) continue
       const failure = closed(partition.log)
@@ -423,6 +426,7 @@ export class Partitions {
     for (const assignment of topic.partitions) {
       const { index, leader, leaderEpoch, replicas } = assignment
       const ownId = this.#options.nodeId
+      this.#postponed.take(topic.name, index)
       if (leader !== ownId && !replicas.includes(ownId)) {
         this.#letGo(topic, assignment)
         continue
@@ -502,14 +506,43 @@ export class Partitions {
       if (role !== undefined) this.#options.settleSoon(partition)
       return partition
     } catch (error) {
+      const wasOffline = this.#offline.has(name)
       this.#offline.set(name, topic)
       directory.unopenable.add(name)
+      if (isFileInUse(error)) {
+        const what = `${name} is offline until a file is no longer in use: ${String(error)}`
+        if (!wasOffline) this.#options.note('warn', what)
+        this.#postpone(waiting)
+        return undefined
+      }
       const isDamage = error instanceof LogFailure && error.damage !== undefined
       if (isDamage && isOnlyInSyncReplica(role)) this.#damaged.add(name)
       if (this.directories.failed(directory, error)) return undefined
       const what = `${name} is offline, it could not be opened: ${String(error)}`
       this.#options.note('error', `${what}${whatToDo(error, this.#options.fs)}`)
       return undefined
+    }
+  }
+
+  #postpone(waiting: UnopenedPartition<TopicLimits, ReplicaRole>): void {
+    this.#postponed.add(waiting)
+    if (this.#isRetryScheduled) return
+    this.#isRetryScheduled = true
+    const { clock } = this.#options
+    clock.at(clock.monotonic() + IN_USE_RETRY_MS, () => this.#slices.add(this.#openPostponed()))
+  }
+
+  *#openPostponed(): Generator<void, void> {
+    this.#isRetryScheduled = false
+    // A partition that fails again is added again, so the list is fixed first.
+    for (const { topic, index } of this.#postponed.list()) {
+      const waiting = this.#postponed.take(topic, index)
+      const partition = waiting && this.#openPartition(waiting)
+      if (partition !== undefined) {
+        this.#options.note('info', `${partition.name} is online`)
+        this.#options.reopened(partition)
+      }
+      yield
     }
   }
 
@@ -543,6 +576,7 @@ export class Partitions {
     if (partitions === undefined) return
     const limits = this.#options.settingsOf(image, name)
     this.#unopened.configure(name, limits)
+    this.#postponed.configure(name, limits)
     for (const partition of partitions) {
       if (partition === undefined) continue
       partition.settings = limits.partition
@@ -559,6 +593,7 @@ export class Partitions {
       const partitions = this.#byTopic.get(topic.name) ?? []
       this.#byTopic.delete(topic.name)
       this.#unopened.forget(topic.name)
+      this.#postponed.forget(topic.name)
       for (const { checkpoints } of this.directories.all) checkpoints.topicRemoved(topic)
       const indexes = topic.partitions.map(({ index }) => index)
       for (const index of indexes) this.#forgetOffline(`${topic.name}-${index}`)

@@ -13,10 +13,11 @@ import {
 } from '../../../src/broker/controller/metadata.ts'
 import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS } from '../../storage/log/log-kit.ts'
 import { validators } from './harness.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 export const DATA = '/data'
 
@@ -37,7 +38,7 @@ export class MetadataKit {
 
   constructor() {
     const { clock } = this
-    this.memory = new MemoryFileSystem({
+    this.memory = memoryFiles({
       defer: (run) => this.defer(run),
       now: () => clock.now(),
       crashable: true,

@@ -10,9 +10,9 @@ import {
   RECOVERY_POINT_CHECKPOINT,
 } from '../../../storage/directory/checkpoint.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { TOPIC_IDS } from '../../../storage/directory/topic-ids.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
@@ -39,7 +39,7 @@ let checkpoints: OffsetCheckpoints
 beforeEach(() => {
   clock = new VirtualClock()
   lookMs = 0
-  const memory = new MemoryFileSystem({
+  const memory = memoryFiles({
     defer: (run) => clock.endOfTurn(run),
     now: () => clock.now(),
     crashable: true,

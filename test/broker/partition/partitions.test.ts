@@ -12,12 +12,13 @@ import { ImagePublisher } from '../../../src/broker/controller/publisher.ts'
 import { type Partition } from '../../../src/broker/partition/partition.ts'
 import { Partitions, type PartitionsOptions } from '../../../src/broker/partition/partitions.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
 import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS, records } from '../../storage/log/log-kit.ts'
 import { SETTINGS, topicOf } from './partition-kit.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 const OLD_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const NEW_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
@@ -26,7 +27,7 @@ const clock = new VirtualClock()
 const nobody: MetadataImage = new ImagePublisher('cluster').image()
 
 function files(): { memory: MemoryFileSystem; fs: FaultyFileSystem } {
-  const memory = new MemoryFileSystem({
+  const memory = memoryFiles({
     defer: (run) => clock.endOfTurn(run),
     now: () => clock.now(),
     crashable: true,
@@ -132,6 +133,7 @@ describe('a topic that was deleted, and whose directories had their names when t
     publish(before, [], [topicOf(OLD_ID, 2)])
     for (const index of [0, 1]) append(before.get('t', index)!, 5)
     before.directories.write()
+    memory.kill()
     return { fs, memory }
   }
   const named = (fs: FaultyFileSystem): string[] =>

@@ -12,11 +12,11 @@ import type { Partition } from '../../../src/broker/partition/partition.ts'
 import { Partitions } from '../../../src/broker/partition/partitions.ts'
 import { RECOVERY_POINT_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS, records, replayed } from '../../storage/log/log-kit.ts'
 import { SETTINGS, topicOf } from './partition-kit.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const IMAGE = new ImagePublisher('cluster').image()
@@ -34,7 +34,7 @@ class Followers {
     at: (deadline, run) => this.virtual.at(deadline, run),
     endOfTurn: (run) => this.virtual.endOfTurn(run),
   }
-  readonly memory = new MemoryFileSystem({
+  readonly memory = memoryFiles({
     defer: (run) => this.virtual.endOfTurn(run),
     now: () => this.virtual.now(),
     crashable: true,

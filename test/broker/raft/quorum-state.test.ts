@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { readQuorumState, writeQuorumState } from '../../../src/broker/raft/quorum-state.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 function directory(content?: string): MemoryFileSystem {
   const clock = new VirtualClock()
-  const fs = new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+  const fs = memoryFiles({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
   fs.mkdir('/q')
   if (content !== undefined) writeFile(fs, '/q/quorum-state', Buffer.from(content))
   return fs

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { SnapshotWriter } from '../../../src/broker/raft/snapshot.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 test('a snapshot that fails at any of its operations says so once and keeps no file open', () => {
   for (let at = 0; ; at++) {
     const clock = new VirtualClock()
-    const memory = new MemoryFileSystem({
+    const memory = memoryFiles({
       defer: (run) => clock.endOfTurn(run),
       now: () => clock.now(),
     })

@@ -13,6 +13,7 @@ import {
 import { maxTimestampOffset, offsetForTimestamp } from './searches.ts'
 import { verifyLog } from '../../../storage/inspect/verify.ts'
 import { LogKit, NOW, batchesIn, collect, records, replayed } from './log-kit.ts'
+import { IS_WINDOWS_RUN } from '../../support/memory-files.ts'
 
 const search = { codecs: new Codecs(), maxDecompressedBytes: 1e6 }
 const ZERO = '/logs/t-0/00000000000000000000'
@@ -183,8 +184,10 @@ describe('segments', () => {
       kit.memory.readdir('/logs/t-0').filter((name) => name.endsWith('.deleted'))
     expect(deleted().length).toBeGreaterThan(0)
     kit.clock.advance(2000)
-    expect(deleted()).toEqual([])
+    // On Windows the file that is being read keeps a name until it is closed.
+    expect(deleted()).toHaveLength(IS_WINDOWS_RUN ? 1 : 0)
     expect(batchesIn(collect(slice))[0]).toEqual([0, 1])
+    expect(deleted()).toEqual([])
     expect(replayed(log).at(0)![1]).toBeGreaterThanOrEqual(9)
     expect(
       kit.memory.readdir('/logs/t-0').some((name) => name.startsWith('00000000000000000000.')),

@@ -6,12 +6,13 @@ import { type BatchFields, buildBatch } from '../../../protocol/records/builder.
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { Log, type LogOptions, type Truncated } from '../../../storage/log/log.ts'
 import type { LogFailure, LogReport } from '../../../storage/segment/log-failure.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
 
 export const TOPIC_ID = 'S0ME-topic_id-22-chars'
 export const NOW = 1_700_000_000_000
@@ -44,7 +45,7 @@ export class LogKit {
 
   constructor(limits: Partial<LogLimits> = {}, tailBytes = 8 * 1024 * 1024) {
     const { clock } = this
-    this.memory = new MemoryFileSystem({
+    this.memory = memoryFiles({
       defer: (run) => clock.endOfTurn(run),
       now: () => clock.now(),
       crashable: true,
