@@ -62,7 +62,10 @@ export async function lockDirectory(
 
 /** Whether a process holds it; asks only, and leaves no trace. */
 export async function isDirectoryHeld(directory: string): Promise<boolean> {
-  if (process.platform === 'win32') return existsSync(directory) && answers(lockPipeName(directory))
+  if (process.platform === 'win32') {
+    if (!existsSync(directory)) return false
+    return (await answers(lockPipeName(directory))) || isHeldByEarlierRelease(directory)
+  }
   if (isHeldByKafka(directory)) return true
   const place = openPlace(directory, process.platform)
   try {
@@ -217,6 +220,7 @@ function hasOpen(pid: number, { dev, ino }: BigIntStats): boolean {
 }
 
 async function lockByPipe(directory: string): Promise<DirectoryLock | undefined> {
+  if (await isHeldByEarlierRelease(directory)) return undefined
   const server = await listen(lockPipeName(directory))
   return server === undefined ? undefined : { release: () => void server.close() }
 }
@@ -224,8 +228,16 @@ async function lockByPipe(directory: string): Promise<DirectoryLock | undefined>
 /** The named pipe that locks a directory on Windows. Pipe names are global, so the name derives
  * from the real path: it must not depend on the working directory or on the spelling. */
 export function lockPipeName(directory: string): string {
-  const identity = realPathOf(directory).toLowerCase()
-  const digest = createHash('sha256').update(identity).digest('hex').slice(0, 32)
+  return pipeName(realPathOf(directory))
+}
+
+/** Earlier releases named the pipe after the path as it was given. */
+function isHeldByEarlierRelease(directory: string): Promise<boolean> {
+  return answers(pipeName(directory))
+}
+
+function pipeName(path: string): string {
+  const digest = createHash('sha256').update(path.toLowerCase()).digest('hex').slice(0, 32)
   return `\\\\.\\pipe\\samsa-${digest}`
 }
 
