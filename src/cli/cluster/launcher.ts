@@ -45,7 +45,6 @@ import {
 import { endLeftovers, startProcess } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
 import { swap, written } from './swap.ts'
-import { withUnescapedPaths } from './unescaped-paths.ts'
 
 export interface LaunchOptions extends PlanWishes {
   readonly directory: string
@@ -137,8 +136,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const { directory, json } = options
   rejectIfRetired(fs, directory)
   const alone = planOfNode(fs, directory)
-  const stored = readPlan(fs, directory)
-  const before = stored && withUnescapedPaths(fs, directory, stored)
+  const before = readPlan(fs, directory)
   let plan = planFor(before, options, random)
   if (before === undefined && alone !== undefined) {
     const { withSecureListener } = await import('./secure-listener.ts')

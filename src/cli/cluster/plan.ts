@@ -20,6 +20,7 @@ import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { refuseUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
 import { bracketed, shellWord } from '../hints.ts'
+import { isDataAtUnescapedPath } from './unescaped-paths.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'
 
@@ -71,7 +72,7 @@ export interface ClusterPlan {
   /** The listener that the first node had from `samsa start --secure`: its port there, and its
    * key=value settings, which every node gets before those of `set`. */
   readonly secure?: { readonly port: number; readonly set: readonly string[] }
-  /** The data is where an unescaped log.dirs leads: see unescaped-paths.ts. */
+  /** log.dirs is written unescaped, as by earlier releases: see unescaped-paths.ts. */
   readonly hasUnescapedPaths?: true
 }
 
@@ -116,6 +117,19 @@ export function withHost(before: ClusterPlan, id: number, host: string): Cluster
 
 /** undefined where no cluster has been. Throws StartFailure. */
 export function readPlan(fs: FileSystem, directory: string): ClusterPlan | undefined {
+  const plan = readClusterFile(fs, directory)
+  if (plan === undefined || plan.hasUnescapedPaths === true) return plan
+  // Every reader needs this field: writing the plan without it would move log.dirs.
+  const hasUnescapedPaths = isDataAtUnescapedPath(fs, {
+    clusterId: plan.clusterId,
+    voters: plan.voters,
+    dataDirectory: path.resolve(dataDirectory(directory, plan.first)),
+    settingsFile: settingsFile(directory, plan.first),
+  })
+  return hasUnescapedPaths ? { ...plan, hasUnescapedPaths } : plan
+}
+
+function readClusterFile(fs: FileSystem, directory: string): ClusterPlan | undefined {
   const bytes = readFile(fs, join(directory, CLUSTER_FILE))
   if (bytes === undefined) return undefined
   try {

@@ -2,21 +2,44 @@
 // or a backslash, the node stored its data somewhere else. A cluster that ran that way keeps
 // using those directories.
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { type ClusterPlan, configOf, hasOtherSettings } from './plan.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { parseProperties } from '../../config/properties.ts'
 
-/** Returns the plan with `hasUnescapedPaths` if the cluster's data is in such directories. */
-export function withUnescapedPaths(
-  fs: FileSystem,
-  directory: string,
-  plan: ClusterPlan,
-): ClusterPlan {
-  const former: ClusterPlan = { ...plan, hasUnescapedPaths: true }
-  const isFormer = (of: ClusterPlan): boolean => !hasOtherSettings(fs, directory, of, plan.first)
-  if (isFormer(plan) || !isFormer(former)) return plan
-  const { logDirectories, metadataDirectory } = configOf(former, directory, plan.first)
+/** The first node of a cluster. */
+export interface FirstNode {
+  readonly clusterId: string
+  /** The number of voters in the cluster. */
+  readonly voters: number
+  /** The absolute path of the directory that is meant for the node's data. */
+  readonly dataDirectory: string
+  readonly settingsFile: string
+}
+
+/** Error codes for a path in which a node of this user cannot have stored anything. */
+const UNUSABLE_PATH_CODES = ['EACCES', 'EPERM', 'ENOTDIR', 'EINVAL']
+
+/** Whether the node's data is in the directory that its unescaped path is parsed as. */
+export function isDataAtUnescapedPath(fs: FileSystem, node: FirstNode): boolean {
+  const { clusterId, voters, dataDirectory, settingsFile } = node
+  const line = `log.dirs=${dataDirectory}\n`
+  const [first = '', ...others] = parseProperties(line)[0]!.value.split(',')
+  if (first === dataDirectory) return false
   // Several voters shared the directory before the comma, so they never formed a quorum.
-  if (logDirectories.length > 1 && plan.voters > 1) return plan
-  const found = readMetaProperties(fs, metadataDirectory)
-  return found !== 'garbled' && found?.clusterId === plan.clusterId ? former : plan
+  if (others.length > 0 && voters > 1) return false
+  if (clusterIdIn(fs, first.trim()) !== clusterId) return false
+  if (clusterIdIn(fs, dataDirectory) !== clusterId) return true
+  // If both directories have data, the properties file shows which one was used last.
+  return readFile(fs, settingsFile)?.includes(`\n${line}`) === true
+}
+
+function clusterIdIn(fs: FileSystem, directory: string): string | undefined {
+  try {
+    const found = readMetaProperties(fs, directory)
+    return found === 'garbled' ? undefined : found?.clusterId
+  } catch (error) {
+    if (UNUSABLE_PATH_CODES.includes(codeOf(error))) return undefined
+    throw error
+  }
 }
