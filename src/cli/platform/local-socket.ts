@@ -15,7 +15,7 @@ export interface LocalSocket {
 /** The limit of macOS; Linux allows a few more bytes. */
 const MAX_PATH_BYTES = 103
 
-/** `resolve` returns the one absolute spelling of a directory. Throws StartFailure if the path is
+/** `resolve` returns the canonical path of a directory. Throws StartFailure if the path is
  * too long for a socket. */
 export function localSocket(
   platform: NodeJS.Platform,

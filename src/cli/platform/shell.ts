@@ -3,7 +3,8 @@
 import path from 'node:path'
 import type { Environment } from '../../config/environment.ts'
 
-/** Quotes a word if the platform's shells would split or change it. */
+/** Quotes a word if the platform's shells would split or change it. The Windows shells share only
+ * double quotes, inside which they still expand their variables. */
 export function quoted(platform: NodeJS.Platform, text: string): string {
   if (platform !== 'win32') return posixWord(text)
   // Backslashes before the closing quote would escape it. File names cannot contain quotes.
@@ -16,7 +17,7 @@ export function posixWord(text: string): string {
 }
 
 /** The start of a pipeline that sends one word to a command. cmd.exe would send a space before the
- * bar too. */
+ * `|` too. */
 export function echoInto(platform: NodeJS.Platform, word: string): string {
   return platform === 'win32' ? `echo ${word}|` : `echo ${word} |`
 }

@@ -1,5 +1,5 @@
 // Stops, pauses and resumes other processes. Windows has no signals: `kill` terminates a process
-// whatever the signal's name. There a cluster node receives SIGTERM and SIGSTOP as messages from
+// whatever the signal's name. So a cluster node receives SIGTERM and SIGSTOP as messages from
 // its launcher. It pauses by blocking in a read of its standard input, which SIGCONT writes to.
 import type { ChildProcess } from 'node:child_process'
 import { readSync } from 'node:fs'

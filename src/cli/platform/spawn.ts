@@ -4,8 +4,8 @@ import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process'
 export type SpawnCommand = (words: readonly string[], options: SpawnOptions) => ChildProcess
 
 /** Returns a function that starts a user's command with its arguments unchanged. On Windows `npm`
- * and `gradlew` are batch files, which only cmd.exe can run. There the function throws if an
- * argument contains a line break. */
+ * and `gradlew` are batch files, which only cmd.exe can run. The function throws if an argument
+ * for cmd.exe contains a line break. */
 export async function commandSpawner(platform: NodeJS.Platform): Promise<SpawnCommand> {
   if (platform !== 'win32') return ([program, ...args], options) => spawn(program!, args, options)
   const windows = await import('./bundled-cross-spawn.ts')

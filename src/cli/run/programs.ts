@@ -3,8 +3,8 @@
 // container, has no answer here.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { hasPosixTools } from '../platform/spawn.ts'
 import process from 'node:process'
+import { hasPosixTools } from '../platform/spawn.ts'
 
 export interface Program {
   readonly pid: number
