@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { platformFindings } from '../../src/cli/cluster/hand-over/findings.ts'
 import { configOf, planFor, readPlan, settingsFile, writePlan } from '../../src/cli/cluster/plan.ts'
@@ -6,6 +6,7 @@ import { makeDirectory } from '../../storage/fs/durable-directory.ts'
 import { FsError } from '../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
+import { skipWithout } from '../support/platform.ts'
 import { fakeContext } from './fake-context.ts'
 
 /** A cluster whose first node has data in each of `formatted`. `logDirs` replaces the value in that
@@ -35,7 +36,9 @@ function logDirectoriesOf(fs: FileSystem, directory: string): readonly string[] 
 }
 
 // The paths below mean something else on Windows, where no earlier release could start a cluster.
-describe.skipIf(process.platform === 'win32')('a cluster of an earlier release', () => {
+describe('a cluster of an earlier release', () => {
+  beforeEach((context) => skipWithout(context, 'POSIX paths'))
+
   test.each([
     ['/Doe, John/p', 1, ['/Doe'], ['/Doe', 'John/p/node1']],
     ['/a\\b', 3, ['/ab/node1'], ['/ab/node1']],
@@ -69,7 +72,9 @@ describe.skipIf(process.platform === 'win32')('a cluster of an earlier release',
   })
 })
 
-describe.skipIf(process.platform === 'win32')('a cluster in a path that needs escaping', () => {
+describe('a cluster in a path that needs escaping', () => {
+  beforeEach((context) => skipWithout(context, 'POSIX paths'))
+
   test('does not use the data of the cluster that it was copied from', () => {
     const fs = cluster('/a\\b', 3, ['/ab/node1', '/a\\b/node1'], '/ab/node1')
     expect(logDirectoriesOf(fs, '/a\\b')).toEqual(['/a\\b/node1'])
