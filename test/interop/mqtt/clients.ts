@@ -64,7 +64,10 @@ export async function clients(trial: Trial): Promise<void> {
   }
   await samsa.killAndStart()
   const all = [...NAMES, ...Object.keys(MOSQUITTO)]
-  await kcat('-P -t commands -K = -H trace=down -H mqtt.qos=2', all.map((name) => `${name}=open\n`).join(''))
+  await kcat(
+    '-P -t commands -K = -H trace=down -H mqtt.qos=2',
+    all.map((name) => `${name}=open\n`).join(''),
+  )
   const hellos = (await kcat('-C -t hellos -e -f %k=%s,%h\n')).split('\n')
   const after = await play('after')
   for (const name of NAMES) {
