@@ -1,5 +1,5 @@
-// What consumers see when a closed segment is damaged: an error that reaches the application, never
-// an empty or shorter log, and never an error that clients retry in silence.
+// Consumers of a damaged closed segment get an error that reaches the application: never an empty or
+// shorter log, and never an error that clients retry in silence.
 import { describe, expect, test } from 'vitest'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
