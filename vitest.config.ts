@@ -103,7 +103,11 @@ export default defineConfig({
   test: {
     // A run of few files costs two thirds of the CPU when their modules are transformed already.
     experimental: { fsModuleCache: (process.env['CI'] ?? BROKEN_RULE) === undefined },
-    setupFiles: ['test/support/seeds.ts', 'test/support/stack-lines.ts'],
+    setupFiles: [
+      'test/support/seeds.ts',
+      'test/support/stack-lines.ts',
+      'test/support/released-skips.ts',
+    ],
     pool: 'forks',
     sequence: { sequencer: LongFirst },
     // For what waits for ever: how long work takes is the machine's affair.
