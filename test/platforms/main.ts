@@ -5,7 +5,8 @@
 //
 // --tarball FILE tests that file instead of packing the checkout. --port N uses ports N to N + 102.
 // The `node` runtime must not depend on a shell, on signals or on a path separator.
-import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, realpathSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -32,7 +33,7 @@ for (const name of names) {
 }
 print(`\n${summary.join('\n')}`)
 // Windows cannot delete a directory until the last process in it has exited.
-if (process.exitCode === undefined) rmSync(scratch, { recursive: true, maxRetries: 10 })
+if (process.exitCode === undefined) await rm(scratch, { recursive: true, maxRetries: 10 })
 else print(`The logs and data directories are in ${scratch}`)
 // After a failure, a client may still be retrying.
 process.exit()
@@ -67,7 +68,7 @@ async function testRuntime(name: string): Promise<boolean> {
   const runtime = await RUNTIMES[name]!(path.join(scratch, name))
   const project = new Project(runtime)
   try {
-    project.install(tarball)
+    await project.install(tarball)
     const port = options.port === undefined ? await freePortRange() : Number(options.port)
     for (const { title, run, skipReason } of smokeTest(project, port)) {
       if (skipReason !== undefined) {

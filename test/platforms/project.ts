@@ -2,7 +2,8 @@
 // Standard input and output are files, because Node under Wine cannot use Unix pipes.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { closeSync, cpSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { endsWithUs, localEnvironment, logTail } from '../apache/program.ts'
@@ -41,16 +42,16 @@ export class Project {
     this.directory = path.join(runtime.directory, 'Doe, Jörg')
   }
 
-  install(tarball: string): void {
+  async install(tarball: string): Promise<void> {
     mkdirSync(this.path('logs'), { recursive: true })
     writeFileSync(this.path('package.json'), '{ "private": true }\n')
     const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--fetch-retries=5']
     npm(['install', ...flags, ...(this.runtime.installArgs ?? []), tarball], this.directory)
-    cpSync(path.join(import.meta.dirname, 'project'), this.directory, { recursive: true })
+    await cp(path.join(import.meta.dirname, 'project'), this.directory, { recursive: true })
     // `deno test` type-checks Samsa's declarations, which refer to Node's.
     for (const name of ['kafkajs', '@types/node', 'undici-types']) {
       const source = path.join(import.meta.dirname, '..', '..', 'node_modules', name)
-      cpSync(source, this.path('node_modules', name), { recursive: true })
+      await cp(source, this.path('node_modules', name), { recursive: true })
     }
   }
 

@@ -96,9 +96,10 @@ function brokerSteps(project: Project, port: number): Step[] {
       title: 'a second broker cannot use the same data directory',
       skipReason: project.runtime.lockSkipReason,
       async run() {
-        const second = project.spawnSamsa(['start', ...dataDir, `--port=${unusedPort}`])
+        const args = [...dataDir, `--port=${unusedPort}`, '--no-console']
+        const second = project.spawnSamsa(['start', ...args])
         await expectExit(second, 1)
-        assert.match(second.describe(), /in use|another|locked/i)
+        assert.match(second.describe(), /is in use by another broker/)
       },
     },
     {
