@@ -59,8 +59,10 @@ function writeProbe(fs: FileSystem, directory: string): void {
 export function directoryFailure(directory: string, error: unknown): unknown {
   if (error instanceof StartFailure) return error
   const code = codeOf(error)
-  const reason = code === undefined ? undefined : REASONS[code]
-  if (reason === undefined) return error
+  // Other calls fail with EINVAL for reasons that have nothing to do with the name.
+  const isBadName = code === 'EINVAL' && (error as { syscall?: string }).syscall === 'mkdir'
+  const reason = isBadName ? INVALID_NAME : code && REASONS[code]
+  if (!reason) return error
   return new StartFailure(
     `The data directory ${directory} ${reason}: choose another one with --data-dir.`,
     undefined,
@@ -68,6 +70,9 @@ export function directoryFailure(directory: string, error: unknown): unknown {
   )
 }
 
+const INVALID_NAME =
+  'has an invalid name (Windows rejects <>:"|?* in a name, and a backslash before a closing quote ' +
+  'makes that quote part of the name)'
 const NO_PERMISSION = 'is not writable by this user'
 const NO_DIRECTORY = 'is not a directory, or a part of its path is a file'
 

@@ -36,3 +36,10 @@ test('a package without its build says how to get one, in a checkout and in a pr
     /^samsa: .* run `npm uninstall samsa`, then .*\n$/,
   )
 })
+
+test('a missing permission of Deno is reported with the option that grants it', () => {
+  const denied = path.join(home, 'denied.cjs')
+  const error = `Object.assign(new Error('Requires read access'), { name: 'NotCapable' })`
+  writeFileSync(denied, `require('fs').existsSync = () => { throw ${error} }`)
+  expect(versionFrom('deno', '--require', denied)).toMatch(/^samsa: .*`deno run -A`.*\n$/)
+})

@@ -38,6 +38,16 @@ test('a path through a file is one sentence', async () => {
   )
 })
 
+test('explains a name that Windows rejects', () => {
+  const error = Object.assign(new Error('invalid argument, mkdir'), {
+    code: 'EINVAL',
+    syscall: 'mkdir',
+  })
+  expect(directoryFailure('q dir"', error)).toMatchObject({
+    sentence: expect.stringMatching(/invalid name.*backslash/),
+  })
+})
+
 test('a read-only file system is named, a bug is passed through', () => {
   expect(directoryFailure('/d', new FsError('EROFS', 'open', '/d/x'))).toMatchObject({
     sentence:
