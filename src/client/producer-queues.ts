@@ -24,7 +24,7 @@ export interface Queued {
   readonly delivered: Delivered
 }
 
-/** What makes a producer idempotent: Kafka knows the sequence of each partition by it. */
+/** The id and epoch by which brokers track the sequence numbers of an idempotent producer. */
 export interface Identity {
   readonly producerId: number
   readonly producerEpoch: number
@@ -122,7 +122,7 @@ export function nextBatch(
   }
 }
 
-/** The batch was not appended: its records go back to the front, to be put together anew. */
+/** Returns the records of a batch that was not appended to the front of the queue. */
 export function unbatch(lane: Lane): void {
   lane.queue = [...lane.batch!.records, ...lane.queue]
   lane.batch = null

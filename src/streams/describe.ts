@@ -1,7 +1,7 @@
 // A topology as text, in the format of Kafka Streams' TopologyDescription, which tools that draw
 // topologies read.
 
-/** What the description needs to know about a node. */
+/** The properties of a node that a topology description needs. */
 export interface DescribedNode {
   readonly kind: 'Source' | 'Processor' | 'Sink'
   readonly name: string

@@ -4,8 +4,8 @@ import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes
 import { keyHash } from '../state/key-hash.ts'
 import { keyOf } from '../state/state-store.ts'
 
-/** What the task of the foreign key does with a subscription. The index is sent, so new wishes go
- * at the end. A release that does not know a wish treats it as 'answer'. */
+/** Instructions for the task that owns the foreign key. The index is sent, so add new ones at the
+ * end. A release that does not know an instruction treats it as 'answer'. */
 export const WISHES = [
   'leave',
   'leave-and-answer',

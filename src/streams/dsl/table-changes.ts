@@ -4,7 +4,7 @@ import type { OperatorContext } from '../processor.ts'
 import type { Change } from '../record.ts'
 import type { TableView, ValueGetter } from './table-view.ts'
 
-/** What the operators after a table need to know about its changes. */
+/** The information about a table's changes that its downstream operators need. */
 export interface ChangeNeeds {
   sendsOldValues: boolean
   /** A join of tables follows, which has to remove the previous result of a failed row. */
