@@ -38,13 +38,13 @@ const ON_WINDOWS_FILES = [
   'test/storage/log/log-files.test.ts',
   'test/storage/log/retention.test.ts',
   'test/storage/log/truncation.test.ts',
-  'test/streams/disk-entries.test.ts',
+  'test/addons/streams/disk-entries.test.ts',
 ]
 // Vitest passes over a name that leads to no file, and that run would be lost without a word.
 for (const file of [...APART, ...ACCELERATED, ...ON_WINDOWS_FILES]) accessSync(file)
 const NOT_HERE = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
 /** Take ten seconds or more. Begun last, one of them would run while the other cores are idle. */
-const LONG = /test\/(simulation|streams)\/|log-crash/
+const LONG = /test\/(simulation|addons\/streams)\/|log-crash/
 
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -93,7 +93,8 @@ export default defineConfig({
     alias: [
       { find: /^samsa$/, replacement: path.resolve('src/index.ts') },
       { find: /^samsa\/(protocol|storage)$/, replacement: path.resolve('$1/index.ts') },
-      { find: /^samsa\/(streams|testing)$/, replacement: path.resolve('src/$1/index.ts') },
+      { find: /^samsa\/streams$/, replacement: path.resolve('src/addons/streams/index.ts') },
+      { find: /^samsa\/testing$/, replacement: path.resolve('src/testing/index.ts') },
       {
         find: /^samsa\/testing\/(jest|node|remote|vitest)$/,
         replacement: path.resolve('src/testing/$1.ts'),

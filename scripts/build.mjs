@@ -60,7 +60,7 @@ const entryPoints = {
   index: 'src/index.ts',
   protocol: 'protocol/index.ts',
   storage: 'storage/index.ts',
-  streams: 'src/streams/index.ts',
+  streams: 'src/addons/streams/index.ts',
   testing: 'src/testing/index.ts',
   'testing-jest': 'src/testing/jest.ts',
   'testing-node': 'src/testing/node.ts',
@@ -70,13 +70,13 @@ const entryPoints = {
 /** Files of their own, so that a start does not read them. Each contains the development
  * dependencies that it imports. */
 const APART = {
-  console: 'src/console/index.ts',
+  console: 'src/addons/console/index.ts',
   'cross-spawn': 'src/cli/platform/bundled-cross-spawn.ts',
-  formats: 'src/registry/bundled-formats.ts',
+  formats: 'src/addons/registry/bundled-formats.ts',
   jose: 'src/security/bundled-jose.ts',
-  'mqtt-packet': 'src/mqtt/bundled-mqtt-packet.ts',
-  registry: 'src/registry/index.ts',
-  'rest-proxy': 'src/rest-proxy/index.ts',
+  'mqtt-packet': 'src/addons/mqtt/bundled-mqtt-packet.ts',
+  registry: 'src/addons/registry/index.ts',
+  'rest-proxy': 'src/addons/rest-proxy/index.ts',
 }
 const published = Object.keys({
   ...manifest.dependencies,

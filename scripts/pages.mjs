@@ -6,19 +6,23 @@ import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
 
 const PAGES = {
-  console: { title: 'Samsa console', source: 'src/console/page/main.tsx', mostKilobytes: 150 },
+  console: {
+    title: 'Samsa console',
+    source: 'src/addons/console/page/main.tsx',
+    mostKilobytes: 150,
+  },
   lab: {
     title: 'Samsa lab',
-    source: 'src/lab/page/main.tsx',
-    worker: 'src/lab/worker/worker.ts',
-    lessons: 'src/lab/lessons',
-    languages: 'src/lab/languages',
+    source: 'src/addons/lab/page/main.tsx',
+    worker: 'src/addons/lab/worker/worker.ts',
+    lessons: 'src/addons/lab/lessons',
+    languages: 'src/addons/lab/languages',
     mostKilobytes: 500,
   },
 }
 
 /** What brokers in the worker of the lab really use of Node: written for a browser in
- * src/lab/worker/node. Everything else throws when it is called, and nothing calls it. */
+ * src/addons/lab/worker/node. Everything else throws when it is called, and nothing calls it. */
 const FOR_A_BROWSER = {
   'node:crypto': ['randomBytes'],
   'node:module': ['createRequire'],
@@ -37,7 +41,7 @@ const WITHOUT_NODE = {
     build.onLoad({ filter: /.*/, namespace }, async ({ path: name }) => {
       const own = FOR_A_BROWSER[name] ?? []
       const file = path.resolve(
-        `src/lab/worker/node/${name.slice('node:'.length).replace('_', '-')}.ts`,
+        `src/addons/lab/worker/node/${name.slice('node:'.length).replace('_', '-')}.ts`,
       )
       const absent = Object.keys(await import(name)).filter((one) => !own.includes(one))
       const contents = [
@@ -52,7 +56,7 @@ const WITHOUT_NODE = {
 
 const FOR_BROKERS = {
   plugins: [WITHOUT_NODE],
-  inject: ['src/lab/worker/node/globals.ts'],
+  inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 
 const FOR_PAGES = {
@@ -140,8 +144,8 @@ function textsIn(folder) {
  * the same in Node as there. */
 async function beginningOf(esbuild, { text }) {
   const contents = `
-    export { Lab } from './src/lab/lab.ts'
-    export { readLesson } from './src/lab/lesson.ts'`
+    export { Lab } from './src/addons/lab/lab.ts'
+    export { readLesson } from './src/addons/lab/lesson.ts'`
   const outfile = 'node_modules/.cache/samsa-lab.mjs'
   await esbuild.build({
     stdin: { contents, resolveDir: path.resolve('.'), loader: 'ts' },

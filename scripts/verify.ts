@@ -49,8 +49,8 @@ const STAGES: readonly Stage[] = [
       'the declarations of the packed package, read by TypeScript 5.0, 5.6, 5.9 and the newest',
     touchedBy: [
       'src/index.ts',
-      'src/start-options.ts',
-      'src/streams/',
+      'src/config/start-options.ts',
+      'src/addons/streams/',
       'src/testing/',
       'protocol/index.ts',
       'storage/index.ts',
@@ -81,11 +81,11 @@ const STAGES: readonly Stage[] = [
       'bin/code-cache.cjs',
       'storage/fs/',
       'src/net/',
-      'src/cli/child.ts',
+      'src/cli/process/child.ts',
       'src/cli/cluster/',
-      'src/cli/console-process.ts',
+      'src/cli/console/process.ts',
       'src/cli/platform/',
-      'src/cli/process-life.ts',
+      'src/cli/process/process-life.ts',
       'src/cli/run/',
       'src/testing/',
       'test/platforms/',
@@ -94,8 +94,8 @@ const STAGES: readonly Stage[] = [
   {
     name: 'scripts',
     command: 'npx tsx test/scripts/main.ts',
-    covers: "src/cli/apache: what bin/kafka-*.sh print, line by line beside Apache Kafka's",
-    touchedBy: ['src/cli/apache/', 'src/client/', 'bin/', 'test/scripts/'],
+    covers: "src/cli/kafka-tools: what bin/kafka-*.sh print, line by line beside Apache Kafka's",
+    touchedBy: ['src/cli/kafka-tools/', 'src/client/', 'bin/', 'test/scripts/'],
   },
   {
     name: 'tools',
@@ -123,7 +123,7 @@ const STAGES: readonly Stage[] = [
       'docker/',
       'src/config/environment.ts',
       'src/config/image-security.ts',
-      'src/cli/registry-settings.ts',
+      'src/cli/schema-registry/settings.ts',
       'test/container/',
     ],
   },
@@ -179,7 +179,7 @@ const STAGES: readonly Stage[] = [
     command: 'npm run interop -- cluster full-load --seed=$SEED --minutes=${MINUTES:-1}',
     covers:
       'src/broker/raft, src/broker/partition: three nodes under faults, and at full load (MINUTES=10: longer)',
-    touchedBy: ['src/broker/raft/', 'src/broker/partition/', 'src/link/', 'src/cli/cluster/'],
+    touchedBy: ['src/broker/raft/', 'src/broker/partition/', 'src/net/link.ts', 'src/cli/cluster/'],
   },
   {
     name: 'hand-over',
@@ -191,13 +191,14 @@ const STAGES: readonly Stage[] = [
     name: 'client',
     command: 'npm run interop -- recreated-topic old-brokers',
     covers: 'src/client: a target topic that is recreated; Apache Kafka 2.8.2 and 1.0.2',
-    touchedBy: ['src/client/', 'src/mirror/source.ts'],
+    touchedBy: ['src/client/', 'src/addons/mirror/source.ts'],
   },
   {
     name: 'mirror',
     command: 'npm run interop -- mirror',
-    covers: 'src/mirror: a copy of Apache Kafka 4.4 over SASL_SSL, by a user who may only read',
-    touchedBy: ['src/mirror/', 'src/cli/mirror', 'src/broker/assembly/mirror-target.ts'],
+    covers:
+      'src/addons/mirror: a copy of Apache Kafka 4.4 over SASL_SSL, by a user who may only read',
+    touchedBy: ['src/addons/mirror/', 'src/cli/mirror', 'src/broker/assembly/mirror-target.ts'],
   },
   {
     name: 'logs',
@@ -226,8 +227,8 @@ const STAGES: readonly Stage[] = [
   {
     name: 'mqtt',
     command: 'npm run interop -- mqtt',
-    covers: 'src/mqtt: real clients; 100,000 messages and commands, while all is killed',
-    touchedBy: ['src/mqtt/', 'src/cli/mqtt'],
+    covers: 'src/addons/mqtt: real clients; 100,000 messages and commands, while all is killed',
+    touchedBy: ['src/addons/mqtt/', 'src/cli/mqtt'],
   },
   {
     name: 'security',
@@ -266,57 +267,67 @@ const STAGES: readonly Stage[] = [
     name: 'streams',
     command:
       'npm run interop -- streams-cluster streams-upgrade streams-kills streams-failures streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
-    covers: 'src/streams: results while nodes or instances are killed, and beside its last release',
-    touchedBy: ['src/streams/', 'src/client/'],
+    covers:
+      'src/addons/streams: results while nodes or instances are killed, and beside its last release',
+    touchedBy: ['src/addons/streams/', 'src/client/'],
   },
   {
     name: 'streams-state',
     command:
       'npm run interop -- streams-state streams-kills streams-upgrade --state=disk --seed=$SEED && npm run interop -- streams-cluster --state=disk --protocol=streams --seed=$SEED --minutes=${MINUTES:-1}',
-    covers: 'src/streams: 1 GB on disk, standbys and the streams protocol, under kills',
-    touchedBy: ['src/streams/state/', 'src/streams/runtime/', 'src/client/streams-group-member.ts'],
+    covers: 'src/addons/streams: 1 GB on disk, standbys and the streams protocol, under kills',
+    touchedBy: [
+      'src/addons/streams/state/',
+      'src/addons/streams/runtime/',
+      'src/client/streams-group-member.ts',
+    ],
   },
   {
     name: 'operators',
     command: 'npx tsx test/apache/streams/seeds.ts --seed $SEED',
-    covers: "src/streams: windows and joins beside Java's TopologyTestDriver, 200 seeds",
-    touchedBy: ['src/streams/dsl/', 'src/streams/state/', 'test/apache/streams/'],
+    covers: "src/addons/streams: windows and joins beside Java's TopologyTestDriver, 200 seeds",
+    touchedBy: ['src/addons/streams/dsl/', 'src/addons/streams/state/', 'test/apache/streams/'],
   },
   {
     name: 'lab',
-    command: 'npm run build:pages && npx tsx test/lab/main.ts --seed $SEED',
+    command: 'npm run build:pages && npx tsx test/addons/lab/main.ts --seed $SEED',
     covers:
-      'src/lab in two browsers: every lesson, 200 random runs, ten minutes of a cluster, random learners',
-    touchedBy: ['src/lab/', 'src/page/'],
+      'src/addons/lab in two browsers: every lesson, 200 random runs, ten minutes of a cluster, random learners',
+    touchedBy: ['src/addons/lab/', 'src/addons/ui/'],
   },
   {
     name: 'lessons',
     command:
-      'SEEDS=200 npx vitest run test/lab/learner.test.ts && npm run build && npx tsx test/lab/terminal.ts',
+      'SEEDS=200 npx vitest run test/addons/lab/learner.test.ts && npm run build && npx tsx test/addons/lab/terminal.ts',
     covers: 'the lessons without a browser: 200 random learners, and their commands in a terminal',
-    touchedBy: ['src/lab/'],
+    touchedBy: ['src/addons/lab/'],
   },
   {
     name: 'demos',
     command: 'bash examples/verify.sh',
-    covers: 'src/streams and the examples: applications whose results are known beforehand',
-    touchedBy: ['src/streams/', 'examples/'],
+    covers: 'src/addons/streams and the examples: applications whose results are known beforehand',
+    touchedBy: ['src/addons/streams/', 'examples/'],
   },
   {
     name: 'registry',
     command:
-      'npx tsx test/registry/main.ts && npx tsx test/registry/verdicts/sizes.ts && npx tsx test/registry/verdicts/main.ts --seed $SEED && ' +
-      'npx tsx test/rest-proxy/beside-apache.ts',
+      'npx tsx test/addons/registry/main.ts && npx tsx test/addons/registry/verdicts/sizes.ts && npx tsx test/addons/registry/verdicts/main.ts --seed $SEED && ' +
+      'npx tsx test/addons/rest-proxy/beside-apache.ts',
     covers:
-      "src/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio; the REST proxy",
-    touchedBy: ['src/registry/', 'src/rest/', 'src/rest-proxy/', 'test/registry/'],
+      "src/addons/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio; the REST proxy",
+    touchedBy: [
+      'src/addons/registry/',
+      'src/net/rest/',
+      'src/addons/rest-proxy/',
+      'test/addons/registry/',
+    ],
   },
   {
     name: 'console',
     command:
       'npx tsx test/browser/main.ts && npx tsx test/browser/large.ts && npx tsx test/browser/many-topics.ts && npx tsx test/browser/cost.ts',
-    covers: 'src/console: what people do with it in Chromium, on Samsa and on Apache Kafka',
-    touchedBy: ['src/console/', 'src/page/', 'test/browser/'],
+    covers: 'src/addons/console: what people do with it in Chromium, on Samsa and on Apache Kafka',
+    touchedBy: ['src/addons/console/', 'src/addons/ui/', 'test/browser/'],
   },
   {
     name: 'bench',

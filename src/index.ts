@@ -6,30 +6,15 @@ import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
 import { StartFailure } from './config/start-failure.ts'
 import { refuseUnsupported } from './config/supported.ts'
-import { givenOptions, inWordsOfOptions } from './start-options.ts'
-import { type Logger, silentLogger } from './telemetry/log.ts'
-import { isTestRunner } from './test-runner.ts'
+import { givenOptions, inWordsOfOptions, type StartBrokerOptions } from './config/start-options.ts'
+import { silentLogger } from '../base/logger.ts'
+import { isTestRunner } from '../base/test-runner.ts'
 
 export type { BoundListener, LogTriggers, RunningBroker } from './broker/assembly/running.ts'
 export type { RetentionRound } from './broker/partition/rounds.ts'
+export type { StartBrokerOptions } from './config/start-options.ts'
 export { StartFailure } from './config/start-failure.ts'
-export { createLogger, type Logger, type LogOptions, silentLogger } from './telemetry/log.ts'
-
-/** Options of startBroker. */
-export interface StartBrokerOptions {
-  /** Keeps all data in memory; it ends with the broker. Default: false. */
-  readonly memory?: boolean
-  /** Port for clients. 0 takes a free port: see RunningBroker.listeners. Default: 9092. */
-  readonly port?: number
-  /** Data directory for topics and metadata. Default: ./samsa-data. */
-  readonly dataDir?: string
-  /** Kafka's configuration keys, such as { 'num.partitions': '3' }. */
-  readonly config?: Readonly<Record<string, string>>
-  /** Receives the broker's log lines. Default: none are written. */
-  readonly log?: Logger
-  /** Called once if the broker cannot continue and has stopped serving. */
-  readonly failed?: (error: unknown) => void
-}
+export { createLogger, type Logger, type LogOptions, silentLogger } from '../base/logger.ts'
 
 /**
  * Starts a broker in this process. Resolves when clients can connect, and rejects with

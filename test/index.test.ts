@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { startBroker, StartFailure } from '../src/index.ts'
-import { inWordsOfOptions } from '../src/start-options.ts'
-import { isTestRunner } from '../src/test-runner.ts'
+import { inWordsOfOptions } from '../src/config/start-options.ts'
+import { isTestRunner } from '../base/test-runner.ts'
 import { listFiles, readSource } from './support/source-tree.ts'
 
 /** What keeps a process alive, but for what the test runner itself holds. */
@@ -58,7 +58,7 @@ test('no sentence advises flags to a program', async () => {
     .filter(
       (name) =>
         /^(src|storage)\/.*\.ts$/.test(name) &&
-        !/^src\/(cli\/|console\/|lab\/|page\/|start-options)/.test(name),
+        !/^src\/(cli\/|addons\/(console|lab|ui)\/|simulation\/|config\/start-options)/.test(name),
     )
     .flatMap(
       (name) => readSource(name).text.match(/^(?!\s*(\/?\*|\/\/)).*['`].*[ (]--[a-z].*$/gm) ?? [],

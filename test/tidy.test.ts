@@ -6,18 +6,30 @@ import { describe, expect, test } from 'vitest'
 import { listFiles, readSource, root, type SourceFile } from './support/source-tree.ts'
 import { BOUNDED_SPREADS, countSpreadCalls } from './support/spreads.ts'
 
+/** The top-level order: a file imports only from its own line and from earlier lines. */
+const ORDER = [
+  /^(base|protocol|storage)\//,
+  /^src\/(config|net|security|telemetry)\//,
+  /^src\/client\//,
+  /^src\/(broker\/|index\.ts$)/,
+  /^src\/simulation\//,
+  /^src\/addons\//,
+  /^src\/testing\//,
+  /^src\/cli\//,
+]
+
 /** What a folder may import from, besides itself. The longest matching prefix counts. */
 const LAYERS: Record<string, readonly string[]> = {
   base: [],
   protocol: ['base'],
   storage: ['base', 'protocol'],
   'src/net': ['base', 'protocol', 'storage'],
-  'src/link': ['base', 'protocol', 'src/net'],
-  'src/broker/raft': ['base', 'protocol', 'storage', 'src/link'],
+  'src/net/link.ts': ['base', 'protocol', 'src/net'],
+  'src/broker/raft': ['base', 'protocol', 'storage', 'src/net/link.ts'],
   'src/broker/machine': ['base', 'protocol', 'storage'],
   'src/config': ['base', 'protocol', 'storage'],
   'src/telemetry': ['base', 'protocol', 'storage', 'src/net'],
-  'src/security': ['base', 'protocol', 'storage', 'src/net', 'src/config', 'src/rest/call.ts'],
+  'src/security': ['base', 'protocol', 'storage', 'src/net', 'src/config', 'src/net/rest/call.ts'],
   'src/broker/controller': ['LOW'],
   'src/broker/coordinator': ['LOW', 'src/broker/controller'],
   'src/broker/quotas': ['LOW', 'src/broker/controller'],
@@ -58,20 +70,27 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/broker/broker.ts',
   ],
   'src/client': ['base', 'protocol', 'src/net'],
-  'src/registry': ['base', 'protocol', 'src/net', 'src/client', 'src/rest', 'src/telemetry'],
-  'src/registry/formats': ['base'],
-  'src/registry/serde': ['base', 'src/net', 'src/rest', 'src/registry/formats'],
-  'src/streams': [
+  'src/addons/registry': [
+    'base',
+    'protocol',
+    'src/net',
+    'src/client',
+    'src/net/rest',
+    'src/telemetry',
+  ],
+  'src/addons/registry/formats': ['base'],
+  'src/addons/registry/serde': ['base', 'src/net', 'src/net/rest', 'src/addons/registry/formats'],
+  'src/addons/streams': [
     'base',
     'protocol',
     'storage',
     'src/net',
     'src/client',
     'src/security',
-    'src/registry/bundled-formats.ts',
+    'src/addons/registry/bundled-formats.ts',
   ],
-  'src/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
-  'src/mirror': [
+  'src/addons/mqtt': ['base', 'protocol', 'src/net', 'src/client'],
+  'src/addons/mirror': [
     'base',
     'protocol',
     'storage',
@@ -81,50 +100,57 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
     'src/broker/assembly/mirror-target.ts',
   ],
-  'src/rest': ['base', 'src/net', 'src/telemetry'],
-  'src/rest-proxy': [
+  'src/net/rest': ['base', 'src/net'],
+  'src/addons/rest-proxy': [
     'base',
     'protocol',
     'src/net',
     'src/client',
-    'src/rest',
-    'src/registry',
+    'src/net/rest',
+    'src/addons/registry',
     'src/telemetry',
   ],
-  'src/console': [
+  'src/addons/console': [
     'base',
     'protocol',
     'storage',
     'src/net',
     'src/client',
     'src/config',
-    'src/registry/serde',
+    'src/addons/registry/serde',
     'src/security',
     'src/telemetry',
   ],
-  'src/page': [],
-  'src/console/page': ['protocol/acls.ts', 'src/page', 'src/console'],
-  'src/lab': [
+  'src/addons/ui': [],
+  'src/addons/console/page': ['protocol/acls.ts', 'src/addons/ui', 'src/addons/console'],
+  'src/simulation': [
     'LOW',
     'src/broker/broker.ts',
     'src/client',
     'src/broker/coordinator/partition-for.ts',
     'src/broker/controller',
     'src/broker/partition',
-    'src/streams',
   ],
-  'src/lab/page': ['src/page', 'src/lab'],
+  'src/addons/lab': [
+    'LOW',
+    'src/simulation',
+    'src/broker/broker.ts',
+    'src/client',
+    'src/broker/coordinator/partition-for.ts',
+    'src/broker/controller',
+    'src/broker/partition',
+    'src/addons/streams',
+  ],
+  'src/addons/lab/page': ['src/simulation', 'src/addons/ui', 'src/addons/lab'],
   'src/testing': ['base', 'protocol', 'storage', 'src'],
   'src/cli': ['base', 'protocol', 'storage', 'src'],
   'src/index.ts': ['base', 'protocol', 'storage', 'src'],
-  'src/start-options.ts': ['src/config', 'src/index.ts'],
 }
 const LOW = [
   'base',
   'protocol',
   'storage',
   'src/net',
-  'src/link',
   'src/broker/raft',
   'src/broker/machine',
   'src/config',
@@ -177,9 +203,9 @@ const SEAMS: Record<string, RegExp> = {
   'storage/fs/kernel-lock.ts': /node:(fs|child_process)/,
   'storage/fs/node-fs.ts': /node:(fs|net)/,
   'storage/fs/node-lock.ts': /node:(fs|net)/,
-  'src/console/start-search.ts': /node:worker_threads/,
-  'src/console/search-thread.ts': /node:worker_threads/,
-  'src/registry/examiner-thread.ts': /node:worker_threads/,
+  'src/addons/console/start-search.ts': /node:worker_threads/,
+  'src/addons/console/search-thread.ts': /node:worker_threads/,
+  'src/addons/registry/examiner-thread.ts': /node:worker_threads/,
   'src/net/tcp-network.ts': /node:(net|dns)/,
   'src/net/tcp-socket.ts': /node:net/,
   'src/net/scratch-socket.ts': /node:net/,
@@ -209,6 +235,18 @@ const tests = files
   .map((name) => readSource(name))
 
 describe('layers', () => {
+  test('every file belongs to a top-level folder, and imports from no later one', () => {
+    const rank = (name: string): number => ORDER.findIndex((line) => line.test(name))
+    const wrong = sources.flatMap((file) =>
+      rank(file.path) === -1
+        ? [file.path]
+        : file.imports
+            .filter((to) => rank(to) > rank(file.path))
+            .map((to) => `${file.path} -> ${to}`),
+    )
+    expect(wrong).toEqual([])
+  })
+
   test('a file imports only from its own folder and the layers below it', () => {
     const wrong = sources.flatMap((file) =>
       file.imports
@@ -248,12 +286,12 @@ describe('layers', () => {
       [
         'src/index.ts',
         'src/cli/main.ts',
-        'src/console/page/main.tsx',
-        'src/lab/page/main.tsx',
-        'src/lab/worker/worker.ts',
+        'src/addons/console/page/main.tsx',
+        'src/addons/lab/page/main.tsx',
+        'src/addons/lab/worker/worker.ts',
         // Take the place of Node's modules there (scripts/pages.mjs).
-        ...files.filter((name) => name.startsWith('src/lab/worker/node/')),
-        'src/streams/index.ts',
+        ...files.filter((name) => name.startsWith('src/addons/lab/worker/node/')),
+        'src/addons/streams/index.ts',
         'src/testing/index.ts',
         'src/testing/jest.ts',
         'src/testing/node.ts',
@@ -312,7 +350,7 @@ describe('the four seams', () => {
 
 describe("Jest's sandbox", () => {
   /** These files test for the Maps that our own JSON parser creates, in their own realm. */
-  const parsedJson = /^src\/(registry\/(formats|serde)|rest-proxy)\//
+  const parsedJson = /^src\/addons\/(registry\/(formats|serde)|rest-proxy)\//
   const errors = '(?:Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error'
   const bytes = '\\w*Array|\\w*Buffer|DataView'
   const builtIn = new RegExp(

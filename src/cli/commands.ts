@@ -1,7 +1,7 @@
 // The commands of `samsa`, each loaded when it is called: `start` must not wait for the others.
 import { columns, type CommandDeclaration, helpOf } from './arguments.ts'
 import type { CommandContext } from './context.ts'
-import { asTyped } from './hints.ts'
+import { asTyped } from './shared/hints.ts'
 import { nearest } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { RUN_SERVERS, withRunDefaults } from './run/enclosing-run.ts'
@@ -22,122 +22,126 @@ const COMMANDS: readonly Command[] = [
     summary: 'Starts a broker in this terminal',
     run: async (context, words) => {
       const [{ start }, { startBroker }] = await Promise.all([
-        import('./start.ts'),
+        import('./start/command.ts'),
         import('../broker/local-broker.ts'),
       ])
       return start(context, words, startBroker)
     },
-    declaration: async () => (await import('./start.ts')).startDeclaration,
+    declaration: async () => (await import('./start/command.ts')).startDeclaration,
   },
   {
     name: 'cluster',
     summary: 'Runs several brokers as one cluster, and kills or pauses them',
-    run: async (context, words) => (await import('./cluster.ts')).cluster(context, words),
-    declaration: async () => (await import('./cluster.ts')).clusterDeclaration,
+    run: async (context, words) => (await import('./cluster/command.ts')).cluster(context, words),
+    declaration: async () => (await import('./cluster/command.ts')).clusterDeclaration,
   },
   {
     name: 'run',
     summary: 'Runs your tests, or another command, with a broker of its own',
-    run: async (context, words) => (await import('./run.ts')).run(context, words),
-    declaration: async () => (await import('./run.ts')).runDeclaration,
+    run: async (context, words) => (await import('./run/command.ts')).run(context, words),
+    declaration: async () => (await import('./run/command.ts')).runDeclaration,
   },
   {
     name: 'ready',
     summary: 'Says whether a broker answers, or waits until it does',
-    run: async (context, words) => (await import('./ready.ts')).ready(context, words),
-    declaration: async () => (await import('./ready.ts')).readyDeclaration,
+    run: async (context, words) => (await import('./ready/command.ts')).ready(context, words),
+    declaration: async () => (await import('./ready/command.ts')).readyDeclaration,
   },
   {
     name: 'topics',
     summary: 'Lists, creates, describes and deletes topics',
-    run: async (context, words) => (await import('./topics.ts')).topics(context, words),
-    declaration: async () => (await import('./topics.ts')).topicsDeclaration,
+    run: async (context, words) => (await import('./topics/command.ts')).topics(context, words),
+    declaration: async () => (await import('./topics/command.ts')).topicsDeclaration,
   },
   {
     name: 'produce',
     summary: 'Sends lines as records',
-    run: async (context, words) => (await import('./produce.ts')).produce(context, words),
-    declaration: async () => (await import('./produce.ts')).produceDeclaration,
+    run: async (context, words) => (await import('./produce/command.ts')).produce(context, words),
+    declaration: async () => (await import('./produce/command.ts')).produceDeclaration,
   },
   {
     name: 'consume',
     summary: 'Prints records as lines',
-    run: async (context, words) => (await import('./consume.ts')).consume(context, words),
-    declaration: async () => (await import('./consume.ts')).consumeDeclaration,
+    run: async (context, words) => (await import('./consume/command.ts')).consume(context, words),
+    declaration: async () => (await import('./consume/command.ts')).consumeDeclaration,
   },
   {
     name: 'transactions',
     summary: 'Lists, describes and aborts transactions',
     run: async (context, words) => {
-      return (await import('./transactions.ts')).transactions(context, words)
+      return (await import('./transactions/command.ts')).transactions(context, words)
     },
-    declaration: async () => (await import('./transactions.ts')).transactionsDeclaration,
+    declaration: async () => (await import('./transactions/command.ts')).transactionsDeclaration,
   },
   {
     name: 'schema-registry',
     summary: 'Runs a schema registry for any Kafka cluster',
     run: async (context, words) =>
-      (await import('./schema-registry.ts')).schemaRegistry(context, words),
-    declaration: async () => (await import('./schema-registry.ts')).schemaRegistryDeclaration,
+      (await import('./schema-registry/command.ts')).schemaRegistry(context, words),
+    declaration: async () =>
+      (await import('./schema-registry/command.ts')).schemaRegistryDeclaration,
   },
   {
     name: 'rest-proxy',
     summary: 'Runs a REST proxy for any Kafka cluster',
-    run: async (context, words) => (await import('./rest-proxy.ts')).restProxy(context, words),
-    declaration: async () => (await import('./rest-proxy.ts')).restProxyDeclaration,
+    run: async (context, words) =>
+      (await import('./rest-proxy/command.ts')).restProxy(context, words),
+    declaration: async () => (await import('./rest-proxy/command.ts')).restProxyDeclaration,
   },
   {
     name: 'console',
     summary: 'Shows any Kafka cluster in the browser',
-    run: async (context, words) => (await import('./console.ts')).runConsole(context, words),
-    declaration: async () => (await import('./console.ts')).consoleDeclaration,
+    run: async (context, words) =>
+      (await import('./console/command.ts')).runConsole(context, words),
+    declaration: async () => (await import('./console/command.ts')).consoleDeclaration,
   },
   {
     name: 'learn',
     summary: 'Opens lessons with a cluster that runs in the browser',
-    run: async (context, words) => (await import('./learn.ts')).learn(context, words),
-    declaration: async () => (await import('./learn.ts')).learnDeclaration,
+    run: async (context, words) => (await import('./learn/command.ts')).learn(context, words),
+    declaration: async () => (await import('./learn/command.ts')).learnDeclaration,
   },
   {
     name: 'mqtt',
     summary: 'Carries messages between an MQTT broker and Kafka',
-    run: async (context, words) => (await import('./mqtt.ts')).mqtt(context, words),
-    declaration: async () => (await import('./mqtt.ts')).mqttDeclaration,
+    run: async (context, words) => (await import('./mqtt/command.ts')).mqtt(context, words),
+    declaration: async () => (await import('./mqtt/command.ts')).mqttDeclaration,
   },
   {
     name: 'mirror',
     summary: 'Runs a broker with a copy of any Kafka cluster',
-    run: async (context, words) => (await import('./mirror.ts')).mirror(context, words),
-    declaration: async () => (await import('./mirror.ts')).mirrorDeclaration,
+    run: async (context, words) => (await import('./mirror/command.ts')).mirror(context, words),
+    declaration: async () => (await import('./mirror/command.ts')).mirrorDeclaration,
   },
   {
     name: 'config',
     summary: 'Prints the effective configuration',
-    run: async (context, words) => (await import('./config.ts')).config(context, words),
-    declaration: async () => (await import('./config.ts')).configDeclaration,
+    run: async (context, words) => (await import('./config/command.ts')).config(context, words),
+    declaration: async () => (await import('./config/command.ts')).configDeclaration,
   },
   {
     name: 'protocol',
     summary: 'Prints the messages of the protocol',
-    run: async (context, words) => (await import('./protocol.ts')).protocol(context, words),
-    declaration: async () => (await import('./protocol.ts')).protocolDeclaration,
+    run: async (context, words) => (await import('./protocol/command.ts')).protocol(context, words),
+    declaration: async () => (await import('./protocol/command.ts')).protocolDeclaration,
   },
   {
     name: 'log',
     summary: 'Prints and checks the files of logs',
-    run: async (context, words) => (await import('./log.ts')).log(context, words),
-    declaration: async () => (await import('./log.ts')).logDeclaration,
+    run: async (context, words) => (await import('./log/command.ts')).log(context, words),
+    declaration: async () => (await import('./log/command.ts')).logDeclaration,
   },
   {
     name: 'kafka',
     summary: "Takes the options of Apache Kafka's own tools",
-    run: async (context, words) => (await import('./apache/tools.ts')).apacheTool(context, words),
+    run: async (context, words) =>
+      (await import('./kafka-tools/tools.ts')).apacheTool(context, words),
   },
   {
     name: 'storage',
     summary: 'Prepares data directories as kafka-storage.sh does',
-    run: async (context, words) => (await import('./storage.ts')).storage(context, words),
-    declaration: async () => (await import('./storage.ts')).storageDeclaration,
+    run: async (context, words) => (await import('./storage/command.ts')).storage(context, words),
+    declaration: async () => (await import('./storage/command.ts')).storageDeclaration,
   },
 ]
 

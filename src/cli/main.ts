@@ -6,7 +6,7 @@ import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
 import type { CommandContext } from './context.ts'
-import { thisMachine } from './machine.ts'
+import { thisMachine } from './process/machine.ts'
 import { programName } from './platform/shell.ts'
 import { launcherSignal } from './platform/signals.ts'
 import {
@@ -16,7 +16,7 @@ import {
   stopSignal,
   tellLauncher,
   watchOutput,
-} from './process-life.ts'
+} from './process/process-life.ts'
 
 /** Runs the command line of this process; ends by setting the exit code. */
 export async function main(): Promise<void> {
@@ -59,9 +59,10 @@ function contextOfProcess(): CommandContext {
     }),
     machine: thisMachine(),
     openConsole: async (options) => {
-      return (await import('./console-door.ts')).openConsoleDoor(options)
+      return (await import('./console/door.ts')).openConsoleDoor(options)
     },
-    run: async (words, environment) => (await import('./child.ts')).runProgram(words, environment),
+    run: async (words, environment) =>
+      (await import('./process/child.ts')).runProgram(words, environment),
     programs: async () => (await import('./run/programs.ts')).programsHere(),
     stopSignal: process.env[OF_CLUSTER] === undefined ? stopSignal : stopSignalOfNode,
   }

@@ -1,7 +1,7 @@
 // The logger of a node, with a level that administrators can read and change while the node runs
 // (the BROKER_LOGGER resource, KIP-412). Apache Kafka has a logger for each Java class; Samsa has
 // only `root`.
-import { type Facts, isLogged, type Logger, type LogLevel } from './log.ts'
+import { type Facts, isLogged, type Logger, type LogLevel } from '../../base/logger.ts'
 
 /** Apache Kafka's level names, each with the least severe lines of Samsa that it lets through. */
 const LEVELS = {

@@ -3,7 +3,7 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import type { RunningBroker } from '../broker/assembly/running.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import { usageFailure } from '../config/start-failure.ts'
-import type { Logger } from '../telemetry/log.ts'
+import type { Logger } from '../../base/logger.ts'
 import type { Instruments } from './instruments.ts'
 
 export interface SingleBrokerOptions {

@@ -1,7 +1,7 @@
 // startKafka: its options, and the fixture that it gives to a test.
 import { StartFailure } from '../config/start-failure.ts'
-import { checkedOptions, inWordsOfOptions } from '../start-options.ts'
-import type { Logger } from '../telemetry/log.ts'
+import { checkedOptions, inWordsOfOptions } from '../config/start-options.ts'
+import type { Logger } from '../../base/logger.ts'
 import { checkUsers, type Users } from './access.ts'
 import { checkTopics } from './arguments.ts'
 import { TestKafka, type TopicDeclaration } from './kafka.ts'

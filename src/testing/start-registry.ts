@@ -1,16 +1,17 @@
 // The schema registry of a test: in memory, with the users and the certificate of its brokers.
+import type { StartedRegistry } from '../addons/registry/started-registry.ts'
 import { isSameSecret } from '../../base/same-secret.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 import type { Network } from '../net/network.ts'
-import { examine } from '../registry/bundled-formats.ts'
-import { memoryStore, openRegistryPort, Registry } from '../registry/index.ts'
-import type { RestGuard } from '../rest/port.ts'
+import { examine } from '../addons/registry/bundled-formats.ts'
+import { memoryStore, openRegistryPort, Registry } from '../addons/registry/index.ts'
+import type { RestGuard } from '../net/rest/port.ts'
 import { clientTls } from '../security/configured-stores.ts'
 import { serverTls } from '../security/listener-tls.ts'
-import { silentLogger } from '../telemetry/log.ts'
-import { isTestRunner } from '../test-runner.ts'
+import { silentLogger } from '../../base/logger.ts'
+import { isTestRunner } from '../../base/test-runner.ts'
 import type { StartKafkaOptions } from './start-kafka.ts'
-import type { Started, StartedRegistry } from './started.ts'
+import type { Started } from './started.ts'
 
 export async function startRegistry(
   { broker, instruments, access }: Started,

@@ -1,7 +1,7 @@
 // What the fixture holds of a broker that runs. In a file of its own and named in no public
 // declaration: its types would bring half of the broker into those of the package.
+import type { StartedRegistry } from '../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../broker/assembly/running.ts'
-import type { Socket, SocketEvents } from '../net/network.ts'
 import type { Access } from './access.ts'
 import type { Instruments } from './instruments.ts'
 import type { Nodes } from './nodes.ts'
@@ -20,16 +20,6 @@ export interface Started {
   /** The one for clients. */
   readonly port: number
   readonly registry?: StartedRegistry | undefined
-}
-
-export interface StartedRegistry {
-  readonly url: string
-  readonly port: number
-  /** Takes a connection that came to the port of another registry. */
-  accept(socket: Socket): SocketEvents
-  /** Called when the topics have been deleted. */
-  reset(): void
-  stop(): Promise<void>
 }
 
 export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {

@@ -56,7 +56,7 @@ test('--changed chooses by new, changed and committed files', () => {
   write('docker/run')
   commit()
   expect(names('--changed')).toEqual([])
-  write('src/mqtt/new.ts')
+  write('src/addons/mqtt/new.ts')
   expect(names('--changed')).toEqual(['mqtt'])
   commit()
   write('docker/run', 'changed')

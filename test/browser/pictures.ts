@@ -2,7 +2,7 @@
 // for them. Needs a build and Chromium.
 import { mkdirSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
-import { aclsOf, NEW_ACL } from '../../src/console/page/acl-form.ts'
+import { aclsOf, NEW_ACL } from '../../src/addons/console/page/acl-form.ts'
 import { call, register } from './scene.ts'
 import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 

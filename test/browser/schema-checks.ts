@@ -108,7 +108,7 @@ export const SCHEMA_CHECKS: Readonly<Record<string, Check>> = {
     const file = page.getByLabel('File for the value')
     await file.setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('no') })
     await page.getByRole('alert').waitFor()
-    await file.setInputFiles('test/registry/formats/protobuf-files/shop.desc')
+    await file.setInputFiles('test/addons/registry/formats/protobuf-files/shop.desc')
     await page.getByLabel('Message of the value').selectOption('shop.common.Rule')
     await visitor.button('Apply')
     await until(

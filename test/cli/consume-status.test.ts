@@ -1,10 +1,10 @@
 // What `samsa consume` and `samsa topics describe` report about a topic and its broker.
 import { expect, test } from 'vitest'
-import { consume } from '../../src/cli/consume.ts'
-import { topics } from '../../src/cli/topics.ts'
+import { consume } from '../../src/cli/consume/command.ts'
+import { topics } from '../../src/cli/topics/command.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { append, deleteTopic } from '../support/requests.ts'
-import { run } from './apache/run-tool.ts'
+import { run } from './kafka-tools/run-tool.ts'
 import { fakeContext } from './fake-context.ts'
 
 async function withOneRecord() {

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest'
 import { parseArguments } from '../../src/cli/arguments.ts'
-import { builtFiles } from '../../src/cli/built-files.ts'
+import { builtFiles } from '../../src/cli/shared/built-files.ts'
 import { readText } from '../../src/cli/context.ts'
-import { learn, learnDeclaration } from '../../src/cli/learn.ts'
+import { learn, learnDeclaration } from '../../src/cli/learn/command.ts'
 import { fakeContext } from './fake-context.ts'
 
 test('samsa learn needs nothing, and takes lessons of your own', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { mqtt } from '../../src/cli/mqtt.ts'
+import { mqtt } from '../../src/cli/mqtt/command.ts'
 import { fakeContext } from './fake-context.ts'
 
 test.each([

@@ -1,8 +1,8 @@
 // `samsa produce` to a real broker in memory: lines that it refuses, and a broker that goes away.
 import { expect, test } from 'vitest'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
-import { consume } from '../../src/cli/consume.ts'
-import { produce } from '../../src/cli/produce.ts'
+import { consume } from '../../src/cli/consume/command.ts'
+import { produce } from '../../src/cli/produce/command.ts'
 import { StartFailure } from '../../src/config/start-failure.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { clientOf, passing } from '../support/broker-client.ts'

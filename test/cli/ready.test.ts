@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ready } from '../../src/cli/ready.ts'
+import { ready } from '../../src/cli/ready/command.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { fakeContext } from './fake-context.ts'
 

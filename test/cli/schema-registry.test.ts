@@ -1,21 +1,21 @@
 // The registry in `samsa start` and alone: its settings, and who comes in. No schema is parsed here,
-// which the built formats do in a thread; test/registry/main.ts has them.
+// which the built formats do in a thread; test/addons/registry/main.ts has them.
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { CreateAcls } from '../../protocol/api/30-create-acls.ts'
 import { runCommand } from '../../src/cli/commands.ts'
 // Loaded with this file, not while a test waits.
-import '../../src/cli/control.ts'
-import { OtherPorts } from '../../src/cli/other-ports.ts'
-import { registrySettings } from '../../src/cli/registry-settings.ts'
-import '../../src/cli/schema-registry.ts'
-import '../../src/cli/start-registry.ts'
+import '../../src/cli/start/control-port.ts'
+import { OtherPorts } from '../../src/cli/start/other-ports.ts'
+import { registrySettings } from '../../src/cli/schema-registry/settings.ts'
+import '../../src/cli/schema-registry/command.ts'
+import '../../src/cli/start/schema-registry.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { loginOf } from '../../src/security/client-security.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
-import { silentLogger } from '../../src/telemetry/log.ts'
+import { silentLogger } from '../../base/logger.ts'
 import { fakeContext } from './fake-context.ts'
 
 const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule required'

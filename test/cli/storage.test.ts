@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { DescribeUserScramCredentials } from '../../protocol/api/50-describe-user-scram-credentials.ts'
-import { storage } from '../../src/cli/storage.ts'
+import { storage } from '../../src/cli/storage/command.ts'
 import { isFeatureSupported } from '../../src/broker/controller/features.ts'
 import { loadDirectory } from '../../src/broker/controller/load.ts'
 import { saltedPassword } from '../../src/security/scram.ts'

@@ -12,7 +12,7 @@ import {
 } from '../../src/client/admin.ts'
 import { type Client, connectClient } from '../../src/client/client.ts'
 import { commitOffsets, committedOffsets } from '../../src/client/group-offsets.ts'
-import { clientPort } from '../../src/lab/cluster.ts'
+import { clientPort } from '../../src/simulation/cluster.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 
 const GROUPS = ['a', 'b', 'c']

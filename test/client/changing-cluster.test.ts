@@ -9,7 +9,7 @@ import {
   produce,
   TransactionalProducer,
 } from '../../src/client/index.ts'
-import { clientPort, type ClusterOptions } from '../../src/lab/cluster.ts'
+import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 
 const T0 = { topic: 't', partition: 0 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { deleteTopics } from '../../src/client/admin.ts'
 import { Client, type ClientOptions, produce, type Producer } from '../../src/client/index.ts'
-import { clientPort, type ClusterOptions } from '../../src/lab/cluster.ts'
+import { clientPort, type ClusterOptions } from '../../src/simulation/cluster.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'
 
 export interface Outcome {

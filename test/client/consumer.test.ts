@@ -10,7 +10,7 @@ import {
   isPassing,
   produce,
 } from '../../src/client/index.ts'
-import { clientPort } from '../../src/lab/cluster.ts'
+import { clientPort } from '../../src/simulation/cluster.ts'
 import { BrokerBench } from '../support/broker-bench.ts'
 import { clientOf, passing, until } from '../support/broker-client.ts'
 import { ClusterBench } from '../support/cluster-bench.ts'

@@ -4,7 +4,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Follower, Link } from '../../src/client/index.ts'
-import { clientPort } from '../../src/lab/cluster.ts'
+import { clientPort } from '../../src/simulation/cluster.ts'
 import { moveLeader } from '../../src/testing/move-leader.ts'
 import { startHarness } from './cluster-harness.ts'
 

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
-import { writeClientFiles } from '../../src/cli/image-clients.ts'
+import { writeClientFiles } from '../../src/cli/start/image-clients.ts'
 import { bitnamiClientFiles, withImageSecurity } from '../../src/config/image-security.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { parseProperties } from '../../src/config/properties.ts'

@@ -4,7 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeShareRecord } from '../../src/broker/coordinator/share/record-codec.ts'
-import { recordsIn } from '../../src/lab/batches.ts'
+import { recordsIn } from '../../src/simulation/clients/batches.ts'
 import type { Endpoint } from '../apache/cluster.ts'
 import { apacheLibs, requireTool } from '../apache/libs.ts'
 import { programOutput } from '../apache/program.ts'

@@ -2,7 +2,7 @@
 import { errorName } from '../../protocol/errors.ts'
 
 import { putVarint } from '../../protocol/records/varint.ts'
-import { batchOf } from '../../src/lab/batches.ts'
+import { batchOf } from '../../src/simulation/clients/batches.ts'
 import type { Cluster } from '../apache/cluster.ts'
 import { batch } from '../oracle/batch.ts'
 import { encodeRequest, frame } from '../oracle/codec.ts'

@@ -1,8 +1,8 @@
 // Fixed seeds of the short runs. `npm run sim -- --groups --seed N` shows one of them, and
 // test/broken-rules plays this file with more seeds.
 import { expect, test } from 'vitest'
-import { scenes } from '../../src/lab/scenes.ts'
-import { playShortRun } from '../../src/lab/short-run.ts'
+import { scenes } from '../../src/simulation/scenes/scenes.ts'
+import { playShortRun } from '../../src/simulation/short-run.ts'
 import { seedsOf } from '../support/seeds.ts'
 
 test.each(seedsOf(1, 4 * scenes.length))('seed %i: clients recover by themselves', async (seed) => {

@@ -2,7 +2,7 @@
 // `npm run verify sim` plays many new ones.
 import { expect, test } from 'vitest'
 import { seedsOf } from '../support/seeds.ts'
-import { simulate, type SimulationOptions } from '../../src/lab/simulation.ts'
+import { simulate, type SimulationOptions } from '../../src/simulation/simulation.ts'
 
 const MINUTES = 0.2
 

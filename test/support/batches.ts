@@ -1,2 +1,2 @@
 // The lab's record batches, under the name that tests import.
-export * from '../../src/lab/batches.ts'
+export * from '../../src/simulation/clients/batches.ts'

@@ -3,7 +3,12 @@
 import { expect } from 'vitest'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import type { RunningBroker } from '../../src/broker/broker.ts'
-import { clientPort, Cluster, type ClusterOptions, controllerPort } from '../../src/lab/cluster.ts'
+import {
+  clientPort,
+  Cluster,
+  type ClusterOptions,
+  controllerPort,
+} from '../../src/simulation/cluster.ts'
 import type { Survival } from '../../storage/fs/memory-fs.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import { valuesIn } from './batches.ts'

@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
-import type { ClusterOptions } from '../../src/lab/cluster.ts'
+import type { ClusterOptions } from '../../src/simulation/cluster.ts'
 import type { Network } from '../../src/net/network.ts'
 import type { ServerTls } from '../../src/net/tls-server.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'

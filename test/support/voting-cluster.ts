@@ -3,7 +3,7 @@
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import { formatDirectory } from '../../src/broker/controller/format.ts'
-import { Cluster, controllerPort } from '../../src/lab/cluster.ts'
+import { Cluster, controllerPort } from '../../src/simulation/cluster.ts'
 
 const CLUSTER_ID = 'Xb3u5nTGQMK2y4bZfW9gKA'
 

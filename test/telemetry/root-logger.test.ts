@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createLogger } from '../../src/telemetry/log.ts'
+import { createLogger } from '../../base/logger.ts'
 import { RootLogger } from '../../src/telemetry/root-logger.ts'
 
 test('starts at the level of its target', () => {

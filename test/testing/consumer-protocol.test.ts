@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { connectClient } from '../../src/client/index.ts'
-import { LabConsumer } from '../../src/lab/consumer-client.ts'
+import { LabConsumer } from '../../src/simulation/clients/consumer-client.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 

@@ -5,7 +5,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Interceptor } from '../handlers/interceptor.ts'
 import type { Network } from '../../net/network.ts'
-import type { Logger } from '../../telemetry/log.ts'
+import type { Logger } from '../../../base/logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 
 export interface BrokerOptions {

@@ -1,6 +1,6 @@
 // One debug line for each answered request: API, version, client, what it was about, outcome, time.
 import type { RequestTrace } from '../handlers/dispatch.ts'
-import type { Logger } from '../../telemetry/log.ts'
+import type { Logger } from '../../../base/logger.ts'
 
 export function requestTrace(log: Logger): RequestTrace {
   return {

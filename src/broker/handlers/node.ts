@@ -19,7 +19,7 @@ import type { ShareCallKind, ShareExchange } from '../coordinator/share/messages
 import type { SharePartition } from '../coordinator/share/share-partition.ts'
 import type { ShareCoordinator } from '../coordinator/share-states.ts'
 import type { TransactionCoordinator } from '../coordinator/transactions.ts'
-import type { LinkCall } from '../../link/link.ts'
+import type { LinkCall } from '../../net/link.ts'
 import type { GateOptions } from '../../net/gate.ts'
 import type { Network } from '../../net/network.ts'
 import type { HostNames } from '../../net/host-names.ts'

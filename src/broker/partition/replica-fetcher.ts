@@ -12,7 +12,7 @@ import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Truncated } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import type { Link } from '../../link/link.ts'
+import type { Link } from '../../net/link.ts'
 import type { ReplicationThrottle } from '../quotas/replication-throttle.ts'
 import type { Partition } from './partition.ts'
 

@@ -1,6 +1,6 @@
 // What a node of the metadata quorum needs of the network.
 import type { Uuid } from '../../../base/uuid.ts'
-import type { Link } from '../../link/link.ts'
+import type { Link } from '../../net/link.ts'
 import type { Voter } from './control-records.ts'
 
 /** How voters reach each other. Absent where this node is the only one. */

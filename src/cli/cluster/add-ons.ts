@@ -1,6 +1,6 @@
 // A single broker can serve MQTT, a schema registry and a REST proxy, but a node of a cluster
 // cannot. The data directory does not record which it served, so these messages name all three.
-import { shellWord } from '../hints.ts'
+import { shellWord } from '../shared/hints.ts'
 import { addressText, clientAddress, type ClusterPlan, isHandedOver, settingsFile } from './plan.ts'
 
 export const ADD_ON_NOTE =

@@ -2,7 +2,7 @@
 // is. How a process is made is the caller's affair.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Question } from '../../telemetry/report.ts'
-import type { Report } from '../asking.ts'
+import type { Report } from '../process/asking.ts'
 import type { NodeSignal } from '../platform/signals.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 

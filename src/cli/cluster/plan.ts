@@ -19,7 +19,7 @@ import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { refuseUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
-import { bracketed, shellWord } from '../hints.ts'
+import { bracketed, shellWord } from '../shared/hints.ts'
 import { isDataAtUnescapedPath } from './unescaped-paths.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'

@@ -7,7 +7,7 @@ import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client, LATEST } from '../../client/index.ts'
 import type { CommandContext } from '../context.ts'
-import { parseAddress } from '../connection.ts'
+import { parseAddress } from '../shared/connection.ts'
 import type { LauncherStatus } from './launcher.ts'
 import { SAMSA } from './plan.ts'
 

@@ -3,7 +3,7 @@
 import type { Network } from '../../net/network.ts'
 import { Clusters } from '../../testing/clusters.ts'
 import type { ControlTarget } from '../../testing/control-port.ts'
-import { sharedPorts } from '../../testing/shared-port.ts'
+import { sharedPorts } from '../../net/shared-port.ts'
 import { startBrokers } from '../../testing/start-brokers.ts'
 import { createKafkaOn, type StartKafkaOptions } from '../../testing/start-kafka.ts'
 import type { Started } from '../../testing/started.ts'

@@ -5,7 +5,7 @@ import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/clusters.ts'
 import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
 import type { StartKafkaOptions } from '../../testing/start-kafka.ts'
-import type { Accept, Porter } from '../../testing/shared-port.ts'
+import type { Accept, Porter } from '../../net/shared-port.ts'
 import type { Connection, Program, Programs } from './programs.ts'
 
 /** What the processes look like in which test runners run tests beside each other. */

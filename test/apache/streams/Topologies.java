@@ -1,4 +1,4 @@
-// One small topology for each operator and window, by name. test/streams/topologies.ts has the same.
+// One small topology for each operator and window, by name. test/addons/streams/topologies.ts has the same.
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@
 //
 //   npx tsx test/apache/streams/seeds.ts [--seed FIRST] [--seeds COUNT] [--only PATTERN]
 import { parseArgs } from 'node:util'
-import { transcriptFor } from '../../streams/transcript.ts'
+import { transcriptFor } from '../../addons/streams/transcript.ts'
 import { input, runInJava } from './main.ts'
 
 const { values } = parseArgs({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { configuredFeatures } from '../../../src/broker/assembly/first-features.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import { Cluster } from '../../../src/lab/cluster.ts'
+import { Cluster } from '../../../src/simulation/cluster.ts'
 
 function featuresOf(release: string, hasUsers = false) {
   return configuredFeatures(loadConfig({ set: [`samsa.release.version=${release}`] }), hasUsers)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Cluster } from '../../../src/lab/cluster.ts'
+import { Cluster } from '../../../src/simulation/cluster.ts'
 
 test('a minimum in the settings that has no effect is told of at the start', async () => {
   const minima = ['1', '2', '1']

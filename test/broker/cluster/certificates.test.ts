@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { clientPort, controllerPort } from '../../../src/lab/cluster.ts'
+import { clientPort, controllerPort } from '../../../src/simulation/cluster.ts'
 import { issue } from '../../support/authority.ts'
 import { batchOf } from '../../support/batches.ts'
 import { produceDraft, produced } from '../../support/requests.ts'

@@ -1,8 +1,8 @@
 // How long writes with acks=all wait when the process that leads a partition is killed, and who is taken for
 // dead with it.
 import { expect, test } from 'vitest'
-import { SimulatedClient } from '../../../src/lab/client.ts'
-import { SimulatedProducer } from '../../../src/lab/producer.ts'
+import { SimulatedClient } from '../../../src/simulation/clients/client.ts'
+import { SimulatedProducer } from '../../../src/simulation/clients/producer.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'

@@ -5,7 +5,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
-import { clientPort, controllerPort } from '../../../src/lab/cluster.ts'
+import { clientPort, controllerPort } from '../../../src/simulation/cluster.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 
 const BROKERS = { endpointType: 1, includeClusterAuthorizedOperations: false }

@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { startBrokerOn } from '../../../src/broker/broker.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
-import { silentLogger } from '../../../src/telemetry/log.ts'
+import { silentLogger } from '../../../base/logger.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { ClusterBench } from '../../support/cluster-bench.ts'
 

@@ -15,7 +15,7 @@ import { readRequestHeader, responseHeaderVersion } from '../../../protocol/wire
 import { openRequest } from '../../../src/broker/controller/envelope.ts'
 import { RemoteController } from '../../../src/broker/controller/remote-controller.ts'
 import { askVoter } from '../../../src/broker/raft/requests.ts'
-import { Link } from '../../../src/link/link.ts'
+import { Link } from '../../../src/net/link.ts'
 import { BufferPool } from '../../../src/net/buffer-pool.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { heartbeat } from './harness.ts'

@@ -6,7 +6,7 @@ import { type RunningBroker, type Seams, startBrokerOn } from '../../../src/brok
 import { type Client, connectClient, consume, produce } from '../../../src/client/index.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
-import { silentLogger } from '../../../src/telemetry/log.ts'
+import { silentLogger } from '../../../base/logger.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 

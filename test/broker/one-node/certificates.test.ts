@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { AlterConfigs } from '../../../protocol/api/33-alter-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { clientPort } from '../../../src/lab/cluster.ts'
+import { clientPort } from '../../../src/simulation/cluster.ts'
 import { issue } from '../../support/authority.ts'
 import { TlsCluster } from '../../support/tls-cluster.ts'
 

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
-import { runProgram } from '../../../src/cli/child.ts'
+import { runProgram } from '../../../src/cli/process/child.ts'
 import { commandSpawner, type SpawnCommand } from '../../../src/cli/platform/spawn.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'samsa-spawn-'))

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { parseArguments } from '../../../src/cli/arguments.ts'
-import { consoleDeclaration } from '../../../src/cli/console.ts'
-import { readyDeclaration } from '../../../src/cli/ready.ts'
-import { restProxyDeclaration } from '../../../src/cli/rest-proxy.ts'
+import { consoleDeclaration } from '../../../src/cli/console/command.ts'
+import { readyDeclaration } from '../../../src/cli/ready/command.ts'
+import { restProxyDeclaration } from '../../../src/cli/rest-proxy/command.ts'
 import { withRunDefaults } from '../../../src/cli/run/enclosing-run.ts'
-import { topicsDeclaration } from '../../../src/cli/topics.ts'
+import { topicsDeclaration } from '../../../src/cli/topics/command.ts'
 
 const RUN = { SAMSA_RUN_BOOTSTRAP_SERVERS: 'run:1', SAMSA_RUN_COMMAND_CONFIG: '/run' }
 

@@ -4,7 +4,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { connectClient } from '../../../src/client/index.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 // Loaded with this file, not while a test waits.
-import '../../../src/cli/run.ts'
+import '../../../src/cli/run/command.ts'
 import { workerAmong } from '../../../src/cli/run/workers.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fakeContext } from '../fake-context.ts'

@@ -1,11 +1,11 @@
 // Lesson files of 9f0bcf9e, as teachers have copied them. Do not change them: they must keep playing.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { holds } from '../../../src/lab/conditions.ts'
-import { Lab } from '../../../src/lab/lab.ts'
-import { readLesson } from '../../../src/lab/lesson.ts'
-import { playSteps } from '../../../src/lab/script.ts'
-import { translate } from '../../../src/lab/translation.ts'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { playSteps } from '../../../src/addons/lab/script.ts'
+import { translate } from '../../../src/addons/lab/translation.ts'
 
 const textOf = (name: string) => readFileSync(new URL(`lessons/${name}`, import.meta.url), 'utf8')
 

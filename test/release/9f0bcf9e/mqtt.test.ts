@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { start } from '../../mqtt/own-port.ts'
+import { start } from '../../addons/mqtt/own-port.ts'
 import { DATA } from '../../support/broker-bench.ts'
 import { copyInto } from '../contents.ts'
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { onKafka } from '../../registry/bench.ts'
-import { proxied } from '../../rest-proxy/bench.ts'
+import { onKafka } from '../../addons/registry/bench.ts'
+import { proxied } from '../../addons/rest-proxy/bench.ts'
 import { DATA } from '../../support/broker-bench.ts'
 import { copyInto } from '../contents.ts'
 

@@ -8,7 +8,7 @@ import {
   NEWEST_RELEASED_LEVEL,
 } from '../../../broker/controller/releases.ts'
 import { directoryOfEntry } from '../../../config/directory-list.ts'
-import { size } from '../../log-print.ts'
+import { size } from '../../log/print.ts'
 import { hasPosixTools } from '../../platform/spawn.ts'
 import type { PartitionFacts, Survey } from './survey.ts'
 

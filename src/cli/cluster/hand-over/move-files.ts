@@ -3,7 +3,7 @@
 // Knows nothing of the launcher: the old nodes come with the commands that stop them.
 import type { Address } from '../../../net/network.ts'
 import { posixWord } from '../../platform/shell.ts'
-import { size } from '../../log-print.ts'
+import { size } from '../../log/print.ts'
 import { addressText } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
 import type { ReassignmentStep } from './reassignments.ts'

@@ -14,7 +14,7 @@ import { nameOf } from '../../../client/topic-partition.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
 import type { Network } from '../../../net/network.ts'
 import { PeerError } from '../../../net/peer.ts'
-import { parseAddress } from '../../connection.ts'
+import { parseAddress } from '../../shared/connection.ts'
 import type { LauncherStatus } from '../launcher.ts'
 
 export interface Reach {

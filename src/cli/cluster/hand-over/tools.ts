@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { freemem, totalmem } from 'node:os'
 import path from 'node:path'
-import { thisMachine } from '../../machine.ts'
+import { thisMachine } from '../../process/machine.ts'
 import type { Ran, Tools } from './apache-folder.ts'
 
 const PATIENCE_MS = 300_000

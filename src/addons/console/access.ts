@@ -1,0 +1,174 @@
+// ACLs and SCRAM users of the cluster. Passwords are salted here and never sent or kept.
+import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
+import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
+import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
+import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
+import { MIN_ITERATIONS, saltedPassword, SCRAM_TYPES } from '../../security/scram.ts'
+import type { Around } from './around.ts'
+import type { Acl, AclsFacts, Mechanism, NewPassword, UserFacts } from './contract.ts'
+import { Refused, refused } from './sentences.ts'
+
+/** In every table of codes: fits all in a filter. */
+const ANY = 1
+const SALT_BYTES = 32
+const MECHANISMS = Object.keys(SCRAM_TYPES) as readonly Mechanism[]
+
+export async function listAcls(around: Around): Promise<AclsFacts> {
+  const client = await around.client()
+  const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, {
+    resourceTypeFilter: ANY,
+    resourceNameFilter: null,
+    patternTypeFilter: ANY,
+    principalFilter: null,
+    hostFilter: null,
+    operation: ANY,
+    permissionType: ANY,
+  })
+  if (errorCode === errors.SECURITY_DISABLED) return { acls: null }
+  if (errorCode !== errors.NONE) throw refused('The ACLs are kept back', errorCode, errorMessage)
+  const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
+    entries.map(({ principal, host, operation, permissionType }): Acl => ({
+      principal,
+      host,
+      permission: PERMISSIONS[permissionType] ?? 'UNKNOWN',
+      operation: OPERATIONS[operation] ?? 'UNKNOWN',
+      resourceType: RESOURCE_TYPES[resourceType] ?? 'UNKNOWN',
+      resourceName,
+      patternType: PATTERN_TYPES[patternType] ?? 'UNKNOWN',
+    })),
+  )
+  const orderOf = (acl: Acl): string =>
+    [acl.principal, acl.resourceType, acl.resourceName, acl.operation, acl.host].join('\0')
+  return { acls: acls.toSorted((one, other) => (orderOf(one) < orderOf(other) ? -1 : 1)) }
+}
+
+export async function createAcls(
+  around: Around,
+  { acls }: { readonly acls: readonly Acl[] },
+): Promise<void> {
+  const creations = acls.map(codesOf)
+  const { results } = await (await around.client()).send(CreateAcls, { creations })
+  const failures = results.filter(({ errorCode }) => errorCode !== errors.NONE)
+  const [first] = failures
+  if (first === undefined) return
+  const what =
+    failures.length === acls.length
+      ? 'Nothing was added'
+      : `${failures.length} of ${acls.length} ACLs were not added`
+  throw refused(what, first.errorCode, first.errorMessage)
+}
+
+/** Deletes exactly this ACL. */
+export async function deleteAcl(around: Around, acl: Acl): Promise<void> {
+  const { operation, permissionType, ...codes } = codesOf(acl)
+  const filter = {
+    resourceTypeFilter: codes.resourceType,
+    resourceNameFilter: codes.resourceName,
+    patternTypeFilter: codes.resourcePatternType,
+    principalFilter: codes.principal,
+    hostFilter: codes.host,
+    operation,
+    permissionType,
+  }
+  const { filterResults } = await (await around.client()).send(DeleteAcls, { filters: [filter] })
+  const result = filterResults[0]!
+  const failed = [result, ...result.matchingAcls].find(({ errorCode }) => errorCode !== errors.NONE)
+  if (failed !== undefined) throw refused('The ACL stays', failed.errorCode, failed.errorMessage)
+  if (result.matchingAcls.length === 0) throw new Refused('There is no such ACL any more.', 404)
+}
+
+/** Refuses null, ANY and MATCH: in a filter they would delete other ACLs too. */
+function codesOf(acl: Acl) {
+  const text = (field: keyof Acl): string => {
+    const value: unknown = acl[field]
+    if (typeof value === 'string' && value !== '') return value
+    throw new Refused(`An ACL needs its ${field}.`, 400)
+  }
+  const code = (field: keyof Acl, names: readonly string[]): number => {
+    const allowed = names.filter((name) => !['UNKNOWN', 'ANY', 'MATCH'].includes(name))
+    if (allowed.includes(text(field))) return names.indexOf(text(field))
+    throw new Refused(`${field} is ${text(field)}: allowed is ${allowed.join(', ')}.`, 400)
+  }
+  return {
+    resourceType: code('resourceType', RESOURCE_TYPES),
+    resourceName: text('resourceName'),
+    resourcePatternType: code('patternType', PATTERN_TYPES),
+    principal: text('principal'),
+    host: text('host'),
+    operation: code('operation', OPERATIONS),
+    permissionType: code('permission', PERMISSIONS),
+  }
+}
+
+export async function listUsers(around: Around): Promise<UserFacts[]> {
+  const client = await around.client()
+  const reply = await client.send(DescribeUserScramCredentials, { users: null })
+  const { errorCode, errorMessage, results } = reply
+  if (errorCode !== errors.NONE) throw refused('The users are kept back', errorCode, errorMessage)
+  return results
+    .map(({ user, credentialInfos }) => ({
+      user,
+      mechanisms: MECHANISMS.filter((name) => {
+        return credentialInfos.some(({ mechanism }) => mechanism === SCRAM_TYPES[name])
+      }),
+    }))
+    .toSorted((one, other) => (one.user < other.user ? -1 : 1))
+}
+
+/** Makes the user where there is none. Its other mechanisms are removed, so that an old password
+ * stops working. */
+export async function setPassword(
+  around: Around,
+  { user: name, password, mechanisms }: NewPassword,
+): Promise<void> {
+  if (password === '') throw new Refused('The password is empty.', 400)
+  if (mechanisms.length === 0 || mechanisms.some((each) => !MECHANISMS.includes(each))) {
+    throw new Refused(`Choose ${MECHANISMS.join(', ')} or both.`, 400)
+  }
+  const before = await mechanismsOf(around, name)
+  // Kafka takes a user once in a request.
+  for (const mechanism of mechanisms) {
+    const salt = around.options.random.bytes(SALT_BYTES)
+    const upsertion = {
+      name,
+      mechanism: SCRAM_TYPES[mechanism],
+      iterations: MIN_ITERATIONS,
+      salt,
+      saltedPassword: saltedPassword(mechanism, password, salt, MIN_ITERATIONS),
+    }
+    const draft = { deletions: [], upsertions: [upsertion] }
+    const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
+    check(`The password for ${mechanism} was not set`, results)
+  }
+  for (const old of before) if (!mechanisms.includes(old)) await remove(around, name, old)
+}
+
+export async function deleteUser(
+  around: Around,
+  { user }: { readonly user: string },
+): Promise<void> {
+  const mechanisms = await mechanismsOf(around, user)
+  if (mechanisms.length === 0) throw new Refused(`There is no user ${user}.`, 404)
+  for (const mechanism of mechanisms) await remove(around, user, mechanism)
+}
+
+async function mechanismsOf(around: Around, name: string): Promise<readonly Mechanism[]> {
+  return (await listUsers(around)).find(({ user }) => user === name)?.mechanisms ?? []
+}
+
+async function remove(around: Around, name: string, mechanism: Mechanism): Promise<void> {
+  const draft = { deletions: [{ name, mechanism: SCRAM_TYPES[mechanism] }], upsertions: [] }
+  const { results } = await (await around.client()).send(AlterUserScramCredentials, draft)
+  check(`The password for ${mechanism} stays`, results)
+}
+
+function check(
+  what: string,
+  results: readonly { readonly errorCode: number; readonly errorMessage: string | null }[],
+): void {
+  const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
+  if (failed !== undefined) throw refused(what, failed.errorCode, failed.errorMessage)
+}

@@ -1,0 +1,91 @@
+// Who is connected to the brokers that this console belongs to, and what clients were refused.
+// Kafka's protocol tells neither.
+import { isBytes } from '../../../base/built-in-types.ts'
+import { minOf } from '../../../base/arrays.ts'
+import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
+import { adviceOn } from './advice.ts'
+import type { Around } from './around.ts'
+import type { AskedFacts, ClientFacts, ClientMetric, ClientsFacts } from './contract.ts'
+import { metricsIn } from './otlp.ts'
+
+export async function describeClients(around: Around): Promise<ClientsFacts> {
+  const reports = await around.reports({ about: 'clients' })
+  const at = around.options.clock.monotonic()
+  if (reports === undefined) return { clients: null, at, refusals: [], since: 0 }
+  const refusals = reports
+    .flatMap((each) => each.refusals)
+    .map((refusal) => ({ ...refusal, advice: adviceOn(refusal) }))
+  const pushed = reports.flatMap((each) => each.pushed)
+  return {
+    clients: grouped(
+      reports.flatMap((each) => each.connections),
+      (client) => metricsOf(around, pushed, client),
+    ),
+    at,
+    refusals: refusals.toSorted((one, other) => other.lastAt - one.lastAt),
+    since: minOf(reports.map(({ startedAt }) => startedAt)),
+  }
+}
+
+/** A client has a connection to each broker, and some have several. */
+function grouped(
+  connections: readonly ConnectionReport[],
+  metrics: (client: ConnectionReport) => ClientMetric[],
+): ClientFacts[] {
+  const groups = new Map<string, ConnectionReport[]>()
+  for (const connection of connections) {
+    const { clientId, software, host, user } = connection
+    const key = JSON.stringify([clientId, software, host, user])
+    const known = groups.get(key)
+    if (known === undefined) groups.set(key, [connection])
+    else known.push(connection)
+  }
+  const clients = Array.from(groups, ([key, all]): ClientFacts => {
+    const { clientId, software, host, user } = all[0]!
+    const asked = summed(all.flatMap((each) => each.asked))
+    const facts = { key, clientId, software, host, user, asked }
+    return { ...facts, connections: all.length, metrics: metrics(all[0]!) }
+  })
+  return clients.toSorted((one, other) => ((one.clientId ?? '') < (other.clientId ?? '') ? -1 : 1))
+}
+
+function summed(all: readonly AskedFacts[]): AskedFacts[] {
+  const byApi = new Map<string, AskedFacts>()
+  for (const one of all) {
+    const before = byApi.get(one.api)
+    if (before === undefined) {
+      byApi.set(one.api, one)
+      continue
+    }
+    const count = before.count + one.count
+    const ms =
+      one.ms === null || before.ms === null
+        ? (one.ms ?? before.ms)
+        : (one.ms * one.count + before.ms * before.count) / count
+    byApi.set(one.api, { api: one.api, count, refused: before.refused + one.refused, ms })
+  }
+  return [...byApi.values()].toSorted((one, other) => other.count - one.count)
+}
+
+/** Unfolded a client sends some hundred kilobytes at most. */
+const MOST_METRIC_BYTES = 16 * 1024 * 1024
+
+function metricsOf(
+  around: Around,
+  pushed: readonly PushedReport[],
+  { clientId, host }: ConnectionReport,
+): ClientMetric[] {
+  return pushed
+    .filter((each) => each.clientId === clientId && each.host === host)
+    .flatMap(({ compressionType, metrics }) => {
+      const bytes = Buffer.from(metrics, 'base64')
+      const plain = around.codecs.decompress(compressionType, bytes, MOST_METRIC_BYTES)
+      if (!isBytes(plain)) return []
+      try {
+        return metricsIn(plain)
+      } catch {
+        // Other people's bytes: a client that sends none of these has none to show.
+        return []
+      }
+    })
+}

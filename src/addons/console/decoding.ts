@@ -1,0 +1,187 @@
+// Decodes keys and values for one question of the page. Decoding is synchronous, because the bytes
+// of records are lent; schemas that were missing are noted, and fetched between two passes.
+import { decodeHeaders, RecordCursor } from '../../../protocol/records/index.ts'
+import { RegistryError } from '../registry/serde/index.ts'
+import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
+import type { Decoded, Decoders } from './contract.ts'
+import { bufferOf } from './plain-codecs.ts'
+import type { Codec, Schemas } from './schemas.ts'
+import { isAboutSchemas } from './sentences.ts'
+
+export type Part = 'key' | 'value'
+
+/** undefined: the part is shown as it is. */
+export type DecodedParts = { readonly [Name in Part]?: Decoded | undefined }
+
+export type DecodedAt = (part: Part) => Decoded | undefined
+
+type Headers = Parameters<typeof schemaHeader>[0]
+
+interface Parts {
+  readonly key: Uint8Array | null
+  readonly value: Uint8Array | null
+  readonly headers: Headers
+}
+
+const PARTS = ['key', 'value'] as const
+const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
+/** Other binary data may begin with a zero byte too. After so many ids that the registry does not
+ * have, it is not asked for further ones of that part. */
+const MOST_UNKNOWN = 50
+/** Without a registry, only bytes with a lower id are said to need one. */
+const MOST_LIKELY_ID = 1_000_000
+const LONG_BYTES = 8
+const IN_HEADER_NAMES = Buffer.from('_schema_id')
+
+export class Decoding {
+  readonly #schemas: Schemas
+  readonly #isWanted: boolean
+  /** undefined: by the registry. */
+  readonly #codecs: { readonly [Name in Part]: Codec | undefined }
+  /** Every schema that was asked for, with the sentence of its failure. */
+  readonly #asked = new Map<SchemaKey, string | undefined>()
+  readonly #missing = new Map<SchemaKey, Part>()
+  readonly #unknown = { key: 0, value: 0 }
+  /** Why the registry is not asked again: it does not answer, or refuses this user. */
+  #outage: string | undefined
+
+  /** Without `decoders` nothing is decoded. Throws Refused or InvalidSchema. */
+  constructor(schemas: Schemas, decoders: Decoders | undefined) {
+    const { key, value } = decoders ?? {}
+    this.#schemas = schemas
+    this.#isWanted = decoders !== undefined
+    this.#codecs = { key: key && schemas.codec(key), value: value && schemas.codec(value) }
+  }
+
+  /** Runs `pass` until it has met no schema that was not asked for. */
+  async complete<Result>(pass: () => Result | Promise<Result>): Promise<Result> {
+    for (;;) {
+      const result = await pass()
+      if (this.#missing.size === 0) return result
+      await this.#fetch()
+    }
+  }
+
+  record({ key, value, headers }: Parts): DecodedParts {
+    return { key: this.#part('key', key, headers), value: this.#part('value', value, headers) }
+  }
+
+  /** The record on which the cursor stands. Each part is decoded when it is first looked at. */
+  at(cursor: RecordCursor): DecodedAt {
+    const headers = cursor.headerCount === 0 ? [] : decodeHeaders(cursor)
+    const found: { [Name in Part]?: Decoded | undefined } = {}
+    return (part) => (found[part] ??= this.#part(part, bytesAt(cursor, part), headers))
+  }
+
+  /** Fetches the schemas of a batch's records. Resolves with a copy of the records, whose bytes
+   * are only lent. Returns undefined when none of them is decoded. */
+  prepare(records: Uint8Array, count: number): Promise<Uint8Array> | undefined {
+    let isDecoded = this.#codecs.key !== undefined || this.#codecs.value !== undefined
+    if (this.#isWanted && this.#schemas.records !== undefined) {
+      const hasHeaders = bufferOf(records).includes(IN_HEADER_NAMES)
+      const cursor = new RecordCursor().at(records, 0, records.length, count)
+      while (cursor.next()) {
+        if (!hasHeaders && !mayNameSchema(cursor)) continue
+        const headers = hasHeaders ? decodeHeaders(cursor) : []
+        for (const part of PARTS) {
+          const bytes = this.#codecs[part] === undefined ? bytesAt(cursor, part) : null
+          const key = bytes === null ? undefined : schemaKeyOf(bytes, schemaHeader(headers, part))
+          if (key !== undefined && !this.#asked.has(key)) this.#missing.set(key, part)
+          isDecoded ||= key !== undefined
+        }
+      }
+    }
+    if (!isDecoded) return undefined
+    const copy = Buffer.from(records)
+    return this.#fetch().then(() => copy)
+  }
+
+  #part(part: Part, bytes: Uint8Array | null, headers: Headers): Decoded | undefined {
+    if (bytes === null || !this.#isWanted) return undefined
+    const codec = this.#codecs[part]
+    if (codec !== undefined) {
+      const { format, isJson } = codec
+      return attempt(() => ({ format, isJson, text: codec.decode(bytes) }))
+    }
+    const header = schemaHeader(headers, part)
+    const key = schemaKeyOf(bytes, header)
+    if (key === undefined) return undefined
+    const decoded = attempt(() => this.#bySchema(part, key, bytes, header))
+    // A 64-bit number begins with a zero byte too.
+    const isLong = header === undefined && bytes.length === LONG_BYTES
+    return decoded !== undefined && 'problem' in decoded && isLong ? undefined : decoded
+  }
+
+  #bySchema(
+    part: Part,
+    key: SchemaKey,
+    bytes: Uint8Array,
+    header: Uint8Array | undefined,
+  ): Decoded | undefined {
+    const { records } = this.#schemas
+    if (records === undefined) {
+      if (typeof key === 'number' && key > MOST_LIKELY_ID) return undefined
+      const how = 'samsa console --schema-registry URL reads it.'
+      return { problem: `It looks like a record with schema ${key} of a registry: ${how}` }
+    }
+    const failure = this.#asked.get(key)
+    if (failure !== undefined) return { problem: failure }
+    const found = records.decodeKnown(bytes, header)
+    if (found === undefined) {
+      const problem = this.#hopeless(part)
+      if (problem === undefined && !this.#asked.has(key)) this.#missing.set(key, part)
+      return { problem: problem ?? `Schema ${key} is not at hand: there are too many others.` }
+    }
+    const { id, type, name, json: text } = found
+    const format = `${FORMATS[type]}${name === undefined ? '' : ` ${name}`}, schema ${id || key}`
+    const schema = { id, ...(type === 'PROTOBUF' && name !== undefined && { message: name }) }
+    return { format, isJson: true, text, ...(id > 0 && { schema }) }
+  }
+
+  /** Why no further schema is fetched for this part. */
+  #hopeless(part: Part): string | undefined {
+    if (this.#unknown[part] < MOST_UNKNOWN) return this.#outage
+    return `The registry lacks most of the schemas that these ${part}s seem to name.`
+  }
+
+  async #fetch(): Promise<void> {
+    for (const [key, part] of this.#missing) {
+      if (this.#hopeless(part) === undefined) this.#asked.set(key, await this.#failureOf(key, part))
+    }
+    this.#missing.clear()
+  }
+
+  async #failureOf(key: SchemaKey, part: Part): Promise<string | undefined> {
+    try {
+      await this.#schemas.registry().registry.schema(key)
+      return undefined
+    } catch (error) {
+      if (!isAboutSchemas(error)) throw error
+      if (error instanceof RegistryError && error.status === 404) {
+        this.#unknown[part]++
+        return `It names schema ${key}, which the registry does not have.`
+      }
+      if (error instanceof RegistryError) this.#outage = error.message
+      return error.message
+    }
+  }
+}
+
+function attempt(decode: () => Decoded | undefined): Decoded | undefined {
+  try {
+    return decode()
+  } catch (error) {
+    if (isAboutSchemas(error)) return { problem: error.message }
+    throw error
+  }
+}
+
+function mayNameSchema({ bytes, keyStart, keyLength, valueStart, valueLength }: RecordCursor) {
+  return (keyLength > 0 && bytes[keyStart] === 0) || (valueLength > 0 && bytes[valueStart] === 0)
+}
+
+function bytesAt(cursor: RecordCursor, part: Part): Uint8Array | null {
+  const start = part === 'key' ? cursor.keyStart : cursor.valueStart
+  const length = part === 'key' ? cursor.keyLength : cursor.valueLength
+  return length < 0 ? null : cursor.bytes.subarray(start, start + length)
+}

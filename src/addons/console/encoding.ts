@@ -1,0 +1,75 @@
+// Turns the text of the form into bytes, by a codec or a schema of the registry, and tells the form
+// which schemas there are.
+import type { OutgoingRecord } from '../../client/index.ts'
+import { InvalidRecord, messagesOfFile, type RegisteredSchema } from '../registry/serde/index.ts'
+import { messagesOf } from '../registry/serde/record-codec.ts'
+import { SCHEMA_HEADERS } from '../registry/serde/wire.ts'
+import type { Around } from './around.ts'
+import type { Encoder, Encoders, SchemaFacts, SchemaFile, SchemaName } from './contract.ts'
+import { Refused } from './sentences.ts'
+
+/** Rejects with Refused, which names the record, before any of them is written. */
+export async function encoded(
+  around: Around,
+  records: readonly OutgoingRecord[],
+  encoders: Encoders,
+): Promise<readonly OutgoingRecord[]> {
+  let all = records
+  for (const part of ['key', 'value'] as const) {
+    const encoder = encoders[part]
+    if (encoder === undefined) continue
+    const writer = await writerOf(around, encoder)
+    all = all.map((record, index) => {
+      const text = record[part]
+      if (text === null) return record
+      // The new bytes name their schema themselves: this header would name another one.
+      const headers = (record.headers ?? []).filter(({ key }) => key !== SCHEMA_HEADERS[part])
+      try {
+        return { ...record, headers, [part]: writer.encode(Buffer.from(text).toString()) }
+      } catch (error) {
+        if (!(error instanceof InvalidRecord)) throw error
+        const which = records.length === 1 || part === 'key' ? '' : ` of record ${index + 1}`
+        throw new Refused(`The ${part}${which} does not fit. ${error.message}`, 400)
+      }
+    })
+  }
+  return all
+}
+
+async function writerOf(
+  around: Around,
+  encoder: Encoder,
+): Promise<{ encode(text: string): Buffer }> {
+  if (encoder.as !== 'registry') return around.schemas.codec(encoder)
+  return around.schemas.registry().writer(await schemaNamed(around, encoder), encoder.message)
+}
+
+function schemaNamed({ schemas }: Around, name: SchemaName): Promise<RegisteredSchema> {
+  const { registry } = schemas.registry()
+  if ('subject' in name) return registry.version(name.subject)
+  if (Number.isInteger(name.id)) return registry.schema(name.id)
+  throw new Refused('A schema is named by a subject, or by an id that is a number.', 400)
+}
+
+export async function listSubjects({ schemas }: Around): Promise<readonly string[]> {
+  return (await schemas.records?.registry.subjects())?.toSorted() ?? []
+}
+
+export async function describeSchema(around: Around, name: SchemaName): Promise<SchemaFacts> {
+  const { id, schema } = await schemaNamed(around, name)
+  const messages = schema.type === 'PROTOBUF' ? messagesOf(schema.model) : []
+  return { id, text: schema.canonical, messages: messages.map(({ type }) => type.fullName) }
+}
+
+/** Rejects with InvalidSchema for a file that is of no use. */
+export async function describeSchemaFile(
+  { schemas }: Around,
+  file: SchemaFile,
+): Promise<Pick<SchemaFacts, 'messages'>> {
+  if (file.as === 'protobuf') {
+    const messages = messagesOfFile(Buffer.from(file.base64, 'base64'))
+    if (messages.length > 0) return { messages }
+  }
+  schemas.codec(file)
+  return Promise.resolve({ messages: [] })
+}

@@ -1,0 +1,102 @@
+// Writes the records of a topic, or those that a search finds, as text to download.
+import {
+  BatchView,
+  decodeRecord,
+  nextBatch,
+  RecordCursor,
+} from '../../../protocol/records/index.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { Content, Decoded, Decoders, SearchWish, WholeRecord } from './contract.ts'
+import { Decoding } from './decoding.ts'
+import { partitionsOf } from './leaders.ts'
+import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
+import { IN_ONE_STEP, type Piece, readNewestFirst } from './newest-first.ts'
+import { recordsOf } from './search.ts'
+import { contentOf } from './shown.ts'
+import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
+
+/** With `isDecoded` keys and values are written as their decoded text, not as their bytes. */
+type ExportWish = SearchWish & { readonly format: TransferFormat; readonly isDecoded?: boolean }
+
+export function keepDecoders(
+  { schemas, options }: Around,
+  decoders: Decoders,
+): Promise<{ id: string }> {
+  const id = Buffer.from(options.random.bytes(8)).toString('hex')
+  schemas.keep(id, decoders)
+  return Promise.resolve({ id })
+}
+
+/** Partition after partition, oldest first, up to the end that there was at the beginning. */
+export async function* exportRecords(around: Around, wish: ExportWish): AsyncGenerator<string> {
+  const { topic, format, since = -Infinity, until = Infinity } = wish
+  const isAll = wish.text === undefined && wish.expression === undefined
+  const matcher = isAll ? undefined : matcherFor(wish)
+  const { isDecoded = false } = wish
+  const decoding = new Decoding(around.schemas, isAll && !isDecoded ? undefined : wish.decoders)
+  const client = await around.client()
+  const partitions = await partitionsOf(client, topic, wish.partitions)
+  const starts = await listOffsets(client, topic, partitions, EARLIEST)
+  const ends = await listOffsets(client, topic, partitions, LATEST)
+  const ranges = partitions.map((partition) => {
+    return { partition, start: starts.get(partition)!, end: ends.get(partition)! }
+  })
+  const lineOf = format === 'csv' ? csvLineOf : jsonLineOf
+  if (format === 'csv') yield `${CSV_HEAD}\n`
+  yield* around.stream(async function* (own): AsyncGenerator<string> {
+    for await (const piece of readNewestFirst(own, topic, ranges, IN_ONE_STEP)) {
+      const lines: string[] = []
+      for (const record of await recordsIn(around, piece, { matcher, decoding, isDecoded })) {
+        const { timestamp } = record
+        if (timestamp >= since && timestamp < until) lines.push(`${lineOf(record)}\n`)
+      }
+      if (lines.length > 0) yield lines.join('')
+    }
+  })
+}
+
+interface Reading {
+  readonly matcher: Matcher | undefined
+  readonly decoding: Decoding
+  readonly isDecoded: boolean
+}
+
+async function recordsIn(
+  { codecs }: Around,
+  { bytes, partition, from, to, isAborted }: Piece,
+  { matcher, decoding, isDecoded }: Reading,
+): Promise<WholeRecord[]> {
+  const found: WholeRecord[] = []
+  const batch = new BatchView(bytes)
+  const cursor = new RecordCursor()
+  for (let at = 0; at < bytes.length; at += nextBatch(bytes, at, bytes.length)) {
+    batch.at(bytes, at)
+    if (batch.isControl || isAborted(batch.baseOffset)) continue
+    const lent = recordsOf(batch, codecs)
+    const prepared = decoding.prepare(lent, batch.recordCount)
+    const records = prepared === undefined ? lent : await prepared
+    cursor.at(records, 0, records.length, batch.recordCount)
+    while (cursor.next()) {
+      const offset = batch.baseOffset + cursor.offsetDelta
+      if (offset < from || offset >= to) continue
+      const decoded = prepared && decoding.at(cursor)
+      if (matcher !== undefined && !matcher.fits(cursor, batch, partition, decoded)) continue
+      const shown = isDecoded ? decoded : undefined
+      const { key, value, headers } = decodeRecord(batch, cursor)
+      found.push({
+        partition,
+        offset,
+        timestamp: timestampOf(batch, cursor),
+        key: textOf(shown?.('key')) ?? contentOf(key),
+        value: textOf(shown?.('value')) ?? contentOf(value),
+        headers: headers.map((header) => [header.key, contentOf(header.value)]),
+      })
+    }
+  }
+  return found
+}
+
+function textOf(decoded: Decoded | undefined): Content {
+  return decoded !== undefined && 'text' in decoded ? { text: decoded.text } : null
+}

@@ -1,0 +1,130 @@
+// How much a group has left to read, and in which partitions that is not known.
+import { errors } from '../../../protocol/errors.ts'
+import {
+  EARLIEST,
+  type GroupOffsets,
+  LATEST,
+  type TopicMetadata,
+  topicOffsets,
+} from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { GroupLag, GroupOffset, Hold } from './contract.ts'
+import type { GroupPlace, GroupPlaces } from './group-places.ts'
+import { holdsIn } from './held-groups.ts'
+import { countReadable } from './readable-records.ts'
+
+/** Counting records means fetching them, and pages refresh often. A larger lag is a difference of
+ * offsets, in which a few transaction markers do not matter. */
+const MAX_COUNTED_LAG = 100
+const MAX_COUNTED_BYTES = 64 * 1024
+
+/** What the leaders say of the partitions of some topics. */
+export interface Logs {
+  readonly topics: readonly TopicMetadata[]
+  /** 0 for a topic that is deleted; missing where the cluster does not say. */
+  readonly partitionCounts: ReadonlyMap<string, number>
+  readonly starts: GroupOffsets
+  readonly ends: GroupOffsets
+  /** By `topic partition`. */
+  readonly holds: ReadonlyMap<string, Hold>
+}
+
+export async function logsOf(around: Around, names: readonly string[]): Promise<Logs> {
+  const client = await around.client()
+  const topics = names.length === 0 ? [] : (await client.metadata([...new Set(names)])).topics
+  const [starts, ends] = await Promise.all([
+    topicOffsets(client, topics, EARLIEST),
+    topicOffsets(client, topics, LATEST),
+  ])
+  const told = topics.filter(({ errorCode }) => {
+    return errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+  })
+  const partitionCounts = new Map(told.map(({ name, partitions }) => [name!, partitions.length]))
+  return { topics, partitionCounts, starts, ends, holds: await holdsIn(around, topics, ends) }
+}
+
+export type PartitionLag = Omit<GroupOffset, 'member'>
+
+/** Of all partitions of these topics, also of those in which the group has never been. */
+export async function lagsIn(
+  around: Around,
+  topics: readonly string[],
+  places: GroupPlaces,
+  logs: Logs,
+): Promise<PartitionLag[]> {
+  const lags = topics.map(async (topic) => {
+    const rows = offsetLagsIn(topic, places, logs)
+    const counts = await smallLagsOf(around, rows, places, logs)
+    return rows.map((row) => {
+      const count = counts?.get(row.partition)
+      return count === undefined ? row : { ...row, lag: Math.min(count, row.lag!) }
+    })
+  })
+  return (await Promise.all(lags)).flat()
+}
+
+/** Counts the readable records in the partitions of one topic that have a small lag. */
+async function smallLagsOf(
+  around: Around,
+  rows: readonly PartitionLag[],
+  places: GroupPlaces,
+  logs: Logs,
+): Promise<Map<number, number> | undefined> {
+  const ranges = rows.flatMap(({ topic, partition, committed, start, end, lag }) => {
+    const from = Math.max(committed ?? 0, start ?? 0)
+    if (lag === null || lag === 0 || end === null || end - from > MAX_COUNTED_LAG) return []
+    // Share groups read aborted records by default. For consumer groups Kafka does not report the
+    // isolation level, but only those that skip aborted records can stay behind them for ever.
+    const readsAborted = places.get(topic)?.get(partition)?.lag !== undefined
+    return [{ partition, from, end, readsAborted }]
+  })
+  const topic = logs.topics.find(({ name }) => name === rows[0]?.topic)
+  if (topic === undefined || ranges.length === 0) return undefined
+  const counting = countReadable(await around.client(), topic, ranges, {
+    codecs: around.codecs,
+    fetchBytes: MAX_COUNTED_BYTES,
+    isEnough: ({ bytes }) => bytes >= MAX_COUNTED_BYTES,
+  })
+  // The difference of offsets is still worth showing if the records cannot be read.
+  return counting.catch(() => undefined)
+}
+
+function offsetLagsIn(topic: string, places: GroupPlaces, logs: Logs): PartitionLag[] {
+  const count = logs.partitionCounts.get(topic)
+  const own = places.get(topic) ?? new Map<number, GroupPlace>()
+  const partitions = new Set([...Array.from({ length: count ?? 0 }).keys(), ...own.keys()])
+  return [...partitions]
+    .toSorted((one, other) => one - other)
+    .map((partition) => {
+      const place = own.get(partition)
+      const start = logs.starts.get(topic)?.get(partition) ?? null
+      const end = logs.ends.get(topic)?.get(partition) ?? null
+      const isDeleted = count !== undefined && partition >= count
+      const lag = place === undefined || end === null ? null : lagAt(place, start ?? 0, end)
+      const committed = place?.offset ?? null
+      const hold = logs.holds.get(`${topic} ${partition}`)
+      // A group beyond the last stable offset reads uncommitted records.
+      const isHeld = hold !== undefined && (committed ?? 0) <= hold.offset
+      const row = { topic, partition, committed, start, end, isDeleted, lag }
+      return isHeld ? { ...row, heldBy: hold } : row
+    })
+}
+
+/** Records before the log start cannot be read any more. */
+function lagAt({ offset, lag }: GroupPlace, start: number, end: number): number | null {
+  const readable = Math.max(0, end - Math.max(offset, start))
+  return lag === null ? null : Math.min(readable, lag ?? readable)
+}
+
+/** Nothing is left where there are no records, whether or not the group has begun there. */
+export function totalOf(rows: readonly PartitionLag[]): GroupLag {
+  const all = rows
+    .filter(({ isDeleted }) => !isDeleted)
+    .map(({ lag, start, end }) => lag ?? (end !== null && end === start ? 0 : null))
+  const known = all.filter((lag) => lag !== null)
+  return {
+    lag: known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0),
+    unknownLags: all.length - known.length,
+    ...(rows.some(({ heldBy }) => heldBy !== undefined) ? { isHeld: true } : {}),
+  }
+}

@@ -1,0 +1,65 @@
+// The members of groups and what each of them reads, for groups of all protocols: one request for
+// each kind of group and each node.
+import {
+  type Client,
+  type DescribedGroup,
+  type DescribedMember,
+  describeGroups as describeAt,
+  type GroupType,
+  type TopicPartitions,
+} from '../../client/index.ts'
+import type { GroupMemberFacts } from './contract.ts'
+
+interface Coordinated {
+  readonly group: string
+  readonly type: GroupType
+  readonly node: number
+}
+
+export async function describeGroups(
+  client: Client,
+  groups: readonly Coordinated[],
+): Promise<Map<string, DescribedGroup>> {
+  const lots = new Map<string, Coordinated[]>()
+  for (const each of groups) {
+    const lot = `${each.type} ${each.node}`
+    const known = lots.get(lot)
+    if (known === undefined) lots.set(lot, [each])
+    else known.push(each)
+  }
+  const found = await Promise.all(
+    Array.from(lots.values(), (lot) => {
+      const { type, node } = lot[0]!
+      const names = lot.map(({ group }) => group)
+      return describeAt(client, type, names, node)
+    }),
+  )
+  return new Map(found.flat().map((group) => [group.groupId, group]))
+}
+
+export function memberFacts(member: DescribedMember, group: DescribedGroup): GroupMemberFacts {
+  const { assigned, target, epoch } = member
+  return {
+    id: member.memberId,
+    instanceId: member.instanceId,
+    clientId: member.clientId,
+    // Kafka writes an address as Java does: /127.0.0.1.
+    host: member.clientHost.replace(/^\//, ''),
+    reads: assigned,
+    epoch,
+    waitsFor: target === null ? [] : without(target, assigned),
+    givesUp: target === null ? [] : without(assigned, target),
+    isClassic: group.type === 'classic' || member.isUpgraded === false,
+  }
+}
+
+function without(
+  all: readonly TopicPartitions[],
+  others: readonly TopicPartitions[],
+): TopicPartitions[] {
+  return all.flatMap(({ topic, partitions }) => {
+    const taken = others.find((each) => each.topic === topic)?.partitions ?? []
+    const left = partitions.filter((partition) => !taken.includes(partition))
+    return left.length === 0 ? [] : [{ topic, partitions: left }]
+  })
+}

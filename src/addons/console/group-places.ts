@@ -1,0 +1,92 @@
+// Where groups are in the partitions of their topics: what they have committed, or the start of a
+// share group, whose members finish records in any order.
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { type Client, type GroupType, sharePlaces } from '../../client/index.ts'
+
+export interface GroupPlace {
+  readonly offset: number
+  /** Of a share group, as the broker counts it: null where it does not. Other groups have
+   * everything before them from here to the end. */
+  readonly lag?: number | null
+}
+
+/** By topic and partition. */
+export type GroupPlaces = ReadonlyMap<string, ReadonlyMap<number, GroupPlace>>
+
+interface Coordinated {
+  readonly group: string
+  readonly type: GroupType
+  readonly node: number
+}
+
+/** Of groups without a place nothing is found. */
+export async function placesOf(
+  client: Client,
+  groups: readonly Coordinated[],
+  topic?: { readonly name: string; readonly partitions: readonly number[] },
+): Promise<Map<string, GroupPlaces>> {
+  const found = new Map<string, GroupPlaces>()
+  const ask = async (isShare: boolean, to: number): Promise<void> => {
+    const own = groups.filter(({ type, node }) => node === to && (type === 'share') === isShare)
+    if (own.length === 0) return
+    const names = own.map(({ group }) => group)
+    const places = isShare
+      ? await starts(client, names, to)
+      : await committed(client, names, to, topic)
+    for (const [group, each] of places) found.set(group, each)
+  }
+  const nodes = new Set(groups.map(({ node }) => node))
+  await Promise.all(Array.from(nodes, (to) => Promise.all([ask(true, to), ask(false, to)])))
+  return found
+}
+
+async function starts(
+  client: Client,
+  groups: readonly string[],
+  to: number,
+): Promise<[string, GroupPlaces][]> {
+  const found = await sharePlaces(client, groups, to)
+  return Array.from(found, ([group, topics]) => [
+    group,
+    new Map(
+      Array.from(topics, ([topic, partitions]) => [
+        topic,
+        new Map(
+          Array.from(partitions, ([partition, { start, lag }]) => [
+            partition,
+            { offset: start, lag },
+          ]),
+        ),
+      ]),
+    ),
+  ])
+}
+
+/** The newest version that names topics, not their ids. */
+const BY_NAME = 8
+
+async function committed(
+  client: Client,
+  groups: readonly string[],
+  to: number,
+  topic?: { readonly name: string; readonly partitions: readonly number[] },
+): Promise<[string, GroupPlaces][]> {
+  const topics =
+    topic === undefined ? null : [{ name: topic.name, partitionIndexes: topic.partitions }]
+  const draft = { groups: groups.map((groupId) => ({ groupId, topics })) }
+  const reply = await client.send(OffsetFetch, draft, { to, version: BY_NAME })
+  return reply.groups
+    .filter(({ errorCode }) => errorCode === errors.NONE)
+    .map((group) => [
+      group.groupId,
+      new Map(group.topics.map(({ name, partitions }) => [name, placesIn(partitions)])),
+    ])
+}
+
+function placesIn(
+  partitions: readonly { readonly partitionIndex: number; readonly committedOffset: number }[],
+): Map<number, GroupPlace> {
+  const known = partitions.filter(({ committedOffset }) => committedOffset >= 0)
+  return new Map(known.map((each) => [each.partitionIndex, { offset: each.committedOffset }]))
+}

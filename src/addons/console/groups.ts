@@ -1,0 +1,163 @@
+// Groups of all kinds: who is in them, what each member reads, and how far behind the group is.
+import { listGroups } from '../../client/admin.ts'
+import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type {
+  GroupEntry,
+  GroupFacts,
+  GroupFigures,
+  GroupMemberFacts,
+  GroupOffset,
+  GroupOfTopic,
+} from './contract.ts'
+import { lagsIn, logsOf, totalOf } from './group-lag.ts'
+import { describeGroups, memberFacts } from './group-members.ts'
+import { type GroupPlaces, placesOf } from './group-places.ts'
+import { coordinatorsDown, partitionsByLeader } from './leaders.ts'
+import { Refused } from './sentences.ts'
+
+/** With the node that coordinates it. */
+export interface ListedGroup extends GroupEntry {
+  readonly node: number
+}
+
+export async function listedGroups(client: Client): Promise<ListedGroup[]> {
+  return (await listGroups(client, 'partial'))
+    .map(({ groupId, groupType, groupState, protocolType, node }) => ({
+      group: groupId,
+      type: groupTypeOf(groupType),
+      state: groupState,
+      protocol: protocolType,
+      node,
+    }))
+    .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+}
+
+export async function groupEntries(around: Around): Promise<GroupEntry[]> {
+  const listed = await listedGroups(await around.client())
+  return listed.map(({ group, type, state, protocol }) => ({ group, type, state, protocol }))
+}
+
+/** Rejects with Refused when there is no such group. */
+export async function groupNamed(client: Client, group: string): Promise<ListedGroup> {
+  const found = (await listedGroups(client)).find((each) => each.group === group)
+  if (found !== undefined) return found
+  if ((await coordinatorsDown(client, 'groups')) > 0) {
+    throw new Refused(
+      `No node that is up knows ${group}: one that is down may be its coordinator.`,
+      503,
+    )
+  }
+  throw new Refused(`There is no group ${group}. Groups without offsets and members vanish.`, 404)
+}
+
+export async function missingCoordinators(
+  around: Around,
+  { of }: { readonly of: 'groups' | 'transactions' },
+): Promise<number> {
+  return coordinatorsDown(await around.client(), of)
+}
+
+/** For the rows that are looked at: a cluster may have thousands. */
+export async function figuresOfGroups(
+  around: Around,
+  { groups: names }: { readonly groups: readonly string[] },
+): Promise<GroupFigures[]> {
+  const client = await around.client()
+  const wanted = new Set(names)
+  const groups = (await listedGroups(client)).filter(({ group }) => wanted.has(group))
+  const [places, described] = await Promise.all([
+    placesOf(client, groups),
+    describeGroups(client, groups),
+  ])
+  const found = groups.map(({ group }) => {
+    const own: GroupPlaces = places.get(group) ?? new Map()
+    const members = described.get(group)?.members
+    return { group, own, members: members?.length ?? null, topics: topicsOf(own, members) }
+  })
+  const logs = await logsOf(
+    around,
+    found.flatMap(({ topics }) => topics),
+  )
+  const figures = found.map(async ({ own, ...group }) => ({
+    ...group,
+    ...totalOf(await lagsIn(around, group.topics, own, logs)),
+  }))
+  return Promise.all(figures)
+}
+
+function topicsOf(places: GroupPlaces, members: readonly DescribedMember[] = []): string[] {
+  const read = members.flatMap(({ assigned }) => assigned.map(({ topic }) => topic))
+  return [...new Set([...places.keys(), ...read])].toSorted()
+}
+
+export async function describeGroup(
+  around: Around,
+  { group: name }: { readonly group: string },
+): Promise<GroupFacts> {
+  const client = await around.client()
+  const listed = await groupNamed(client, name)
+  const [found, described] = await Promise.all([
+    placesOf(client, [listed]),
+    describeGroups(client, [listed]),
+  ])
+  const about = described.get(name)
+  const members = about?.members.map((member) => memberFacts(member, about)) ?? []
+  const own: GroupPlaces = found.get(name) ?? new Map()
+  const readers = readersOf(members)
+  const topics = topicsOf(own, about?.members)
+  const lags = await lagsIn(around, topics, own, await logsOf(around, topics))
+  const offsets = lags.map((row): GroupOffset => {
+    return { ...row, member: readers.get(`${row.topic} ${row.partition}`)?.join(', ') ?? null }
+  })
+  const { group, type, state, protocol, node: coordinator } = listed
+  return {
+    group,
+    type,
+    state,
+    protocol,
+    coordinator,
+    assignor: about?.assignor ?? '',
+    epoch: about?.epoch ?? null,
+    assignmentEpoch: about?.assignmentEpoch ?? null,
+    members,
+    offsets,
+    ...totalOf(offsets),
+  }
+}
+
+/** Clients by topic and partition. */
+function readersOf(members: readonly GroupMemberFacts[]): Map<string, string[]> {
+  const readers = new Map<string, string[]>()
+  for (const { clientId, host, reads } of members) {
+    for (const { topic, partitions } of reads) {
+      for (const partition of partitions) {
+        const place = `${topic} ${partition}`
+        readers.set(place, [...(readers.get(place) ?? []), `${clientId} ${host}`])
+      }
+    }
+  }
+  return readers
+}
+
+export async function groupsOfTopic(
+  around: Around,
+  { topic: name }: { readonly topic: string },
+): Promise<GroupOfTopic[]> {
+  const client = await around.client()
+  const { count } = await partitionsByLeader(client, name, null)
+  const partitions = Array.from({ length: count }, (_, each) => each)
+  const groups = await listedGroups(client)
+  const [places, logs] = await Promise.all([
+    placesOf(client, groups, { name, partitions }),
+    logsOf(around, [name]),
+  ])
+  const rows = groups.map(async ({ group, state }) => {
+    const here = places.get(group)?.get(name)
+    if (here === undefined || here.size === 0) return []
+    const committed = Object.fromEntries(Array.from(here, ([index, { offset }]) => [index, offset]))
+    const lags = await lagsIn(around, [name], new Map([[name, here]]), logs)
+    return [{ group, state, committed, ...totalOf(lags) }]
+  })
+  return (await Promise.all(rows)).flat()
+}

@@ -1,0 +1,46 @@
+// Finds the open transactions at which readers of committed records stop, for the lag of groups.
+import {
+  type GroupOffsets,
+  LAST_STABLE,
+  type TopicMetadata,
+  topicOffsets,
+} from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { Hold } from './contract.ts'
+import { openTransactions } from './transactions.ts'
+
+/** A busy transactional producer always has one open: younger transactions are not reported. */
+const USUAL_MS = 3000
+
+/** By `topic partition`. `ends` are the high watermarks, read before this call. */
+export async function holdsIn(
+  around: Around,
+  topics: readonly TopicMetadata[],
+  ends: GroupOffsets,
+): Promise<ReadonlyMap<string, Hold>> {
+  const client = await around.client()
+  const stable = await topicOffsets(client, topics, LAST_STABLE)
+  const behind = [...stable].flatMap(([topic, partitions]) =>
+    [...partitions]
+      .filter(([partition, offset]) => offset < (ends.get(topic)?.get(partition) ?? 0))
+      .map(([partition, offset]) => ({ topic, partition, offset })),
+  )
+  const holds = new Map<string, Hold>()
+  if (behind.length === 0) return holds
+  const open = await openTransactions(around)
+  const later = await topicOffsets(client, topics, LAST_STABLE)
+  for (const { topic, partition, offset } of behind) {
+    // The transaction has ended meanwhile.
+    if (later.get(topic)?.get(partition) !== offset) continue
+    const holder = open.find(({ places }) =>
+      places.some((place) => {
+        const isHere = place.topic === topic && place.partition === partition
+        return isHere && place.startOffset === offset
+      }),
+    )
+    if (holder !== undefined && client.clock.now() - holder.startedAt < USUAL_MS) continue
+    const { transactionalId = null, startedAt = null } = holder ?? {}
+    holds.set(`${topic} ${partition}`, { offset, transactionalId, startedAt })
+  }
+  return holds
+}

@@ -1,0 +1,50 @@
+// The metrics of the brokers in the text format of Prometheus.
+import type { Labels, MetricFamily, MetricsReport } from '../../telemetry/report.ts'
+import type { Around } from './around.ts'
+import { Refused } from './sentences.ts'
+
+export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
+
+export async function metricsText(around: Around): Promise<string> {
+  const reports = await around.reports({ about: 'metrics' })
+  if (reports === undefined) {
+    throw new Refused(
+      'Metrics are those of the brokers that samsa start or samsa cluster start has started with ' +
+        'this console. For Apache Kafka use the JMX exporter.',
+      404,
+    )
+  }
+  const client = await around.client()
+  const { brokers } = await client.metadata([])
+  const addresses = new Map(brokers.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`]))
+  return textOf(reports, (id) => addresses.get(id) ?? `node-${id}`)
+}
+
+/** Families of several nodes become one, with the address of each node as its instance. */
+export function textOf(
+  reports: readonly MetricsReport[],
+  addressOf: (nodeId: number) => string,
+): string {
+  const families = new Map<string, MetricFamily>()
+  for (const { nodeId, families: report } of reports) {
+    const node = reports.length === 1 ? {} : { instance: addressOf(nodeId) }
+    for (const family of report) {
+      const own = family.samples.map(([labels, value]) => [{ ...node, ...labels }, value] as const)
+      const before = families.get(family.name)?.samples ?? []
+      families.set(family.name, { ...family, samples: [...before, ...own] })
+    }
+  }
+  return Array.from(families.values(), ({ name, type, help, samples }) => {
+    const lines = samples.map(([labels, value]) => `${name}${labelText(labels)} ${value}\n`)
+    return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`
+  }).join('')
+}
+
+function labelText(labels: Labels): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(String(value))}"`)
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+}
+
+function escaped(text: string): string {
+  return text.replace(/[\\"\n]/g, (sign) => (sign === '\n' ? '\\n' : `\\${sign}`))
+}

@@ -1,0 +1,184 @@
+// Reads ranges of a topic once through, as bytes, the newest part of each partition first.
+// Brokers read forwards only: this goes back in steps and forwards within a step. While one piece
+// is looked at, the next one is on its way.
+import { errors } from '../../../protocol/errors.ts'
+import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
+import {
+  abortedAmong,
+  type Client,
+  EARLIEST,
+  type FetchedBatches,
+  fetchBatches,
+  KafkaError,
+  listOffsets,
+} from '../../client/index.ts'
+
+/** Offsets [start, end) of a partition. */
+export interface Range {
+  readonly partition: number
+  readonly start: number
+  readonly end: number
+}
+
+/** Batches, of which only the records with offsets [from, to) are meant. */
+export interface Piece {
+  readonly partition: number
+  readonly bytes: Uint8Array
+  readonly from: number
+  readonly to: number
+  readonly isAborted: (offset: number) => boolean
+  /** Readers of committed records do not see them yet. */
+  readonly isUndecided: boolean
+}
+
+/** A part of a partition that is read forwards. */
+interface Step {
+  from: number
+  at: number
+  to: number
+  bytes: number
+  isUndecided: boolean
+}
+
+interface Lane {
+  readonly partition: number
+  start: number
+  /** What is from here on was read. */
+  top: number
+  step: Step | null
+  /** Of what was read so far, to know how many offsets make a step. */
+  bytesPerOffset: number
+}
+
+const STEP_BYTES = 32 * 1024 * 1024
+const PIECE_BYTES = 4 * 1024 * 1024
+const LEAST_PIECE_BYTES = 64 * 1024
+/** Before anything is known. */
+const FIRST_GUESS = 1024
+const MAX_GROWTH = 8
+const RETRY_MS = 100
+
+/** With steps of any size: each partition as a whole, from its oldest record on. */
+export const IN_ONE_STEP = Infinity
+
+/** Rejects with KafkaError, PeerError, ClientError. */
+export async function* readNewestFirst(
+  client: Client,
+  topic: string,
+  ranges: readonly Range[],
+  stepBytes = STEP_BYTES,
+): AsyncGenerator<Piece> {
+  const lanes = ranges
+    .filter(({ start, end }) => start < end)
+    .map(({ partition, start, end }): Lane => {
+      return { partition, start, top: end, step: null, bytesPerOffset: FIRST_GUESS }
+    })
+  let reading = nextAnswer(client, { topic, lanes, stepBytes })
+  while (reading !== undefined) {
+    const answer = await reading
+    const lane = lanes[0]!
+    let piece: Piece | undefined
+    if (answer.errorCode === errors.NONE) piece = advance(lane, answer)
+    else await recover(client, topic, lane, answer)
+    if (lane.step === null) {
+      // Each partition in turn, so that the newest of all are found first.
+      lanes.shift()
+      if (lane.top > lane.start) lanes.push(lane)
+    }
+    reading = nextAnswer(client, { topic, lanes, stepBytes })
+    // Whoever stops reading does not ask for it.
+    reading?.catch(() => undefined)
+    if (piece !== undefined) yield piece
+  }
+}
+
+function nextAnswer(
+  client: Client,
+  { topic, lanes, stepBytes }: { topic: string; lanes: readonly Lane[]; stepBytes: number },
+): Promise<FetchedBatches> | undefined {
+  const lane = lanes[0]
+  if (lane === undefined) return undefined
+  if (lane.step === null) {
+    const offsets = Math.max(1, Math.floor(stepBytes / lane.bytesPerOffset))
+    const from = Math.max(lane.start, lane.top - offsets)
+    lane.step = { from, at: from, to: lane.top, bytes: 0, isUndecided: false }
+  }
+  return fetchNext(client, topic, lane, lane.step)
+}
+
+async function fetchNext(
+  client: Client,
+  topic: string,
+  { partition, bytesPerOffset }: Lane,
+  { at, to, isUndecided }: Step,
+): Promise<FetchedBatches> {
+  const found = await client.topic(topic)
+  const leader = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
+  const expected = Math.ceil((to - at) * bytesPerOffset)
+  const maxBytes = Math.max(LEAST_PIECE_BYTES, Math.min(PIECE_BYTES, expected))
+  const limits = { maxWaitMs: 0, maxBytes, partitionMaxBytes: maxBytes, committed: !isUndecided }
+  const wanted = new Map([[partition, at]])
+  const answers = await fetchBatches(client, { leader, topic: found, wanted }, limits)
+  return answers[0]!
+}
+
+/** Moves the lane behind what came, and says what of it is meant. */
+function advance(lane: Lane, answer: FetchedBatches): Piece | undefined {
+  const step = lane.step!
+  const { bytes, aborted, highWatermark, lastStableOffset } = answer
+  const { partition } = lane
+  const batch = new BatchView(bytes)
+  let end = 0
+  let next = step.at
+  for (let size = nextBatch(bytes, 0, bytes.length); size > 0 && next < step.to;) {
+    batch.at(bytes, end)
+    // The first batch may begin before the step: it is looked at as a whole, once.
+    if (end === 0 && step.at === step.from) {
+      step.from = Math.max(lane.start, Math.min(step.from, batch.baseOffset))
+      step.at = step.from
+    }
+    next = Math.max(next, batch.nextOffset)
+    end += size
+    size = nextBatch(bytes, end, bytes.length)
+  }
+  const { at: from, to, isUndecided } = step
+  step.at = next
+  step.bytes += end
+  const isOver = end === 0 && next >= highWatermark
+  if (end === 0 && !isOver && next >= lastStableOffset) step.isUndecided = true
+  if (isOver || next >= to) finish(lane, step)
+  if (end === 0) return undefined
+  const whole = bytes.subarray(0, end)
+  return { partition, bytes: whole, from, to, isUndecided, isAborted: abortedAmong(whole, aborted) }
+}
+
+function finish(lane: Lane, { from, to, bytes }: Step): void {
+  lane.top = from
+  lane.step = null
+  const measured = Math.max(1, bytes / Math.max(1, to - from))
+  lane.bytesPerOffset = Math.max(measured, lane.bytesPerOffset / MAX_GROWTH)
+}
+
+/** Retention may take what is still to be read; leaders may move. Rejects with KafkaError. */
+async function recover(
+  client: Client,
+  topic: string,
+  lane: Lane,
+  { partition, errorCode }: FetchedBatches,
+): Promise<void> {
+  const step = lane.step!
+  if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
+    const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
+    if (start > step.at) {
+      lane.start = start
+      step.from = Math.max(step.from, start)
+      step.at = start
+      if (start >= step.to) finish(lane, step)
+      return
+    }
+  }
+  const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
+  if (!error.isRetriable) throw error
+  client.forget(topic)
+  await client.sleep(RETRY_MS)
+}

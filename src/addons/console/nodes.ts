@@ -1,0 +1,70 @@
+// The nodes of the cluster: what each leads and keeps, and how the controllers stand.
+import { maxOf } from '../../../base/arrays.ts'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { NodeFacts, NodesFacts, QuorumFacts } from './contract.ts'
+
+export async function describeNodes(around: Around): Promise<NodesFacts> {
+  const client = await around.client()
+  const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
+    client.send(DescribeCluster, {
+      includeClusterAuthorizedOperations: false,
+      includeFencedBrokers: true,
+    }),
+    client.metadata(null),
+    quorumOf(client),
+    around.reports({ about: 'programs' }),
+  ])
+  const programs = reports.flatMap((report) => report.nodes)
+  const partitions = topics.flatMap((topic) => topic.partitions)
+  const count = (isCounted: (partition: (typeof partitions)[number]) => boolean): number =>
+    partitions.reduce((sum, each) => sum + (isCounted(each) ? 1 : 0), 0)
+  const nodes = await Promise.all(
+    brokers.map(async ({ brokerId: id, host, port, rack, isFenced }): Promise<NodeFacts> => ({
+      id,
+      address: `${host}:${port}`,
+      rack,
+      isFenced,
+      program: programs.find((each) => each.id === id)?.program ?? null,
+      leads: count(({ leaderId }) => leaderId === id),
+      replicas: count(({ replicaNodes }) => replicaNodes.includes(id)),
+      bytes: isFenced ? null : await bytesOn(client, id),
+    })),
+  )
+  return { nodes: nodes.toSorted((one, other) => one.id - other.id), quorum }
+}
+
+async function bytesOn(client: Client, to: number): Promise<number | null> {
+  try {
+    const { results } = await client.send(DescribeLogDirs, { topics: null }, { to })
+    const partitions = results.flatMap(({ topics }) => topics.flatMap((each) => each.partitions))
+    return partitions.reduce((sum, { partitionSize }) => sum + partitionSize, 0)
+  } catch {
+    // It is down, or does not tell.
+    return null
+  }
+}
+
+const METADATA_LOG = {
+  topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
+}
+
+/** null for clusters with ZooKeeper, and where this user may not ask. */
+async function quorumOf(client: Client): Promise<QuorumFacts | null> {
+  const reply = await client.send(DescribeQuorum, METADATA_LOG).catch(() => undefined)
+  const found = reply?.topics[0]?.partitions[0]
+  if (found === undefined || found.errorCode !== errors.NONE) return null
+  const { leaderId: leader, leaderEpoch: epoch, highWatermark, currentVoters, observers } = found
+  const all = [...currentVoters, ...observers]
+  const end = maxOf(all.map(({ logEndOffset }) => logEndOffset))
+  const replicas = all.map((each) => ({
+    id: each.replicaId,
+    isVoter: currentVoters.includes(each),
+    lag: Math.max(0, end - each.logEndOffset),
+  }))
+  return { leader, epoch, highWatermark, replicas }
+}

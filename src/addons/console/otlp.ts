@@ -1,0 +1,90 @@
+// Metrics as clients push them: OpenTelemetry's MetricsData, of which numbers and their labels are
+// read.
+import { pushAll } from '../../../base/arrays.ts'
+import type { ClientMetric } from './contract.ts'
+
+/** Fields by number, in their order: numbers, or bytes. */
+type Field = readonly [number: number, value: number | Buffer]
+
+/** Throws RangeError where the bytes are no message. */
+export function metricsIn(bytes: Uint8Array): ClientMetric[] {
+  const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  const found: ClientMetric[] = []
+  for (const resource of parts(all, RESOURCE_METRICS)) {
+    for (const scope of parts(resource, SCOPE_METRICS)) {
+      for (const metric of parts(scope, METRICS)) pushAll(found, pointsOf(metric))
+    }
+  }
+  return found
+}
+
+const RESOURCE_METRICS = 1
+const SCOPE_METRICS = 2
+const METRICS = 2
+
+function pointsOf(metric: Buffer): ClientMetric[] {
+  const name = parts(metric, 1)[0]?.toString() ?? ''
+  const [gauge, sum] = [5, 7]
+  const holders = [...parts(metric, gauge), ...parts(metric, sum)]
+  return holders.flatMap((holder) =>
+    parts(holder, 1).flatMap((point) => {
+      const fields = fieldsOf(point)
+      const labels = fields.flatMap(([number, value]) => {
+        return number === 7 && typeof value !== 'number' ? [labelOf(value)] : []
+      })
+      const found = fields.find(([number]) => number === 4 || number === 6)
+      const value = numberOf(found)
+      // Java clients write NaN for what they have not measured yet.
+      return Number.isFinite(value) ? [{ name, labels: Object.fromEntries(labels), value }] : []
+    }),
+  )
+}
+
+/** 4 is a double, 6 a signed integer, both of eight bytes. */
+function numberOf(field: Field | undefined): number {
+  if (field === undefined || typeof field[1] === 'number') return 0
+  return field[0] === 4 ? field[1].readDoubleLE() : Number(field[1].readBigInt64LE())
+}
+
+function labelOf(bytes: Buffer): readonly [name: string, value: string] {
+  const [key, value] = [parts(bytes, 1)[0], parts(bytes, 2)[0]]
+  const [first] = value === undefined ? [] : fieldsOf(value)
+  return [key?.toString() ?? '', first === undefined ? '' : String(first[1])]
+}
+
+function parts(bytes: Buffer, wanted: number): Buffer[] {
+  return fieldsOf(bytes).flatMap(([number, value]) => {
+    return number === wanted && typeof value !== 'number' ? [value] : []
+  })
+}
+
+function fieldsOf(bytes: Buffer): Field[] {
+  const fields: Field[] = []
+  let at = 0
+  const varint = (): number => {
+    let value = 0n
+    for (let bits = 0n; bits < 64n; bits += 7n) {
+      const byte = bytes.readUInt8(at++)
+      value |= BigInt(byte & 127) << bits
+      if (byte < 128) return Number(BigInt.asIntN(64, value))
+    }
+    throw new RangeError('the metrics have a number of more than 64 bits')
+  }
+  const take = (length: number): Buffer => {
+    if (length < 0 || at + length > bytes.length)
+      throw new RangeError('the metrics end in the middle')
+    at += length
+    return bytes.subarray(at - length, at)
+  }
+  while (at < bytes.length) {
+    const head = varint()
+    const number = Math.floor(head / 8)
+    const kind = head % 8
+    if (kind === 0) fields.push([number, varint()])
+    else if (kind === 1) fields.push([number, take(8)])
+    else if (kind === 2) fields.push([number, take(varint())])
+    else if (kind === 5) fields.push([number, take(4)])
+    else throw new RangeError(`the metrics have a field of kind ${kind}`)
+  }
+  return fields
+}

@@ -1,0 +1,306 @@
+// What clients were refused, which is why most people come here, and who is connected.
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { AskedFacts, ClientFacts, ClientsFacts, RefusalFacts } from '../contract.ts'
+import { pathTo, pathToGroup, withQuery } from './address.ts'
+import { ask } from './ask.ts'
+import { Failure } from './dialog.tsx'
+import { age, count, fullTime, plural, rate, time } from './format.ts'
+import { usePolled } from './hooks.ts'
+
+const EVERY_MS = 2000
+
+export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
+  const { answer, error } = usePolled('clients', EVERY_MS, (signal) => ask('clients', {}, signal))
+  const rates = useRates(answer)
+  return (
+    <section class="page">
+      <header class="bar">
+        <h1>Clients</h1>
+        <span class="faint">{answer?.clients ? count(answer.clients.length) : ''}</span>
+      </header>
+      <Failure error={error} />
+      <div class="scroll">
+        {answer === undefined ? null : answer.clients === null ? (
+          <NotTold />
+        ) : (
+          <>
+            <Refusals facts={answer} withUsual={query.get('usual') === 'yes'} />
+            <Connected clients={answer.clients} rates={rates} opened={query.get('client')} />
+          </>
+        )}
+      </div>
+    </section>
+  )
+}
+
+function NotTold() {
+  return (
+    <div class="empty">
+      <p>Kafka’s protocol does not tell who is connected, nor what they were refused.</p>
+      <p>
+        The console that <code>samsa start</code> opens shows both for its broker. Members of a
+        group are on <a href={pathTo('groups')}>its page</a>.
+      </p>
+    </div>
+  )
+}
+
+interface RefusalsProps {
+  readonly facts: ClientsFacts
+  readonly withUsual: boolean
+}
+
+function Refusals({ facts: { refusals, since }, withUsual }: RefusalsProps) {
+  const usual = refusals.filter(({ isUsual }) => isUsual).length
+  const shown = withUsual ? refusals : refusals.filter(({ isUsual }) => !isUsual)
+  return (
+    <section class="refusals" aria-label="Refused">
+      <header>
+        <h2>Refused</h2>
+        {usual === 0 ? null : (
+          <a class="faint" href={withQuery({ usual: withUsual ? null : 'yes' })}>
+            {withUsual ? 'Hide' : 'Show'} {count(usual)} that clients handle by themselves
+          </a>
+        )}
+      </header>
+      {shown.length === 0 ? (
+        <p class="faint">Nothing since the broker started at {time(since)}.</p>
+      ) : (
+        <ul>
+          {shown.map((refusal) => (
+            <Refusal
+              key={`${refusal.firstAt} ${refusal.error} ${refusal.client.id}`}
+              of={refusal}
+            />
+          ))}
+        </ul>
+      )}
+    </section>
+  )
+}
+
+function Refusal({ of }: { readonly of: RefusalFacts }) {
+  const { error, message, api, client, advice, lastAt, isUsual } = of
+  return (
+    <li class={isUsual ? 'usual' : ''}>
+      <p class="refused-what">
+        <strong class="mono">{error ?? 'Connection closed'}</strong>
+        <About of={of} />
+        <span class="grow" />
+        {of.count > 1 ? <span class="badge">{count(of.count)} times</span> : null}
+        <time class="faint" title={fullTime(lastAt)}>
+          {age(Date.now() - lastAt)} ago
+        </time>
+      </p>
+      <p>{advice}</p>
+      <p class="faint">
+        <bdi>{client.id ?? 'A client without a name'}</bdi>
+        {client.software === null ? '' : ` · ${client.software}`} · {client.host}
+        {api === null ? '' : ` · ${api}`}
+        {message === null ? null : (
+          <>
+            {' · '}
+            <bdi>{message}</bdi>
+          </>
+        )}
+      </p>
+    </li>
+  )
+}
+
+function About({ of: { subject } }: { readonly of: RefusalFacts }) {
+  const { topic, partition, group, transactionalId, name } = subject
+  return (
+    <>
+      {topic === undefined ? null : (
+        <a href={pathTo('topics', topic)}>
+          {topic}
+          {partition === undefined ? '' : ` ${partition}`}
+        </a>
+      )}
+      {group === undefined ? null : (
+        <a href={pathToGroup(group)}>
+          <bdi>{group}</bdi>
+        </a>
+      )}
+      <bdi>
+        {transactionalId ?? (topic === undefined && group === undefined ? name : undefined)}
+      </bdi>
+    </>
+  )
+}
+
+type Rates = ReadonlyMap<string, number>
+
+/** Requests in a second by client, and by client and API. */
+function useRates(facts: ClientsFacts | undefined): Rates {
+  const before = useRef<ClientsFacts | undefined>(undefined)
+  const [rates, setRates] = useState<Rates>(new Map())
+  useEffect(() => {
+    const earlier = before.current
+    before.current = facts
+    if (!facts?.clients || !earlier?.clients || facts.at <= earlier.at) return
+    const counted = countsOf(earlier.clients)
+    const found = Array.from(countsOf(facts.clients), ([key, now]) => {
+      const perSecond = (1000 * (now - (counted.get(key) ?? 0))) / (facts.at - earlier.at)
+      return [key, Math.max(0, perSecond)] as const
+    })
+    setRates(new Map(found))
+  }, [facts])
+  return rates
+}
+
+function countsOf(clients: readonly ClientFacts[]): Map<string, number> {
+  return new Map(
+    clients.flatMap(({ key, asked }) => [
+      [key, asked.reduce((sum, each) => sum + each.count, 0)] as const,
+      ...asked.map((each) => [`${key} ${each.api}`, each.count] as const),
+    ]),
+  )
+}
+
+interface ConnectedProps {
+  readonly clients: readonly ClientFacts[]
+  readonly rates: Rates
+  readonly opened: string | null
+}
+
+function Connected({ clients, rates, opened }: ConnectedProps) {
+  if (clients.length === 0) return <p class="empty">No client is connected now.</p>
+  return (
+    <table class="clients">
+      <thead>
+        <tr>
+          <th>Connected</th>
+          <th class="wide-only">Library</th>
+          <th>From</th>
+          <th class="number">Requests</th>
+          <th class="wide-only">Mostly</th>
+        </tr>
+      </thead>
+      <tbody>
+        {clients.map((client) => (
+          <Client key={client.key} client={client} rates={rates} isOpen={client.key === opened} />
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+interface ClientProps {
+  readonly client: ClientFacts
+  readonly rates: Rates
+  readonly isOpen: boolean
+}
+
+function Client({ client, rates, isOpen }: ClientProps) {
+  const { key, clientId, software, host, user, connections, asked } = client
+  const rateOf = ({ api }: AskedFacts): number => rates.get(`${key} ${api}`) ?? 0
+  const most = asked.toSorted((one, other) => {
+    return rateOf(other) - rateOf(one) || other.count - one.count
+  })[0]
+  return (
+    <>
+      <tr class={isOpen ? 'opened' : 'openable'}>
+        <td class="name">
+          <a class="cover" href={withQuery({ client: isOpen ? null : key })} aria-expanded={isOpen}>
+            <bdi>{clientId ?? 'without a name'}</bdi>
+          </a>
+        </td>
+        <td class="wide-only">{software ?? <span class="faint">not said</span>}</td>
+        <td>
+          {host}
+          {user === null ? '' : ` as ${user}`}
+          <span class="faint wide-only"> · {plural(connections, 'connection')}</span>
+        </td>
+        <td class="number">{rate(rates.get(key) ?? 0)}</td>
+        <td class="faint wide-only">{most?.api ?? ''}</td>
+      </tr>
+      {isOpen ? (
+        <tr class="details">
+          <td colSpan={5}>
+            <Asked client={client} rates={rates} />
+            <Metrics client={client} />
+          </td>
+        </tr>
+      ) : null}
+    </>
+  )
+}
+
+interface AskedProps {
+  readonly client: ClientFacts
+  readonly rates: Rates
+}
+
+function Asked({ client: { key, asked }, rates }: AskedProps) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Asks for</th>
+          <th class="number">Now</th>
+          <th class="number wide-only">In all</th>
+          <th class="number">
+            <Term name="answered in">Answered in</Term>
+          </th>
+          <th class="number">Refused</th>
+        </tr>
+      </thead>
+      <tbody>
+        {asked.map(({ api, count: all, ms, refused }) => (
+          <tr key={api}>
+            <td>{api}</td>
+            <td class="number">{rate(rates.get(`${key} ${api}`) ?? 0)}</td>
+            <td class="number wide-only">{count(all)}</td>
+            <td class="number">
+              {ms === null ? '–' : `${ms < 10 ? ms.toFixed(1) : count(Math.round(ms))} ms`}
+            </td>
+            <td class="number">{refused === 0 ? '–' : count(refused)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+/** Java's begin with it, and librdkafka's. */
+const PREFIX = /^org\.apache\.kafka\./
+
+function Metrics({ client: { metrics } }: { readonly client: ClientFacts }) {
+  if (metrics.length === 0) {
+    return (
+      <p class="faint">
+        This client has pushed no metrics. Java clients (3.7+) and librdkafka (2.5+) push them if a
+        subscription exists when they connect:{' '}
+        <code>
+          kafka-client-metrics.sh --bootstrap-server HOST:PORT --alter --name all --metrics '*'
+          --interval 10000
+        </code>
+      </p>
+    )
+  }
+  return (
+    <details>
+      <summary>{plural(metrics.length, 'figure')} that it has measured itself</summary>
+      <table>
+        <tbody>
+          {metrics.map(({ name, labels, value }, i) => (
+            <tr key={`${i} ${name}`}>
+              <td class="mono">{name.replace(PREFIX, '')}</td>
+              <td class="faint">
+                {Object.entries(labels)
+                  .map(([label, text]) => `${label} ${text}`)
+                  .join(', ')}
+              </td>
+              <td class="number">{figure.format(value)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </details>
+  )
+}
+
+const figure = new Intl.NumberFormat('en', { maximumFractionDigits: 3 })

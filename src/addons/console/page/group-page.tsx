@@ -1,0 +1,272 @@
+// One group: how far behind it is, what each member reads, and where it goes on.
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { GroupFacts, GroupMemberFacts, GroupOffset } from '../contract.ts'
+import { go, pathTo } from './address.ts'
+import { ask } from './ask.ts'
+import { useCanChange } from './cluster.ts'
+import { Confirm, Failure } from './dialog.tsx'
+import { age, count, plural } from './format.ts'
+import { GroupState } from './group-state.tsx'
+import { usePolled } from './hooks.ts'
+import { type Sample, LagChart } from './lag-chart.tsx'
+import { ResetDialog } from './reset-dialog.tsx'
+
+const EVERY_MS = 1000
+const MOST_SAMPLES = 300
+
+export function GroupPage({ group }: { readonly group: string }) {
+  const { answer, error, reload } = usePolled('group', EVERY_MS, (signal) =>
+    ask('group', { group }, signal),
+  )
+  const [doing, setDoing] = useState<'reset' | 'delete'>()
+  const canChange = useCanChange()
+  const samples = useSamples(answer)
+  const done = (): void => {
+    setDoing(undefined)
+    reload()
+  }
+  return (
+    <section class="page">
+      <header class="bar">
+        <h1 class="topic-name" title={group}>
+          <a href={pathTo('groups')}>Groups</a> <span class="faint">/</span> <bdi>{group}</bdi>
+        </h1>
+        {answer === undefined ? null : <GroupState state={answer.state} />}
+        <span class="grow" />
+        {canChange && answer !== undefined ? (
+          <span class="actions">
+            <button class="button" onClick={() => setDoing('reset')}>
+              Reset offsets
+            </button>
+            <button class="button danger" onClick={() => setDoing('delete')}>
+              Delete
+            </button>
+          </span>
+        ) : null}
+      </header>
+      <div class="scroll group">
+        <Failure error={error} />
+        {answer === undefined ? null : (
+          <>
+            <div class="figures">
+              <Lag facts={answer} />
+              <LagChart samples={samples} />
+              <p class="faint">
+                {plural(answer.members.length, 'member')} · <Term name="coordinator" /> node{' '}
+                {answer.coordinator}
+                {answer.assignor === '' ? '' : ` · ${answer.assignor}`} · {answer.type}
+                <Epochs facts={answer} />
+              </p>
+            </div>
+            <Holds facts={answer} />
+            <Offsets facts={answer} />
+            <Members facts={answer} />
+          </>
+        )}
+      </div>
+      {doing === 'reset' && answer !== undefined ? (
+        <ResetDialog group={answer} onClose={done} />
+      ) : null}
+      {doing === 'delete' ? (
+        <Confirm
+          title={`Delete ${group}`}
+          text="Its offsets are forgotten: its consumers would begin anew."
+          action="Delete group"
+          onClose={done}
+          run={async () => {
+            await ask('deleteGroup', { group })
+            go(pathTo('groups'))
+          }}
+        />
+      ) : null}
+    </section>
+  )
+}
+
+function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: GroupFacts }) {
+  const isUnknown = lag === null
+  const isLed = offsets.every(({ end, isDeleted }) => end !== null || isDeleted)
+  const first = type === 'share' ? 'a record is acknowledged' : 'an offset is committed'
+  const until = isLed ? first : 'its partitions have a leader'
+  return (
+    <p>
+      <strong>{isUnknown ? '–' : count(lag)}</strong> <Term name="lag" />
+      {isUnknown ? <span class="faint"> unknown until {until}</span> : null}
+      {isUnknown || unknownLags === 0 ? null : (
+        <span class="faint"> without {plural(unknownLags, 'partition')} where it is unknown</span>
+      )}
+    </p>
+  )
+}
+
+/** One notice for each transaction. */
+function Holds({ facts: { offsets } }: { readonly facts: GroupFacts }) {
+  const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
+  const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))
+  return (
+    <>
+      {Array.from(byId.values(), ({ transactionalId: id, startedAt }) => (
+        <p key={id} class="notice warn held" role="status">
+          This group is behind{' '}
+          {startedAt === null ? (
+            'an open transaction that no coordinator lists: it hangs, or this user may not see it'
+          ) : (
+            <>
+              <a href={pathTo('transactions')}>
+                the transaction of <bdi>{id}</bdi>
+              </a>
+              , which is open for {age(Date.now() - startedAt)}
+            </>
+          )}
+          . Consumers with read_committed go on when it is committed or aborted.
+        </p>
+      ))}
+    </>
+  )
+}
+
+/** The lag since the page is open. */
+function useSamples(facts: GroupFacts | undefined): readonly Sample[] {
+  const [, setCount] = useState(0)
+  const samples = useRef<Sample[]>([])
+  useEffect(() => {
+    if (facts === undefined || facts.lag === null) return
+    samples.current = [...samples.current, { at: Date.now(), lag: facts.lag }]
+    samples.current = samples.current.slice(-MOST_SAMPLES)
+    setCount(samples.current.length)
+  }, [facts])
+  return samples.current
+}
+
+/** Of groups in the newer protocols. */
+function Epochs({ facts: { epoch, assignmentEpoch } }: { readonly facts: GroupFacts }) {
+  if (epoch === null) return null
+  const isBehind = assignmentEpoch !== epoch
+  return (
+    <>
+      {' · '}
+      <Term name="group epoch">epoch</Term> {epoch}
+      {isBehind ? `, partitions shared out for ${assignmentEpoch}` : ''}
+    </>
+  )
+}
+
+function Offsets({ facts: { offsets, type } }: { readonly facts: GroupFacts }) {
+  const most = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1)
+  if (offsets.length === 0) return <p class="empty">This group has committed nothing yet.</p>
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Topic</th>
+          <th class="number">Partition</th>
+          <th class="number">
+            {type === 'share' ? (
+              <Term name="share group start">Start</Term>
+            ) : (
+              <Term name="committed offset">Committed</Term>
+            )}
+          </th>
+          <th class="number">
+            <Term name="log end">End</Term>
+          </th>
+          <th class="number">Lag</th>
+          <th class="bar-cell wide-only" />
+          <th class="wide-only">Read by</th>
+        </tr>
+      </thead>
+      <tbody>
+        {offsets.map(
+          ({ topic, partition, committed, start, end, isDeleted, lag, member, heldBy }) => (
+            <tr key={`${topic} ${partition}`}>
+              <td class="name">
+                <a href={pathTo('topics', topic)}>{topic}</a>
+              </td>
+              <td class="number">{partition}</td>
+              <td class="number">
+                {committed === null ? '–' : count(committed)}
+                <Unread {...{ committed, start }} />
+              </td>
+              <td class="number">
+                {end !== null ? count(end) : isDeleted ? 'deleted' : 'no leader'}
+              </td>
+              <td class="number">
+                {lag === null ? '–' : count(lag)}
+                {heldBy === undefined ? null : (
+                  <div class="warned">held at {count(heldBy.offset)}</div>
+                )}
+              </td>
+              <td class="bar-cell wide-only" aria-hidden="true">
+                <span class="lag-bar" style={{ width: `${(100 * (lag ?? 0)) / most}%` }} />
+              </td>
+              <td class="faint name wide-only">
+                <bdi>{member ?? ''}</bdi>
+              </td>
+            </tr>
+          ),
+        )}
+      </tbody>
+    </table>
+  )
+}
+
+function Unread({ committed, start }: Pick<GroupOffset, 'committed' | 'start'>) {
+  if (committed === null || start === null || start <= committed) return null
+  return <div class="warned">{count(start - committed)} deleted unread</div>
+}
+
+function Members({ facts: { members, type } }: { readonly facts: GroupFacts }) {
+  if (members.length === 0) return null
+  const hasEpochs = type !== 'classic'
+  return (
+    <>
+      <h2>
+        <Term name="member">Members</Term>
+      </h2>
+      <table>
+        <thead>
+          <tr>
+            <th>Client</th>
+            <th>Host</th>
+            <th>Reads</th>
+            {hasEpochs ? <th class="number wide-only">Epoch</th> : null}
+            <th class="wide-only">Id</th>
+          </tr>
+        </thead>
+        <tbody>
+          {members.map((member) => (
+            <tr key={member.id}>
+              <td class="name">
+                <bdi>{member.clientId}</bdi>
+                {hasEpochs && member.isClassic ? <span class="badge">classic</span> : null}
+              </td>
+              <td>{member.host}</td>
+              <td>
+                {textOf(member.reads) ?? 'nothing'}
+                <Change text="gives up" topics={member.givesUp} />
+                <Change text="waits for" topics={member.waitsFor} />
+              </td>
+              {hasEpochs ? <td class="number wide-only">{member.epoch}</td> : null}
+              <td class="faint mono name wide-only" title={member.id}>
+                <bdi>{member.instanceId ?? member.id}</bdi>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </>
+  )
+}
+
+type ReadTopics = GroupMemberFacts['reads']
+
+function Change({ text, topics }: { readonly text: string; readonly topics: ReadTopics }) {
+  const named = textOf(topics)
+  return named === undefined ? null : <div class="faint">{`${text} ${named}`}</div>
+}
+
+function textOf(topics: ReadTopics): string | undefined {
+  if (topics.length === 0) return undefined
+  return topics.map((each) => `${each.topic} ${each.partitions.join(', ')}`).join('; ')
+}

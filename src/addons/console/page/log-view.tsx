@@ -1,0 +1,144 @@
+// The logs of a topic, to scale: from log start to log end, cut into segments, with the places that
+// mean something. It moves while records come and retention takes.
+import { useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { GroupOfTopic, PartitionFacts, Segment, TopicFacts } from '../contract.ts'
+import { pathToGroup } from './address.ts'
+import { ask } from './ask.ts'
+import { age, count, size } from './format.ts'
+import { usePolled } from './hooks.ts'
+
+const EVERY_MS = 1000
+const MOST_GROUPS = 12
+
+interface LogViewProps {
+  readonly topic: string
+  readonly facts: TopicFacts | undefined
+}
+
+export function LogView({ topic, facts: known }: LogViewProps) {
+  const fresh = usePolled('log', EVERY_MS, (signal) => ask('topic', { topic }, signal))
+  const segments = usePolled('segments', EVERY_MS, (signal) => ask('segments', { topic }, signal))
+  const groups = usePolled('groups', EVERY_MS, (signal) => ask('groupsOfTopic', { topic }, signal))
+  const facts = fresh.answer ?? known
+  if (facts === undefined) return <p class="empty">Reading …</p>
+  const cannotSee = segments.answer?.partitions === null
+  return (
+    <div class="log scroll">
+      <p class="legend">
+        <Term name="log start" />
+        <Term name="last stable offset" />
+        <Term name="high watermark" />
+        <Term name="segment" />
+        <Term name="active segment" />
+        <Term name="in sync" />
+      </p>
+      {facts.partitions.map((partition) => (
+        <PartitionLog
+          key={partition.partition}
+          facts={partition}
+          segments={segments.answer?.partitions?.[partition.partition] ?? []}
+          groups={groups.answer ?? []}
+        />
+      ))}
+      {cannotSee ? (
+        <p class="empty">
+          Kafka's protocol does not tell of segments. For a broker on this machine{' '}
+          <code>samsa console --logs DIR</code> reads them from its data directory.
+        </p>
+      ) : null}
+    </div>
+  )
+}
+
+interface PartitionLogProps {
+  readonly facts: PartitionFacts
+  readonly segments: readonly Segment[]
+  readonly groups: readonly GroupOfTopic[]
+}
+
+function PartitionLog({ facts, segments, groups }: PartitionLogProps) {
+  const { partition, leader, replicas, inSync, bytes } = facts
+  return (
+    <article class="partition-log" aria-label={`Partition ${partition}`}>
+      <header>
+        <h2>Partition {partition}</h2>
+        <span class="faint">{bytes === null ? '' : size(bytes)}</span>
+        <span class="grow" />
+        {replicas.map((node) => (
+          <span
+            key={node}
+            class={`badge ${inSync.includes(node) ? 'good' : 'bad'}`}
+            title={inSync.includes(node) ? 'in sync' : 'behind its leader'}
+          >
+            node {node}
+            {node === leader ? ' leads' : ''}
+          </span>
+        ))}
+      </header>
+      {leader >= 0 ? (
+        <Ruler facts={facts} segments={segments} groups={groups} />
+      ) : (
+        <p class="faint">
+          No leader: nothing is known of this log until a node that keeps it is up.
+        </p>
+      )}
+    </article>
+  )
+}
+
+function Ruler({ facts, segments, groups }: PartitionLogProps) {
+  const { partition, start, end, lastStable } = facts
+  const [now] = useState(Date.now)
+  const first = Math.min(start, segments[0]?.baseOffset ?? start)
+  const length = Math.max(1, end - first)
+  const at = (offset: number): string => `${(100 * (offset - first)) / length}%`
+  const standing = groups
+    .filter(({ committed }) => committed[partition] !== undefined)
+    .slice(0, MOST_GROUPS)
+  return (
+    <>
+      <div class="ruler">
+        {(segments.length === 0 ? [{ baseOffset: first, bytes: 0, changedAt: 0 }] : segments).map(
+          ({ baseOffset, bytes: of, changedAt }, i, all) => {
+            const next = all[i + 1]?.baseOffset ?? end
+            const isActive = i === all.length - 1
+            const what = isActive ? 'active segment' : 'segment'
+            const when = changedAt === 0 ? '' : `, ${age(now - changedAt)} old`
+            return (
+              <span
+                key={baseOffset}
+                class={`segment ${isActive ? 'active' : ''}`}
+                style={{ left: at(baseOffset), width: `${(100 * (next - baseOffset)) / length}%` }}
+                title={`${what} from ${count(baseOffset)}${of === 0 ? '' : `, ${size(of)}`}${when}`}
+              />
+            )
+          },
+        )}
+        {start > first ? <span class="deleted" style={{ width: at(start) }} /> : null}
+        {lastStable < end ? <span class="unstable" style={{ left: at(lastStable) }} /> : null}
+      </div>
+      <div class="ends mono">
+        <span title="log start">{count(start)}</span>
+        {lastStable < end ? <span>last stable {count(lastStable)}</span> : null}
+        <span title="high watermark">{count(end)}</span>
+      </div>
+      {standing.map(({ group, committed }) => {
+        const offset = committed[partition]!
+        const behind = end - Math.max(start, offset)
+        return (
+          <div class="standing" key={group}>
+            <span class="stand" style={{ left: at(Math.min(end, Math.max(first, offset))) }} />
+            <a href={pathToGroup(group)}>
+              <bdi>{group}</bdi>
+            </a>
+            <span class="faint mono">
+              {count(offset)}
+              {behind > 0 ? `, ${count(behind)} behind` : ', at the end'}
+            </span>
+          </div>
+        )
+      })}
+    </>
+  )
+}

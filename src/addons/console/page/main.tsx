@@ -1,0 +1,187 @@
+// The console's page: navigation, and the view that the address names.
+import { render } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { Beetle } from '../../ui/beetle.tsx'
+import { ThemeButton } from '../../ui/theme-button.tsx'
+import { chosenTheme, showTheme } from '../../ui/theme.ts'
+import '../../ui/theme.css'
+import './console.css'
+import type { ClusterFacts } from '../contract.ts'
+import { CLUSTER, followLinks, go, pathTo, useAddress } from './address.ts'
+import { ask } from './ask.ts'
+import { ClusterContext } from './cluster.ts'
+import { Dialog } from './dialog.tsx'
+import { useKeys, usePolled } from './hooks.ts'
+import { Finder } from './finder.tsx'
+import { VIEWS } from './views.tsx'
+
+const CLUSTER_EVERY_MS = 5000
+
+function Console() {
+  const current = useAddress()
+  const view = VIEWS.find(({ path }) => path === current.words[0]) ?? VIEWS[0]!
+  const cluster = usePolled('cluster', CLUSTER_EVERY_MS, (signal) => ask('cluster', {}, signal))
+  const [isFinding, setIsFinding] = useState(false)
+  const [isHelping, setIsHelping] = useState(false)
+  const [isLeading, setIsLeading] = useState(false)
+  useEffect(() => {
+    const find = (event: KeyboardEvent): void => {
+      if (event.key !== 'k' || !(event.metaKey || event.ctrlKey)) return
+      event.preventDefault()
+      setIsFinding(true)
+    }
+    addEventListener('keydown', find)
+    return () => removeEventListener('keydown', find)
+  }, [])
+  const toViews = VIEWS.map(({ key, path }) => [key, () => go(pathTo(path))] as const)
+  useKeys({
+    '?': () => setIsHelping(true),
+    g: () => {
+      // `g g` goes to the groups.
+      if (isLeading) go(pathTo('groups'))
+      setIsLeading(!isLeading)
+    },
+    ...(isLeading
+      ? Object.fromEntries(
+          toViews.map(([key, open]) => [
+            key,
+            () => {
+              setIsLeading(false)
+              open()
+            },
+          ]),
+        )
+      : {}),
+  })
+  useEffect(() => {
+    const name = current.query.get('group') ?? current.words[1]
+    document.title = `${name ?? view.title} · ${CLUSTER ?? 'Samsa'}`
+  }, [current])
+  return (
+    <ClusterContext.Provider value={cluster.answer}>
+      <div class="console" onClick={followLinks}>
+        <Navigation
+          cluster={cluster.answer}
+          path={view.path}
+          find={() => setIsFinding(true)}
+          help={() => setIsHelping(true)}
+        />
+        <main>
+          {cluster.error === undefined ? null : (
+            <p class="notice warn across" role="status">
+              {cluster.error}
+            </p>
+          )}
+          {view.show(current)}
+        </main>
+        {isFinding ? <Finder places={VIEWS} onClose={() => setIsFinding(false)} /> : null}
+        {isHelping ? <Keys onClose={() => setIsHelping(false)} /> : null}
+      </div>
+    </ClusterContext.Provider>
+  )
+}
+
+interface NavigationProps {
+  readonly cluster: ClusterFacts | undefined
+  readonly path: string
+  readonly find: () => void
+  readonly help: () => void
+}
+
+function Navigation({ cluster, path, find, help }: NavigationProps) {
+  return (
+    <nav aria-label="Console">
+      <a class="brand" href={pathTo('topics')}>
+        <Beetle /> Samsa
+      </a>
+      {CLUSTER === undefined ? null : <ClusterChoice path={path} />}
+      <p class="where mono" title={cluster === undefined ? '' : `Cluster ${cluster.clusterId}`}>
+        {cluster?.address ?? '…'}
+      </p>
+      <ul>
+        {VIEWS.map((view) => (
+          <li key={view.path}>
+            <a href={pathTo(view.path)} aria-current={view.path === path ? 'page' : undefined}>
+              {view.title}
+              {view.path === 'clients' && cluster?.refused ? (
+                <span class="badge bad" title="Refusals since the start">
+                  {cluster.refused}
+                </span>
+              ) : null}
+            </a>
+          </li>
+        ))}
+      </ul>
+      <button class="button plain find" onClick={find}>
+        Find <kbd>{isApple() ? '⌘' : 'Ctrl'} K</kbd>
+      </button>
+      <div class="nav-end">
+        {cluster?.isReadOnly === true ? <span class="badge">read-only</span> : null}
+        <ThemeButton />
+        <button class="button plain icon" aria-label="Keyboard" title="Keyboard (?)" onClick={help}>
+          ?
+        </button>
+      </div>
+    </nav>
+  )
+}
+
+/** Lists the clusters also while this one does not answer. */
+function ClusterChoice({ path }: { readonly path: string }) {
+  const clusters = usePolled('clusters', 0, (signal) => ask('clusters', {}, signal)).answer ?? []
+  return (
+    <select
+      class="field cluster-choice"
+      aria-label="Cluster"
+      value={CLUSTER}
+      onChange={({ currentTarget }) => {
+        const name = currentTarget.value
+        // The back button brings this page back as it was left.
+        currentTarget.value = CLUSTER ?? ''
+        location.assign(`/clusters/${name}/${path}`)
+      }}
+    >
+      {clusters.some(({ name }) => name === CLUSTER) ? null : <option>{CLUSTER}</option>}
+      {clusters.map(({ name, address }) => (
+        <option key={name} title={address}>
+          {name}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+function isApple(): boolean {
+  return /Mac|iPhone|iPad/.test(navigator.userAgent)
+}
+
+const KEYS: readonly (readonly [keys: string, what: string])[] = [
+  [isApple() ? '⌘ K' : 'Ctrl K', 'Find a topic or a group'],
+  ['/', 'Search in what is shown'],
+  ['↑ ↓', 'The record above, below'],
+  ['Enter', 'Open what is selected'],
+  ['Esc', 'Close it'],
+  ['L', 'Live view on and off'],
+  ['P', 'Produce a record'],
+  ...VIEWS.map(({ key, title }) => [`G ${key.toUpperCase()}`, `Go to ${title}`] as const),
+]
+
+function Keys({ onClose }: { readonly onClose: () => void }) {
+  return (
+    <Dialog title="Keyboard" onClose={onClose}>
+      <dl class="keys">
+        {KEYS.map(([keys, what]) => (
+          <div key={keys}>
+            <dt>
+              <kbd>{keys}</kbd>
+            </dt>
+            <dd>{what}</dd>
+          </div>
+        ))}
+      </dl>
+    </Dialog>
+  )
+}
+
+showTheme(chosenTheme())
+render(<Console />, document.getElementById('page')!)

@@ -1,0 +1,204 @@
+// The form for a new topic: with the cluster's defaults, or as another topic is.
+import { useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { TopicFacts } from '../contract.ts'
+import { go, pathTo } from './address.ts'
+import { ask, listen } from './ask.ts'
+import { Dialog, Failure, useAction } from './dialog.tsx'
+import { plural } from './format.ts'
+import { type SettingPair, SettingRows } from './setting-rows.tsx'
+
+interface NewTopicProps {
+  /** Its settings, and if wanted its records, are taken over. */
+  readonly like?: TopicFacts
+  readonly onClose: () => void
+}
+
+const RETENTION: readonly (readonly [ms: string, text: string])[] = [
+  ['', 'as the cluster'],
+  ['3600000', '1 hour'],
+  ['86400000', '1 day'],
+  ['604800000', '7 days'],
+  ['2592000000', '30 days'],
+  ['-1', 'for ever'],
+]
+
+interface Form {
+  readonly name: string
+  readonly partitions: string
+  readonly replicas: string
+  readonly policy: string
+  readonly retention: string
+  /** All but the two that have fields of their own. */
+  readonly others: readonly SettingPair[]
+  readonly withRecords: boolean
+}
+
+function formLike(like: TopicFacts | undefined): Form {
+  return {
+    name: like === undefined ? '' : `${like.name}-copy`,
+    partitions: `${like?.partitions.length ?? ''}`,
+    replicas: `${like?.partitions[0]?.replicas.length ?? ''}`,
+    policy: like?.settings['cleanup.policy'] ?? '',
+    retention: like?.settings['retention.ms'] ?? '',
+    others: Object.entries(like?.settings ?? {}).filter(
+      ([name]) => name !== 'cleanup.policy' && name !== 'retention.ms',
+    ),
+    withRecords: false,
+  }
+}
+
+async function create(
+  { name, partitions, replicas, policy, retention, others, withRecords }: Form,
+  like: TopicFacts | undefined,
+  copied: (count: number) => void,
+): Promise<void> {
+  const chosen = Object.entries({ 'cleanup.policy': policy, 'retention.ms': retention })
+  const set = [
+    ...chosen.filter(([, value]) => value !== ''),
+    ...others.map(([key, value]) => [key.trim(), value.trim()] as const),
+  ].filter(([key, value]) => key !== '' || value !== '')
+  const twice = set.find(([key], at) => set.findIndex(([other]) => other === key) < at)
+  if (twice !== undefined) throw new Error(`${twice[0]} is set twice.`)
+  await ask('createTopic', {
+    topic: name,
+    partitions: partitions === '' ? null : Number(partitions),
+    replicas: replicas === '' ? null : Number(replicas),
+    settings: Object.fromEntries(set),
+  })
+  if (like === undefined || !withRecords) return
+  const wish = { from: like.name, to: name }
+  await listen('copyRecords', wish, new AbortController().signal, (line) => copied(line.copied))
+}
+
+export function NewTopicDialog({ like, onClose }: NewTopicProps) {
+  const [form, setForm] = useState(() => formLike(like))
+  const [copied, setCopied] = useState(0)
+  const { isBusy, error, start } = useAction(async () => {
+    await create(form, like, setCopied)
+    onClose()
+    go(pathTo('topics', form.name))
+  })
+  const set = (changes: Partial<Form>): void => setForm({ ...form, ...changes })
+  return (
+    <Dialog title={like === undefined ? 'New topic' : `Clone ${like.name}`} onClose={onClose}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          start()
+        }}
+      >
+        <label class="stacked">
+          <span>Name</span>
+          <input
+            class="field mono"
+            value={form.name}
+            required
+            autofocus
+            spellcheck={false}
+            maxLength={249}
+            pattern="[a-zA-Z0-9._\-]+"
+            title="Letters, digits, '.', '_' and '-'"
+            onInput={(event) => set({ name: event.currentTarget.value })}
+          />
+        </label>
+        <div class="beside">
+          <Count
+            label="Partitions"
+            value={form.partitions}
+            set={(partitions) => set({ partitions })}
+          />
+          <Count label="Replicas" value={form.replicas} set={(replicas) => set({ replicas })} />
+        </div>
+        <Lifetime form={form} set={set} />
+        <SettingRows rows={form.others} set={(others) => set({ others })} />
+        {like === undefined ? null : (
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={form.withRecords}
+              onChange={() => set({ withRecords: !form.withRecords })}
+            />
+            With its records
+          </label>
+        )}
+        <Failure error={error} />
+        <footer>
+          {copied > 0 ? <span class="faint">{plural(copied, 'record')} copied</span> : null}
+          <button type="button" class="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button class="button main" disabled={isBusy}>
+            {isBusy ? 'Creating …' : 'Create'}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  )
+}
+
+interface LifetimeProps {
+  readonly form: Form
+  readonly set: (changes: Partial<Form>) => void
+}
+
+function Lifetime({ form: { policy, retention }, set }: LifetimeProps) {
+  const isKnown = RETENTION.some(([ms]) => ms === retention)
+  return (
+    <div class="beside">
+      <label class="stacked">
+        <Term name="cleanup policy">Cleanup policy</Term>
+        <select
+          class="field"
+          value={policy}
+          onChange={(event) => set({ policy: event.currentTarget.value })}
+        >
+          <option value="">as the cluster</option>
+          <option>delete</option>
+          <option>compact</option>
+          <option>compact,delete</option>
+          {['', 'delete', 'compact', 'compact,delete'].includes(policy) ? null : (
+            <option>{policy}</option>
+          )}
+        </select>
+      </label>
+      <label class="stacked">
+        <span>Records stay</span>
+        <select
+          class="field"
+          value={retention}
+          onChange={(event) => set({ retention: event.currentTarget.value })}
+        >
+          {RETENTION.map(([ms, text]) => (
+            <option key={ms} value={ms}>
+              {text}
+            </option>
+          ))}
+          {isKnown ? null : <option value={retention}>{retention} ms</option>}
+        </select>
+      </label>
+    </div>
+  )
+}
+
+interface CountProps {
+  readonly label: string
+  readonly value: string
+  readonly set: (value: string) => void
+}
+
+function Count({ label, value, set }: CountProps) {
+  return (
+    <label class="stacked">
+      <span>{label}</span>
+      <input
+        class="field"
+        type="number"
+        min="1"
+        placeholder="as the cluster"
+        value={value}
+        onInput={(event) => set(event.currentTarget.value)}
+      />
+    </label>
+  )
+}

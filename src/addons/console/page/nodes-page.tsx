@@ -1,0 +1,135 @@
+// The nodes: who leads and keeps how much, how the controllers stand, and the way to the settings.
+import { Term } from '../../ui/term.tsx'
+import type { NodeFacts, NodesFacts } from '../contract.ts'
+import { pathTo } from './address.ts'
+import { ask } from './ask.ts'
+import { Failure } from './dialog.tsx'
+import { count, size } from './format.ts'
+import { usePolled } from './hooks.ts'
+import { SettingsView } from './settings-view.tsx'
+
+const EVERY_MS = 3000
+
+export function NodesPage() {
+  const { answer, error } = usePolled('nodes', EVERY_MS, (signal) => ask('nodes', {}, signal))
+  return (
+    <section class="page">
+      <header class="bar">
+        <h1>Nodes</h1>
+        <span class="faint">{answer === undefined ? '' : count(answer.nodes.length)}</span>
+      </header>
+      <Failure error={error} />
+      <div class="scroll">{answer === undefined ? null : <Nodes facts={answer} />}</div>
+    </section>
+  )
+}
+
+function Nodes({ facts: { nodes, quorum } }: { readonly facts: NodesFacts }) {
+  const known = new Set(nodes.map(({ id }) => id))
+  const controllers = (quorum?.replicas ?? []).filter(({ id }) => !known.has(id))
+  const most = Math.max(1, ...nodes.map(({ leads }) => leads))
+  const isMixed = nodes.some(({ program }) => program !== null && program !== 'Samsa')
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Node</th>
+          <th class="wide-only">Address</th>
+          <th>
+            <Term name="controller">Controller</Term>
+          </th>
+          <th class="number">
+            <Term name="leader">Leads</Term>
+          </th>
+          <th class="bar-cell wide-only" />
+          <th class="number">
+            <Term name="replica">Replicas</Term>
+          </th>
+          <th class="number wide-only">Size</th>
+          <th />
+        </tr>
+      </thead>
+      <tbody>
+        {nodes.map((node) => (
+          <Node key={node.id} node={node} quorum={quorum} most={most} isMixed={isMixed} />
+        ))}
+        {controllers.map(({ id }) => (
+          <tr key={id}>
+            <td>{id}</td>
+            <td class="faint wide-only">controller only</td>
+            <td colSpan={6}>
+              <Role id={id} quorum={quorum} />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+interface NodeProps {
+  readonly node: NodeFacts
+  readonly quorum: NodesFacts['quorum']
+  /** Partitions that the busiest node leads. */
+  readonly most: number
+  /** Not all nodes are Samsa's: each names its program. */
+  readonly isMixed: boolean
+}
+
+function Node({ node, quorum, most, isMixed }: NodeProps) {
+  const { id, address, rack, isFenced, program, leads, replicas, bytes } = node
+  return (
+    <tr>
+      <td>
+        {id} {isMixed ? <span class="faint">{program} </span> : null}
+        {isFenced ? <span class="badge bad">down</span> : null}
+      </td>
+      <td class="mono wide-only">
+        {address}
+        {rack === null ? '' : ` · ${rack}`}
+      </td>
+      <td>
+        <Role id={id} quorum={quorum} />
+      </td>
+      <td class="number">{count(leads)}</td>
+      <td class="bar-cell wide-only" aria-hidden="true">
+        <span class="leads-bar" style={{ width: `${(100 * leads) / most}%` }} />
+      </td>
+      <td class="number">{count(replicas)}</td>
+      <td class="number wide-only">{bytes === null ? '–' : size(bytes)}</td>
+      <td class="number">{isFenced ? null : <a href={pathTo('nodes', `${id}`)}>Settings</a>}</td>
+    </tr>
+  )
+}
+
+function Role({ id, quorum }: Pick<NodeProps, 'quorum'> & { readonly id: number }) {
+  const own = quorum?.replicas.find((each) => each.id === id)
+  if (quorum === null || own === undefined) return <span class="faint">–</span>
+  const behind = own.lag === 0 ? '' : `, ${count(own.lag)} behind`
+  if (quorum.leader === id) {
+    return (
+      <>
+        <span class="badge good">active</span> <span class="faint">term {quorum.epoch}</span>
+      </>
+    )
+  }
+  return <span class="faint">{own.isVoter ? `votes${behind}` : `follows${behind}`}</span>
+}
+
+interface NodePageProps {
+  readonly node: number
+  readonly query: URLSearchParams
+}
+
+export function NodePage({ node, query }: NodePageProps) {
+  return (
+    <section class="page">
+      <header class="bar">
+        <h1 class="topic-name">
+          <a href={pathTo('nodes')}>Nodes</a> <span class="faint">/</span> {node}
+        </h1>
+      </header>
+      <SettingsView of={{ node }} query={query} />
+    </section>
+  )
+}

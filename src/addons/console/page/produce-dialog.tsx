@@ -1,0 +1,308 @@
+// Writes records. What is typed stays until it is changed, also when the form is closed: the next
+// record is mostly like the last one.
+import { useContext, useMemo, useRef, useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { Decoders, Encoder, ProducedTo, WholeRecord, Written } from '../contract.ts'
+import { pathTo, withQuery } from './address.ts'
+import { ask } from './ask.ts'
+import { ClusterContext } from './cluster.ts'
+import { Dialog, Failure, useAction } from './dialog.tsx'
+import { EncoderField, SchemaView } from './encoder-field.tsx'
+import { TextField } from './fields.tsx'
+import { count } from './format.ts'
+import { PartitionField } from './partition-field.tsx'
+import { useKept, usePolled } from './hooks.ts'
+import {
+  draftsOf,
+  EMPTY,
+  encoderOf,
+  encodersOf,
+  type Entry,
+  formOf,
+  type HeaderEntry,
+  hintOf,
+  isHidden,
+  isLarge,
+  linesOf,
+  type RecordForm,
+  type TopicFormats,
+  withEncoder,
+} from './record-form.ts'
+
+interface ProduceProps {
+  readonly topic: string
+  readonly partitions: number
+  readonly decoders: Decoders
+  /** Fills the form. */
+  readonly like?: WholeRecord
+  readonly onClose: () => void
+}
+
+export function ProduceDialog({
+  topic: from,
+  partitions: own,
+  decoders,
+  like,
+  onClose,
+}: ProduceProps) {
+  const [kept, keep] = useKept(`record form ${from}`, EMPTY)
+  const { topic, setTopic, names, partitions } = useTarget(from, own, like !== undefined)
+  const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
+  const latest = useRef(form)
+  const set = (changes: Partial<RecordForm>): void => {
+    latest.current = { ...latest.current, ...changes }
+    setForm(latest.current)
+    if (!isLarge(latest.current)) keep(latest.current)
+  }
+  const subjects = usePolled('subjects', 0, (signal) => ask('subjects', {}, signal))
+  const formats = { topic, decoders, subjects: subjects.answer ?? [] }
+  const { count: total, sent, isBusy, error, start } = useWriting(form, latest, set, formats)
+  // Until the subjects are known, text could be written to a topic that has a schema.
+  const hasNone = useContext(ClusterContext)?.registry === null
+  const isKnown = hasNone || (subjects.answer ?? subjects.error) !== undefined
+  const isReady = total > 0 && topic !== '' && isKnown
+  return (
+    <Dialog title={`Produce to ${topic}`} onClose={onClose} isWide>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          if (isReady) start()
+        }}
+        onKeyDown={(event) => {
+          if (event.key === 'Enter' && (event.metaKey || event.ctrlKey) && isReady) start()
+        }}
+      >
+        {like === undefined ? null : (
+          <TextField
+            label="To the topic"
+            value={topic}
+            offers={names}
+            set={(name) => {
+              setTopic(name)
+              set({ partition: '' })
+            }}
+          />
+        )}
+        <Key form={form} set={set} partitions={partitions} />
+        <Value form={form} set={set} />
+        <Encoding form={form} set={set} formats={formats} />
+        <Headers form={form} set={set} />
+        <Failure error={error ?? subjects.error} />
+        {sent === undefined ? null : <Sent {...sent} onClose={onClose} />}
+        <footer>
+          <button type="button" class="button" onClick={onClose}>
+            Close
+          </button>
+          <button class="button main" disabled={isBusy || !isReady}>
+            {total === 1 ? 'Produce' : `Produce ${count(total)} records`}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  )
+}
+
+/** `latest` is the form with what was typed while the answer was on its way. */
+function useWriting(
+  form: RecordForm,
+  latest: { readonly current: RecordForm },
+  set: PartProps['set'],
+  formats: TopicFormats,
+) {
+  const { topic } = formats
+  const [sent, setSent] = useState<SentTo>()
+  const records = draftsOf(form)
+  const action = useAction(async () => {
+    setSent(undefined)
+    const answer = await ask('write', { topic, records, encoders: encodersOf(form, formats) })
+    if (answer.failure === null) return setSent({ topic, sent: answer.written })
+    const isCut = answer.written.length > 0 && latest.current.value === form.value
+    if (isCut) {
+      const lines = linesOf(form.value)
+      set({ value: { text: answer.left.map((index) => lines[index]).join('\n') } })
+    }
+    throw new Error(failureOf(answer, records.length, isCut))
+  })
+  return { ...action, count: records.length, sent }
+}
+
+/** The topic that is written to: a record that is sent again may go to another one. */
+function useTarget(from: string, partitions: number, isFree: boolean) {
+  const [topic, setTopic] = useState(from)
+  const { answer: all = [] } = usePolled('topics', 0, (signal) => {
+    return isFree ? ask('topics', {}, signal) : Promise.resolve([])
+  })
+  return {
+    topic,
+    setTopic,
+    names: all.filter(({ isInternal }) => !isInternal).map(({ name }) => name),
+    partitions:
+      topic === from ? partitions : (all.find(({ name }) => name === topic)?.partitions ?? 0),
+  }
+}
+
+function failureOf({ left, failure }: Written, total: number, isCut: boolean): string {
+  const { error, unsure } = failure!
+  const done = `${count(total - left.length)} of ${count(total)} written`
+  const said = total === 1 ? error : `${error} ${done}${isCut ? '; the form has the others' : ''}.`
+  return unsure === 0 ? said : `${said} ${count(unsure)} got no answer, and may be there too.`
+}
+
+/** Counting the bytes of a large value is too slow for each rendering. */
+function useHint(entry: Entry): string | undefined {
+  return useMemo(() => hintOf(entry), [entry])
+}
+
+interface PartProps {
+  readonly form: RecordForm
+  readonly set: (changes: Partial<RecordForm>) => void
+}
+
+function Key({ form, set, partitions }: PartProps & { readonly partitions: number }) {
+  const keyHint = useHint(form.key)
+  return (
+    <div class="beside">
+      <label class="stacked">
+        <span>Key</span>
+        <input
+          class="field mono"
+          value={form.key.text}
+          placeholder={keyHint ?? 'none'}
+          spellcheck={false}
+          onInput={(event) => set({ key: { text: event.currentTarget.value } })}
+        />
+      </label>
+      <PartitionField
+        partitions={Array.from({ length: partitions }, (_, each) => each)}
+        value={form.partition}
+        whenNone="by the key"
+        onChange={(partition) => set({ partition })}
+      />
+    </div>
+  )
+}
+
+function Value({ form, set }: PartProps) {
+  const hint = useHint(form.value)
+  return (
+    <div class="stacked">
+      <span class="beside">
+        <label for="produce-value">Value</label>
+        <span class="grow" />
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={form.isLines}
+            disabled={form.isTombstone || isHidden(form.value)}
+            onChange={() => set({ isLines: !form.isLines })}
+          />
+          Each line is a record
+        </label>
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={form.isTombstone}
+            onChange={() => set({ isTombstone: !form.isTombstone })}
+          />
+          <Term name="tombstone" side="end">
+            Tombstone
+          </Term>
+        </label>
+      </span>
+      <textarea
+        id="produce-value"
+        class="field"
+        rows={9}
+        autofocus
+        dir="auto"
+        spellcheck={false}
+        disabled={form.isTombstone}
+        placeholder={form.isTombstone ? '' : (hint ?? '')}
+        value={form.isTombstone ? '' : form.value.text}
+        onInput={(event) => set({ value: { text: event.currentTarget.value } })}
+      />
+    </div>
+  )
+}
+
+function Encoding({ form, set, formats }: PartProps & { readonly formats: TopicFormats }) {
+  const [key, value] = (['key', 'value'] as const).map((part) => ({
+    encoder: encoderOf(form, part, formats),
+    decoder: formats.decoders[part],
+    subjects: formats.subjects,
+    set: (encoder: Encoder) => set(withEncoder(form, part, encoder)),
+  }))
+  return (
+    <>
+      <div class="beside">
+        <EncoderField part="Key" {...key!} />
+        <EncoderField part="Value" {...value!} />
+      </div>
+      <SchemaView part="Key" {...key!} />
+      <SchemaView part="Value" {...value!} />
+    </>
+  )
+}
+
+function Headers({ form, set }: PartProps) {
+  const { headers } = form
+  const change = (at: number, header: HeaderEntry | undefined): void => {
+    set({ headers: headers.flatMap((each, i) => (i === at ? (header ? [header] : []) : [each])) })
+  }
+  return (
+    <div class="stacked">
+      {headers.map(({ name, value }, i) => (
+        <span class="beside" key={i}>
+          <input
+            class="field mono"
+            aria-label="Header name"
+            placeholder="Header"
+            value={name}
+            onInput={(event) => change(i, { name: event.currentTarget.value, value })}
+          />
+          <input
+            class="field mono grow"
+            aria-label="Header value"
+            placeholder={hintOf(value) ?? 'Value'}
+            value={value.text}
+            onInput={(event) => change(i, { name, value: { text: event.currentTarget.value } })}
+          />
+          <button
+            type="button"
+            class="button plain icon"
+            aria-label={`Remove header ${name}`}
+            onClick={() => change(i, undefined)}
+          >
+            ✕
+          </button>
+        </span>
+      ))}
+      <button
+        type="button"
+        class="button plain add"
+        onClick={() => set({ headers: [...headers, { name: '', value: { text: '' } }] })}
+      >
+        + Header
+      </button>
+    </div>
+  )
+}
+
+interface SentTo {
+  readonly topic: string
+  readonly sent: readonly ProducedTo[]
+}
+
+function Sent({ topic, sent, onClose }: SentTo & { readonly onClose: () => void }) {
+  const total = sent.reduce((sum, each) => sum + each.count, 0)
+  const { partition, offset } = sent[0]!
+  const to = withQuery({ record: `${partition}:${offset}` }, pathTo('topics', topic))
+  return (
+    <p class="notice" role="status">
+      {total === 1 ? 'Written to ' : `${count(total)} records written, the first to `}
+      <a href={to} onClick={onClose}>
+        partition {partition} at offset {count(offset)}
+      </a>
+    </p>
+  )
+}

@@ -1,0 +1,234 @@
+// All topics. The names come first; figures follow for what can be seen, then for the rest.
+import { useContext, useEffect, useMemo, useState } from 'preact/hooks'
+import { Term } from '../../ui/term.tsx'
+import type { TopicEntry } from '../contract.ts'
+import { change, go, pathTo } from './address.ts'
+import { ask } from './ask.ts'
+import { ClusterContext, useCanChange } from './cluster.ts'
+import { Failure } from './dialog.tsx'
+import { FilterField } from './filter-field.tsx'
+import { briefCount, count, plural, rate, size } from './format.ts'
+import { usePolled } from './hooks.ts'
+import { NewTopicDialog } from './new-topic.tsx'
+import { Rows } from './rows.tsx'
+import { type Order, orderIn, SortHead } from './sort-head.tsx'
+import { type Figures, useFigures } from './topic-figures.ts'
+
+const NAMES_EVERY_MS = 5000
+
+type Sort = 'name' | 'partitions' | 'records' | 'bytes' | 'rate'
+
+const HEADS: readonly (readonly [sort: Sort, title: string])[] = [
+  ['name', 'Name'],
+  ['partitions', 'Partitions'],
+  ['records', 'Records'],
+  ['bytes', 'Size'],
+  ['rate', 'Rate'],
+]
+
+export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
+  const { answer, error, reload } = usePolled('topics', NAMES_EVERY_MS, (signal) =>
+    ask('topics', {}, signal),
+  )
+  const [isCreating, setIsCreating] = useState(false)
+  const { topics, figures, sort, isUp, setSeen } = useSorted(answer ?? [], query)
+  const hidden = (answer ?? []).filter(({ isInternal }) => isInternal).length
+  const close = (): void => {
+    setIsCreating(false)
+    reload()
+  }
+  return (
+    <section class="page">
+      <TopicsBar
+        count={answer === undefined ? undefined : topics.length}
+        first={topics[0]?.name}
+        query={query}
+        hasInternal={hidden > 0}
+        create={() => setIsCreating(true)}
+      />
+      <Failure error={error} />
+      <Rows
+        label="Topics"
+        kind="topics"
+        count={topics.length}
+        onSeen={(first, last) => setSeen([first, last])}
+        head={<Heads sort={sort} isUp={isUp} />}
+        row={(index) => (
+          <TopicRow key={topics[index]!.name} topic={topics[index]!} figures={figures} />
+        )}
+      >
+        {answer !== undefined && topics.length === 0 ? (
+          <Nothing isFiltered={query.has('q')} create={() => setIsCreating(true)} />
+        ) : null}
+      </Rows>
+      {isCreating ? <NewTopicDialog onClose={close} /> : null}
+    </section>
+  )
+}
+
+/** The topics that the address asks for, in its order, with their figures. */
+function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
+  const wanted = (query.get('q') ?? '').toLowerCase()
+  const withInternal = query.get('internal') === 'yes'
+  const { sort, isUp } = orderIn(
+    query,
+    HEADS.map(([name]) => name),
+  )
+  const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
+  const [names, setNames] = useState<readonly string[]>([])
+  const fitting = useMemo(() => {
+    return all.filter(({ name, isInternal }) => {
+      return (withInternal || !isInternal) && name.toLowerCase().includes(wanted)
+    })
+  }, [all, wanted, withInternal])
+  const figures = useFigures(fitting, names)
+  const topics = useMemo(() => sorted(fitting, figures, sort, isUp), [fitting, figures, sort, isUp])
+  useEffect(() => setNames(topics.slice(...seen).map(({ name }) => name)), [topics, seen])
+  return { topics, figures, sort, isUp, setSeen }
+}
+
+interface TopicsBarProps {
+  readonly count: number | undefined
+  /** Enter opens it. */
+  readonly first: string | undefined
+  readonly query: URLSearchParams
+  readonly hasInternal: boolean
+  readonly create: () => void
+}
+
+function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsBarProps) {
+  const canChange = useCanChange()
+  const withInternal = query.get('internal') === 'yes'
+  return (
+    <header class="bar">
+      <h1>Topics</h1>
+      <span class="faint">{length === undefined ? '' : count(length)}</span>
+      <FilterField
+        query={query}
+        by="name"
+        onEnter={() => {
+          if (first !== undefined) go(pathTo('topics', first))
+        }}
+      />
+      {hasInternal ? (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={withInternal}
+            onChange={() => change({ internal: withInternal ? null : 'yes' })}
+          />
+          Internal
+        </label>
+      ) : null}
+      {canChange ? (
+        <button class="button main" onClick={create}>
+          New topic
+        </button>
+      ) : null}
+    </header>
+  )
+}
+
+function Heads(order: Order<Sort>) {
+  return (
+    <>
+      {HEADS.map(([name, title]) => (
+        <SortHead key={name} name={name} order={order}>
+          {title}
+        </SortHead>
+      ))}
+      <span role="columnheader">
+        <Term name="cleanup policy" side="end">
+          Policy
+        </Term>
+      </span>
+    </>
+  )
+}
+
+interface TopicRowProps {
+  readonly topic: TopicEntry
+  readonly figures: Figures
+}
+
+function TopicRow({ topic, figures }: TopicRowProps) {
+  const { name, partitions, leaderless, behind } = topic
+  const found = figures.get(name)
+  return (
+    <div class="row" role="row">
+      <span role="cell" class="name" title={name}>
+        <a class="cover" href={pathTo('topics', name)}>
+          {name}
+        </a>
+        {leaderless > 0 ? (
+          <span class="badge bad">{plural(leaderless, 'partition')} without a leader</span>
+        ) : behind > 0 ? (
+          <span class="badge warn">{plural(behind, 'partition')} behind</span>
+        ) : null}
+      </span>
+      <span role="cell" class="number">
+        {partitions}
+      </span>
+      <span role="cell" class="number" title={exact(found?.records)}>
+        {leaderless > 0 && typeof found?.records === 'number' ? '≥ ' : ''}
+        {shown(found?.records, briefCount)}
+      </span>
+      <span role="cell" class="number">
+        {shown(found?.bytes, size)}
+      </span>
+      <span role="cell" class="number">
+        {shown(found?.rate, rate)}
+      </span>
+      <span role="cell" class="faint">
+        {found?.policy ?? ''}
+      </span>
+    </div>
+  )
+}
+
+function exact(value: number | null | undefined): string {
+  return value === null || value === undefined ? '' : count(value)
+}
+
+/** Not known yet is empty; what the cluster does not tell is a dash. */
+function shown(value: number | null | undefined, format: (value: number) => string): string {
+  if (value === undefined) return ''
+  return value === null ? '–' : format(value)
+}
+
+function sorted(
+  topics: readonly TopicEntry[],
+  figures: Figures,
+  sort: Sort,
+  isUp: boolean,
+): readonly TopicEntry[] {
+  const sign = isUp ? 1 : -1
+  if (sort === 'name') return isUp ? topics : topics.toReversed()
+  const value = (topic: TopicEntry): number => {
+    if (sort === 'partitions') return topic.partitions
+    return figures.get(topic.name)?.[sort] ?? -1
+  }
+  return topics.toSorted((one, other) => sign * (value(one) - value(other)))
+}
+
+interface NothingProps {
+  readonly isFiltered: boolean
+  readonly create: () => void
+}
+
+function Nothing({ isFiltered, create }: NothingProps) {
+  const canChange = useCanChange()
+  const cluster = useContext(ClusterContext)
+  if (isFiltered) return <p class="empty">No topic has this in its name.</p>
+  return (
+    <div class="empty">
+      <p>This cluster has no topics yet. Producing to one creates it:</p>
+      <pre>{cluster?.firstRecord}</pre>
+      {canChange ? (
+        <button class="button" onClick={create}>
+          New topic
+        </button>
+      ) : null}
+    </div>
+  )
+}

@@ -1,0 +1,164 @@
+// A search through a whole range of a topic, which is fixed when it begins. It keeps the newest
+// of what it finds: however long it takes and whatever comes in meanwhile, the answer is the
+// same.
+import {
+  BatchView,
+  Codecs,
+  decodeRecord,
+  nextBatch,
+  recordBytes,
+  RecordCursor,
+} from '../../../protocol/records/index.ts'
+import { type Client, ClientError, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { RecordRow, SearchLine, SearchWish } from './contract.ts'
+import { Decoding } from './decoding.ts'
+import { readablePartitions } from './leaders.ts'
+import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
+import { type Piece, type Range, readNewestFirst } from './newest-first.ts'
+import { insertNewest, MOST_FOUND, newestFirst } from './order.ts'
+import { Schemas } from './schemas.ts'
+import { rowOf } from './shown.ts'
+
+/** What a search needs to know, as data: it runs in a thread of its own. */
+export interface SearchJob extends Omit<SearchWish, 'partitions'> {
+  readonly ranges: readonly Range[]
+  readonly leaderless: readonly number[]
+}
+
+/** Rejects with Refused, KafkaError and others. */
+export async function* search(
+  around: Around,
+  wish: SearchWish,
+  signal: AbortSignal,
+): AsyncGenerator<SearchLine> {
+  // A wrong expression is refused before anything is started.
+  matcherFor(wish)
+  const client = await around.client()
+  const { topic, since } = wish
+  const { partitions, leaderless } = await readablePartitions(client, topic, wish.partitions)
+  const [starts, ends] = await Promise.all([
+    listOffsets(client, topic, partitions, since ?? EARLIEST),
+    listOffsets(client, topic, partitions, LATEST),
+  ])
+  const ranges = partitions.map((partition) => {
+    const [start, end] = [starts.get(partition)!, ends.get(partition)!]
+    return { partition, start: start < 0 ? end : start, end }
+  })
+  yield* around.options.startSearch({ ...wish, ranges, leaderless }, signal)
+}
+
+const TELL_MS = 100
+const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+
+/** Rejects with KafkaError, PeerError, ClientError. */
+export async function* runSearch(
+  client: Client,
+  job: SearchJob,
+  schemas = new Schemas(undefined),
+): AsyncGenerator<SearchLine> {
+  const finder = new Finder(job, new Decoding(schemas, job.decoders))
+  // This client knows the leaders then, and does not wait for those that are missing.
+  await client.metadata([job.topic])
+  let toldAt = client.clock.monotonic()
+  for await (const piece of readNewestFirst(client, job.topic, job.ranges)) {
+    await finder.look(piece)
+    if (client.clock.monotonic() - toldAt < TELL_MS) continue
+    toldAt = client.clock.monotonic()
+    yield finder.line(false)
+  }
+  yield finder.line(true)
+}
+
+/** Decompressed; the bytes are lent. Throws ClientError. */
+export function recordsOf(batch: BatchView, codecs: Codecs): Uint8Array {
+  const records = recordBytes(batch, codecs, MAX_DECOMPRESSED_BYTES)
+  if (!ArrayBuffer.isView(records)) throw new ClientError('BAD_BATCH', records.reason)
+  return records
+}
+
+class Finder {
+  readonly #matcher: Matcher
+  readonly #decoding: Decoding
+  readonly #codecs = new Codecs()
+  readonly #cursor = new RecordCursor()
+  readonly #since: number
+  readonly #until: number
+  readonly #total: number
+  readonly #leaderless: readonly number[]
+  readonly #kept: RecordRow[] = []
+  /** Kept since the last line. */
+  #fresh: RecordRow[] = []
+  #found = 0
+  #done = 0
+
+  constructor(job: SearchJob, decoding: Decoding) {
+    this.#decoding = decoding
+    this.#matcher = matcherFor(job)
+    this.#since = job.since ?? -Infinity
+    this.#until = job.until ?? Infinity
+    this.#leaderless = job.leaderless
+    this.#total = job.ranges.reduce((sum, { start, end }) => sum + end - start, 0)
+  }
+
+  async look(piece: Piece): Promise<void> {
+    const { bytes, to } = piece
+    const batch = new BatchView(bytes)
+    let last = piece.from
+    for (let at = 0; at < bytes.length;) {
+      batch.at(bytes, at)
+      last = Math.min(to, batch.nextOffset)
+      if (!batch.isControl) {
+        const records = recordsOf(batch, this.#codecs)
+        const prepared = this.#decoding.prepare(records, batch.recordCount)
+        if (prepared !== undefined) this.#lookInto(batch, await prepared, piece, this.#decoding)
+        else if (this.#matcher.mayHave(records)) this.#lookInto(batch, records, piece)
+      }
+      at += nextBatch(bytes, at, bytes.length)
+    }
+    this.#done += last - piece.from
+  }
+
+  line(isDone: boolean): SearchLine {
+    const rows = this.#fresh
+    this.#fresh = []
+    return {
+      rows,
+      found: this.#found,
+      done: isDone ? this.#total : Math.min(this.#done, this.#total),
+      total: this.#total,
+      isDone,
+      unknown: isDone ? this.#matcher.unknown() : [],
+      leaderless: this.#leaderless,
+    }
+  }
+
+  #lookInto(batch: BatchView, records: Uint8Array, piece: Piece, decoding?: Decoding): void {
+    const cursor = this.#cursor.at(records, 0, records.length, batch.recordCount)
+    while (cursor.next()) {
+      const offset = batch.baseOffset + cursor.offsetDelta
+      if (offset < piece.from || offset >= piece.to) continue
+      if (!this.#matcher.fits(cursor, batch, piece.partition, decoding?.at(cursor))) continue
+      const timestamp = timestampOf(batch, cursor)
+      if (timestamp < this.#since || timestamp >= this.#until) continue
+      this.#found++
+      this.#keep(batch, piece, timestamp)
+    }
+  }
+
+  #keep(batch: BatchView, { partition, isAborted, isUndecided }: Piece, timestamp: number): void {
+    const offset = batch.baseOffset + this.#cursor.offsetDelta
+    const place = { partition, offset, timestamp }
+    // Most of a common word is older than what is kept: it is counted, and nothing else.
+    const oldest = this.#kept.length < MOST_FOUND ? undefined : this.#kept.at(-1)
+    if (oldest !== undefined && newestFirst(oldest, place) <= 0) return
+    const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'
+    const transaction = batch.isTransactional ? outcome : null
+    const { producerId } = batch
+    const row = rowOf(
+      { ...decodeRecord(batch, this.#cursor), partition, producerId, transaction },
+      this.#decoding,
+    )
+    this.#fresh.push(...insertNewest(this.#kept, [row], MOST_FOUND))
+  }
+}

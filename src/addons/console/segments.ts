@@ -1,0 +1,62 @@
+// The segments of a topic's logs. Kafka's protocol does not tell of them: the brokers that this
+// console belongs to do, and for others the files of --logs.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import type { PartitionSegments } from '../../telemetry/report.ts'
+import type { Around } from './around.ts'
+import type { Segment, SegmentFacts } from './contract.ts'
+import { partitionsOf } from './leaders.ts'
+
+export async function segmentsOf(
+  around: Around,
+  { topic }: { readonly topic: string },
+): Promise<SegmentFacts> {
+  const reports = await around.reports({ about: 'segments', topic })
+  if (reports !== undefined) return { partitions: ofLeaders(reports) }
+  const { fs, dataDirectories } = around.options
+  if (dataDirectories.length === 0) return { partitions: null }
+  const partitions = await partitionsOf(await around.client(), topic, null)
+  const found = partitions.map((partition) => {
+    // In a cluster several nodes have the partition; its leader has the longest log.
+    const copies = dataDirectories.map((each) => segmentsIn(fs, `${each}/${topic}-${partition}`))
+    const longest = copies.toSorted((one, other) => endOf(other) - endOf(one))[0]!
+    return [partition, longest] as const
+  })
+  return { partitions: Object.fromEntries(found) }
+}
+
+/** While a partition has no leader any replica shows what there is. */
+function ofLeaders(
+  reports: readonly { readonly partitions: Readonly<Record<number, PartitionSegments>> }[],
+): Record<number, readonly Segment[]> {
+  const found: Record<number, readonly Segment[]> = {}
+  for (const { partitions } of reports) {
+    for (const [partition, { isLeader, segments }] of Object.entries(partitions)) {
+      if (isLeader || found[Number(partition)] === undefined) found[Number(partition)] = segments
+    }
+  }
+  return found
+}
+
+function endOf(segments: readonly Segment[]): number {
+  const last = segments.at(-1)
+  return last === undefined ? -1 : last.baseOffset + last.bytes / 1e12
+}
+
+function segmentsIn(fs: FileSystem, directory: string): Segment[] {
+  let names
+  try {
+    names = fs.readdir(directory)
+  } catch {
+    // A partition that was never written has no files.
+    return []
+  }
+  return names
+    .filter((name) => /^\d{20}\.log$/.test(name))
+    .toSorted()
+    .flatMap((name) => {
+      const stat = fs.stat(`${directory}/${name}`)
+      // Retention was faster.
+      if (stat === undefined) return []
+      return [{ baseOffset: Number(name.slice(0, 20)), bytes: stat.size, changedAt: stat.mtimeMs }]
+    })
+}

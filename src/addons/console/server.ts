@@ -1,0 +1,252 @@
+// The HTTP side of the console: the page's files, its questions (POST /api/NAME with JSON) and
+// downloads. It serves this machine and the pages that it has served itself, and nobody else.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
+import { mayBeJson, strangerIn } from '../../net/stranger.ts'
+import { addressOf, Around, type ConsoleOptions } from './around.ts'
+import { calls } from './calls.ts'
+import { type Calls, CHANGES } from './contract.ts'
+import { exportRecords } from './export.ts'
+import { METRICS_TYPE, metricsText } from './metrics.ts'
+import { Refused, sentenceOf, statusOf } from './sentences.ts'
+
+const FILES: Readonly<Record<string, string>> = {
+  'index.html': 'text/html; charset=utf-8',
+  'page.js': 'text/javascript; charset=utf-8',
+  'page.css': 'text/css; charset=utf-8',
+}
+const MOST_BODY_BYTES = 256 * 1024 * 1024
+/** Fits every path: the name of a cluster where it has one, and the rest. */
+const OF_CLUSTER = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
+
+/** The page is made of its own files: what a record brings along is never run or loaded. */
+const HEADERS = {
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
+    "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'no-referrer',
+  'cache-control': 'no-store',
+}
+
+export class ConsoleServer {
+  /** By name; the only cluster of a console has none. Paths without a name mean the first. */
+  readonly #clusters: ReadonlyMap<string, Around>
+  readonly #first: Around
+  /** The directory with the page's files. */
+  readonly #page: string
+
+  constructor(clusters: ReadonlyMap<string, ConsoleOptions>, page: string) {
+    const named = [...clusters].filter(([name]) => name !== '')
+    const entries = named.map(([name, { bootstrap }]) => ({ name, address: addressOf(bootstrap) }))
+    this.#clusters = new Map(
+      Array.from(clusters, ([name, own]) => [name, new Around({ ...own, clusters: entries })]),
+    )
+    this.#first = [...this.#clusters.values()][0]!
+    this.#page = page
+  }
+
+  /** For `httpServer`. Never rejects. */
+  async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    try {
+      const url = new URL(request.url ?? '/', 'http://localhost')
+      const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
+      const isPage = isVisit(request, pathname)
+      const stranger = strangerIn(isPage ? hostOf(request) : request)
+      if (stranger !== undefined) throw new Refused(stranger, 403)
+      // The page of an unknown cluster is served: it says so, and offers the others.
+      if (isPage && name !== undefined && pathname !== '/metrics') return this.#file('', response)
+      const [first] = this.#clusters.keys()
+      if (isPage && first !== '' && pathname !== '/metrics') {
+        response.writeHead(302, {
+          ...HEADERS,
+          location: `/clusters/${first}${pathname}${url.search}`,
+        })
+        return void response.end()
+      }
+      const around = this.#named(name)
+      const exchange = { request, response }
+      if (pathname.startsWith('/api/'))
+        await answer(around, pathname.slice('/api/'.length), exchange)
+      else if (request.method !== 'GET' && request.method !== 'HEAD') {
+        throw new Refused(`${pathname} is only there to be read.`, 405)
+      } else if (pathname === '/export') await download(around, url.searchParams, exchange)
+      else if (pathname === '/metrics') await metrics(around, response)
+      else this.#file(pathname.slice(1), response)
+    } catch (error) {
+      if (response.headersSent) response.destroy()
+      else if (!response.destroyed) refuse(response, error)
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#clusters.values(), (around) => around.close()))
+  }
+
+  #named(name: string | undefined): Around {
+    const found = name === undefined ? this.#first : this.#clusters.get(name)
+    if (found !== undefined) return found
+    throw new Refused(`This console was not started with a cluster ${name}.`, 404)
+  }
+
+  /** Every other path is one of the page's own, which reads it. */
+  #file(name: string, response: ServerResponse): void {
+    const file = Object.hasOwn(FILES, name) ? name : 'index.html'
+    const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
+    if (bytes === undefined) {
+      throw new Refused(`${this.#page}/${file} is missing: npm run build makes it.`, 500)
+    }
+    response.writeHead(200, { ...HEADERS, 'content-type': FILES[file] })
+    response.end(bytes)
+  }
+}
+
+interface Exchange {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+}
+
+async function metrics(around: Around, response: ServerResponse): Promise<void> {
+  const text = await metricsText(around)
+  response.writeHead(200, { ...HEADERS, 'content-type': METRICS_TYPE })
+  response.end(text)
+}
+
+async function answer(
+  around: Around,
+  name: string,
+  { request, response }: Exchange,
+): Promise<void> {
+  if (!Object.hasOwn(calls, name)) throw new Refused(`There is no /api/${name}.`, 404)
+  if (request.method !== 'POST') throw new Refused(`/api/${name} takes POST.`, 405)
+  if (around.options.isReadOnly && CHANGES.has(name as keyof Calls)) {
+    throw new Refused('This console was started with --read-only.', 403)
+  }
+  const asked = await bodyOf(request, response)
+  const signal = goneSignal(request, response)
+  const call = calls[name as keyof Calls] as (
+    around: Around,
+    asked: unknown,
+    signal: AbortSignal,
+  ) => Promise<unknown> | AsyncIterable<unknown>
+  const result = call(around, asked, signal)
+  if (Symbol.asyncIterator in result) await answerLines(response, result, signal)
+  else {
+    const text = JSON.stringify((await result) ?? {})
+    response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
+    response.end(text)
+  }
+}
+
+async function download(
+  around: Around,
+  query: URLSearchParams,
+  { response }: Exchange,
+): Promise<void> {
+  const topic = query.get('topic') ?? ''
+  const format = query.get('format') === 'csv' ? 'csv' : 'jsonl'
+  const kept = query.get('decoders')
+  const pieces = exportRecords(around, {
+    ...(kept !== null && { decoders: around.schemas.kept(kept) }),
+    isDecoded: query.get('decoded') === 'yes',
+    topic,
+    format,
+    partitions: query.get('partitions')?.split(',').map(Number) ?? null,
+    ...optional('text', query.get('text')),
+    ...optional('expression', query.get('expression')),
+    ...optional('zone', query.get('zone')),
+    ...optional('since', numberIn(query.get('since'))),
+    ...optional('until', numberIn(query.get('until'))),
+  })
+  const first = await pieces.next()
+  // Of a topic that exists, so that nothing but letters, digits, '.', '_' and '-' is in it.
+  const name = `${topic}.${format}`
+  response.writeHead(200, {
+    ...HEADERS,
+    'content-type': format === 'csv' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',
+    'content-disposition': `attachment; filename="${name}"`,
+  })
+  if (first.done !== true) await write(response, first.value)
+  for await (const piece of pieces) {
+    if (response.destroyed) return
+    await write(response, piece)
+  }
+  response.end()
+}
+
+/** A link to the console may stand on any page: the page that it opens holds nothing by itself. */
+function isVisit({ method, headers }: IncomingMessage, pathname: string): boolean {
+  const isPage = !pathname.startsWith('/api/') && pathname !== '/export'
+  return isPage && method === 'GET' && headers['sec-fetch-mode'] === 'navigate'
+}
+
+function hostOf({ headers: { host } }: IncomingMessage): Pick<IncomingMessage, 'headers'> {
+  return { headers: host === undefined ? {} : { host } }
+}
+
+function optional<Name extends string, Value>(
+  name: Name,
+  value: Value | null,
+): { readonly [Key in Name]?: Value } {
+  return value === null ? {} : ({ [name]: value } as { readonly [Key in Name]?: Value })
+}
+
+function numberIn(text: string | null): number | null {
+  return text === null || text === '' ? null : Number(text)
+}
+
+async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  if (!mayBeJson(request)) {
+    throw new Refused('The body has to be JSON, with Content-Type: application/json.', 415)
+  }
+  const bytes = await readBody(request, response, MOST_BODY_BYTES)
+  if (bytes === undefined) throw new Refused('The body is over 256 MB.', 413)
+  try {
+    const body = JSON.parse(bytes.toString()) as unknown
+    if (typeof body === 'object' && body !== null) return body
+  } catch {
+    // Said below.
+  }
+  throw new Refused('The body is no JSON object.', 400)
+}
+
+/** One JSON text a line. An error is the last line: the first may be long in coming. */
+async function answerLines(
+  response: ServerResponse,
+  lines: AsyncIterable<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
+  response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson' })
+  response.flushHeaders()
+  try {
+    for await (const line of lines) {
+      signal.throwIfAborted()
+      await write(response, `${JSON.stringify(line)}\n`)
+    }
+    signal.throwIfAborted()
+    response.end()
+  } catch (error) {
+    const message = signal.aborted ? HALF_CLOSED : sentenceOf(error)
+    if (!response.destroyed) response.end(`${JSON.stringify({ error: message })}\n`)
+  }
+}
+
+/** Settles when there is room for more, or nobody reads any more. */
+async function write(response: ServerResponse, text: string): Promise<void> {
+  if (response.write(text)) return
+  await new Promise<void>((resolve) => {
+    response.once('drain', resolve)
+    response.once('close', resolve)
+  })
+}
+
+function refuse(response: ServerResponse, error: unknown): void {
+  const body = JSON.stringify({ error: sentenceOf(error) })
+  response.writeHead(statusOf(error), {
+    ...HEADERS,
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+  })
+  endResponse(response, body)
+}

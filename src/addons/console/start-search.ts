@@ -1,0 +1,86 @@
+// Starts the thread of a search and hands on what it says.
+import { Worker } from 'node:worker_threads'
+import type { Clock } from '../../../base/clock.ts'
+import { type ClientOptions, connectClient } from '../../client/client.ts'
+import type { RegistryOptions } from '../registry/serde/index.ts'
+import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
+import type { StartSearch } from './around.ts'
+import type { SearchLine } from './contract.ts'
+import { Schemas } from './schemas.ts'
+import type { ThreadData, ThreadMessage } from './search-thread.ts'
+import { runSearch } from './search.ts'
+import { Refused } from './sentences.ts'
+
+/** Between the other work of this thread; it can be stopped wherever it tells how far it is. */
+export function searchHere(options: ClientOptions, registry?: RegistryOptions): StartSearch {
+  const schemas = new Schemas(registry)
+  return async function* (job, signal): AsyncGenerator<SearchLine> {
+    const client = await connectClient({ ...options, clientId: CONSOLE_CLIENT_ID })
+    try {
+      for await (const line of runSearch(client, job, schemas)) {
+        if (signal.aborted) return
+        yield line
+      }
+    } finally {
+      await client.close()
+    }
+  }
+}
+
+const IN_THREAD = `require(require('node:worker_threads').workerData.program).runSearchThread()`
+
+/** Until then a new process has the first page to serve. */
+const SPARE_AFTER_MS = 3000
+
+/** With `clock` the first search finds a thread ready. */
+export function searchInThread(workerData: ThreadData, clock: Clock | undefined): StartSearch {
+  const prepare = (): Worker => {
+    const worker = new Worker(IN_THREAD, { eval: true, workerData, execArgv: [] })
+    worker.unref()
+    return worker
+  }
+  // Starting a thread takes longer than most searches: one is always ready.
+  let spare: Worker | undefined
+  clock?.at(clock.monotonic() + SPARE_AFTER_MS, () => {
+    spare ??= prepare()
+  })
+  return async function* (job, signal): AsyncGenerator<SearchLine> {
+    const worker = spare ?? prepare()
+    spare = undefined
+    worker.postMessage(job)
+    const said: ThreadMessage[] = []
+    let wake: () => void = () => undefined
+    let isOver = false
+    const end = (): void => {
+      isOver = true
+      wake()
+    }
+    worker.on('message', (message: ThreadMessage) => {
+      said.push(message)
+      wake()
+    })
+    worker.on('error', (error) => {
+      said.push({ error: `The search failed: ${error.message}.` })
+      end()
+    })
+    worker.on('exit', end)
+    signal.addEventListener('abort', end)
+    try {
+      while (!signal.aborted) {
+        const next = said.shift()
+        if (next !== undefined) {
+          if ('error' in next) throw new Refused(next.error)
+          yield next
+        } else if (isOver) return
+        else {
+          await new Promise<void>((resolve) => {
+            wake = resolve
+          })
+        }
+      }
+    } finally {
+      await worker.terminate()
+      spare ??= prepare()
+    }
+  }
+}

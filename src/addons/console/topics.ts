@@ -1,0 +1,238 @@
+// Topics as the console lists and changes them. Offsets, sizes and policies come apart from the
+// names: 10,000 topics are there at once, their figures a moment later.
+import { maxOf } from '../../../base/arrays.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { createTopics, deleteTopics, growTopics } from '../../client/admin.ts'
+import {
+  type Client,
+  EARLIEST,
+  KafkaError,
+  LAST_STABLE,
+  LATEST,
+  topicOffsets,
+  type TopicMetadata,
+} from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { NewTopic, TopicEntry, TopicFacts, TopicFigures } from './contract.ts'
+import { readablePartitions, withoutLeader } from './leaders.ts'
+import { Refused, refused } from './sentences.ts'
+
+const TOPIC_RESOURCE = 2
+const SET_FOR_TOPIC = 1
+
+export async function listTopics(around: Around): Promise<TopicEntry[]> {
+  const client = await around.client()
+  const { topics } = await client.metadata(null)
+  return topics
+    .filter(({ name }) => name !== null)
+    .map(({ name, partitions, isInternal }) => ({
+      name: name!,
+      partitions: partitions.length,
+      replicas: maxOf(
+        partitions.map(({ replicaNodes }) => replicaNodes.length),
+        0,
+      ),
+      isInternal,
+      leaderless: partitions.filter(({ leaderId }) => leaderId < 0).length,
+      behind: partitions.filter((each) => each.isrNodes.length < each.replicaNodes.length).length,
+    }))
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+}
+
+export async function figuresOfTopics(
+  around: Around,
+  { topics: names }: { readonly topics: readonly string[] },
+): Promise<TopicFigures> {
+  const client = await around.client()
+  const { topics } = await client.metadata(names)
+  const [starts, ends, sizes, policies] = await Promise.all([
+    topicOffsets(client, topics, EARLIEST),
+    topicOffsets(client, topics, LATEST),
+    sizesOf(client, topics),
+    policiesOf(client, names),
+  ])
+  const counts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]))
+  const records = names.map((name) => {
+    const [start, end] = [sumOf(starts.get(name)), sumOf(ends.get(name))]
+    return start === null || end === null ? null : end - start
+  })
+  return {
+    at: around.options.clock.monotonic(),
+    records,
+    ends: names.map((name) => {
+      return ends.get(name)?.size === counts.get(name) ? sumOf(ends.get(name)) : null
+    }),
+    bytes: names.map((name) => sumOf(sizes.get(name))),
+    policies: names.map((name) => policies.get(name) ?? null),
+  }
+}
+
+function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null {
+  if (offsets === undefined) return null
+  return [...offsets.values()].reduce((sum, each) => sum + each, 0)
+}
+
+/** Bytes of all replicas by topic and partition; empty where a broker does not tell. */
+async function sizesOf(
+  client: Client,
+  topics: readonly TopicMetadata[],
+): Promise<Map<string, Map<number, number>>> {
+  const sizes = new Map<string, Map<number, number>>()
+  const nodes = new Set(
+    topics.flatMap(({ partitions }) => partitions.flatMap(({ replicaNodes }) => replicaNodes)),
+  )
+  const asked = topics
+    .filter(({ name }) => name !== null)
+    .map(({ name, partitions }) => {
+      return { topic: name!, partitions: partitions.map(({ partitionIndex }) => partitionIndex) }
+    })
+  await Promise.all(
+    Array.from(nodes, async (to) => {
+      let reply
+      try {
+        reply = await client.send(DescribeLogDirs, { topics: asked }, { to })
+      } catch {
+        // A node that is down: what the others have is shown.
+        return
+      }
+      for (const { name, partitions } of reply.results.flatMap((each) => each.topics)) {
+        let ofTopic = sizes.get(name)
+        if (ofTopic === undefined) sizes.set(name, (ofTopic = new Map()))
+        for (const { partitionIndex, partitionSize } of partitions) {
+          ofTopic.set(partitionIndex, (ofTopic.get(partitionIndex) ?? 0) + partitionSize)
+        }
+      }
+    }),
+  )
+  return sizes
+}
+
+async function policiesOf(client: Client, names: readonly string[]): Promise<Map<string, string>> {
+  const resources = names.map((resourceName) => {
+    return { resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: ['cleanup.policy'] }
+  })
+  const { results } = await client.send(DescribeConfigs, { resources })
+  return new Map(
+    results.flatMap(({ resourceName, configs }) => {
+      const value = configs[0]?.value
+      return value ? [[resourceName, value] as const] : []
+    }),
+  )
+}
+
+export async function describeTopic(
+  around: Around,
+  { topic: name }: { readonly topic: string },
+): Promise<TopicFacts> {
+  const client = await around.client()
+  const { topics } = await client.metadata([name])
+  const topic = topics[0]!
+  if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `Topic ${name}`)
+  const resource = { resourceType: TOPIC_RESOURCE, resourceName: name, configurationKeys: null }
+  const [starts, stable, ends, sizes, described] = await Promise.all([
+    topicOffsets(client, topics, EARLIEST),
+    topicOffsets(client, topics, LAST_STABLE),
+    topicOffsets(client, topics, LATEST),
+    sizesOf(client, topics),
+    client.send(DescribeConfigs, { resources: [resource] }),
+  ])
+  const configs = described.results[0]?.configs ?? []
+  const set = configs.filter(({ configSource }) => configSource === SET_FOR_TOPIC)
+  return {
+    name,
+    id: topic.topicId,
+    isInternal: topic.isInternal,
+    partitions: topic.partitions
+      .map((each) => ({
+        partition: each.partitionIndex,
+        leader: each.leaderId,
+        leaderEpoch: each.leaderEpoch,
+        replicas: each.replicaNodes,
+        inSync: each.isrNodes,
+        start: starts.get(name)?.get(each.partitionIndex) ?? 0,
+        lastStable: stable.get(name)?.get(each.partitionIndex) ?? 0,
+        end: ends.get(name)?.get(each.partitionIndex) ?? 0,
+        bytes: sizes.get(name)?.get(each.partitionIndex) ?? null,
+      }))
+      .toSorted((one, other) => one.partition - other.partition),
+    settings: Object.fromEntries(set.map((each) => [each.name, each.value ?? ''])),
+    policy: configs.find((each) => each.name === 'cleanup.policy')?.value ?? 'delete',
+  }
+}
+
+export async function createTopic(
+  around: Around,
+  { topic: name, partitions, replicas, settings }: NewTopic,
+): Promise<void> {
+  const client = await around.client()
+  const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
+  const counts = { numPartitions: partitions ?? -1, replicationFactor: replicas ?? -1 }
+  const outcomes = await createTopics(client, [{ name, ...counts, configs }])
+  const { errorCode, errorMessage } = outcomes[0]!
+  if (errorCode !== errors.NONE) throw refused('The topic was not created', errorCode, errorMessage)
+  await known(client, name, 1)
+}
+
+export async function addPartitions(
+  around: Around,
+  { topic: name, partitions }: { readonly topic: string; readonly partitions: number },
+): Promise<void> {
+  if (!Number.isInteger(partitions) || partitions >= 2 ** 31) {
+    throw new Refused(`partitions is ${partitions}: allowed is a whole number below 2^31.`, 400)
+  }
+  const client = await around.client()
+  const { errorCode, errorMessage } = (await growTopics(client, [name], partitions))[0]!
+  if (errorCode !== errors.NONE) throw refused('No partition was added', errorCode, errorMessage)
+  await known(client, name, partitions)
+}
+
+const LOOK_MS = 50
+const MOST_LOOKS = 100
+
+/** Brokers learn of new partitions a moment after the controller has made them. */
+async function known(client: Client, name: string, least: number): Promise<void> {
+  for (let looks = 0; looks < MOST_LOOKS; looks++) {
+    const { topics } = await client.metadata([name])
+    const partitions = topics[0]?.partitions ?? []
+    if (partitions.length >= least && partitions.every(({ leaderId }) => leaderId >= 0)) return
+    await client.sleep(LOOK_MS)
+  }
+}
+
+export async function deleteTopic(
+  around: Around,
+  { topic: name }: { readonly topic: string },
+): Promise<void> {
+  const client = await around.client()
+  const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
+  if (errorCode !== errors.NONE) throw refused('The topic was not deleted', errorCode, errorMessage)
+}
+
+const TO_HIGH_WATERMARK = -1
+
+/** Deletes the records; offsets go on where they were. */
+export async function emptyTopic(
+  around: Around,
+  { topic: name }: { readonly topic: string },
+): Promise<void> {
+  const client = await around.client()
+  const { leaderless } = await readablePartitions(client, name, null)
+  if (leaderless.length > 0) throw withoutLeader(name, leaderless)
+  const { partitions } = await client.topic(name)
+  const leaders = new Set(partitions.map(({ leaderId }) => leaderId))
+  for (const to of leaders) {
+    const led = partitions.filter(({ leaderId }) => leaderId === to)
+    const asked = led.map(({ partitionIndex }) => {
+      return { partitionIndex, offset: TO_HIGH_WATERMARK }
+    })
+    const draft = { topics: [{ name, partitions: asked }], timeoutMs: client.requestTimeoutMs }
+    const reply = await client.send(DeleteRecords, draft, { to })
+    const failed = reply.topics[0]?.partitions.find(({ errorCode }) => errorCode !== errors.NONE)
+    if (failed === undefined) continue
+    const what = `The records of partition ${failed.partitionIndex} were not deleted`
+    throw refused(what, failed.errorCode, null)
+  }
+}

@@ -1,0 +1,85 @@
+// Open transactions, and where each of them holds up the readers of committed records.
+import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
+import { errors } from '../../../protocol/errors.ts'
+import {
+  abortTransaction,
+  type DescribedTransaction,
+  listTransactions,
+} from '../../client/admin.ts'
+import type { Client } from '../../client/index.ts'
+import type { Around } from './around.ts'
+import type { TransactionFacts } from './contract.ts'
+import { Refused, refused } from './sentences.ts'
+
+export async function openTransactions(around: Around): Promise<TransactionFacts[]> {
+  const client = await around.client()
+  const all = await listTransactions(client, 'open', 'partial')
+  const starts = await startOffsets(client, all)
+  return all
+    .map((one): TransactionFacts => ({
+      transactionalId: one.transactionalId,
+      state: one.transactionState,
+      producerId: one.producerId,
+      startedAt: one.transactionStartTimeMs,
+      timeoutMs: one.transactionTimeoutMs,
+      places: one.topics.flatMap(({ topic, partitions }) =>
+        partitions.map((partition) => {
+          const startOffset = starts.get(`${topic} ${partition} ${one.producerId}`) ?? null
+          return { topic, partition, startOffset }
+        }),
+      ),
+    }))
+    .toSorted((one, other) => one.startedAt - other.startedAt)
+}
+
+/** By topic, partition and producer id. */
+async function startOffsets(
+  client: Client,
+  open: readonly DescribedTransaction[],
+): Promise<ReadonlyMap<string, number>> {
+  const starts = new Map<string, number>()
+  const names = new Set(open.flatMap(({ topics }) => topics.map(({ topic }) => topic)))
+  if (names.size === 0) return starts
+  const wanted = new Set(
+    open.flatMap(({ topics }) =>
+      topics.flatMap(({ topic, partitions }) => partitions.map((each) => `${topic} ${each}`)),
+    ),
+  )
+  const byLeader = new Map<number, Map<string, number[]>>()
+  for (const { name, partitions } of (await client.metadata([...names])).topics) {
+    for (const { partitionIndex, leaderId } of partitions) {
+      if (name === null || leaderId < 0 || !wanted.has(`${name} ${partitionIndex}`)) continue
+      const led = byLeader.get(leaderId) ?? new Map<string, number[]>()
+      byLeader.set(leaderId, led.set(name, [...(led.get(name) ?? []), partitionIndex]))
+    }
+  }
+  await Promise.all(
+    Array.from(byLeader, async ([to, led]) => {
+      const topics = Array.from(led, ([name, partitionIndexes]) => ({ name, partitionIndexes }))
+      const reply = await client.send(DescribeProducers, { topics }, { to }).catch(() => undefined)
+      for (const { name, partitions } of reply?.topics ?? []) {
+        for (const { partitionIndex, activeProducers } of partitions) {
+          for (const { producerId, currentTxnStartOffset } of activeProducers) {
+            if (currentTxnStartOffset < 0) continue
+            starts.set(`${name} ${partitionIndex} ${producerId}`, currentTxnStartOffset)
+          }
+        }
+      }
+    }),
+  )
+  return starts
+}
+
+export async function abortOpenTransaction(
+  around: Around,
+  { transactionalId }: { readonly transactionalId: string },
+): Promise<void> {
+  const client = await around.client()
+  const open = await listTransactions(client, 'open', 'partial')
+  const found = open.find((each) => each.transactionalId === transactionalId)
+  if (found?.transactionState !== 'Ongoing') {
+    throw new Refused(`${transactionalId} has no open transaction any more.`)
+  }
+  const errorCode = await abortTransaction(client, found)
+  if (errorCode !== errors.NONE) throw refused('The transaction was not aborted', errorCode, null)
+}

@@ -1,0 +1,124 @@
+// Writes many records and knows of each whether it is in the topic. A partition stops at the first
+// record that it refuses, so that the rest can follow in its order later; the others go on.
+import { errors } from '../../../protocol/errors.ts'
+import {
+  type Client,
+  isOfOneRecord,
+  KafkaError,
+  type OutgoingRecord,
+  partitionOfKey,
+  produce,
+  type Produced,
+} from '../../client/index.ts'
+import type { ProducedTo, WriteFailure, Written } from './contract.ts'
+import { partitionsByLeader, withoutLeader } from './leaders.ts'
+import { sentenceOf } from './sentences.ts'
+
+/** Less than `produce` puts into one batch: a broker takes or refuses these records together. */
+const BATCH_BYTES = 500_000
+const RECORD_OVERHEAD_BYTES = 20
+
+interface Numbered {
+  readonly index: number
+  readonly record: OutgoingRecord
+}
+
+/** Rejects only while nothing is written: with Refused, KafkaError, PeerError, ClientError. */
+export async function writeInOrder(
+  client: Client,
+  topic: string,
+  records: readonly OutgoingRecord[],
+): Promise<Written> {
+  const wanted = [...new Set(records.flatMap(({ partition }) => partition ?? []))]
+  const { count, led } = await partitionsByLeader(client, topic, wanted)
+  const queues = new Map<number, Numbered[]>()
+  let turn = client.clock.now()
+  for (const [index, record] of records.entries()) {
+    const { key } = record
+    const partition =
+      record.partition ??
+      (key === null ? (led[turn++ % led.length] ?? 0) : partitionOfKey(key, count))
+    let queue = queues.get(partition)
+    if (queue === undefined) queues.set(partition, (queue = []))
+    queue.push({ index, record: { ...record, partition } })
+  }
+  const outcomes = await Promise.all(
+    Array.from(queues, async ([partition, queue]): Promise<Written> => {
+      if (led.includes(partition)) return writeQueue(client, topic, queue)
+      const error = withoutLeader(topic, [partition]).message
+      return stopped([], queue, { error, isOfRecord: false, unsure: 0 })
+    }),
+  )
+  const failures = outcomes.flatMap(({ failure }) => failure ?? [])
+  const [first] = failures.toSorted((one, other) => one.index - other.index)
+  const unsure = failures.reduce((sum, each) => sum + each.unsure, 0)
+  return {
+    written: outcomes.flatMap(({ written }) => written),
+    left: outcomes.flatMap(({ left }) => left).toSorted((one, other) => one - other),
+    failure: first === undefined ? null : { ...first, unsure },
+  }
+}
+
+/** A refused batch is halved until the record is found that is to blame, if there is one. */
+async function writeQueue(client: Client, topic: string, queue: Numbered[]): Promise<Written> {
+  const written: ProducedTo[] = []
+  let most = queue.length
+  for (let at = 0; at < queue.length;) {
+    const batch = batchAt(queue, at, most)
+    try {
+      const [{ partition, baseOffset: offset, count }] = (await produce(client, topic, batch)) as [
+        Produced,
+      ]
+      written.push({ partition, offset, count })
+      at += batch.length
+    } catch (error) {
+      const isOfRecord = isAboutRecord(error)
+      if (!isOfRecord || batch.length === 1) {
+        const unsure = mayBeWritten(error) ? batch.length : 0
+        return stopped(written, queue.slice(at), { error: sentenceOf(error), isOfRecord, unsure })
+      }
+      most = Math.ceil(batch.length / 2)
+    }
+  }
+  return { written, left: [], failure: null }
+}
+
+function batchAt(queue: readonly Numbered[], at: number, most: number): OutgoingRecord[] {
+  const batch: OutgoingRecord[] = []
+  let bytes = 0
+  for (let i = at; i < queue.length && batch.length < most; i++) {
+    const { record } = queue[i]!
+    bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0) + RECORD_OVERHEAD_BYTES
+    if (batch.length > 0 && bytes > BATCH_BYTES) break
+    batch.push(record)
+  }
+  return batch
+}
+
+function stopped(
+  written: readonly ProducedTo[],
+  rest: readonly Numbered[],
+  why: Omit<WriteFailure, 'index'>,
+): Written {
+  const left = rest.map(({ index }) => index)
+  return { written, left, failure: { ...why, index: left[0]! } }
+}
+
+function isAboutRecord(error: unknown): boolean {
+  if (!(error instanceof KafkaError)) return false
+  return isOfOneRecord(error) || error.errorCode === errors.INVALID_TIMESTAMP
+}
+
+/** Errors that a leader also gives after it has appended the batch. */
+const AFTER_APPEND: ReadonlySet<number> = new Set([
+  errors.REQUEST_TIMED_OUT,
+  errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.LEADER_NOT_AVAILABLE,
+  errors.KAFKA_STORAGE_ERROR,
+  errors.UNKNOWN_SERVER_ERROR,
+])
+
+function mayBeWritten(error: unknown): boolean {
+  return !(error instanceof KafkaError) || AFTER_APPEND.has(error.errorCode)
+}

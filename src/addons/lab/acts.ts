@@ -1,0 +1,272 @@
+// What a viewer can do to the lab, as plain data that an address can hold, and in words.
+import { ownValue } from '../../../base/own-value.ts'
+import { t } from './language.ts'
+
+export type Act =
+  | {
+      readonly do: 'write'
+      readonly topic: string
+      readonly key: string | null
+      /** null: a tombstone. */
+      readonly value: string | null
+      readonly acks: 'all' | '1' | '0'
+      /** Of an idempotent producer: sent again, it is still stored once. */
+      readonly idempotent: boolean
+      /** Part of the open transaction of that name. */
+      readonly transaction?: string
+      /** Further values with the same key, written at the same moment. */
+      readonly more?: readonly string[]
+    }
+  /** The steady producer writes a record so often from now on; 0: it stops. */
+  | {
+      readonly do: 'flow'
+      readonly topic: string
+      readonly everyMs: number
+      /** Nearly all records have the same key. */
+      readonly hasHotKey: boolean
+    }
+  | { readonly do: 'begin' | 'commit' | 'abort'; readonly transaction: string }
+  | ({
+      readonly do: 'consume'
+      readonly name: string
+      readonly group: string
+      readonly topic: string
+      readonly commits: Commits
+      readonly onlyCommitted: boolean
+      /** Default: the classic one. */
+      readonly protocol?: 'classic' | 'consumer'
+      /** auto.offset.reset. Default: the oldest record. */
+      readonly startsAt?: 'earliest' | 'latest'
+      /** It hands its records to another thread, and polls again at once. */
+      readonly worksAside?: boolean
+    } & Partial<Pace>)
+  /** Changes the pace of all consumers of a group. */
+  | ({ readonly do: 'tune'; readonly group: string } & Partial<Pace>)
+  /** Sets the committed offsets of a group to the oldest records; lets all its consumers leave. */
+  | { readonly do: 'rewind' | 'dismiss'; readonly group: string }
+  /** Gives a topic so many partitions. */
+  | { readonly do: 'grow'; readonly topic: string; readonly partitions: number }
+  /** Leaves its group and ends, or dies. */
+  | { readonly do: 'leave' | 'crash'; readonly name: string }
+  | { readonly do: NodeAct; readonly node: number }
+  | { readonly do: 'cut' | 'mend'; readonly from: number; readonly to: number }
+  | { readonly do: 'lose'; readonly message: number }
+  | {
+      readonly do: 'create'
+      readonly topic: string
+      readonly partitions: number
+      readonly replicas: number
+    }
+  | {
+      readonly do: 'set'
+      /** null: all brokers. */
+      readonly topic: string | null
+      readonly name: string
+      readonly value: string
+    }
+  /** Starts an instance of a stream application. */
+  | {
+      readonly do: 'stream'
+      readonly name: string
+      readonly from: string
+      readonly to: string
+      readonly makes: Makes
+    }
+  /** Retention and compaction of all logs, now. */
+  | { readonly do: 'clean' }
+  /** A `do:` line whose work is done already. */
+  | { readonly do: 'nothing' }
+
+export interface Pace {
+  /** What the application needs for one record. */
+  readonly workMs: number
+  /** max.poll.records. */
+  readonly pollRecords: number
+  /** max.poll.interval.ms. */
+  readonly pollIntervalMs: number
+}
+
+/** Kafka's clients take 500 records a poll and allow five minutes: too much to look at. */
+export const USUAL_PACE: Pace = { workMs: 300, pollRecords: 1, pollIntervalMs: 6000 }
+export const MOST_PARTITIONS = 6
+
+/** Of each key: how many records it has, or the sum of their values. */
+export type Makes = 'count' | 'sum'
+
+/** Before a record is processed (at most once), after it (at least once), every few
+ * seconds (enable.auto.commit), or not at all. */
+export type Commits = 'before' | 'after' | 'by time' | 'never'
+
+const NODE_ACTS = ['kill', 'power', 'stop', 'start', 'pause', 'resume', 'fill', 'free'] as const
+export type NodeAct = (typeof NODE_ACTS)[number]
+
+/** An act, and the moment at which it was done: after so many events, at that virtual time. */
+export interface Done {
+  readonly event: number
+  readonly at: number
+  readonly act: Act
+}
+
+const NODE_WORDS: Record<NodeAct, (node: number) => string> = {
+  kill: (node) => t`kill node ${node}`,
+  power: (node) => t`node ${node} loses power`,
+  stop: (node) => t`stop node ${node}`,
+  start: (node) => t`start node ${node}`,
+  pause: (node) => t`pause node ${node}`,
+  resume: (node) => t`let node ${node} go on`,
+  fill: (node) => t`fill the disk of node ${node}`,
+  free: (node) => t`free the disk of node ${node}`,
+}
+
+export function wordsOf(act: Act): string {
+  switch (act.do) {
+    case 'write':
+      return wordsOfWrite(act)
+    case 'flow':
+      if (act.everyMs === 0) return t`stop the steady producer`
+      if (act.hasHotKey) return t`write a record every ${act.everyMs} ms, with a hot key`
+      return t`write a record every ${act.everyMs} ms`
+    case 'begin':
+      return t`begin transaction ${act.transaction}`
+    case 'commit':
+      return t`commit transaction ${act.transaction}`
+    case 'abort':
+      return t`abort transaction ${act.transaction}`
+    case 'consume':
+      if (act.protocol !== 'consumer') return t`${act.name} joins the group ${act.group}`
+      return t`${act.name} joins the group ${act.group} with the consumer protocol`
+    case 'tune':
+      return t`change the consumers of ${act.group}`
+    case 'rewind':
+      return t`rewind the group ${act.group}`
+    case 'dismiss':
+      return t`all consumers of ${act.group} leave`
+    case 'leave':
+      return t`${act.name} leaves`
+    case 'crash':
+      return t`${act.name} crashes`
+    case 'cut':
+      return t`cut the link from ${act.from} to ${act.to}`
+    case 'mend':
+      return t`mend the link from ${act.from} to ${act.to}`
+    case 'lose':
+      return t`lose a message`
+    case 'create':
+      if (act.partitions === 1) {
+        return t`create topic ${act.topic}, 1 partition on ${act.replicas} nodes`
+      }
+      return t`create topic ${act.topic}, ${act.partitions} partitions on ${act.replicas} nodes`
+    case 'grow':
+      return t`set the partitions of ${act.topic} to ${act.partitions}`
+    case 'set':
+      if (act.topic === null) return t`set ${act.name}=${act.value} for all brokers`
+      return t`set ${act.name}=${act.value} for ${act.topic}`
+    case 'stream':
+      if (act.makes === 'sum') return t`${act.name} starts: it sums ${act.from} into ${act.to}`
+      return t`${act.name} starts: it counts ${act.from} into ${act.to}`
+    case 'clean':
+      return t`clean the logs`
+    case 'nothing':
+      return t`nothing`
+    default:
+      return NODE_WORDS[act.do](act.node)
+  }
+}
+
+function wordsOfWrite(act: Extract<Act, { readonly do: 'write' }>): string {
+  const { key, value, more = [], acks, transaction } = act
+  const what =
+    value === null
+      ? t`delete ${key} (acks=${acks})`
+      : t`write ${[value, ...more].join(', ')} (acks=${acks})`
+  const keyed = key === null || value === null ? what : t`${what}, key ${key}`
+  return transaction === undefined ? keyed : t`${keyed}, in ${transaction}`
+}
+
+type Check = (value: unknown) => boolean
+const isText: Check = (value) => typeof value === 'string' && value.length <= 10_000
+const isName: Check = (value) => typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
+const isSmall: Check = (value) => isCount(value) && (value as number) <= 100
+const isMs: Check = (value) => isCount(value) && (value as number) <= 3_600_000
+const isPositive: Check = (value) => isMs(value) && value !== 0
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value)
+const orNull =
+  (check: Check): Check =>
+  (value) =>
+    value === null || check(value)
+const isFlag: Check = (value) => typeof value === 'boolean'
+const oneOf =
+  (...words: readonly string[]): Check =>
+  (value) =>
+    words.includes(value as string)
+
+const ofNode = { node: isSmall }
+const ofTransaction = { transaction: isName }
+const ofLink = { from: isSmall, to: isSmall }
+const ofPace = {
+  workMs: optional(isMs),
+  pollRecords: optional(isPositive),
+  pollIntervalMs: optional(isPositive),
+}
+const FIELDS: Record<Act['do'], Readonly<Record<string, Check>>> = {
+  write: {
+    topic: isName,
+    key: orNull(isText),
+    value: orNull(isText),
+    acks: oneOf('all', '1', '0'),
+    idempotent: isFlag,
+    transaction: optional(isName),
+    more: optional((value) => Array.isArray(value) && isSmall(value.length) && value.every(isText)),
+  },
+  flow: { topic: isName, everyMs: isMs, hasHotKey: isFlag },
+  begin: ofTransaction,
+  commit: ofTransaction,
+  abort: ofTransaction,
+  consume: {
+    name: isName,
+    group: isName,
+    topic: isName,
+    commits: oneOf('before', 'after', 'by time', 'never'),
+    onlyCommitted: isFlag,
+    protocol: optional(oneOf('classic', 'consumer')),
+    startsAt: optional(oneOf('earliest', 'latest')),
+    worksAside: optional(isFlag),
+    ...ofPace,
+  },
+  tune: { group: isName, ...ofPace },
+  rewind: { group: isName },
+  dismiss: { group: isName },
+  grow: { topic: isName, partitions: isSmall },
+  leave: { name: isName },
+  crash: { name: isName },
+  cut: ofLink,
+  mend: ofLink,
+  lose: { message: isCount },
+  create: { topic: isName, partitions: isSmall, replicas: isSmall },
+  set: { topic: orNull(isName), name: isName, value: isText },
+  stream: { name: isName, from: isName, to: isName, makes: oneOf('count', 'sum') },
+  clean: {},
+  nothing: {},
+  ...(Object.fromEntries(NODE_ACTS.map((name) => [name, ofNode])) as Record<
+    NodeAct,
+    typeof ofNode
+  >),
+}
+
+/** The act that a foreign value is, with nothing else in it; undefined when it is none. */
+export function readAct(value: unknown): Act | undefined {
+  if (typeof value !== 'object' || value === null) return undefined
+  const given = value as Record<string, unknown>
+  const fields = ownValue(FIELDS, String(given['do']))
+  if (fields === undefined) return undefined
+  const act: Record<string, unknown> = { do: given['do'] }
+  for (const [name, isGood] of Object.entries(fields)) {
+    if (!isGood(given[name])) return undefined
+    if (given[name] !== undefined) act[name] = given[name]
+  }
+  return act as unknown as Act
+}

@@ -1,0 +1,434 @@
+// What a lesson can check: sentences about the state of the cluster. docs/learning.md lists them.
+import { isAborted } from './aborted.ts'
+import {
+  consumersOf,
+  homeOf,
+  isAlive,
+  lagOf,
+  lagsOf,
+  leadersLog,
+  outcomeOf,
+  settingsOf,
+} from './group-facts.ts'
+import { isLost, isOf } from './loss.ts'
+import { isNumber } from '../../simulation/shown-text.ts'
+import {
+  type ClientRow,
+  type Message,
+  type PartitionRow,
+  type RecordRow,
+  UNREACHED,
+  type View,
+  type WriteRow,
+} from './tables.ts'
+
+/** True or false, or why it is no sentence that anybody knows. */
+export type Verdict = boolean | { readonly problem: string }
+
+export function holds(sentence: string, view: View): Verdict {
+  for (const [form, test] of FORMS) {
+    const found = form.exec(sentence)
+    if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
+  }
+  return { problem: `Nobody can check “${sentence}”.` }
+}
+
+type Test = (view: View, ...parts: string[]) => boolean
+
+const PARTITION = '([\\w.-]+-\\d+)'
+const NAME = '([\\w.-]+)'
+const FORMS: readonly (readonly [RegExp, Test])[] = [
+  form('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
+    return isReplicated(view, value) === (not === '')
+  }),
+  form('"(.+)" waits for a follower', (view, value) =>
+    copiesOf(view, value).some(({ node, name, offset }) => {
+      const log = view.logs.get(`${node}/${name}`)
+      return log?.state === 'leader' && offset >= log.highWatermark
+    }),
+  ),
+  form('the last record with the key (\\S+) is "(.+)"', (view, key, value) => {
+    const writes = [...view.writes.values()].filter(({ state }) => state === 'acknowledged')
+    return writes.findLast((write) => write.key === key)?.value === value
+  }),
+  form('"(.+)" has the key (\\S+)', (view, value, key) =>
+    copiesOf(view, value).some((copy) => copy.record.key === key),
+  ),
+  form('"(.+)" has no key', (view, value) =>
+    copiesOf(view, value).some(({ record }) => record.key === null),
+  ),
+  form('"(.+)" is in an open transaction', (view, value) =>
+    copiesOf(view, value).some(({ record, name, offset }) => {
+      return record.isTransactional && offset >= (leadersLog(view, name)?.lastStable ?? Infinity)
+    }),
+  ),
+  form('"(.+)" is in no transaction', (view, value) =>
+    copiesOf(view, value).some(({ record }) => !record.isTransactional),
+  ),
+  form('"(.+)" is aborted', (view, value) =>
+    copiesOf(view, value).some(({ node, name, offset }) => {
+      return isAborted(view, `${node}/${name}`, offset)
+    }),
+  ),
+  form('"(.+)" is acknowledged with acks=(all|1)', (view, value, acks) =>
+    acknowledged(view, value).some((write) => write.acks === acks),
+  ),
+  form('"(.+)" never reached the disk of node (\\d+)', (view, value, node) =>
+    [...view.logs].some(([key, { unsynced = {} }]) => {
+      return (
+        key.startsWith(`${node}/`) && Object.values(unsynced).some((one) => one.value === value)
+      )
+    }),
+  ),
+  form('key (\\S+) is deleted', (view, key) =>
+    acknowledged(view, null).some((write) => write.key === key),
+  ),
+  form('no write is on its way', (view) =>
+    [...view.writes.values()].every(({ state }) => state !== 'sending'),
+  ),
+  form('"(.+)" is stored once for each write', (view, value) => {
+    const places = new Set(copiesOf(view, value).map(({ name, offset }) => `${name}/${offset}`))
+    return places.size > 0 && places.size === acknowledged(view, value).length
+  }),
+  form('"(.+)" is on node (\\d+)', (view, value, node) => nodesWith(view, value).has(node)),
+  form('"(.+)" is not on node (\\d+)', (view, value, node) => !nodesWith(view, value).has(node)),
+  form('"(.+)" is on (\\d+) nodes?', (view, value, count) => {
+    return nodesWith(view, value).size === Number(count)
+  }),
+  form('"(.+)" is (sending|acknowledged|failed)', (view, value, state) =>
+    [...view.writes.values()].some((write) => write.value === value && write.state === state),
+  ),
+  form('"(.+)" is refused', (view, value) =>
+    [...view.writes.values()].some((write) => write.value === value && isRefused(write)),
+  ),
+  form('"(.+)" is lost', (view, value) => {
+    const copies = copiesOf(view, value)
+    const isGone = (write: WriteRow): boolean =>
+      isLost(write, view) && !copies.some(({ record }) => isOf(write, record))
+    return acknowledged(view, value).some((write) => copies.length === 0 || isGone(write))
+  }),
+  form('"(.+)" and "(.+)" are in the same partition', (view, one, other) => {
+    const partitions = new Set(copiesOf(view, one).map(({ name }) => name))
+    return copiesOf(view, other).some(({ name }) => partitions.has(name))
+  }),
+  form(`a batch of ${PARTITION} has (\\d+) records or more`, (view, name, count) => {
+    const batches = recordsOf(view, name).map(({ batch }) => batch)
+    return batches.some((batch, i) => batches[i + Number(count) - 1] === batch)
+  }),
+  form(`${NAME} has (\\d+) partitions?( or more)?`, (view, topic, count, more) => {
+    return isSo(partitionsOf(view, topic).length, count, more)
+  }),
+  form(`a key of ${NAME} is in two partitions`, (view, topic) => {
+    const keys = partitionsOf(view, topic).flatMap((name) => [
+      ...new Set(recordsOf(view, name).flatMap(({ key }) => key ?? [])),
+    ])
+    return new Set(keys).size < keys.length
+  }),
+  form(`the key (\\S+) of ${NAME} is in two partitions`, (view, key, topic) => {
+    const hasKey = (name: string): boolean => recordsOf(view, name).some((one) => one.key === key)
+    return partitionsOf(view, topic).filter(hasKey).length > 1
+  }),
+  form('fewer partitions were refused', (view) =>
+    [...view.requests.values()].some(
+      ({ shrinks, state }) => shrinks === true && state === 'refused',
+    ),
+  ),
+  form('a change of partitions was refused', (view) =>
+    [...view.requests.values()].some(({ kind, state }) => kind === 'grow' && state === 'refused'),
+  ),
+  form(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
+    const records = recordsOf(view, name).filter(({ marker }) => marker === null).length
+    return isSo(records, count, more)
+  }),
+  form(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
+    return (leadersLog(view, name)?.segments.length ?? 0) >= Number(count)
+  }),
+  form(`${PARTITION} begins after 0`, (view, name) => (leadersLog(view, name)?.start ?? 0) > 0),
+  form(`${PARTITION} has an? (commit|abort) marker`, (view, name, marker) =>
+    recordsOf(view, name).some((record) => record.marker === marker),
+  ),
+  form(`node (\\d+) (leads|does not lead) ${PARTITION}`, (view, node, how, name) => {
+    const leader = partition(view, name)?.leader ?? -1
+    return leader >= 0 && (leader === Number(node)) === (how === 'leads')
+  }),
+  form(`${PARTITION} has no leader`, (view, name) => partition(view, name)?.leader === -1),
+  form(`(\\d+) nodes? (?:is|are) in sync with ${PARTITION}`, (view, count, name) => {
+    return partition(view, name)?.inSync.length === Number(count)
+  }),
+  form(`${PARTITION} is in epoch (\\d+) or later`, (view, name, epoch) => {
+    return (partition(view, name)?.epoch ?? -1) >= Number(epoch)
+  }),
+  form('node (\\d+) is (running|down|paused|starting)', (view, node, state) => {
+    return view.nodes.get(node)?.state === state
+  }),
+  form('(\\d+) nodes? (?:is|are) running', (view, count) => {
+    const running = [...view.nodes.values()].filter(({ state }) => state === 'running')
+    return running.length === Number(count)
+  }),
+  form('the link from (\\d) to (\\d) is (cut|whole)', (view, from, to, how) => {
+    return view.cuts.has(`${from}>${to}`) === (how === 'cut')
+  }),
+  form('there is (a|no) controller', (view, how) => {
+    return (controllerOf(view) !== undefined) === (how === 'a')
+  }),
+  form('the controller is in term (\\d+) or later', (view, term) => {
+    const controller = controllerOf(view)
+    return controller !== undefined && view.nodes.get(controller)!.epoch >= Number(term)
+  }),
+  form('(\\d+) votes have failed', (view, count) =>
+    [...view.nodes.values()].some(({ failedVotes = 0 }) => failedVotes >= Number(count)),
+  ),
+  form('the steady producer is (writing|stopped)', (view, state) =>
+    [...view.clients.values()].some((one) => one.kind === 'steady' && one.state === state),
+  ),
+  form('the steady producer has a hot key', (view) =>
+    [...view.clients.values()].some(({ flow }) => flow?.hasHotKey === true),
+  ),
+  form(`transaction ${NAME} is open`, (view, name) =>
+    [...view.clients.values()].some((one) => one.name === name && one.state === 'open'),
+  ),
+  form(`a table has the sums of ${NAME}`, hasSums),
+  ...ofGroups(),
+  ...ofConsumers(),
+  form(
+    `group ([\\w.-]+) has committed (\\d+) or more of ${PARTITION}`,
+    (view, group, offset, name) => {
+      return (view.offsets.get(`${group}/${name}`) ?? 0) >= Number(offset)
+    },
+  ),
+  form('([\\w.-]+) has read "(.+?)"( twice)?', (view, consumer, value, twice) => {
+    const client = [...view.clients.values()].find(({ name }) => name === consumer)
+    const times = client?.seen.filter((seen) => seen === value).length ?? 0
+    return times >= (twice === '' ? 1 : 2)
+  }),
+  form('somebody has read "(.+?)"', (view, value) =>
+    [...view.clients.values()].some(({ seen }) => seen.includes(value)),
+  ),
+  form('an answer to the producer was lost', (view) =>
+    [...view.lost.values()].some(isAnswerToProducer),
+  ),
+  form('the table of ([\\w.-]+) has ([^=]+)=(.+)', (view, name, key, value) =>
+    [...view.clients.values()].some((one) => one.name === name && one.table?.[key] === value),
+  ),
+  form('topic ([\\w.-]+) exists', (view, topic) => partition(view, `${topic}-0`) !== undefined),
+  form('([\\w.]+) of (all brokers|[\\w.-]+) is (\\S+)', (view, name, owner, value) => {
+    return view.settings.get(`${owner === 'all brokers' ? '*' : owner} ${name}`) === value
+  }),
+  form('([\\w.-]+) is (joining|reading|working|dead|left)', (view, consumer, state) =>
+    [...view.clients.values()].some((one) => one.name === consumer && one.state === state),
+  ),
+]
+
+function ofGroups(): (readonly [RegExp, Test])[] {
+  const group = (text: string, test: Test) => form(`group ${NAME} ${text}`, test)
+  return [
+    group('has (\\d+) members?( or more)?', (view, name, count, more) => {
+      return isSo(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more)
+    }),
+    group('has (\\d+) running consumers?( or more)?', (view, name, count, more) => {
+      return isSo(consumersOf(view, name).filter(isAlive).length, count, more)
+    }),
+    group('has only living members', (view, name) => {
+      const living = new Set(
+        consumersOf(view, name).flatMap((one) => (isAlive(one) ? one.name : [])),
+      )
+      const members = Object.keys(view.groups.get(name)?.members ?? {})
+      return members.length > 0 && members.every((member) => living.has(member))
+    }),
+    group('has another coordinator', (view, name) => {
+      const { epoch = 0, leader = -1 } = homeOf(view, name) ?? {}
+      return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
+    }),
+    group('has read "(.+?)"( twice)?', (view, name, value, twice) => {
+      const seen = consumersOf(view, name).flatMap((one) => one.seen)
+      return seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2)
+    }),
+    group('has not read "(.+?)"', (view, name, value) =>
+      consumersOf(view, name).every(({ seen }) => !seen.includes(value)),
+    ),
+    group('has a lag of (\\d+) or (more|less)', (view, name, count, how) => {
+      const lag = lagOf(view, name)
+      if (how === 'more') return lag >= Number(count)
+      return lagsOf(view, name).size > 0 && lag <= Number(count)
+    }),
+    group('has a lag of (\\d+) or more in one partition', (view, name, count) =>
+      [...lagsOf(view, name).values()].some((lag) => lag >= Number(count)),
+    ),
+    group('has done (\\d+) records? or more', (view, name, count) => {
+      return outcomeOf(view, name).done >= Number(count)
+    }),
+    group('has done a record twice', (view, name) => outcomeOf(view, name).twice > 0),
+    group('has missed a record', (view, name) => outcomeOf(view, name).missed > 0),
+    group('has done a key out of order', (view, name) => outcomeOf(view, name).overtaken > 0),
+    group('has done (\\d+) records? beyond its commit', (view, name, count) => {
+      return outcomeOf(view, name).ahead >= Number(count)
+    }),
+    group('has committed (\\d+) records? too early', (view, name, count) => {
+      return outcomeOf(view, name).owed >= Number(count)
+    }),
+    group('has committed all that it has done', (view, name) => {
+      const { done, ahead } = outcomeOf(view, name)
+      return done > 0 && ahead === 0
+    }),
+    group('was too slow (\\d+) times?', (view, name, count) => {
+      const times = consumersOf(view, name).reduce((sum, { overruns = 0 }) => sum + overruns, 0)
+      return times >= Number(count)
+    }),
+    group('was refused a commit', (view, name) =>
+      consumersOf(view, name).some(({ refusedCommits = 0 }) => refusedCommits > 0),
+    ),
+    group('is rewound', (view, name) =>
+      [...view.requests.values()].some((one) => one.group === name && one.state === 'done'),
+    ),
+  ]
+}
+
+type ConsumerTest = (consumer: ClientRow, view: View, ...parts: string[]) => boolean
+
+function ofConsumers(): (readonly [RegExp, Test])[] {
+  const any = (text: string, test: ConsumerTest) =>
+    form(`a consumer of ${NAME} ${text}`, (view, group, ...parts) =>
+      consumersOf(view, group).some((consumer) => test(consumer, view, ...parts)),
+    )
+  const living = (text: string, test: ConsumerTest) =>
+    any(text, (consumer, ...rest) => isAlive(consumer) && test(consumer, ...rest))
+  const every = (text: string, test: ConsumerTest) =>
+    form(`every consumer of ${NAME} ${text}`, (view, group, ...parts) => {
+      const all = consumersOf(view, group).filter(isAlive)
+      return all.length > 0 && all.every((consumer) => test(consumer, view, ...parts))
+    })
+  return [
+    any('has (crashed|left)', ({ state }, _view, how) => state === (how === 'left' ? how : 'dead')),
+    any('has crashed with a partition', ({ diedReading }) => diedReading === true),
+    form(`the newest consumer of ${NAME} has left`, (view, group) => {
+      return consumersOf(view, group).at(-1)?.state === 'left'
+    }),
+    any('is (reading|working)', ({ state }, _view, wanted) => state === wanted),
+    living('has a partition', ({ reads }) => Object.keys(reads).length > 0),
+    living('has no partition', ({ name, group }, view) => {
+      return view.groups.get(group!)?.members[name]?.length === 0
+    }),
+    living('commits (before|after|by time|never)', ({ settings }, _view, how) => {
+      return settings?.commits === how
+    }),
+    living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
+    every('needs (\\d+) ms', needs),
+    every('has ([a-z.]+)=(\\S+)', hasSetting),
+    living('works in the background', ({ settings }) => settings?.worksAside === true),
+    living('needs (\\d+) ms', needs),
+    living('has ([a-z.]+)=(\\S+)', hasSetting),
+    living('stands at the end', ({ reads }, view) => {
+      const places = Object.entries(reads)
+      const isAtEnd = ([name, next]: [string, number]): boolean => {
+        const log = leadersLog(view, name)
+        return log !== undefined && next >= log.highWatermark
+      }
+      return places.length > 0 && places.every(isAtEnd)
+    }),
+    living('waits for a transaction', ({ reads, settings, state }, view) => {
+      const waits = Object.keys(reads).some((name) => {
+        const log = leadersLog(view, name)
+        return log !== undefined && log.lastStable < log.highWatermark
+      })
+      return waits && state === 'reading' && settings?.onlyCommitted === true
+    }),
+  ]
+}
+
+function needs({ settings }: ClientRow, _view: View, ms: string): boolean {
+  return settings?.workMs === Number(ms)
+}
+
+function hasSetting(consumer: ClientRow, _view: View, name: string, value: string): boolean {
+  return settingsOf(consumer)[name] === value
+}
+
+/** A running stream application has, for each key, the sum of the numbers in the topic. */
+function hasSums(view: View, topic: string): boolean {
+  const sums = new Map<string, number>()
+  for (const { key, value } of partitionsOf(view, topic).flatMap((name) => recordsOf(view, name))) {
+    if (key === null || value === null || !isNumber(value)) continue
+    sums.set(key, (sums.get(key) ?? 0) + Number(value))
+  }
+  const tables = [...view.clients.values()].filter(isAlive).map(({ table }) => table)
+  const isThere = ([key, sum]: [string, number]): boolean =>
+    tables.some((table) => table?.[key] === String(sum))
+  return sums.size > 0 && [...sums].every(isThere)
+}
+
+/** `more` is empty, or says that more are as good. */
+function isSo(found: number, wanted: string, more: string): boolean {
+  return more === '' ? found === Number(wanted) : found >= Number(wanted)
+}
+
+function acknowledged(view: View, value: string | null): WriteRow[] {
+  return [...view.writes.values()].filter(
+    (write) => write.value === value && write.state === 'acknowledged',
+  )
+}
+
+function form(text: string, test: Test): readonly [RegExp, Test] {
+  return [new RegExp(`^${text}$`), test]
+}
+
+function isRefused({ error }: WriteRow): boolean {
+  return error !== null && error !== UNREACHED
+}
+
+export function isAnswerToProducer({ api, isRequest }: Message): boolean {
+  return api === 'Produce' && !isRequest
+}
+
+/** The node that leads the quorum of the metadata, if a majority follows it. */
+export function controllerOf(view: View): string | undefined {
+  const alive = [...view.nodes].filter(([, { state }]) => state === 'running')
+  const found = alive
+    .filter(([, { role }]) => role === 'leader')
+    .toSorted(([, one], [, other]) => other.epoch - one.epoch)[0]
+  if (found === undefined) return undefined
+  const [id, { epoch }] = found
+  const followers = alive.filter(([, node]) => node.leader === Number(id) && node.epoch === epoch)
+  return followers.length * 2 > view.nodes.size ? id : undefined
+}
+
+function partition(view: View, name: string): PartitionRow | undefined {
+  return view.partitions.get(name)
+}
+
+export function partitionsOf(view: View, topic: string): string[] {
+  return [...view.partitions].flatMap(([name, row]) => (row.topic === topic ? [name] : []))
+}
+
+function recordsOf(view: View, name: string): RecordRow[] {
+  const prefix = `${partition(view, name)?.leader}/${name}/`
+  return [...view.records].flatMap(([key, record]) => (key.startsWith(prefix) ? [record] : []))
+}
+
+interface Copy {
+  readonly node: string
+  /** Of the partition. */
+  readonly name: string
+  readonly offset: number
+  readonly record: RecordRow
+}
+
+/** Of the records with this value that clients wrote, on all nodes. */
+function copiesOf(view: View, value: string): Copy[] {
+  const copies: Copy[] = []
+  for (const [key, record] of view.records) {
+    if (record.value !== value || key.includes('/__')) continue
+    const [node = '', name = '', offset] = key.split('/')
+    copies.push({ node, name, offset: Number(offset), record })
+  }
+  return copies
+}
+
+function nodesWith(view: View, value: string): Set<string> {
+  return new Set(copiesOf(view, value).map(({ node }) => node))
+}
+
+function isReplicated(view: View, value: string): boolean {
+  return copiesOf(view, value).some(({ node, name, offset }) => {
+    return offset < (view.logs.get(`${node}/${name}`)?.highWatermark ?? 0)
+  })
+}

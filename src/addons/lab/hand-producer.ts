@@ -1,0 +1,130 @@
+// The producer whose records the viewer types, and what becomes of each of them (the table
+// `writes`). It waits a moment for more records, so that those of one moment share a batch.
+import type { Client } from '../../client/client.ts'
+import { produce } from '../../client/produce.ts'
+import { Producer, type ProducerRecord } from '../../client/producer.ts'
+import type { Act } from './acts.ts'
+import { reasonOf } from './refusals.ts'
+import type { Book, WriteRow } from './tables.ts'
+import type { TransactionClient } from './transaction-client.ts'
+
+type Write = Extract<Act, { readonly do: 'write' }>
+
+/** linger.ms, as in Apache Kafka's Java client. */
+const LINGER_MS = 5
+
+export interface HandProducerOptions {
+  readonly id: number
+  readonly client: Client
+  readonly book: Book
+  /** batch.size; undefined: records without a key take the partitions in turn. */
+  readonly batchBytes: number | undefined
+}
+
+export class HandProducer {
+  readonly #options: HandProducerOptions
+  #producer: Producer
+  #writes = 0
+  /** Writes of the idempotent producer that it has not delivered yet. */
+  readonly #sending = new Set<string>()
+  /** By topic: the bytes of all records without a key. */
+  readonly #keyless = new Map<string, number>()
+  readonly #lingering: (() => void)[] = []
+
+  constructor(options: HandProducerOptions) {
+    this.#options = options
+    this.#producer = this.#newProducer()
+  }
+
+  write(act: Write, transaction: TransactionClient | undefined): void {
+    for (const value of [act.value, ...(act.more ?? [])])
+      this.#write({ ...act, value }, transaction)
+  }
+
+  /** Asks anew how many partitions a topic has, as clients do after metadata.max.age.ms. */
+  refresh(topic: string): void {
+    this.#options.client.forget(topic)
+    this.#producer = this.#newProducer()
+  }
+
+  #newProducer(): Producer {
+    return new Producer({ client: this.#options.client, trouble: (why) => this.#trouble(why) })
+  }
+
+  #write(act: Write, transaction: TransactionClient | undefined): void {
+    const { book, client } = this.#options
+    const { topic, key, value, idempotent } = act
+    const id = String(++this.#writes)
+    const timestamp = client.clock.now()
+    const acks = transaction === undefined ? act.acks : 'all'
+    const about = { client: this.#options.id, topic, key, value, acks, partition: -1, offset: -1 }
+    const made = transaction === undefined && { timestamp }
+    book.set('writes', id, { ...about, ...made, error: null, state: 'sending' })
+    const written = (where: Partial<WriteRow> = {}): void =>
+      this.#change(id, { ...where, state: 'acknowledged', error: null })
+    const failed = (error: unknown): void =>
+      this.#change(id, { state: 'failed', error: reasonOf(error) })
+    const record = this.#recordOf(act, timestamp)
+    if (transaction !== undefined) {
+      transaction
+        .write(topic, record)
+        .then(({ partition, baseOffset: offset }) => written({ partition, offset }), failed)
+    } else if (idempotent && acks === 'all') {
+      this.#sending.add(id)
+      this.#linger(() =>
+        this.#producer.send(topic, record, (error) => {
+          this.#sending.delete(id)
+          if (error === null) written(this.#placeOf(book.get('writes', id)!))
+          else failed(error)
+        }),
+      )
+    } else {
+      const options = { acks: acks === 'all' ? (-1 as const) : acks === '1' ? 1 : 0 } as const
+      produce(client, topic, [record], options).then(
+        ([place]) => written({ partition: place!.partition, offset: place!.baseOffset }),
+        failed,
+      )
+    }
+  }
+
+  #recordOf({ topic, key, value }: Write, timestamp: number): ProducerRecord {
+    const { book, batchBytes } = this.#options
+    const bytes = value === null ? null : Buffer.from(value)
+    const record = { key: key === null ? null : Buffer.from(key), value: bytes, timestamp }
+    const count = [...book.view.partitions.values()].filter((one) => one.topic === topic).length
+    if (key !== null || batchBytes === undefined || count === 0) return record
+    const before = this.#keyless.get(topic) ?? 0
+    this.#keyless.set(topic, before + (bytes?.length ?? 0))
+    return { ...record, partition: Math.floor(before / batchBytes) % count }
+  }
+
+  #linger(send: () => void): void {
+    if (this.#lingering.push(send) > 1) return
+    const { clock } = this.#options.client
+    clock.at(clock.monotonic() + LINGER_MS, () => {
+      for (const each of this.#lingering.splice(0)) each()
+    })
+  }
+
+  /** The idempotent producer tells no offsets, so the logs are asked. */
+  #placeOf({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
+    const { records, partitions } = this.#options.book.view
+    for (const [place, record] of records) {
+      if (record.timestamp !== timestamp || record.value !== value || record.key !== key) continue
+      const [, name = '', offset] = place.split('/')
+      const found = partitions.get(name)
+      if (found?.topic === topic) return { partition: found.index, offset: Number(offset) }
+    }
+    return {}
+  }
+
+  /** Refused for now, or nobody answers: the producer tries again by itself. */
+  #trouble(why: Error | null): void {
+    for (const id of this.#sending) this.#change(id, { error: why === null ? null : reasonOf(why) })
+  }
+
+  #change(id: string, now: Partial<WriteRow>): void {
+    const { book } = this.#options
+    book.set('writes', id, { ...book.get('writes', id)!, ...now })
+  }
+}

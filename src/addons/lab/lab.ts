@@ -1,0 +1,465 @@
+// A cluster that somebody watches and touches: real brokers, real clients, virtual time. It plays
+// one event after the other (a timer, a message that arrives, an act of the viewer) and says what
+// each one changed. The same setup with the same acts at the same moments is the same run,
+// wherever it plays.
+import { randomOf } from '../../../base/random.ts'
+import { randomUuid } from '../../../base/uuid.ts'
+import { type Act, type Done, USUAL_PACE, wordsOf } from './acts.ts'
+import { Application, SESSION_TIMEOUT_MS } from './application.ts'
+import { type ClientProcess, startClient } from '../../simulation/clients/client-process.ts'
+import { Cluster, controllerPort } from '../../simulation/cluster.ts'
+import { LabConsumer } from '../../simulation/clients/consumer-client.ts'
+import type { LabEvent, Setup } from './events.ts'
+import { consumersOf } from './group-facts.ts'
+import { HandProducer } from './hand-producer.ts'
+import { Observer } from './observer.ts'
+import { SteadyProducer } from './steady-producer.ts'
+import { streamWork } from './stream-app.ts'
+import { Book, type ClientRow, type View } from './tables.ts'
+import { TopicAdmin } from './topic-admin.ts'
+import { Traffic } from './traffic.ts'
+import { TransactionClient } from './transaction-client.ts'
+import { WorkTally } from './work-tally.ts'
+
+export const NODES = [1, 2, 3]
+const PRODUCER = 101
+const STEADY_PRODUCER = 102
+const TRANSACTIONS = 150
+const CONSUMERS = 201
+const TOPIC_ADMIN = 100
+/** Clients hear of new partitions so much later; Kafka's own take up to five minutes. */
+const METADATA_AGE_MS = 1000
+const MOST_SETUP_EVENTS = 100_000
+
+const SETTINGS = [
+  'offsets.topic.num.partitions=1',
+  'transaction.state.log.num.partitions=1',
+  'group.initial.rebalance.delay.ms=300',
+  'group.min.session.timeout.ms=1000',
+  'group.consumer.min.session.timeout.ms=1000',
+  'group.consumer.session.timeout.ms=3000',
+  'group.consumer.min.heartbeat.interval.ms=1000',
+  'group.consumer.heartbeat.interval.ms=1000',
+  'broker.session.timeout.ms=4000',
+  'broker.heartbeat.interval.ms=1000',
+  'replica.lag.time.max.ms=4000',
+  'replica.fetch.wait.max.ms=1000',
+  'log.cleaner.backoff.ms=3600000',
+  'log.retention.check.interval.ms=3600000',
+  'auto.create.topics.enable=false',
+]
+
+interface Reader {
+  readonly id: number
+  readonly topic: string
+  readonly consumer: Application | LabConsumer
+}
+
+export class Lab {
+  readonly #setup: Setup
+  readonly #cluster: Cluster
+  readonly #book = new Book()
+  readonly #observer: Observer
+  readonly #traffic: Traffic
+  readonly #processes = new Map<number, ClientProcess>()
+  #producer: HandProducer | undefined
+  #steady: SteadyProducer | undefined
+  /** By group and topic. */
+  readonly #tallies = new Map<string, WorkTally>()
+  readonly #transactions = new Map<string, TransactionClient>()
+  readonly #consumers = new Map<string, Reader>()
+  #admin: TopicAdmin | undefined
+  #requests = 0
+  #events = 0
+  #beganAt = 0
+
+  private constructor(setup: Setup) {
+    this.#setup = setup
+    const { seed, settings = [] } = setup
+    this.#cluster = new Cluster({ nodes: NODES.length, seed, set: [...SETTINGS, ...settings] })
+    this.#cluster.wires.delayMs = delayMs
+    this.#observer = new Observer(this.#cluster, this.#book, NODES)
+    const controllers = new Set(NODES.map(controllerPort))
+    this.#traffic = new Traffic(this.#cluster.wires, {
+      isQuorum: (port) => controllers.has(port),
+      sent: (message) => {
+        const at = this.#sinceBegin(message.sentAt)
+        const due = message.due === null ? null : this.#sinceBegin(message.due)
+        this.#book.set('messages', String(message.id), { ...message, sentAt: at, due })
+      },
+      ended: (id) => this.#book.set('messages', String(id), undefined),
+    })
+  }
+
+  static async start(setup: Setup): Promise<Lab> {
+    const lab = new Lab(setup)
+    for (const id of NODES) lab.#cluster.boot(id)
+    await lab.#cluster.settle()
+    if (setup.isReady !== false) await lab.#prepare()
+    lab.#traffic.begin()
+    lab.#look()
+    return lab
+  }
+
+  /** Virtual milliseconds since the run began. */
+  get now(): number {
+    return this.#sinceBegin(this.#cluster.clock.monotonic())
+  }
+
+  get events(): number {
+    return this.#events
+  }
+
+  get view(): View {
+    return this.#book.view
+  }
+
+  /** When the next event happens by itself. */
+  get nextAt(): number {
+    return this.#sinceBegin(this.#cluster.clock.nextAlarm() ?? Infinity)
+  }
+
+  /** All rows there are, as changes from nothing; later ones come with the events. */
+  begin(): LabEvent {
+    this.#book.takeChanges()
+    return { number: this.#events, at: this.now, changes: this.#book.everything() }
+  }
+
+  /** Plays the next event. */
+  async step(): Promise<LabEvent> {
+    await this.#cluster.step()
+    return this.#played()
+  }
+
+  /** Time passes, in which nothing happens: up to the next event at most. */
+  passTo(at: number): void {
+    const ms = Math.min(at, this.nextAt) - this.now
+    if (ms > 0 && at < this.nextAt) this.#cluster.clock.advance(ms)
+  }
+
+  async act(act: Act): Promise<LabEvent> {
+    this.#do(act)
+    await this.#cluster.settle()
+    return this.#played(act)
+  }
+
+  /** Plays up to the moment of an act, and does it. */
+  async repeat({ event, at, act }: Done, played: (event: LabEvent) => void): Promise<void> {
+    while (this.#events < event - 1) played(await this.step())
+    this.passTo(at)
+    played(await this.act(act))
+  }
+
+  /** The fields of a message, also of one that has arrived. */
+  decode(message: number): ReturnType<Traffic['decode']> {
+    return this.#traffic.decode(message)
+  }
+
+  #sinceBegin(time: number): number {
+    return time - this.#beganAt
+  }
+
+  #look(): void {
+    this.#observer.look()
+  }
+
+  #played(act?: Act): LabEvent {
+    this.#events++
+    this.#look()
+    const changes = this.#book.takeChanges()
+    return { number: this.#events, at: this.now, changes, ...(act === undefined ? {} : { act }) }
+  }
+
+  async #prepare(): Promise<void> {
+    const isServing = (): boolean =>
+      NODES.every((id) => this.#cluster.node(id)?.state === 'running')
+    await this.#until(isServing)
+    let left = this.#setup.topics.length
+    for (const topic of this.#setup.topics) {
+      void this.#administrator()
+        .create(topic)
+        .then((refusal) => {
+          if (refusal !== null) throw new Error(`topic ${topic.name}: ${refusal}`)
+          left--
+        })
+    }
+    await this.#until(() => left === 0)
+    const isWhole = (): boolean =>
+      this.#cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
+    await this.#until(isWhole)
+    this.#beganAt = this.#cluster.clock.monotonic()
+  }
+
+  async #until(isTrue: () => boolean): Promise<void> {
+    for (let events = 0; !isTrue(); events++) {
+      if (events > MOST_SETUP_EVENTS) throw new Error('the cluster does not become ready')
+      await this.#cluster.step()
+    }
+  }
+
+  #do(act: Act): void {
+    switch (act.do) {
+      case 'write':
+        return this.#write(act)
+      case 'flow':
+        return this.#flow(act)
+      case 'begin':
+      case 'commit':
+      case 'abort':
+        return this.#transact(act.transaction, act.do)
+      case 'consume':
+      case 'stream':
+        return this.#consume(act)
+      case 'tune':
+        return this.#tune(act)
+      case 'rewind':
+        return this.#request(act, this.#rewind(act.group))
+      case 'dismiss':
+        for (const { name } of consumersOf(this.view, act.group)) this.#endConsumer(name, 'leave')
+        return
+      case 'grow':
+        return this.#request(act, this.#grow(act))
+      case 'leave':
+      case 'crash':
+        return this.#endConsumer(act.name, act.do)
+      case 'cut':
+      case 'mend':
+        this.#cluster.wires[act.do](act.from, act.to)
+        this.#book.set('cuts', `${act.from}>${act.to}`, act.do === 'cut' ? true : undefined)
+        return
+      case 'lose': {
+        const message = this.#book.get('messages', String(act.message))
+        if (this.#traffic.lose(act.message)) this.#book.set('lost', String(act.message), message)
+        return
+      }
+      case 'create':
+        return this.#request(act, this.#administrator().create({ ...act, name: act.topic }))
+      case 'set':
+        return this.#request(act, this.#administrator().set(act))
+      case 'clean':
+        for (const id of NODES) void this.#clean(id)
+        return
+      case 'nothing':
+        return
+      default:
+        this.#doTo(act.node, act.do)
+    }
+  }
+
+  #doTo(id: number, what: Extract<Act, { readonly node: number }>['do']): void {
+    const cluster = this.#cluster
+    const node = cluster.node(id)
+    if (what === 'start') {
+      // A process that has given up may still hold its ports and its directory.
+      if (node?.state === 'failed') cluster.killNow(id)
+      if (cluster.node(id) === undefined) this.#boot(id)
+    } else if (node === undefined) return
+    else if (what === 'kill') cluster.killNow(id)
+    else if (what === 'power') {
+      cluster.killNow(id, () => 'synced')
+      this.#observer.lookAtDisk(id)
+    } else if (what === 'stop') {
+      if (node.state === 'running') cluster.stopLater(id)
+    } else if (what === 'pause') cluster.pause(id)
+    else if (what === 'resume') cluster.resume(id)
+    else {
+      node.files.decide(({ kind }) =>
+        what === 'fill' && (kind === 'write' || kind === 'mkdir')
+          ? { kind: 'fail', code: 'ENOSPC' }
+          : undefined,
+      )
+      const row = this.#book.get('nodes', String(id))
+      if (row !== undefined) {
+        this.#book.set('nodes', String(id), { ...row, diskIsFull: what === 'fill' })
+      }
+    }
+  }
+
+  /** A node that starts again has room on its disk. */
+  #boot(id: number): void {
+    this.#cluster.boot(id)
+    this.#doTo(id, 'free')
+  }
+
+  #write(act: Extract<Act, { readonly do: 'write' }>): void {
+    const { id, client } = this.#process(PRODUCER, 'producer')
+    const { batchBytes } = this.#setup
+    this.#producer ??= new HandProducer({ id, client, book: this.#book, batchBytes })
+    const { transaction: name } = act
+    this.#producer.write(act, name === undefined ? undefined : this.#transaction(name))
+  }
+
+  #flow(act: Extract<Act, { readonly do: 'flow' }>): void {
+    const { client } = this.#process(STEADY_PRODUCER, 'steady')
+    this.#steady ??= new SteadyProducer(client, (now) => this.#changeClient(STEADY_PRODUCER, now))
+    this.#steady.set(act)
+  }
+
+  async #grow({
+    topic,
+    partitions,
+  }: Extract<Act, { readonly do: 'grow' }>): Promise<string | null> {
+    const refusal = await this.#administrator().grow(topic, partitions)
+    if (refusal === null) {
+      this.#cluster.clock.at(this.#cluster.clock.monotonic() + METADATA_AGE_MS, () => {
+        this.#producer?.refresh(topic)
+        this.#steady?.refresh(topic)
+        for (const { consumer, topic: own } of this.#consumers.values()) {
+          if (own === topic) consumer.refresh()
+        }
+      })
+    }
+    return refusal
+  }
+
+  #rewind(group: string): Promise<string | null> {
+    const committed = [...this.view.offsets.keys()].flatMap((key) => {
+      const [owner, name = ''] = key.split('/')
+      return owner === group ? (this.view.partitions.get(name)?.topic ?? []) : []
+    })
+    const read = [...this.view.clients.values()].flatMap(({ settings }) =>
+      settings?.group === group ? [settings.topic] : [],
+    )
+    return this.#administrator().rewind(group, [...new Set([...committed, ...read])])
+  }
+
+  #transact(name: string, step: 'begin' | 'commit' | 'abort'): void {
+    const transaction = this.#transaction(name)
+    const [key, row] = [...this.view.clients].find(([, client]) => client.name === name)!
+    const change = (state: string): void => this.#book.set('clients', key, { ...row, state })
+    if (step === 'begin') {
+      change('open')
+      transaction.begin().catch(() => change('failed'))
+      return
+    }
+    change('ending')
+    const ended = step === 'commit' ? 'committed' : 'aborted'
+    transaction.end(step === 'commit').then(
+      () => change(ended),
+      () => change('failed'),
+    )
+  }
+
+  #transaction(name: string): TransactionClient {
+    const known = this.#transactions.get(name)
+    if (known !== undefined) return known
+    const { client } = this.#process(TRANSACTIONS + this.#transactions.size, name)
+    const made = new TransactionClient(client, name)
+    this.#transactions.set(name, made)
+    return made
+  }
+
+  #consume(act: Extract<Act, { readonly do: 'consume' | 'stream' }>): void {
+    const { name } = act
+    if (this.#consumers.has(name)) return
+    const id = CONSUMERS + this.#countOf('consumer')
+    const { client } = this.#process(id, name)
+    const changed = (now: Partial<ClientRow>): void => this.#changeClient(id, now)
+    if (act.do === 'stream') {
+      changed({ group: act.to })
+      const consumer = new LabConsumer({
+        client,
+        group: act.to,
+        topic: act.from,
+        commits: 'after',
+        onlyCommitted: true,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        workMs: USUAL_PACE.workMs,
+        work: streamWork({ ...act, client, changed: (table) => changed({ table }) }),
+        changed,
+      })
+      this.#consumers.set(name, { id, consumer, topic: act.from })
+      return
+    }
+    const { group, topic } = act
+    const isOfConsumerProtocol = act.protocol === 'consumer'
+    changed({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
+    // It asks again until the cluster has taken the change.
+    if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
+    const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
+    const tally = this.#tallies.get(`${group}/${topic}`) ?? new WorkTally(this.#book, group, topic)
+    this.#tallies.set(`${group}/${topic}`, tally)
+    const consumer = new Application({ client, act, memberId, tally, changed })
+    this.#consumers.set(name, { id, consumer, topic })
+  }
+
+  #tune(act: Extract<Act, { readonly do: 'tune' }>): void {
+    for (const { id, consumer } of this.#consumers.values()) {
+      const isMember = this.#book.get('clients', String(id))?.group === act.group
+      if (isMember && consumer instanceof Application) consumer.tune(act)
+    }
+  }
+
+  #changeClient(id: number, now: Partial<ClientRow>): void {
+    this.#book.set('clients', String(id), { ...this.#book.get('clients', String(id))!, ...now })
+  }
+
+  #endConsumer(name: string, how: 'leave' | 'crash'): void {
+    const found = this.#consumers.get(name)
+    if (found === undefined) return
+    this.#consumers.delete(name)
+    if (how === 'leave') return void found.consumer.leave()
+    this.#processes.get(found.id)!.kill()
+    const diedReading = Object.keys(this.view.clients.get(String(found.id))!.reads).length > 0
+    this.#changeClient(found.id, { state: 'dead', reads: {}, diedReading })
+  }
+
+  #countOf(kind: ClientRow['kind']): number {
+    return [...this.view.clients.values()].filter((row) => row.kind === kind).length
+  }
+
+  #administrator(): TopicAdmin {
+    this.#admin ??= new TopicAdmin(this.#process(TOPIC_ADMIN, null).client, NODES)
+    return this.#admin
+  }
+
+  /** What an administrator asks for, and what became of it. */
+  #request(act: Act, answer: Promise<string | null>): void {
+    const id = String(++this.#requests)
+    const about = {
+      kind: act.do,
+      ...(act.do === 'rewind' && { group: act.group }),
+      ...(act.do === 'grow' && {
+        shrinks: this.view.partitions.has(`${act.topic}-${act.partitions}`),
+      }),
+    }
+    const row = { ...about, what: wordsOf(act), state: 'sent', error: null } as const
+    this.#book.set('requests', id, row)
+    void answer.then((error) =>
+      this.#book.set('requests', id, { ...row, state: error === null ? 'done' : 'refused', error }),
+    )
+  }
+
+  async #clean(id: number): Promise<void> {
+    const node = this.#cluster.node(id)
+    if (node?.state !== 'running' || node.clock.isPaused) return
+    const { logs } = node.broker!
+    // Refused by a node that stops meanwhile.
+    await logs.retain().catch(() => undefined)
+    // Refused for topics that are not compacted.
+    for (const { name } of this.#cluster.metadata?.topicsByName.values() ?? []) {
+      await logs.compact(name).catch(() => undefined)
+    }
+  }
+
+  /** `name` null: one that viewers do not see. */
+  #process(id: number, name: string | null): ClientProcess {
+    const known = this.#processes.get(id)
+    if (known !== undefined) return known
+    const made = startClient(this.#cluster, { id, name: name ?? 'admin', nodes: NODES })
+    this.#processes.set(id, made)
+    if (name !== null) {
+      const kind = id >= CONSUMERS ? 'consumer' : id === STEADY_PRODUCER ? 'steady' : 'producer'
+      const about = { group: null, reads: {}, seen: [], table: null }
+      const row = { kind, name, state: 'running', ...about } as const
+      this.#book.set('clients', String(id), row)
+    }
+    return made
+  }
+}
+
+/** The same at every moment, so that one message more does not shift others. Clients are nearer. */
+function delayMs(from: number, to: number): number {
+  if (from > 99 || to > 99) return 40 + ((from * 7 + to * 3) % 5) * 4
+  return 60 + ((from * 5 + to * 11) % 7) * 4
+}

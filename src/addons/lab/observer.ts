@@ -1,0 +1,291 @@
+// Looks at the nodes of a cluster and writes down what it sees (tables.ts): who leads, what each
+// log holds, how far it is replicated, what groups have committed. It looks with the eyes of the
+// brokers' own process, changes nothing, and reads only what is new.
+import {
+  type MetadataImage,
+  RESOURCE_BROKER,
+  RESOURCE_TOPIC,
+} from '../../broker/controller/image.ts'
+import type { Partition } from '../../broker/partition/partition.ts'
+import type { Role } from '../../broker/raft/quorum.ts'
+import type { Cluster, SimulatedNode } from '../../simulation/cluster.ts'
+import { endOnDisk } from './disk-end.ts'
+import { bytesOf } from '../../simulation/checks/history.ts'
+import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
+import type { Book, LogRow, NodeRow, NodeState, PartitionRow, RecordRow } from './tables.ts'
+
+/** The metadata log stands among the others by this name. */
+export const METADATA = '__cluster_metadata-0'
+const GROUPS = '__consumer_offsets-'
+const READ_BYTES = 1 << 20
+/** For each log. */
+const MAX_DROPPED = 200
+
+/** A log as it was when it was read. */
+interface Known {
+  start: number
+  end: number
+  bytes: number
+  signature: string
+}
+
+/** What the log of a partition and that of the metadata have in common. */
+interface Readable {
+  readonly start: number
+  readonly end: number
+  readonly bytes: number
+  /** Its records are new to everybody, and not copies. */
+  readonly isLed: boolean
+  read(offset: number): Buffer
+}
+
+export class Observer {
+  readonly #cluster: Cluster
+  readonly #book: Book
+  readonly #nodes: readonly number[]
+  readonly #known = new Map<string, Known>()
+  /** By the key of the log. */
+  readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
+  /** By member id, in the consumer protocol. */
+  readonly #clientIds = new Map<string, string>()
+  /** By node: when its present round of asking for votes ends. */
+  readonly #rounds = new Map<number, number>()
+  #image: unknown
+
+  constructor(cluster: Cluster, book: Book, nodes: readonly number[]) {
+    this.#cluster = cluster
+    this.#book = book
+    this.#nodes = nodes
+  }
+
+  look(): void {
+    this.#lookAtMetadata()
+    for (const id of this.#nodes) this.#lookAtNode(id, this.#cluster.node(id))
+  }
+
+  /** After a power loss: the logs of the node end where their files end. */
+  lookAtDisk(id: number): void {
+    const disk = this.#cluster.disk(id)!
+    for (const name of this.#book.view.partitions.keys()) {
+      const key = `${id}/${name}`
+      const [log, known] = [this.#book.get('logs', key), this.#known.get(key)]
+      if (log === undefined || known === undefined) continue
+      const end = Math.max(log.start, endOnDisk(disk, name))
+      if (end >= log.end) continue
+      const unsynced: Record<number, RecordRow> = {}
+      for (let offset = end; offset < log.end; offset++) {
+        const record = this.#book.get('records', `${key}/${offset}`)
+        if (record !== undefined) unsynced[offset] = record
+        this.#noteDropped(key, offset)
+        this.#book.set('records', `${key}/${offset}`, undefined)
+      }
+      const highWatermark = Math.min(end, log.highWatermark)
+      const segments = log.segments.filter((base) => base <= end)
+      this.#book.set('logs', key, {
+        ...log,
+        ...this.#dropped.get(key),
+        end,
+        highWatermark,
+        segments,
+        unsynced,
+      })
+      Object.assign(known, { end, bytes: 0, signature: '' })
+    }
+  }
+
+  #lookAtMetadata(): void {
+    const image = this.#cluster.metadata
+    if (image === undefined || image === this.#image) return
+    this.#image = image
+    const gone = new Set(this.#book.view.partitions.keys())
+    for (const { name: topic, partitions } of image.topicsByName.values()) {
+      for (const partition of partitions) {
+        const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
+        const how = partition.leaderRecoveryState !== 0 && { isUnclean: true as const }
+        const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
+        this.#book.set('partitions', `${topic}-${index}`, row)
+        gone.delete(`${topic}-${index}`)
+      }
+    }
+    for (const name of gone) this.#book.set('partitions', name, undefined)
+    this.#lookAtSettings(image)
+  }
+
+  #lookAtSettings(image: MetadataImage): void {
+    const gone = new Set(this.#book.view.settings.keys())
+    const look = (owner: string, settings: ReadonlyMap<string, string>): void => {
+      for (const [key, value] of settings) {
+        this.#book.set('settings', `${owner} ${key}`, value)
+        gone.delete(`${owner} ${key}`)
+      }
+    }
+    look('*', image.config(RESOURCE_BROKER, ''))
+    for (const topic of image.topicsByName.keys()) look(topic, image.config(RESOURCE_TOPIC, topic))
+    for (const key of gone) this.#book.set('settings', key, undefined)
+  }
+
+  #lookAtNode(id: number, node: SimulatedNode | undefined): void {
+    const before = this.#book.get('nodes', String(id))
+    const state = stateOf(node)
+    const diskIsFull = before?.diskIsFull ?? false
+    const parts = node?.parts
+    const driver = parts?.quorum.driver
+    const isOpen = state !== 'failed' && driver?.copy.isOpen === true
+    if (!isOpen) {
+      const last = { epoch: before?.epoch ?? 0, votedFor: before?.votedFor ?? -1 }
+      this.#rounds.delete(id)
+      this.#book.set('nodes', String(id), { ...last, role: 'none', leader: -1, state, diskIsFull })
+      return
+    }
+    const { role, epoch, leaderId: leader, votedId: votedFor, highWatermark } = driver.quorum
+    const row = { state, role: role.name, epoch, leader, votedFor, diskIsFull }
+    this.#book.set('nodes', String(id), { ...row, ...this.#electionOf(id, role, before) })
+    const { copy, quorum } = driver
+    const [start, end] = [copy.startOffset, quorum.logEnd.offset]
+    const committed = Math.max(0, highWatermark)
+    const signature = `${role.name} ${epoch} ${start} ${end} ${committed}`
+    const read = (offset: number): Buffer => bytesOf(copy.read(offset, READ_BYTES))
+    const log = { start, end, bytes: 0, isLed: role.name === 'leader', read }
+    if (this.#hasChanged(`${id}/${METADATA}`, signature, log)) {
+      this.#book.set('logs', `${id}/${METADATA}`, {
+        state: role.name === 'leader' ? 'leader' : 'follower',
+        epoch,
+        start,
+        end,
+        highWatermark: committed,
+        lastStable: committed,
+        segments: [start],
+      })
+    }
+    for (const partition of parts?.partitions.opened() ?? []) this.#lookAtReplica(id, partition)
+  }
+
+  /** The votes of the last round stay until the node has heard from a controller. */
+  #electionOf(
+    id: number,
+    role: Role,
+    before: NodeRow | undefined,
+  ): Pick<NodeRow, 'votes' | 'failedVotes'> {
+    const round = this.#rounds.get(id)
+    this.#rounds.delete(id)
+    if (role.name === 'leader' || (role.name === 'follower' && role.hasFetched)) return {}
+    if ('votes' in role) this.#rounds.set(id, role.until)
+    const votes = 'votes' in role ? role.votes : before?.votes
+    if (votes === undefined) return {}
+    const hasFailed = round !== undefined && this.#cluster.clock.monotonic() >= round
+    const failedVotes = (before?.failedVotes ?? 0) + Number(hasFailed && role.name !== 'candidate')
+    return { votes, failedVotes }
+  }
+
+  #lookAtReplica(id: number, partition: Partition): void {
+    const { name, state, log, highWatermark, lastStableOffset, leaderEpoch: epoch } = partition
+    if (state === 'deleted' || log.state !== 'open') return
+    const { logStartOffset: start, logEndOffset: end, segmentCount } = log
+    const bytes = log.sizeInBytes()
+    const numbers = `${highWatermark} ${lastStableOffset} ${segmentCount} ${bytes}`
+    const signature = `${state} ${epoch} ${start} ${end} ${numbers}`
+    const read = (offset: number): Buffer => {
+      const slice = log.read(offset, READ_BYTES, { minOneMessage: true })
+      return slice === 'OFFSET_OUT_OF_RANGE' ? Buffer.alloc(0) : bytesOf(slice)
+    }
+    const isLed = state === 'leader'
+    if (!this.#hasChanged(`${id}/${name}`, signature, { start, end, bytes, isLed, read })) return
+    const segments = Array.from(log.segments(), ({ baseOffset }) => baseOffset)
+    const row = { state, epoch, start, end, highWatermark, lastStable: lastStableOffset, segments }
+    this.#book.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
+  }
+
+  /** Reads what is new. */
+  #hasChanged(key: string, signature: string, log: Readable): boolean {
+    const known = this.#known.get(key) ?? { start: 0, end: 0, bytes: 0, signature: '' }
+    if (known.signature === signature) return false
+    this.#known.set(key, known)
+    const isLonger = log.end > known.end
+    // Compacted, or cut and written anew in one event: everything may be another.
+    const isRewritten = log.bytes !== known.bytes && !isLonger && log.end === known.end
+    const isSame = !isRewritten && this.#endsAsBefore(key, known, log)
+    const from = Math.max(log.start, isSame ? known.end : 0)
+    for (let offset = known.start; offset < known.end; offset++) {
+      const isGone = offset < log.start || offset >= log.end
+      if (offset >= log.end) this.#noteDropped(key, offset)
+      if (isGone) this.#book.set('records', `${key}/${offset}`, undefined)
+    }
+    if (from < log.end) this.#readFrom(key, from, log)
+    Object.assign(known, { start: log.start, end: log.end, bytes: log.bytes, signature })
+    return true
+  }
+
+  /** Remembers the record at the offset, if there is one, before it is removed or replaced. */
+  #noteDropped(key: string, offset: number): void {
+    const record = this.#book.get('records', `${key}/${offset}`)
+    if (record === undefined || kindOf(key) !== 'clients') return
+    const { dropped = [] } = this.#dropped.get(key) ?? {}
+    this.#dropped.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
+  }
+
+  /** False when the last record that was read is another one now. */
+  #endsAsBefore(key: string, known: Known, log: Readable): boolean {
+    if (known.end === 0 || known.end > log.end || known.end <= log.start) return true
+    const last = this.#book.get('records', `${key}/${known.end - 1}`)
+    const rows = rowsIn(log.read(known.end - 1), kindOf(key))
+    const now = rows.find(({ offset }) => offset === known.end - 1)
+    return now === undefined || last?.epoch === now.row.epoch
+  }
+
+  #readFrom(key: string, from: number, log: Readable): void {
+    let next = from
+    while (next < log.end) {
+      const bytes = log.read(next)
+      if (bytes.length === 0) break
+      const first = next
+      const rows = rowsIn(bytes, kindOf(key)).filter(({ offset }) => offset >= first)
+      // A compacted batch keeps its last offset, also without its last records.
+      if (rows.length === 0) this.#book.set('records', `${key}/${next++}`, undefined)
+      for (const { offset, row, change } of rows) {
+        for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
+        const before = this.#book.get('records', `${key}/${offset}`)
+        if (before?.epoch !== row.epoch) this.#noteDropped(key, offset)
+        this.#book.set('records', `${key}/${offset}`, row)
+        next = offset + 1
+        // A follower that catches up would turn the groups back.
+        if (change === undefined || !log.isLed) continue
+        if (change.kind === 'member') this.#changeMember(change)
+        else this.#changeGroup(change)
+      }
+    }
+    for (; next < log.end; next++) this.#book.set('records', `${key}/${next}`, undefined)
+  }
+
+  #changeMember({ name, memberId, clientId, reads }: MemberChange): void {
+    if (clientId !== undefined) {
+      this.#clientIds.set(memberId, clientId)
+      return
+    }
+    const { generation, members } = this.#book.get('groups', name) ?? { generation: 0, members: {} }
+    const client = this.#clientIds.get(memberId) ?? memberId
+    const own = reads?.topics.flatMap(({ topicId, partitions }) => {
+      const topic = this.#cluster.metadata?.topicsById.get(topicId)?.name ?? topicId
+      return partitions.map((partition) => `${topic}-${partition}`)
+    })
+    const now = Object.entries({ ...members, [client]: own })
+    this.#book.set('groups', name, {
+      generation: Math.max(generation, reads?.epoch ?? 0),
+      members: Object.fromEntries(now.flatMap(([id, places]) => (places ? [[id, places]] : []))),
+    })
+  }
+
+  #changeGroup(change: Exclude<GroupChange, MemberChange>): void {
+    if (change.kind === 'offset') this.#book.set('offsets', change.key, change.offset)
+    else this.#book.set('groups', change.name, change.row)
+  }
+}
+
+function kindOf(key: string): LogKind {
+  if (key.endsWith(METADATA)) return 'metadata'
+  return key.includes(GROUPS) ? 'groups' : 'clients'
+}
+
+function stateOf(node: SimulatedNode | undefined): NodeState {
+  if (node === undefined) return 'down'
+  return node.clock.isPaused ? 'paused' : node.state
+}

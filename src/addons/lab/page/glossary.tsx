@@ -1,0 +1,75 @@
+// Every word of Kafka's that the lab and the documents use, each with the moment of a lesson at
+// which it can be seen.
+import { useState } from 'preact/hooks'
+import { HEADINGS, TERMS } from '../../ui/terms.ts'
+import { t, translated } from '../language.ts'
+import { whereShown } from '../lesson.ts'
+import type { Course } from './course.ts'
+import { inLanguage } from './speech.ts'
+
+interface GlossaryProps {
+  readonly course: Course
+  readonly close: () => void
+}
+
+export function Glossary({ course, close }: GlossaryProps) {
+  const { lessons } = course.library
+  const [wanted, setWanted] = useState('')
+  const words = wanted.trim().toLowerCase()
+  const found = Object.entries(TERMS)
+    .filter(([name]) => !HEADINGS.includes(name))
+    .filter(([name, meaning]) =>
+      [name, meaning].some((text) => `${text} ${translated(text)}`.toLowerCase().includes(words)),
+    )
+    .toSorted(([one], [other]) => translated(one).localeCompare(translated(other)))
+  return (
+    <section class="details glossary" aria-label={t`Glossary`}>
+      <h2>
+        {t`Glossary`}
+        <button
+          type="button"
+          class="button icon plain"
+          data-act="close"
+          aria-label={t`Close`}
+          onClick={close}
+        >
+          ×
+        </button>
+      </h2>
+      <input
+        class="field"
+        type="search"
+        aria-label={t`Find a word`}
+        placeholder={t`Find a word`}
+        value={wanted}
+        onInput={({ currentTarget }) => setWanted(currentTarget.value)}
+      />
+      {found.length === 0 && <p class="faint">{t`No word here is called that.`}</p>}
+      <dl>
+        {found.map(([name, meaning]) => {
+          const place = whereShown(lessons, name)
+          const lesson = place && inLanguage(lessons[place.lesson]!, course.language)
+          return (
+            <div key={name}>
+              <dt>{translated(name)}</dt>
+              <dd>
+                {translated(meaning)}{' '}
+                {place !== undefined && (
+                  <button
+                    type="button"
+                    class="link"
+                    data-term={name}
+                    title={t`Lesson ${place.lesson + 1}: ${lesson?.steps[place.step]?.title}`}
+                    onClick={() => course.see(place.lesson, place.step)}
+                  >
+                    {t`See it`}
+                  </button>
+                )}
+              </dd>
+            </div>
+          )
+        })}
+      </dl>
+    </section>
+  )
+}

@@ -1,0 +1,68 @@
+// The text of a lesson with its marks, for the page and for the handout.
+import type { ComponentChildren } from 'preact'
+import { Term } from '../../ui/term.tsx'
+import { TERMS, type TermName } from '../../ui/terms.ts'
+import { t, translated } from '../language.ts'
+
+export function Paragraph({ text }: { readonly text: string }) {
+  if (text.startsWith('    ')) {
+    const lines = text.slice(4).split('\n')
+    return (
+      <pre class="program">
+        {lines.map((line, i) => (
+          <span key={i}>{inWholeWords(line)}</span>
+        ))}
+      </pre>
+    )
+  }
+  return <p>{inline(text)}</p>
+}
+
+function inWholeWords(code: string): ComponentChildren[] {
+  return code.split(/( +)/).map((word, i) =>
+    word.includes('-') ? (
+      <span key={i} class="hyphenated">
+        {word}
+      </span>
+    ) : (
+      word
+    ),
+  )
+}
+
+/** A word of the glossary, explained in the language of the page. */
+export function Word({ name, text }: { readonly name: TermName; readonly text?: string }) {
+  return (
+    <Term name={name} meaning={translated(TERMS[name])}>
+      {text ?? translated(name)}
+    </Term>
+  )
+}
+
+export function checkText(check: string): string {
+  return translated(check).replaceAll(/"(.+?)"/g, (_, text: string) => t`“${text}”`)
+}
+
+/** The words of the glossary that a text marks. */
+export function termsIn(text: string): TermName[] {
+  return text.split(MARKED).flatMap((part) => termOf(part)?.name ?? [])
+}
+
+const MARKED = /(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/
+
+/** `code`, *words that stand on the page*, and [terms] with their explanation. */
+export function inline(text: string): ComponentChildren[] {
+  return text.split(MARKED).map((part, i) => {
+    if (i % 2 === 0) return part
+    if (part.startsWith('`')) return <code key={i}>{inWholeWords(part.slice(1, -1))}</code>
+    if (part.startsWith('*')) return <em key={i}>{part.slice(1, -1)}</em>
+    const term = termOf(part)
+    return term === undefined ? part : <Word key={i} {...term} />
+  })
+}
+
+/** [record], or [Records|record] where the sentence needs another word. */
+function termOf(part: string): { readonly name: TermName; readonly text: string } | undefined {
+  const [, text = '', name = text] = /^\[([^|]+)(?:\|(.+))?\]$/.exec(part) ?? []
+  return Object.hasOwn(TERMS, name) ? { name: name as TermName, text } : undefined
+}

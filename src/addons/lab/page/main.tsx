@@ -1,0 +1,65 @@
+// The lab: a cluster of real brokers in this page, on a time that the viewer holds.
+import { render } from 'preact'
+import '../../ui/theme.css'
+import { chosenTheme, showTheme } from '../../ui/theme.ts'
+import { t } from '../language.ts'
+import { indexOfLesson, type Library, type LibraryFile, readLibrary } from '../library.ts'
+import { BookmarkStore } from './bookmark-store.ts'
+import { Course } from './course.ts'
+import { followScreenSize } from './full-screen.ts'
+import { Handout } from './handout.tsx'
+import { listenToKeys } from './keys.ts'
+import { NO_LESSON, wishesInAddress } from './page-address.ts'
+import { Page } from './page.tsx'
+import { Player } from './player.ts'
+import { bestLanguage, inLanguage, speakOnPage } from './speech.ts'
+
+async function open(library: Library, root: HTMLElement): Promise<void> {
+  const wishes = wishesInAddress()
+  const home = library.keepsBookmarks === true ? 'file' : 'browser'
+  const bookmarks = await BookmarkStore.open(wishes.form === 'embed' ? 'nowhere' : home)
+  const language = bestLanguage(library, [wishes.language, bookmarks.now.language])
+  speakOnPage(library, language)
+  if (wishes.form === 'handout') {
+    const all = library.lessons.map((lesson, i) => {
+      return { number: i + 1, lesson: inLanguage(lesson, language) }
+    })
+    const wanted = all[indexOfLesson(library, wishes.lesson ?? '')]
+    document.documentElement.dataset['theme'] = 'light'
+    document.title = wanted?.lesson.title ?? t`Samsa lab`
+    const lacked = wanted === undefined && wishes.lesson !== NO_LESSON ? wishes.lesson : undefined
+    return render(<Handout sheets={wanted === undefined ? all : [wanted]} lacked={lacked} />, root)
+  }
+  const player = new Player()
+  const course = new Course(player, library, bookmarks, { ...wishes, language })
+  player.changed()
+  render(<Page player={player} course={course} isEmbedded={wishes.form === 'embed'} />, root)
+  listenToKeys(player, course)
+  followScreenSize()
+  // A shared moment that is pasted into the address bar of an open lab.
+  addEventListener('hashchange', () => location.reload())
+  player.start()
+}
+
+async function loadLibrary(): Promise<Library> {
+  const response = await fetch(new URL('lessons.json', import.meta.url))
+  if (!response.ok) throw new Error(`the server answers ${response.status}`)
+  return readLibrary((await response.json()) as LibraryFile)
+}
+
+showTheme(chosenTheme())
+const page = document.getElementById('page')!
+// Both outcomes are shown on the page.
+void loadLibrary().then(
+  (library) => open(library, page),
+  (error: unknown) => {
+    const why = error instanceof Error ? error.message : String(error)
+    const text = `The lab cannot start: lessons.json beside this page cannot be read (${why}).`
+    render(
+      <p class="waiting" role="alert">
+        {text}
+      </p>,
+      page,
+    )
+  },
+)

@@ -1,0 +1,166 @@
+// Which lesson is shown, the glossary, an address of this moment for others, and the page's menu.
+import { useState } from 'preact/hooks'
+import { Beetle } from '../../ui/beetle.tsx'
+import { ThemeButton } from '../../ui/theme-button.tsx'
+import { t } from '../language.ts'
+import { Choice } from './choice.tsx'
+import type { Course } from './course.ts'
+import { toggleFullScreen } from './full-screen.ts'
+import { MenuItem, Popover } from './popover.tsx'
+import { inLanguage } from './speech.ts'
+
+interface BarProps {
+  readonly course: Course
+  readonly toggleGlossary: () => void
+}
+
+export function TopBar({ course, toggleGlossary }: BarProps) {
+  const { lessons } = course.library
+  const { finished } = course.bookmarks.now
+  const themes = { system: t`Theme: as this machine`, light: t`Theme: light`, dark: t`Theme: dark` }
+  return (
+    <header class="top">
+      <h1>
+        <Beetle /> <span>{t`Samsa lab`}</span>
+      </h1>
+      <select
+        class="field"
+        name="lesson"
+        aria-label={t`Lesson`}
+        value={course.index}
+        onChange={({ currentTarget }) => course.choose(Number(currentTarget.value))}
+      >
+        {lessons.map((lesson, i) => (
+          <option key={lesson.name} value={i}>
+            {i + 1}. {inLanguage(lesson, course.language).title}
+            {finished.includes(lesson.name) && ' ✓'}
+          </option>
+        ))}
+        <option value={-1}>{t`Without a lesson`}</option>
+      </select>
+      <span class="room" />
+      <span class="if-wide">
+        <FreshCluster course={course} />
+      </span>
+      <button type="button" class="button" data-open="glossary" onClick={toggleGlossary}>
+        {t`Glossary`}
+      </button>
+      <span class="if-wide">
+        <Share course={course} />
+        <ThemeButton labels={themes} />
+      </span>
+      <Popover name="menu" class="button icon" label="☰" title={t`Menu`} side="end">
+        {(close) => (
+          <div class="menu">
+            <span class="if-narrow">
+              <FreshCluster course={course} />
+              <Share course={course} />
+              <ThemeButton labels={themes} />
+            </span>
+            <Menu course={course} close={close} />
+          </div>
+        )}
+      </Popover>
+    </header>
+  )
+}
+
+/** An embedded lab has one lesson, and a way to the whole page. */
+export function EmbeddedBar({ course }: Pick<BarProps, 'course'>) {
+  return (
+    <header class="top">
+      <h1>
+        <Beetle /> {course.lesson?.title ?? t`Samsa lab`}
+      </h1>
+      <span class="room" />
+      <FreshCluster course={course} />
+      <a
+        href="./"
+        target="_blank"
+        onClick={({ currentTarget }) => (currentTarget.href = course.address)}
+      >
+        {t`Open the lab`} ↗
+      </a>
+    </header>
+  )
+}
+
+function Menu({ course, close }: Pick<BarProps, 'course'> & { readonly close: () => void }) {
+  const { name, language, library } = course
+  const [isAsked, setIsAsked] = useState(false)
+  const handout = `?lang=${language}&handout`
+  return (
+    <>
+      <div class="menu" onClick={close}>
+        {document.fullscreenEnabled && (
+          <MenuItem name="full screen" does={toggleFullScreen}>
+            {t`Full screen`} <kbd>F</kbd>
+          </MenuItem>
+        )}
+        {name !== '' && (
+          <a
+            class="button plain"
+            href={`${handout}&lesson=${encodeURIComponent(name)}`}
+            target="_blank"
+          >
+            {t`Handout of this lesson`}
+          </a>
+        )}
+        <a class="button plain" href={handout} target="_blank">
+          {t`Handout of all lessons`}
+        </a>
+      </div>
+      <div onClick={isAsked ? close : undefined} class="menu">
+        <MenuItem name="forget" does={() => (isAsked ? course.forget() : setIsAsked(true))}>
+          {isAsked ? t`Really? Click again` : t`Forget my progress`}
+        </MenuItem>
+      </div>
+      <div class="settings">
+        <Choice
+          label={t`Language`}
+          name="language"
+          value={language}
+          choose={(code) => course.speak(code)}
+        >
+          {[...library.languages].map(([code, one]) => [code, one.name])}
+        </Choice>
+        <p class="faint">{t`Space: pause. ← and →: through time. N and P: through the lesson.`}</p>
+      </div>
+    </>
+  )
+}
+
+/** A lesson has this button beside its steps. */
+function FreshCluster({ course }: Pick<BarProps, 'course'>) {
+  if (course.index >= 0) return null
+  return (
+    <button type="button" class="button" data-act="start over" onClick={() => course.startAt(0)}>
+      {t`Start over`}
+    </button>
+  )
+}
+
+function Share({ course }: Pick<BarProps, 'course'>) {
+  const [shared, setShared] = useState<string>()
+  const share = (): void => {
+    const { address } = course
+    history.replaceState(null, '', address)
+    setShared(t`It is in the address bar`)
+    // Absent without https, and refused where the user says so.
+    navigator.clipboard?.writeText(address).then(
+      () => setShared(t`Copied`),
+      () => undefined,
+    )
+  }
+  return (
+    <button
+      type="button"
+      class="button"
+      data-act="share"
+      onClick={share}
+      onBlur={() => setShared(undefined)}
+    >
+      {shared ?? t`Share this moment`}
+    </button>
+  )
+}

@@ -1,0 +1,30 @@
+// Why a record is not written yet, or never will be, in words for people who learn.
+import { KafkaError } from '../../client/errors.ts'
+import { phrase } from './language.ts'
+import { UNREACHED } from './tables.ts'
+
+/** Answers that only send the producer elsewhere, or ask it to wait. */
+const ELSEWHERE: ReadonlySet<string> = new Set([
+  'NOT_LEADER_OR_FOLLOWER',
+  'LEADER_NOT_AVAILABLE',
+  'FENCED_LEADER_EPOCH',
+  'UNKNOWN_LEADER_EPOCH',
+  'COORDINATOR_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'NOT_COORDINATOR',
+])
+
+const TOO_FEW = phrase('fewer replicas are in sync than min.insync.replicas asks for')
+const REASONS: Readonly<Record<string, string>> = {
+  NOT_ENOUGH_REPLICAS: TOO_FEW,
+  NOT_ENOUGH_REPLICAS_AFTER_APPEND: TOO_FEW,
+  MESSAGE_TOO_LARGE: phrase('it is larger than max.message.bytes allows'),
+  KAFKA_STORAGE_ERROR: phrase('the leader cannot write to its disk'),
+  INVALID_RECORD: phrase('a compacted topic takes only records with a key'),
+}
+
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof KafkaError) || ELSEWHERE.has(error.code)) return UNREACHED
+  const known = REASONS[error.code]
+  return known === undefined ? error.message : `${known} (${error.code})`
+}

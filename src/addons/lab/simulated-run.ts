@@ -1,0 +1,75 @@
+// A run of the simulation, to look at: `npm run sim -- --seed N --open`. It stands still between
+// two events until somebody asks for the next one. Nobody can act in it.
+import type { Cluster } from '../../simulation/cluster.ts'
+import type { LabEvent, SimulationSetup } from './events.ts'
+import { Observer } from './observer.ts'
+import { simulate } from '../../simulation/simulation.ts'
+import { Book } from './tables.ts'
+
+export class SimulatedRun {
+  readonly #book = new Book()
+  #cluster: Cluster | undefined
+  #observer: Observer | undefined
+  #events = 0
+  #passed = 0
+  #failure: Error | undefined
+  #isOver = false
+  /** Lets the simulation go on; settles when it has played the next event. */
+  #goOn: () => void = () => undefined
+  #played: () => void = () => undefined
+
+  static async start(setup: SimulationSetup): Promise<SimulatedRun> {
+    const run = new SimulatedRun()
+    await run.#next(() => {
+      const played = (cluster: Cluster): Promise<void> => run.#look(cluster, setup.nodes ?? 3)
+      void simulate({ ...setup, played }).then(({ failure }) => {
+        run.#failure = failure
+        run.#isOver = true
+        run.#played()
+      })
+    })
+    return run
+  }
+
+  get now(): number {
+    return Math.max(this.#passed, this.#cluster?.clock.monotonic() ?? 0)
+  }
+
+  get nextAt(): number {
+    return this.#isOver ? Infinity : (this.#cluster?.clock.nextAlarm() ?? this.now)
+  }
+
+  begin(): LabEvent {
+    this.#book.takeChanges()
+    return { number: 0, at: this.now, changes: this.#book.everything() }
+  }
+
+  /** Throws what the simulation holds against the cluster. */
+  async step(): Promise<LabEvent> {
+    await this.#next(this.#goOn)
+    if (this.#failure !== undefined) throw this.#failure
+    return { number: ++this.#events, at: this.now, changes: this.#book.takeChanges() }
+  }
+
+  passTo(at: number): void {
+    this.#passed = Math.min(at, this.nextAt)
+  }
+
+  #next(start: () => void): Promise<void> {
+    return new Promise((resolve) => {
+      this.#played = resolve
+      start()
+    })
+  }
+
+  #look(cluster: Cluster, nodes: number): Promise<void> {
+    const ids = Array.from({ length: nodes }, (_, i) => i + 1)
+    this.#cluster = cluster
+    this.#observer ??= new Observer(cluster, this.#book, ids)
+    this.#observer.look()
+    return new Promise((resolve) => {
+      this.#goOn = resolve
+      this.#played()
+    })
+  }
+}

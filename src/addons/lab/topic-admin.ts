@@ -1,0 +1,129 @@
+// What an administrator asks the cluster for: topics, partitions, settings and offsets. Asks
+// again while nobody can answer, and tells what was refused.
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/client.ts'
+import { EARLIEST, listOffsets } from '../../client/consume.ts'
+import { KafkaError } from '../../client/errors.ts'
+import { commitOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
+import { GROUP_VERSION } from '../../broker/controller/features.ts'
+import type { TopicSetup } from './events.ts'
+import { phrase } from './language.ts'
+
+const TIMEOUT_MS = 4000
+const RETRY_MS = 200
+/** Kafka's numbers for what has settings. */
+const OF_TOPIC = 2
+const OF_BROKERS = 4
+
+export interface Setting {
+  /** null: all brokers. */
+  readonly topic: string | null
+  readonly name: string
+  readonly value: string
+}
+
+interface Answer {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+export class TopicAdmin {
+  readonly #client: Client
+  readonly #nodes: readonly number[]
+
+  constructor(client: Client, nodes: readonly number[]) {
+    this.#client = client
+    this.#nodes = nodes
+  }
+
+  /** Resolves with why it was refused, or null when the topic is there. */
+  create({ name, partitions, replicas, settings = {} }: TopicSetup): Promise<string | null> {
+    const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
+    // Node 1 leads the first partition: what a lesson says of it holds for every seed.
+    const assignments = Array.from({ length: partitions }, (_, partitionIndex) => ({
+      partitionIndex,
+      brokerIds: this.#nodes
+        .map((_node, i) => this.#nodes[(partitionIndex + i) % this.#nodes.length]!)
+        .slice(0, replicas),
+    }))
+    const topic = { name, numPartitions: -1, replicationFactor: -1, assignments, configs }
+    const draft = { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false }
+    return this.#ask(errors.TOPIC_ALREADY_EXISTS, async () => {
+      const reply = await this.#client.send(CreateTopics, draft)
+      return reply.topics[0]!
+    })
+  }
+
+  /** Resolves with why it was refused, or null when the cluster has taken it. */
+  set({ topic, name, value }: Setting): Promise<string | null> {
+    const configs = [{ name, configOperation: 0, value }]
+    const resourceType = topic === null ? OF_BROKERS : OF_TOPIC
+    const resources = [{ resourceType, resourceName: topic ?? '', configs }]
+    return this.#ask(errors.NONE, async () => {
+      const reply = await this.#client.send(IncrementalAlterConfigs, {
+        resources,
+        validateOnly: false,
+      })
+      return reply.responses[0]!
+    })
+  }
+
+  /** Resolves with why it was refused, or null when the topic has so many partitions. */
+  grow(name: string, count: number): Promise<string | null> {
+    const topics = [{ name, count, assignments: null }]
+    const draft = { topics, timeoutMs: TIMEOUT_MS, validateOnly: false }
+    return this.#ask(errors.NONE, async () => {
+      const reply = await this.#client.send(CreatePartitions, draft)
+      return reply.results[0]!
+    })
+  }
+
+  /** Commits the oldest offsets for a group. Resolves with why it was refused, or null. */
+  rewind(group: string, topics: readonly string[]): Promise<string | null> {
+    return this.#ask(errors.NONE, async () => {
+      const offsets: GroupOffsets = new Map()
+      for (const topic of topics) {
+        this.#client.forget(topic)
+        const { partitions } = await this.#client.topic(topic)
+        const indexes = partitions.map(({ partitionIndex }) => partitionIndex)
+        offsets.set(topic, await listOffsets(this.#client, topic, indexes, EARLIEST))
+      }
+      try {
+        await commitOffsets(this.#client, group, offsets)
+        return { errorCode: errors.NONE, errorMessage: null }
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error
+        const hasMembers = error.errorCode === errors.UNKNOWN_MEMBER_ID
+        const errorMessage = hasMembers ? phrase('the group still has members') : null
+        return { errorCode: error.errorCode, errorMessage }
+      }
+    })
+  }
+
+  /** Groups may use the consumer protocol from now on. */
+  serveConsumerProtocol(): Promise<string | null> {
+    const featureUpdates = [{ feature: GROUP_VERSION, maxVersionLevel: 1 }]
+    return this.#ask(errors.NONE, () =>
+      this.#client.send(UpdateFeatures, { featureUpdates, timeoutMs: TIMEOUT_MS }),
+    )
+  }
+
+  /** `done`: what a second attempt is told when the first one had come through. */
+  async #ask(done: number, ask: () => Promise<Answer>): Promise<string | null> {
+    for (let isRepeated = false; ; isRepeated = true) {
+      const answer = await ask().catch(() => undefined)
+      if (answer !== undefined) {
+        const { errorCode, errorMessage } = answer
+        if (errorCode === errors.NONE || (isRepeated && errorCode === done)) return null
+        const mayPass = new KafkaError(errorCode, '').isRetriable
+        const isMissing = errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+        if (!mayPass || isMissing) return errorMessage ?? errorName(errorCode)
+      }
+      await this.#client.sleep(RETRY_MS)
+    }
+  }
+}

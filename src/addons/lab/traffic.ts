@@ -1,0 +1,241 @@
+// The messages between the ends of a simulated network: cuts what is sent into requests and
+// replies, says in a few words what each is about, and decodes one whole on demand. Knows no
+// broker.
+import { pushAll } from '../../../base/arrays.ts'
+import { apiByKey } from '../../../protocol/api/index.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { reader } from '../../../protocol/schema/codec.ts'
+import {
+  readRequestHeaderInto,
+  readResponseHeader,
+  responseHeaderVersion,
+} from '../../../protocol/wire/header.ts'
+import { Reader } from '../../../protocol/wire/reader.ts'
+import { recordsIn } from '../../simulation/clients/batches.ts'
+import { summaryOf } from './message-summary.ts'
+import { shownText, textIn } from '../../simulation/shown-text.ts'
+import type { Message } from './tables.ts'
+import type { Parcel, Wires, WireWatch } from '../../simulation/wires.ts'
+
+export interface TrafficWatch {
+  /** The port serves the metadata quorum. */
+  isQuorum(port: number): boolean
+  sent(message: Message): void
+  ended(id: number, outcome: 'arrived' | 'lost'): void
+}
+
+interface Kept {
+  readonly parcel: Parcel
+  readonly bytes: Buffer
+  readonly apiKey: number
+  readonly version: number
+}
+
+/** The bytes of so many messages are kept for those who want to read them. */
+const MOST_KEPT = 20_000
+
+export class Traffic implements WireWatch {
+  readonly #wires: Wires
+  readonly #watch: TrafficWatch
+  #nextId = 1
+  /** Requests without a reply, by connection and correlation id. */
+  readonly #asked = new Map<string, { readonly apiKey: number; readonly version: number }>()
+  readonly #byParcel = new Map<Parcel, number[]>()
+  /** Nobody is told of messages yet: what these are about is found out when somebody is. */
+  #untold: Map<number, () => Message> | undefined = new Map()
+  readonly #kept = new Map<number, Kept>()
+  /** The beginning of a frame whose rest is not sent yet, by connection and direction. */
+  readonly #rest = new Map<string, Buffer>()
+
+  constructor(wires: Wires, watch: TrafficWatch) {
+    this.#wires = wires
+    this.#watch = watch
+    wires.watch = this
+  }
+
+  left(parcel: Parcel): void {
+    const ids: number[] = []
+    for (const frame of this.#frames(parcel)) {
+      const head = parcel.isRequest ? this.#request(parcel, frame) : this.#reply(parcel, frame)
+      if (head === undefined) continue
+      const id = this.#nextId++
+      ids.push(id)
+      this.#keep(id, { parcel, bytes: frame, ...head })
+      const sentAt = this.#wires.clock.monotonic()
+      const describe = (): Message => this.#describe({ id, sentAt }, parcel, frame, head)
+      if (this.#untold === undefined) this.#watch.sent(describe())
+      else this.#untold.set(id, describe)
+    }
+    if (ids.length > 0) this.#byParcel.set(parcel, ids)
+  }
+
+  /** From now on every message is told, and first those that are on their way. */
+  begin(): void {
+    const untold = this.#untold ?? new Map<number, () => Message>()
+    this.#untold = undefined
+    for (const describe of untold.values()) this.#watch.sent(describe())
+  }
+
+  arrived(parcel: Parcel): void {
+    this.#ended(parcel, 'arrived')
+  }
+
+  lost(parcel: Parcel): void {
+    this.#ended(parcel, 'lost')
+  }
+
+  /** Breaks the connection that carries the message. False when it is not on its way. */
+  lose(id: number): boolean {
+    const parcel = this.#kept.get(id)?.parcel
+    if (parcel === undefined || !this.#byParcel.has(parcel)) return false
+    this.#wires.lose(parcel)
+    return true
+  }
+
+  /** The message with all its fields, for people to read; undefined when it is forgotten. */
+  decode(id: number): { readonly version: number; readonly body: unknown } | undefined {
+    const kept = this.#kept.get(id)
+    if (kept === undefined) return undefined
+    const { bytes, apiKey, version, parcel } = kept
+    return { version, body: readable(bodyOf(bytes, apiKey, version, parcel.isRequest)) }
+  }
+
+  #keep(id: number, kept: Kept): void {
+    this.#kept.set(id, kept)
+    if (this.#kept.size > MOST_KEPT) this.#kept.delete(id - MOST_KEPT)
+  }
+
+  #ended(parcel: Parcel, outcome: 'arrived' | 'lost'): void {
+    for (const id of this.#byParcel.get(parcel) ?? []) {
+      if (this.#untold === undefined) this.#watch.ended(id, outcome)
+      else this.#untold.delete(id)
+    }
+    this.#byParcel.delete(parcel)
+  }
+
+  #frames(parcel: Parcel): Buffer[] {
+    const way = `${parcel.connection} ${parcel.isRequest}`
+    const before = this.#rest.get(way)
+    let bytes = before === undefined ? parcel.bytes : Buffer.concat([before, parcel.bytes])
+    const frames: Buffer[] = []
+    while (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
+      const end = 4 + bytes.readInt32BE(0)
+      frames.push(bytes.subarray(4, end))
+      bytes = bytes.subarray(end)
+    }
+    if (bytes.length > 0) this.#rest.set(way, bytes)
+    else this.#rest.delete(way)
+    return frames
+  }
+
+  #request(parcel: Parcel, frame: Buffer): Head {
+    const head = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
+    readRequestHeaderInto(head, new Reader(frame))
+    const { apiKey, apiVersion: version, correlationId } = head
+    this.#asked.set(`${parcel.connection} ${correlationId}`, { apiKey, version })
+    return { apiKey, version }
+  }
+
+  #reply(parcel: Parcel, frame: Buffer): Head | undefined {
+    const key = `${parcel.connection} ${frame.readInt32BE(0)}`
+    const asked = this.#asked.get(key)
+    this.#asked.delete(key)
+    return asked
+  }
+
+  #describe(
+    { id, sentAt }: Pick<Message, 'id' | 'sentAt'>,
+    parcel: Parcel,
+    frame: Buffer,
+    { apiKey, version }: Head,
+  ): Message {
+    const { from, to, isRequest, due } = parcel
+    const body = bodyOf(frame, apiKey, version, isRequest)
+    const { text, isRoutine } = summaryOf(apiKey, isRequest, body)
+    const code = firstError(body)
+    const isQuorum = this.#watch.isQuorum(parcel.port)
+    return {
+      id,
+      from,
+      to,
+      isQuorum,
+      api: apiByKey(apiKey)!.name,
+      isRequest,
+      sentAt,
+      due: due === Infinity ? null : due,
+      text,
+      records: isQuorum ? [] : valuesOf(body),
+      isRoutine,
+      // A member that joins is always told its id like this.
+      error: code === errors.NONE || code === errors.MEMBER_ID_REQUIRED ? null : errorName(code),
+    }
+  }
+}
+
+interface Head {
+  readonly apiKey: number
+  readonly version: number
+}
+
+function bodyOf(frame: Buffer, apiKey: number, version: number, isRequest: boolean): unknown {
+  const api = apiByKey(apiKey)!
+  const source = new Reader(frame)
+  if (isRequest) {
+    readRequestHeaderInto({ apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }, source)
+    return reader(api.request, version)(source)
+  }
+  readResponseHeader(source, responseHeaderVersion(apiKey, version))
+  return reader(api.response, version)(source)
+}
+
+/** The first code that is not NONE, wherever it stands. */
+function firstError(body: unknown): number {
+  if (typeof body !== 'object' || body === null || ArrayBuffer.isView(body)) return errors.NONE
+  for (const [name, value] of Object.entries(body)) {
+    const isCode = /errorCode$/i.test(name) && typeof value === 'number'
+    const found = isCode ? value : firstError(value)
+    if (found !== errors.NONE) return found
+  }
+  return errors.NONE
+}
+
+const MOST_VALUES = 8
+
+function valuesOf(body: unknown): string[] {
+  if (typeof body !== 'object' || body === null || ArrayBuffer.isView(body)) return []
+  const found: string[] = []
+  for (const [name, value] of Object.entries(body)) {
+    if (found.length >= MOST_VALUES) break
+    if (name === 'records' && ArrayBuffer.isView(value)) {
+      const records = recordsIn(value as Uint8Array)
+      // What Kafka's own topics hold is no text.
+      const texts = records.map(({ value }) => (value === null ? 'a deletion' : textIn(value)))
+      pushAll(
+        found,
+        texts.filter((text) => text !== undefined),
+      )
+    } else pushAll(found, valuesOf(value))
+  }
+  return found.slice(0, MOST_VALUES)
+}
+
+function textOf(bytes: Uint8Array | null): string | null {
+  return bytes === null ? null : shownText(bytes)
+}
+
+/** As JSON can hold it: bytes as text, records decoded. */
+function readable(value: unknown, name = ''): unknown {
+  if (ArrayBuffer.isView(value)) {
+    const bytes = value as Uint8Array
+    if (name !== 'records') return shownText(bytes)
+    return recordsIn(bytes).map((record) => ({
+      offset: record.offset,
+      key: textOf(record.key),
+      value: textOf(record.value),
+    }))
+  }
+  if (typeof value === 'bigint') return String(value)
+  if (Array.isArray(value)) return value.map((one) => readable(one))
+  if (typeof value !== 'object' || value === null) return value
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, readable(one, key)]))
+}

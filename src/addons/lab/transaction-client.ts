@@ -1,0 +1,152 @@
+// One transactional producer whose steps the viewer takes: begin, write, commit or abort. It
+// repeats each request until somebody answers it.
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
+import type { Client } from '../../client/client.ts'
+import { ClientError, KafkaError } from '../../client/errors.ts'
+import { partitionOfKey } from '../../client/partitioner.ts'
+
+/** The most that brokers allow by default: a viewer reads while a transaction is open. */
+const TIMEOUT_MS = 900_000
+const REQUEST_MS = 3000
+const RETRY_MS = 200
+const TRANSACTION = 1
+
+export interface Written {
+  readonly partition: number
+  readonly baseOffset: number
+}
+
+export class TransactionClient {
+  readonly #client: Client
+  readonly #id: string
+  #producer = { producerId: -1, producerEpoch: -1 }
+  readonly #sequences = new Map<string, number>()
+  readonly #added = new Set<string>()
+  /** The next transaction begins with a new epoch, which also aborts an open one. */
+  #hasFailed = false
+  /** Steps wait for those before them. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(client: Client, id: string) {
+    this.#client = client
+    this.#id = id
+  }
+
+  begin(): Promise<void> {
+    return this.#next(async () => {
+      this.#added.clear()
+      if (this.#producer.producerId >= 0 && !this.#hasFailed) return
+      this.#hasFailed = false
+      this.#sequences.clear()
+      const draft = { transactionalId: this.#id, transactionTimeoutMs: TIMEOUT_MS }
+      await this.#repeat(async () => {
+        const reply = await this.#client.send(InitProducerId, draft, {
+          to: await this.#coordinator(),
+        })
+        if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, this.#id)
+        this.#producer = { producerId: reply.producerId, producerEpoch: reply.producerEpoch }
+      })
+    })
+  }
+
+  write(topic: string, record: Pick<NewRecord, 'key' | 'value'>): Promise<Written> {
+    return this.#next(async () => {
+      this.#client.forget(topic)
+      const { partitions } = await this.#repeat(() => this.#client.topic(topic))
+      const { key } = record
+      const partition = key === null ? 0 : partitionOfKey(key, partitions.length)
+      await this.#add(topic, partition)
+      return this.#repeat(() => this.#produce(topic, partition, record))
+    })
+  }
+
+  end(committed: boolean): Promise<void> {
+    return this.#next(async () => {
+      if (this.#added.size === 0) return
+      const draft = { transactionalId: this.#id, ...this.#producer, committed }
+      await this.#repeat(async () => {
+        const to = await this.#coordinator()
+        const reply = await this.#client.send(EndTxn, draft, { to, version: 4 })
+        if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, this.#id)
+      })
+    })
+  }
+
+  async #produce(
+    topic: string,
+    index: number,
+    { key, value }: Pick<NewRecord, 'key' | 'value'>,
+  ): Promise<Written> {
+    const name = `${topic}-${index}`
+    const found = await this.#client.topic(topic)
+    const to = found.partitions.find(({ partitionIndex }) => partitionIndex === index)?.leaderId
+    const baseSequence = this.#sequences.get(name) ?? 0
+    const fields = { ...this.#producer, baseSequence, transactional: true }
+    const records = buildBatch([{ timestamp: this.#client.clock.now(), key, value }], fields)
+    const topicData = [{ name: topic, partitionData: [{ index, records }] }]
+    const draft = { transactionalId: this.#id, acks: -1, timeoutMs: REQUEST_MS, topicData }
+    const reply = await this.#client.send(Produce, draft, { to: to ?? 'any', version: 11 })
+    const answer = reply.responses[0]!.partitionResponses[0]!
+    if (answer.errorCode !== errors.NONE) {
+      this.#client.forget(topic)
+      throw new KafkaError(answer.errorCode, name)
+    }
+    this.#sequences.set(name, baseSequence + 1)
+    return { partition: index, baseOffset: answer.baseOffset }
+  }
+
+  async #add(topic: string, partition: number): Promise<void> {
+    if (this.#added.has(`${topic}-${partition}`)) return
+    const { producerId, producerEpoch } = this.#producer
+    const draft = {
+      v3AndBelowTransactionalId: this.#id,
+      v3AndBelowProducerId: producerId,
+      v3AndBelowProducerEpoch: producerEpoch,
+      v3AndBelowTopics: [{ name: topic, partitions: [partition] }],
+    }
+    await this.#repeat(async () => {
+      const to = await this.#coordinator()
+      const reply = await this.#client.send(AddPartitionsToTxn, draft, { to, version: 3 })
+      const [result] = reply.resultsByTopicV3AndBelow.flatMap((each) => each.resultsByPartition)
+      const errorCode = result?.partitionErrorCode ?? errors.NONE
+      if (errorCode !== errors.NONE) throw new KafkaError(errorCode, this.#id)
+    })
+    this.#added.add(`${topic}-${partition}`)
+  }
+
+  async #coordinator(): Promise<number> {
+    const draft = { keyType: TRANSACTION, coordinatorKeys: [this.#id] }
+    const reply = await this.#client.send(FindCoordinator, draft)
+    const { errorCode, nodeId } = reply.coordinators[0]!
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, this.#id)
+    return nodeId
+  }
+
+  #next<Result>(run: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(run)
+    this.#last = result.catch(() => undefined)
+    return result
+  }
+
+  /** Throws what asking again does not mend. */
+  async #repeat<Result>(run: () => Promise<Result>): Promise<Result> {
+    for (;;) {
+      try {
+        return await run()
+      } catch (error) {
+        const isClosed = error instanceof ClientError && error.code === 'CLOSED'
+        if (isClosed || (error instanceof KafkaError && !error.isRetriable)) {
+          this.#hasFailed = true
+          throw error
+        }
+        await this.#client.sleep(RETRY_MS)
+      }
+    }
+  }
+}

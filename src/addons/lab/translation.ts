@@ -1,0 +1,53 @@
+// A lesson in another language: a file with the text only, laid over the lesson. Its `english:`
+// lines name the text that was translated, so a step whose English has changed since appears in
+// English and never tells a learner to do the wrong thing.
+import { stringHash } from '../../../base/java-map.ts'
+import { type Lesson, readLesson, type Step } from './lesson.ts'
+
+export interface Translation {
+  readonly lesson: Lesson
+  /** The parts that stay English, each with the line that its translation needs. */
+  readonly missing: readonly string[]
+}
+
+const MARK = /^english: *(\w+) *$/m
+const MARKS = new RegExp(MARK, 'gm')
+
+/** Throws BadLesson. Without any `english:` line the steps are taken in their order. */
+export function translate(lesson: Lesson, text: string): Translation {
+  const own = readLesson(text.replace(MARKS, ''))
+  const [headMark, ...marks] = text.split(/^## /m).map((part) => MARK.exec(part)?.[1])
+  const isByOrder = !MARK.test(text)
+  const fitsOrder = isByOrder && own.steps.length === lesson.steps.length
+  const head = markOf([lesson.title, lesson.about])
+  const hasHead = isByOrder || headMark === head
+  const missing = hasHead ? [] : [`# ${lesson.title} (english: ${head})`]
+  const steps = lesson.steps.map((step, i) => {
+    const mark = markOf([step.title, ...step.text.filter(isProse), step.question, step.answer])
+    const found = own.steps[fitsOrder ? i : marks.indexOf(mark)]
+    if (found !== undefined) return withWords(step, found)
+    missing.push(`## ${step.title} (english: ${mark})`)
+    return step
+  })
+  const { title, about } = hasHead ? own : lesson
+  return { lesson: { ...lesson, title, about, steps }, missing }
+}
+
+/** Commands are the same in every language: they keep their places between the paragraphs. */
+function withWords(step: Step, { title, text, question, answer }: Step): Step {
+  const worded = { ...step, title, question, answer }
+  if (!text.every(isProse)) return { ...worded, text }
+  const left = [...text]
+  const merged = step.text.flatMap((old) => (isProse(old) ? left.splice(0, 1) : [old]))
+  return { ...worded, text: [...merged, ...left] }
+}
+
+function isProse(paragraph: string): boolean {
+  return !paragraph.startsWith('    ')
+}
+
+/** Commands in the text do not count: `samsa learn` rewrites them to `npx samsa`. */
+function markOf(texts: readonly string[]): string {
+  const words = texts.join('\n').replaceAll(/`[^`]*`/g, (code) => (code.includes(' ') ? '' : code))
+  return (stringHash(words) >>> 0).toString(36)
+}

@@ -1,0 +1,46 @@
+// Writes down what the applications of one group do with the records of one topic: Kafka knows
+// only the committed offset, and cannot tell which record was worked on twice or never.
+import type { ConsumedRecord } from '../../client/consume.ts'
+import type { Book, WorkRow } from './tables.ts'
+
+const UNTOUCHED: WorkRow = { times: 0, heldBy: null, isOvertaken: false }
+
+export class WorkTally {
+  readonly #book: Book
+  readonly #prefix: string
+  /** By key: the timestamp of the youngest record that was finished. */
+  readonly #youngest = new Map<string, number>()
+
+  constructor(book: Book, group: string, topic: string) {
+    this.#book = book
+    this.#prefix = `${group}/${topic}`
+  }
+
+  hold(record: ConsumedRecord, consumer: string): void {
+    const place = this.#placeOf(record)
+    const row = this.#book.get('work', place) ?? UNTOUCHED
+    this.#book.set('work', place, { ...row, heldBy: consumer })
+  }
+
+  finish(record: ConsumedRecord, consumer: string): void {
+    const place = this.#placeOf(record)
+    const { times, heldBy, isOvertaken } = this.#book.get('work', place) ?? UNTOUCHED
+    this.#book.set('work', place, {
+      times: times + 1,
+      heldBy: heldBy === consumer ? null : heldBy,
+      isOvertaken: times === 0 ? this.#isOvertaken(record) : isOvertaken,
+    })
+  }
+
+  #isOvertaken(record: ConsumedRecord): boolean {
+    if (record.key === null) return false
+    const key = Buffer.from(record.key).toString()
+    if (record.timestamp < (this.#youngest.get(key) ?? 0)) return true
+    this.#youngest.set(key, record.timestamp)
+    return false
+  }
+
+  #placeOf({ partition, offset }: ConsumedRecord): string {
+    return `${this.#prefix}-${partition}/${offset}`
+  }
+}

@@ -1,0 +1,56 @@
+// Fetched bytes as batches that a log takes, and whether a fetched batch is one that the copy has.
+import {
+  type BatchFault,
+  BatchView,
+  checkBatch,
+  MAGIC_AT,
+  MAGIC_V2,
+  nextBatch,
+} from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import { readMessageSet } from '../../../protocol/records/legacy.ts'
+
+/** Of one compressed message from before Kafka 0.11. */
+const MOST_UNFOLDED_BYTES = 256 * 1024 * 1024
+
+/** The whole batches, as views; a fetch may cut the last one. Messages from before Kafka 0.11,
+ * which no log of Samsa holds, become uncompressed batches with the same offsets. */
+export function batchesOf(bytes: Uint8Array): BatchView[] | BatchFault {
+  const batches: BatchView[] = []
+  let codecs: Codecs | undefined
+  for (let at = 0, size = 0; (size = nextBatch(bytes, at, bytes.length)) > 0; at += size) {
+    const batch =
+      bytes[at + MAGIC_AT]! < MAGIC_V2
+        ? converted(bytes.subarray(at, at + size), (codecs ??= new Codecs()))
+        : (checkBatch(bytes, at, at + size) ?? new BatchView(bytes, at))
+    if ('error' in batch) return batch
+    if (batch.baseOffset < (batches.at(-1)?.nextOffset ?? 0)) return DISORDER
+    batches.push(batch)
+  }
+  return batches
+}
+
+const DISORDER: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'The offsets do not rise.' }
+const HOLLOW: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A compressed message is empty.' }
+
+function converted(message: Uint8Array, codecs: Codecs): BatchView | BatchFault {
+  const messages = readMessageSet(message, codecs, MOST_UNFOLDED_BYTES)
+  if (!Array.isArray(messages)) return messages
+  const baseOffset = messages[0]?.offset
+  if (baseOffset === undefined) return HOLLOW
+  const records = messages.map((one) => ({ ...one, offsetDelta: one.offset - baseOffset }))
+  return new BatchView(buildBatch(records, { baseOffset }))
+}
+
+/** Compaction, on either side, takes records from a batch and marks it for deletion; it keeps its
+ * offsets and its producer. */
+export function isSameBatch(one: BatchView, other: BatchView): boolean {
+  if (one.baseOffset !== other.baseOffset || one.lastOffset !== other.lastOffset) return false
+  if (one.crc === other.crc) return true
+  const isCompacted =
+    one.recordCount !== other.recordCount || one.hasDeleteHorizon || other.hasDeleteHorizon
+  return (
+    isCompacted && one.producerId === other.producerId && one.baseSequence === other.baseSequence
+  )
+}

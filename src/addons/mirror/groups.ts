@@ -1,0 +1,157 @@
+// Copies the committed offsets of groups, for the topics that are copied. A group in which local
+// consumers have committed is theirs from then on, and is left as it is.
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { Coordinator, deleteGroup } from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { KafkaError } from '../../client/errors.ts'
+import { commitPlaces, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
+import { byTopic, nameOf } from '../../client/topic-partition.ts'
+import type { MirrorMemory } from './memory.ts'
+import type { Selection } from './selection.ts'
+import type { Committed, Source } from './source.ts'
+import type { MirroredTopics } from './topics.ts'
+
+export interface GroupsOptions {
+  readonly source: Source
+  /** A client of the local broker. */
+  readonly local: Client
+  readonly memory: MirrorMemory
+  readonly topics: Pick<MirroredTopics, 'logOf'>
+  readonly selection: Selection
+  /** What local consumers have committed before this run does not count. */
+  readonly overwrites: boolean
+  /** Rejects where that cluster is not the source. */
+  readonly confirm: (clusterId: string) => Promise<void>
+  readonly warnOnce: (line: string) => void
+}
+
+/** By the ids of all selected groups of the source; undefined for one that it did not tell of. */
+export type GroupsReading = ReadonlyMap<string, readonly Committed[] | undefined>
+
+const WITHOUT_MEMBER = { memberId: '', generationId: -1 }
+const HAS_MEMBERS: readonly number[] = [errors.UNKNOWN_MEMBER_ID, errors.ILLEGAL_GENERATION]
+
+export class MirroredGroups {
+  /** Groups that had the offsets of the source after the last round. */
+  count = 0
+  readonly #options: GroupsOptions
+  #overwrites: boolean
+
+  constructor(options: GroupsOptions) {
+    this.#options = options
+    this.#overwrites = options.overwrites
+  }
+
+  /** Rejects as requests to the source do, also while a coordinator moves. */
+  async read(): Promise<GroupsReading> {
+    const { source, selection, confirm, warnOnce } = this.#options
+    const listed = await source.groups()
+    for (const pattern of selection.unmatched(listed.map(({ groupId }) => groupId))) {
+      warnOnce(`No group of the source fits '${pattern}'`)
+    }
+    const byNode = new Map<number, string[]>()
+    for (const { groupId, node, protocolType } of listed) {
+      if (!selection.has(groupId)) continue
+      if (protocolType === 'share') warnOnce(`The share group ${groupId} is not copied`)
+      else if (byNode.has(node)) byNode.get(node)!.push(groupId)
+      else byNode.set(node, [groupId])
+    }
+    const reading = new Map<string, readonly Committed[] | undefined>()
+    for (const [node, groupIds] of byNode) {
+      for (const [groupId, { errorCode, offsets }] of await source.committed(node, groupIds)) {
+        reading.set(groupId, errorCode === errors.NONE ? offsets : undefined)
+        if (errorCode === errors.NONE) continue
+        const refusal = new KafkaError(errorCode, `offsets of group ${groupId}`)
+        if (refusal.isRetriable) throw refusal
+        warnOnce(`The group ${groupId} is not copied: the source answers ${errorName(errorCode)}`)
+      }
+    }
+    // Groups that another cluster lacks would be deleted from the copy.
+    await confirm(await source.clusterId('any'))
+    return reading
+  }
+
+  async write(reading: GroupsReading): Promise<void> {
+    const { memory, selection } = this.#options
+    const due = new Map<string, Committed[]>()
+    for (const [groupId, offsets] of reading) {
+      const changes = offsets && (await this.#changesOf(groupId, offsets))
+      if (changes !== undefined) due.set(groupId, changes)
+    }
+    // Before the commits, or a crash would leave offsets that look like those of local consumers.
+    memory.save()
+    let count = 0
+    for (const [groupId, changes] of due) if (await this.#commit(groupId, changes)) count++
+    this.count = count
+    this.#overwrites = false
+    for (const groupId of memory.groups.keys()) {
+      if (selection.has(groupId) && !reading.has(groupId)) await this.#forget(groupId)
+    }
+  }
+
+  /** undefined for a group that is not copied. */
+  async #changesOf(groupId: string, all: readonly Committed[]): Promise<Committed[] | undefined> {
+    const { memory, topics, warnOnce } = this.#options
+    // A consumer behind the end of the copy would be sent to its start or end.
+    const offsets = all.flatMap((one) => {
+      const log = topics.logOf(one.topic, one.partition)
+      return log === undefined ? [] : [{ ...one, offset: Math.min(one.offset, log.end) }]
+    })
+    if (offsets.length === 0) return undefined
+    const present = await this.#present(groupId)
+    if (!this.#overwrites && !this.#isOwnWork(groupId, present)) {
+      warnOnce(`The group ${groupId} is not copied: local consumers have committed in it`)
+      return undefined
+    }
+    const changes = offsets.filter((one) => present.get(nameOf(one)) !== one.offset)
+    const remembered = new Map(Array.from(present, ([name, offset]) => [name, [offset]]))
+    for (const one of changes) {
+      remembered.set(nameOf(one), [...(remembered.get(nameOf(one)) ?? []), one.offset])
+    }
+    memory.groups.set(groupId, remembered)
+    return changes
+  }
+
+  /** By the names of the partitions. */
+  async #present(groupId: string): Promise<Map<string, number>> {
+    const present = new Map<string, number>()
+    for (const [topic, offsets] of await committedOffsets(this.#options.local, groupId)) {
+      for (const [partition, offset] of offsets) present.set(nameOf({ topic, partition }), offset)
+    }
+    return present
+  }
+
+  #isOwnWork(groupId: string, present: ReadonlyMap<string, number>): boolean {
+    const remembered = this.#options.memory.groups.get(groupId)
+    return [...present].every(([name, offset]) => remembered?.get(name)?.includes(offset) === true)
+  }
+
+  async #commit(groupId: string, changes: readonly Committed[]): Promise<boolean> {
+    if (changes.length === 0) return true
+    const { local, warnOnce } = this.#options
+    // The leader epochs of the source mean nothing here.
+    const places = new Map(
+      Array.from(byTopic(changes), ([topic, ofTopic]) => [
+        topic,
+        new Map(ofTopic.map((one) => [one.partition, { ...one, leaderEpoch: NO_EPOCH }])),
+      ]),
+    )
+    const coordinator = new Coordinator(local, 'group', groupId)
+    try {
+      await commitPlaces(local, { groupId, coordinator }, places, WITHOUT_MEMBER)
+      return true
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      const why = HAS_MEMBERS.includes(error.errorCode) ? 'it has local members' : error.message
+      warnOnce(`The group ${groupId} is not copied: ${why}`)
+      return false
+    }
+  }
+
+  /** The source has deleted it. One with local members stays: the broker refuses. */
+  async #forget(groupId: string): Promise<void> {
+    const { local, memory } = this.#options
+    if (this.#isOwnWork(groupId, await this.#present(groupId))) await deleteGroup(local, groupId)
+    memory.groups.delete(groupId)
+  }
+}

@@ -1,0 +1,160 @@
+// The requests to one broker of the source, for all partitions that it leads: one at a time, and
+// the next when the records of the last are written. Ends when the broker leads none of them.
+import type { Clock } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
+import { EARLIEST, LATEST } from '../../client/consume.ts'
+import { isPassing } from '../../client/errors.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { Source } from './source.ts'
+
+export interface LeaderLoopOptions {
+  readonly clock: Clock
+  /** With connections of its own. */
+  readonly source: Source
+  readonly leaderId: number
+  /** Infinity: no limit. */
+  readonly maxAgeMs: number
+  /** Rejects where that cluster is not the source. */
+  readonly confirm: (clusterId: string) => Promise<void>
+  /** The copies that it is to work on now; none when the mirror stops. */
+  readonly copies: () => readonly PartitionCopy[]
+  /** Ends early when the mirror stops. */
+  readonly sleep: (ms: number) => Promise<void>
+  /** After each request. `isRefused`: the leaders may be others by now. */
+  readonly answered: (isRefused: boolean) => void
+}
+
+const RETRY_MS = 250
+const LASTING_RETRY_MS = 10_000
+/** Between two searches for the first record within the age limit. */
+const AGE_CHECK_MS = 60_000
+
+export class LeaderLoop {
+  readonly #options: LeaderLoopOptions
+  /** When a copy last got a batch, in counts of those. It goes to the end of the next request, so
+   * that every partition gets to be the first. */
+  readonly #served = new WeakMap<PartitionCopy, number>()
+  #count = 0
+
+  constructor(options: LeaderLoopOptions) {
+    this.#options = options
+  }
+
+  /** Rejects with what trying again cannot mend. */
+  async run(): Promise<void> {
+    const { clock, copies, sleep, maxAgeMs } = this.#options
+    let agedAt = clock.monotonic()
+    for (let all = copies(); all.length > 0; all = copies()) {
+      const now = clock.monotonic()
+      if (maxAgeMs < Infinity && now - agedAt >= AGE_CHECK_MS) {
+        agedAt = now
+        for (const copy of all) if (copy.topic.isLimited) copy.doubt()
+      }
+      const due = all.filter(({ isBusy, notBefore }) => !isBusy && notBefore <= now)
+      if (due.length === 0) await sleep(RETRY_MS)
+      else await this.#round(due)
+    }
+  }
+
+  async #round(due: readonly PartitionCopy[]): Promise<void> {
+    const { clock, answered } = this.#options
+    for (const copy of due) copy.isBusy = true
+    try {
+      await this.#place(due.filter(({ needsPlace }) => needsPlace))
+      await this.#fetch(due.filter(({ needsPlace }) => !needsPlace))
+    } catch (error) {
+      if (!isPassing(error)) throw error
+      for (const copy of due) copy.failed({ text: error.message, isLasting: false })
+    } finally {
+      for (const copy of due) copy.isBusy = false
+    }
+    const unplaced = due.filter(({ needsPlace }) => needsPlace)
+    for (const copy of unplaced) {
+      const waitMs = copy.problem?.isLasting === true ? LASTING_RETRY_MS : RETRY_MS
+      copy.notBefore = clock.monotonic() + waitMs
+    }
+    answered(unplaced.some(({ problem }) => problem?.isLasting === false))
+  }
+
+  async #place(copies: readonly PartitionCopy[]): Promise<void> {
+    if (copies.length === 0) return
+    const { clock, source, leaderId, maxAgeMs, confirm } = this.#options
+    const ask = (of: readonly PartitionCopy[], timestamp: number) => {
+      return source.offsets(
+        leaderId,
+        of.map((copy) => copy.asked()),
+        timestamp,
+      )
+    }
+    // The end first: a search by time that finds nothing holds for all records before it.
+    const ends = await ask(copies, LATEST)
+    const starts = await ask(copies, EARLIEST)
+    const aging = maxAgeMs < Infinity ? copies.filter(({ topic }) => topic.isLimited) : []
+    const young = await ask(aging, Math.max(0, clock.now() - maxAgeMs))
+    // These requests name topics, and the offsets of another cluster would cut the copy.
+    await confirm(await source.clusterId(leaderId))
+    await withLogs(copies, async (copy, log) => {
+      const [end, start] = [ends.get(copy.name), starts.get(copy.name)]
+      const first = young.get(copy.name) ?? start
+      if (end === undefined || start === undefined || first === undefined) {
+        return copy.refused(errors.UNKNOWN_TOPIC_OR_PARTITION)
+      }
+      const refusal = [end, start, first].find(({ errorCode }) => errorCode !== errors.NONE)
+      if (refusal !== undefined) return copy.refused(refusal.errorCode)
+      const firstYoung = first.offset < 0 ? end.offset : first.offset
+      const range = { start: start.offset, end: Math.max(start.offset, end.offset), firstYoung }
+      await copy.place(log, range)
+    })
+  }
+
+  async #fetch(copies: readonly PartitionCopy[]): Promise<void> {
+    const { clock, source, leaderId, sleep } = this.#options
+    const rank = (copy: PartitionCopy): number => this.#served.get(copy) ?? 0
+    const wanted = copies
+      .toSorted((one, other) => rank(one) - rank(other))
+      .flatMap((copy) => {
+        const log = logOf(copy)
+        return log === undefined ? [] : [{ ...copy.asked(), offset: copy.fetchOffset(log) }]
+      })
+    if (wanted.length === 0) return
+    const sentAt = clock.now()
+    const { answers, throttleTimeMs } = await source.fetch(leaderId, wanted)
+    const isEmpty = [...answers.values()].every(({ records }) => (records?.length ?? 0) === 0)
+    await withLogs(copies, async (copy, log) => {
+      const answer = answers.get(copy.name)
+      if (answer === undefined) {
+        // A broker answers without partitions while a quota holds the client back.
+        if (throttleTimeMs === 0) copy.refused(errors.UNKNOWN_SERVER_ERROR)
+      } else if (await copy.take(log, answer, isEmpty && throttleTimeMs === 0, sentAt)) {
+        this.#served.set(copy, ++this.#count)
+      }
+    })
+    if (throttleTimeMs > 0) await sleep(throttleTimeMs)
+  }
+}
+
+/** All at once, so that they share their writes. A log that fails holds up no other. */
+async function withLogs(
+  copies: readonly PartitionCopy[],
+  work: (copy: PartitionCopy, log: MirroredLog) => Promise<void>,
+): Promise<void> {
+  await Promise.all(
+    copies.map(async (copy) => {
+      try {
+        const log = logOf(copy)
+        if (log !== undefined) await work(copy, log)
+      } catch (error) {
+        if (!(error instanceof LogFailure)) throw error
+        copy.failed({ text: error.message, isLasting: false })
+      }
+    }),
+  )
+}
+
+function logOf(copy: PartitionCopy): MirroredLog | undefined {
+  const log = copy.topic.log(copy.partition)
+  if (log === undefined) copy.failed({ text: 'its log cannot be written', isLasting: false })
+  return log
+}

@@ -1,0 +1,348 @@
+// A mirror from its start to its end: looks at the topics and groups of the source again and again,
+// keeps a loop for each leader, and knows when everything is copied. It outlasts a source that is
+// away, unless it is to copy once.
+import type { Clock } from '../../../base/clock.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import type { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import { Bell } from '../../client/bell.ts'
+import type { Client, ClusterMetadata } from '../../client/client.ts'
+import { isPassing } from '../../client/errors.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { MirroredGroups, type GroupsReading } from './groups.ts'
+import { LeaderLoop } from './leader-loop.ts'
+import type { MirrorMemory } from './memory.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { Selection } from './selection.ts'
+import type { Source } from './source.ts'
+import { MirroredTopics } from './topics.ts'
+
+export interface MirrorWishes {
+  readonly topics: Selection
+  /** undefined: no group is asked for. */
+  readonly groups: Selection | undefined
+  /** Of each partition. Infinity: no limit. */
+  readonly maxBytes: number
+  readonly maxAgeMs: number
+  /** Between two looks at topics, settings and groups. */
+  readonly refreshMs: number
+  /** Ends when it has what the source had at the start. */
+  readonly isOnce: boolean
+  /** Drops what local clients have written to the topics and groups of the source. */
+  readonly overwrites: boolean
+}
+
+export interface MirrorOptions extends MirrorWishes {
+  readonly clock: Clock
+  readonly log: Logger
+  /** It is closed at the end. */
+  readonly source: Source
+  readonly target: MirrorTarget
+  /** A client of the local broker. */
+  readonly local: Client
+  readonly memory: MirrorMemory
+  /** Called four times a second. */
+  readonly progressed: (progress: Progress) => void
+}
+
+export interface Progress {
+  readonly topics: number
+  readonly partitions: number
+  readonly groups: number
+  /** Copied by this process. */
+  readonly records: number
+  readonly bytes: number
+  /** Offsets that are still to be copied. */
+  readonly lag: number
+  /** It has what the source had at the start, as far as that can be copied. */
+  readonly hasArrived: boolean
+  /** What holds the mirror up, and may pass. */
+  readonly waitsFor: string | undefined
+  /** A sentence for each topic that is not copied. */
+  readonly leftOut: readonly string[]
+}
+
+const TICK_MS = 250
+/** Between two questions for leaders while partitions are refused, and between two attempts. */
+const RETRY_MS = 1000
+/** A mirror that is to copy once gives up after so long without a step. */
+const PATIENCE_MS = 60_000
+/** Beyond it a warning may be repeated. */
+const MOST_WARNINGS = 10_000
+
+export class Mirror {
+  readonly #options: MirrorOptions
+  readonly #topics: MirroredTopics
+  readonly #groups: MirroredGroups | undefined
+  readonly #copied = { records: 0, bytes: 0 }
+  readonly #stopped = new AbortController()
+  /** Rung by answers; `#sleeper` only by the end. */
+  readonly #bell: Bell
+  readonly #sleeper: Bell
+  /** By the ids of the leaders. */
+  readonly #loops = new Map<number, Promise<void>>()
+  readonly #warned = new Set<string>()
+  /** Why the last look at topics or groups has failed. */
+  readonly #troubles = new Map<'topics' | 'groups', string>()
+  #failure: { readonly error: unknown } | undefined
+  #hasTopics = false
+  #hasGroups = false
+  #needsLeaders = false
+
+  constructor(options: MirrorOptions) {
+    this.#options = options
+    this.#bell = new Bell(options.clock)
+    this.#sleeper = new Bell(options.clock)
+    const shared = {
+      ...options,
+      confirm: (clusterId: string) => this.#confirm(clusterId),
+      warnOnce: (line: string) => this.#warnOnce(line),
+    }
+    const topics = new MirroredTopics({
+      ...shared,
+      selection: options.topics,
+      copied: this.#copied,
+    })
+    this.#topics = topics
+    // A coordinator that does not answer holds up no question for leaders.
+    const source = options.source.fork()
+    this.#groups =
+      options.groups && new MirroredGroups({ ...shared, source, topics, selection: options.groups })
+  }
+
+  /** Resolves when it was stopped or has copied once. Rejects with StartFailure, and with what the
+   * source refuses for good. */
+  async run(): Promise<Progress> {
+    const { source, log, memory, isOnce } = this.#options
+    const jobs = isOnce
+      ? [this.#copyOnce(), this.#watchSteps()]
+      : [this.#followTopics(), this.#followGroups()]
+    await Promise.race([...jobs, this.#tell()].map((job) => this.#guarded(job)))
+    this.stop()
+    const progress = this.#progress()
+    await source.close()
+    await Promise.allSettled([...jobs, ...this.#loops.values()])
+    const aborted = await this.#topics.abortOpenTransactions()
+    if (aborted > 0)
+      log.info('Open transactions are aborted in the copy', { transactions: aborted })
+    if (this.#failure !== undefined) throw this.#failure.error
+    memory.save()
+    return { ...progress, ...this.#copied }
+  }
+
+  stop(): void {
+    this.#stopped.abort()
+    this.#bell.ring()
+    this.#sleeper.ring()
+  }
+
+  get #isStopped(): boolean {
+    return this.#stopped.signal.aborted
+  }
+
+  /** The first failure ends the mirror. Requests that fail because of its end are none. */
+  async #guarded(job: Promise<void>): Promise<void> {
+    try {
+      await job
+    } catch (error) {
+      if (!this.#isStopped) this.#failure = { error }
+      this.stop()
+    }
+  }
+
+  async #sleep(ms: number, bell = this.#sleeper): Promise<void> {
+    if (!this.#isStopped) await bell.wait(this.#options.clock.monotonic() + ms)
+  }
+
+  /** The offsets of groups are read before the ends of the logs, so that none lies behind them. */
+  async #copyOnce(): Promise<void> {
+    const groups = this.#groups
+    let reading: GroupsReading | undefined
+    if (groups !== undefined) {
+      await this.#persist('groups', async () => void (reading = await groups.read()))
+    }
+    await this.#followTopics(() => this.#hasRecords())
+    if (reading !== undefined && !this.#isStopped) await groups?.write(reading)
+    this.#hasGroups = !this.#isStopped
+  }
+
+  async #watchSteps(): Promise<void> {
+    const { clock } = this.#options
+    let last = { step: '', at: 0 }
+    while (!this.#isStopped) {
+      const { topics, bytes, lag, waitsFor = 'the source sends nothing' } = this.#progress()
+      const step = `${topics} ${bytes} ${lag}`
+      if (step !== last.step) last = { step, at: clock.monotonic() }
+      if (clock.monotonic() - last.at >= PATIENCE_MS) {
+        throw new StartFailure(
+          `Nothing was copied for a minute: ${waitsFor}. The same command goes on from here.`,
+        )
+      }
+      await this.#sleep(RETRY_MS)
+    }
+  }
+
+  async #followTopics(isDone = (): boolean => false): Promise<void> {
+    const { clock, refreshMs, source } = this.#options
+    let lookedAt = -Infinity
+    let askedAt = -Infinity
+    while (!this.#isStopped && !isDone()) {
+      const now = clock.monotonic()
+      const isUnsure = this.#topics.awaited.size > 0 || this.#troubles.has('topics')
+      const isLookDue = now - lookedAt >= (isUnsure ? RETRY_MS : refreshMs)
+      const lacksLeader = () => this.#topics.copies().some(({ leaderId }) => leaderId < 0)
+      if (isLookDue || (now - askedAt >= RETRY_MS && (this.#needsLeaders || lacksLeader()))) {
+        if (this.#needsLeaders) source.askAnother()
+        this.#needsLeaders = false
+        await this.#attempt('topics', async () => {
+          const metadata = await this.#metadata()
+          if (!isLookDue) return this.#topics.findLeaders(metadata)
+          await this.#topics.follow(metadata)
+          this.#hasTopics = true
+        })
+        askedAt = clock.monotonic()
+        if (isLookDue) lookedAt = askedAt
+      }
+      this.#startLoops()
+      // The last answer ends a single run at once.
+      await this.#sleep(TICK_MS, this.#options.isOnce ? this.#bell : this.#sleeper)
+    }
+  }
+
+  async #metadata(): Promise<ClusterMetadata> {
+    const metadata = await this.#options.source.metadata(null)
+    await this.#confirm(metadata.clusterId ?? '')
+    return metadata
+  }
+
+  /** Rejects with StartFailure unless it is the id of the source. */
+  async #confirm(found: string): Promise<void> {
+    const { memory, local } = this.#options
+    if (found === memory.clusterId) return
+    if (found === (await local.metadata([])).clusterId) {
+      throw new StartFailure(
+        'The source sends its clients to the address at which this mirror listens: choose ' +
+          'another --port, and check advertised.listeners of the source.',
+      )
+    }
+    throw new StartFailure(
+      `The cluster ${found} answers in the place of the source, ${memory.clusterId}. The copy ` +
+        'stays as it is; one of the new cluster needs another --data-dir.',
+    )
+  }
+
+  async #followGroups(): Promise<void> {
+    const { clock, refreshMs } = this.#options
+    let lookedAt = -Infinity
+    while (!this.#isStopped) {
+      const isLast = !this.#hasGroups && this.#hasRecords()
+      if (this.#hasTopics && (isLast || clock.monotonic() - lookedAt >= refreshMs)) {
+        const groups = this.#groups
+        await this.#persist('groups', async () => groups?.write(await groups.read()))
+        this.#hasGroups ||= isLast && !this.#isStopped
+        lookedAt = clock.monotonic()
+      }
+      await this.#sleep(TICK_MS)
+    }
+  }
+
+  async #persist(about: 'groups', work: () => Promise<void>): Promise<void> {
+    while (!this.#isStopped && !(await this.#attempt(about, work))) await this.#sleep(RETRY_MS)
+  }
+
+  /** False after a failure that may pass. */
+  async #attempt(about: 'topics' | 'groups', work: () => Promise<void>): Promise<boolean> {
+    try {
+      await work()
+      this.#troubles.delete(about)
+      return true
+    } catch (error) {
+      if (!isPassing(error) && !(error instanceof LogFailure)) throw error
+      this.#troubles.set(about, error.message)
+      return false
+    }
+  }
+
+  #startLoops(): void {
+    const { clock, maxAgeMs } = this.#options
+    for (const { leaderId } of this.#unfinished()) {
+      if (leaderId < 0 || this.#loops.has(leaderId)) continue
+      const source = this.#options.source.fork()
+      const loop = new LeaderLoop({
+        clock,
+        source,
+        leaderId,
+        maxAgeMs,
+        confirm: (clusterId) => this.#confirm(clusterId),
+        copies: () => this.#unfinished().filter((copy) => copy.leaderId === leaderId),
+        sleep: (ms) => this.#sleep(ms),
+        answered: (isRefused) => {
+          this.#needsLeaders ||= isRefused
+          this.#bell.ring()
+        },
+      })
+      const ended = this.#guarded(loop.run()).then(() => {
+        this.#loops.delete(leaderId)
+        return source.close()
+      })
+      this.#loops.set(leaderId, ended)
+    }
+  }
+
+  #unfinished(): PartitionCopy[] {
+    if (this.#isStopped) return []
+    const copies = this.#topics.copies()
+    return this.#options.isOnce ? copies.filter((copy) => !isFinished(copy)) : copies
+  }
+
+  #hasRecords(): boolean {
+    const topics = this.#topics
+    return this.#hasTopics && topics.awaited.size === 0 && topics.copies().every(isFinished)
+  }
+
+  async #tell(): Promise<void> {
+    while (!this.#isStopped) {
+      this.#options.progressed(this.#progress())
+      await this.#sleep(TICK_MS)
+    }
+  }
+
+  #progress(): Progress {
+    const topics = this.#topics
+    const copies = topics.copies()
+    const reasons = new Map(topics.leftOut)
+    for (const { topic, problem } of copies) {
+      if (problem?.isLasting === true) reasons.set(topic.name, problem.text)
+    }
+    const leftOut = Array.from(reasons, ([name, why]) => `${name} is not copied: ${why}`)
+    for (const line of leftOut) this.#warnOnce(line)
+    const held = copies.find(({ problem }) => problem?.isLasting === false)
+    const [awaited] = topics.awaited
+    const [trouble] = this.#troubles.values()
+    const lagging = copies.filter(({ problem }) => problem?.isLasting !== true)
+    return {
+      ...this.#copied,
+      topics: topics.count - (reasons.size - topics.leftOut.size),
+      partitions: lagging.length,
+      groups: this.#groups?.count ?? 0,
+      lag: lagging.reduce((sum, { lag }) => sum + lag, 0),
+      hasArrived: this.#hasGroups,
+      waitsFor:
+        trouble ??
+        (held && `${held.name}: ${held.problem!.text}`) ??
+        (awaited && `the source does not describe ${awaited}`),
+      leftOut,
+    }
+  }
+
+  #warnOnce(line: string): void {
+    if (this.#warned.has(line)) return
+    if (this.#warned.size >= MOST_WARNINGS) this.#warned.clear()
+    this.#warned.add(line)
+    this.#options.log.warn(line)
+  }
+}
+
+function isFinished({ hasArrived, problem }: PartitionCopy): boolean {
+  return hasArrived || problem?.isLasting === true
+}

@@ -1,0 +1,190 @@
+// The cluster that is mirrored. Every request to it is in this file, and none changes anything:
+// Metadata never creates a topic, Fetch opens no session, and offsets are asked of the broker that
+// lists the group, because FindCoordinator would create __consumer_offsets.
+import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { type ListedGroup, listGroups } from '../../client/admin.ts'
+import type { Client, ClusterMetadata } from '../../client/client.ts'
+import { describeTopicConfigs, type TopicConfigs } from '../../client/topic-configs.ts'
+import { byTopic, nameOf, type TopicPartition } from '../../client/topic-partition.ts'
+
+export interface SourcePartition extends TopicPartition {
+  /** ZERO_UUID before Apache Kafka 2.8. */
+  readonly topicId: Uuid
+  readonly leaderEpoch: number
+}
+
+export type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+export type Described = TopicConfigs
+
+export interface Committed extends TopicPartition {
+  readonly offset: number
+  readonly metadata: string
+}
+
+export interface GroupReading {
+  readonly errorCode: number
+  readonly offsets: readonly Committed[]
+}
+
+export const TOPIC_RESOURCE = 2
+
+const FETCH_BYTES = 8 * 1024 * 1024
+const PARTITION_FETCH_BYTES = 1024 * 1024
+const FETCH_WAIT_MS = 500
+/** The newest versions that name topics. */
+const FETCH_BY_NAME = 12
+const OFFSETS_BY_NAME = 9
+/** The first version of OffsetFetch that takes several groups. */
+const MANY_GROUPS = 8
+/** Topics of one DescribeConfigs, and groups of one OffsetFetch. */
+const NAMES_AT_ONCE = 200
+
+/** Its requests reject with PeerError, ClientError or KafkaError. */
+export class Source {
+  readonly #client: Client
+
+  constructor(client: Client) {
+    this.#client = client
+  }
+
+  /** With connections of its own, for requests that wait. */
+  fork(): Source {
+    return new Source(this.#client.fork())
+  }
+
+  /** Also ends the requests of its forks. */
+  close(): Promise<void> {
+    return this.#client.close()
+  }
+
+  /** A broker that is cut off from its controller keeps naming the leaders that it knew. */
+  askAnother(): void {
+    this.#client.askAnother()
+  }
+
+  /** Of these topics; null: of all. */
+  metadata(topics: readonly string[] | null): Promise<ClusterMetadata> {
+    return this.#client.metadata(topics, false)
+  }
+
+  /** Of whoever answers at the address of that broker. */
+  async clusterId(to: number | 'any'): Promise<string> {
+    const draft = { topics: [], allowAutoTopicCreation: false }
+    return (await this.#client.send(Metadata, draft, { to })).clusterId ?? ''
+  }
+
+  async settings(topics: readonly string[]): Promise<Map<string, Described>> {
+    const found = new Map<string, Described>()
+    for (const names of inParts(topics, NAMES_AT_ONCE)) {
+      const results = await describeTopicConfigs(this.#client, names)
+      for (const result of results) found.set(result.resourceName, result)
+    }
+    return found
+  }
+
+  /** For a time, EARLIEST or LATEST; by the names of the partitions. */
+  async offsets(
+    leader: number,
+    partitions: readonly SourcePartition[],
+    timestamp: number,
+  ): Promise<Map<string, { readonly errorCode: number; readonly offset: number }>> {
+    if (partitions.length === 0) return new Map()
+    const topics = Array.from(byTopic(partitions), ([name, ofTopic]) => ({
+      name,
+      partitions: ofTopic.map(({ partition: partitionIndex, leaderEpoch: currentLeaderEpoch }) => {
+        return { partitionIndex, currentLeaderEpoch, timestamp }
+      }),
+    }))
+    const timeoutMs = this.#client.requestTimeoutMs
+    const draft = { replicaId: -1, isolationLevel: 0, topics, timeoutMs }
+    const reply = await this.#client.send(ListOffsets, draft, { to: leader })
+    return new Map(
+      reply.topics.flatMap(({ name: topic, partitions: answers }) =>
+        answers.map((one) => [nameOf({ topic, partition: one.partitionIndex }), one] as const),
+      ),
+    )
+  }
+
+  /** Up to the high watermark. The leader serves the partitions in their order, and a batch above
+   * the limits only as the first one. The answers are by the names of the partitions. */
+  async fetch(
+    leader: number,
+    wanted: readonly (SourcePartition & { readonly offset: number })[],
+  ): Promise<{ readonly answers: Map<string, Fetched>; readonly throttleTimeMs: number }> {
+    const topics: { topic: string; topicId: Uuid; partitions: Asked[] }[] = []
+    for (const { topic, topicId, partition, leaderEpoch, offset } of wanted) {
+      if (topics.at(-1)?.topic !== topic) topics.push({ topic, topicId, partitions: [] })
+      topics.at(-1)!.partitions.push({
+        partition,
+        currentLeaderEpoch: leaderEpoch,
+        fetchOffset: offset,
+        partitionMaxBytes: PARTITION_FETCH_BYTES,
+      })
+    }
+    const link = await this.#client.link(leader)
+    const lacksIds = topics.some(({ topicId }) => topicId === ZERO_UUID)
+    const isTooNew = lacksIds && (link.version(Fetch) ?? 0) > FETCH_BY_NAME
+    const limits = { maxWaitMs: FETCH_WAIT_MS, minBytes: 1, maxBytes: FETCH_BYTES }
+    const draft = { ...limits, topics, forgottenTopicsData: [] }
+    const reply = await link.call({
+      api: Fetch,
+      draft,
+      ...(isTooNew && { version: FETCH_BY_NAME }),
+    })
+    const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]))
+    const answers = new Map<string, Fetched>()
+    for (const response of reply.responses) {
+      const topic = response.topic || (names.get(response.topicId) ?? '')
+      for (const one of response.partitions) {
+        answers.set(nameOf({ topic, partition: one.partitionIndex }), one)
+      }
+    }
+    return { answers, throttleTimeMs: reply.throttleTimeMs }
+  }
+
+  /** Of all brokers; rejects if one does not answer. */
+  groups(): Promise<ListedGroup[]> {
+    return listGroups(this.#client)
+  }
+
+  /** Of groups that this broker coordinates, by their ids. */
+  async committed(node: number, groupIds: readonly string[]): Promise<Map<string, GroupReading>> {
+    const link = await this.#client.link(node)
+    const version = Math.min(link.version(OffsetFetch) ?? 0, OFFSETS_BY_NAME)
+    const takesMany = version >= MANY_GROUPS
+    const found = new Map<string, GroupReading>()
+    for (const ids of inParts(groupIds, takesMany ? NAMES_AT_ONCE : 1)) {
+      const groups = ids.map((groupId) => ({ groupId, topics: null }))
+      const draft = takesMany ? { groups } : groups[0]!
+      const reply = await link.call({ api: OffsetFetch, draft, version })
+      for (const group of takesMany ? reply.groups : [{ ...reply, groupId: ids[0]! }]) {
+        const offsets = group.topics.flatMap(({ name: topic, partitions }) =>
+          partitions
+            .filter((one) => one.errorCode === errors.NONE && one.committedOffset >= 0)
+            .map(({ partitionIndex: partition, committedOffset: offset, metadata }) => {
+              return { topic, partition, offset, metadata: metadata ?? '' }
+            }),
+        )
+        found.set(group.groupId, { errorCode: group.errorCode, offsets })
+      }
+    }
+    return found
+  }
+}
+
+interface Asked {
+  readonly partition: number
+  readonly currentLeaderEpoch: number
+  readonly fetchOffset: number
+  readonly partitionMaxBytes: number
+}
+
+function* inParts<Item>(items: readonly Item[], most: number): Generator<readonly Item[], void> {
+  for (let at = 0; at < items.length; at += most) yield items.slice(at, at + most)
+}

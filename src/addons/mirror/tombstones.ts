@@ -1,0 +1,19 @@
+// Decides whether the copy of a compacted partition may have missed a tombstone. The source keeps
+// a tombstone for at least delete.retention.ms. A copy that is behind for longer, and then finds
+// offsets that compaction has removed, cannot tell whether they deleted keys that it still has.
+import type { BatchView } from '../../../protocol/records/batch.ts'
+
+/** True if a record between `from` and `to`, which is exclusive, is not in the batches. */
+export function hasGaps(batches: readonly BatchView[], from: number, to: number): boolean {
+  return batches.reduce((sum, { recordCount }) => sum + recordCount, 0) < to - from
+}
+
+/** `currentAt` is the last time at which the copy was empty or had all records of the source. It is
+ * unknown for a directory that an earlier release wrote. */
+export function mayHaveLostTombstones(
+  currentAt: number | undefined,
+  now: number,
+  deleteRetentionMs: number,
+): boolean {
+  return currentAt === undefined || now < currentAt || now - currentAt >= deleteRetentionMs
+}

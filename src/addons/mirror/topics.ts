@@ -1,0 +1,317 @@
+// Makes the local topics those of the source: creates, grows, configures, replaces and deletes
+// them, and owns the copies of their partitions. It leaves topics alone to which local producers
+// have written.
+import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import { createTopics, deleteTopics, growTopics, type Outcome } from '../../client/admin.ts'
+import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
+import type { MirrorMemory, RememberedTopic } from './memory.ts'
+import { type CopiedTopic, type CopySurroundings, PartitionCopy } from './partition-copy.ts'
+import type { Selection } from './selection.ts'
+import { type CopiedSettings, copiedSettings, UNKNOWN_SETTINGS } from './settings.ts'
+import { type Source, TOPIC_RESOURCE } from './source.ts'
+
+export interface TopicsOptions extends CopySurroundings {
+  readonly source: Source
+  readonly target: MirrorTarget
+  /** A client of the local broker. */
+  readonly local: Client
+  readonly memory: MirrorMemory
+  readonly selection: Selection
+  /** Records of local producers do not keep a topic from being copied anew. */
+  readonly overwrites: boolean
+  readonly warnOnce: (line: string) => void
+}
+
+interface Followed extends CopiedTopic {
+  readonly remembered: RememberedTopic
+  readonly copies: PartitionCopy[]
+  settings: CopiedSettings
+}
+
+type Listed = TopicMetadata & { readonly name: string }
+
+/** Operations of IncrementalAlterConfigs. */
+const SET = 0
+const DELETE = 1
+
+/** The local broker has refused a change of a topic. */
+class TopicRefusal extends Error {}
+
+export class MirroredTopics {
+  /** Selected topics that are not copied, with the reason. */
+  readonly leftOut = new Map<string, string>()
+  /** Selected topics of which the source has not told enough yet. */
+  readonly awaited = new Set<string>()
+  readonly #options: TopicsOptions
+  readonly #followed = new Map<string, Followed>()
+
+  constructor(options: TopicsOptions) {
+    this.#options = options
+  }
+
+  get count(): number {
+    return this.#followed.size
+  }
+
+  copies(): PartitionCopy[] {
+    return [...this.#followed.values()].flatMap(({ copies }) => copies)
+  }
+
+  /** undefined for a partition that is not copied. */
+  logOf(topic: string, partition: number): MirroredLog | undefined {
+    return this.#followed.get(topic)?.log(partition)
+  }
+
+  /** Only notes who leads the partitions that are copied. */
+  findLeaders({ topics }: ClusterMetadata): void {
+    for (const { name, partitions } of topics) {
+      const copies = this.#followed.get(name ?? '')?.copies ?? []
+      for (const { partitionIndex, leaderId, leaderEpoch } of partitions) {
+        copies[partitionIndex]?.ledBy(leaderId, leaderEpoch)
+      }
+    }
+  }
+
+  /** `metadata` is of all topics. Rejects as requests to the source do, and with LogFailure. */
+  async follow(metadata: ClusterMetadata): Promise<void> {
+    const { source, selection, memory, target, warnOnce } = this.#options
+    const listed = metadata.topics.filter(
+      (one): one is Listed => one.name !== null && !one.isInternal,
+    )
+    for (const pattern of selection.unmatched(listed.map(({ name }) => name))) {
+      warnOnce(`No topic of the source fits '${pattern}'`)
+    }
+    const selected = listed.filter(({ name }) => selection.has(name))
+    const described = await source.settings(selected.map(({ name }) => name))
+    await this.#forgetDeleted(new Set(selected.map(({ name }) => name)))
+    this.awaited.clear()
+    this.leftOut.clear()
+    for (const topic of selected) {
+      const { name } = topic
+      const settings = described.get(name)
+      const isDenied = settings?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
+      if (isDenied)
+        warnOnce(`${name}: its settings are not copied without the right DescribeConfigs`)
+      const known = this.#followed.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
+      await this.#followOne(topic, copiedSettings(settings) ?? known)
+    }
+    // Before the first append: the copies have no leader until then.
+    memory.save()
+    for (const name of target.guarded) {
+      if (!this.#followed.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
+    }
+    this.findLeaders(metadata)
+  }
+
+  async #followOne(topic: Listed, settings: CopiedSettings | undefined): Promise<void> {
+    const { name, errorCode, partitions } = topic
+    if (settings === undefined || errorCode !== errors.NONE || partitions.length === 0) {
+      if (!this.#followed.has(name)) this.awaited.add(name)
+      return
+    }
+    try {
+      const followed = this.#stillFollowed(topic) ?? (await this.#takeUp(topic, settings))
+      await this.#configure(followed, settings)
+      await this.#grow(followed, partitions.length)
+    } catch (error) {
+      if (!(error instanceof TopicRefusal)) throw error
+      if (!this.#followed.has(name)) this.leftOut.set(name, error.message)
+      this.#options.warnOnce(`${name} is not copied: ${error.message}`)
+    }
+  }
+
+  #stillFollowed(topic: Listed): Followed | undefined {
+    const followed = this.#followed.get(topic.name)
+    if (followed === undefined) return undefined
+    const { remembered } = followed
+    const isHere = this.#options.target.topic(topic.name)?.id === remembered.localId
+    if (isHere && isSameTopic(remembered, topic)) return followed
+    this.#followed.delete(topic.name)
+    return undefined
+  }
+
+  async #takeUp(topic: Listed, settings: CopiedSettings): Promise<Followed> {
+    const { target, memory, local, log, overwrites } = this.#options
+    const { name, topicId: sourceId } = topic
+    const here = target.topic(name)
+    const isUsed = here !== undefined && this.#hasLocalRecords(name, here)
+    if (isUsed && !overwrites) {
+      const advice = 'samsa mirror --overwrite drops their records'
+      throw new TopicRefusal(`local producers have written to it; ${advice}`)
+    }
+    target.guarded.add(name)
+    const known = memory.topics.get(name)
+    const isCopy = known !== undefined && known.localId === here?.id
+    if (isCopy && !isUsed && isSameTopic(known, topic)) return this.#resume(name, known, settings)
+    if (isCopy && !isUsed) log.warn(`${name} was made anew at the source, and is copied anew`)
+    if (here !== undefined) check(await deleteTopics(local, [name]))
+    const configs = Array.from(settings.values, ([key, value]) => ({ name: key, value }))
+    const numPartitions = topic.partitions.length
+    check(await createTopics(local, [{ name, numPartitions, replicationFactor: 1, configs }]))
+    const localId = target.topic(name)?.id
+    if (localId === undefined) throw new TopicRefusal('a local client has deleted it')
+    const remembered = { sourceId, localId, epochs: [], aborted: [] }
+    memory.topics.set(name, remembered)
+    return this.#add({ name, sourceId }, remembered, settings)
+  }
+
+  #hasLocalRecords(name: string, { id, partitions }: LocalTopic): boolean {
+    const known = this.#options.memory.topics.get(name)
+    const epochs = known?.localId === id ? known.epochs : []
+    return Array.from({ length: partitions }).some((_, index) => {
+      const log = this.#options.target.log(name, index, id)
+      if (log === undefined) throw new TopicRefusal(`its partition ${index} is offline here`)
+      return (log.lastEpoch() ?? -1) > (epochs[index] ?? -1)
+    })
+  }
+
+  /** Transactions that were open are copied again: the mirror may have aborted them, and compaction
+   * at the source may have removed their markers meanwhile. */
+  async #resume(name: string, known: RememberedTopic, settings: CopiedSettings): Promise<Followed> {
+    const aborted = new Map(known.aborted)
+    await Promise.all(
+      known.epochs.map(async (_, index) => {
+        const log = this.#options.target.log(name, index, known.localId)
+        const from = Math.min(aborted.get(index) ?? Infinity, log?.firstOpenOffset() ?? Infinity)
+        if (log !== undefined && from < log.end) await log.cut(from, 'end')
+      }),
+    )
+    known.aborted = []
+    return this.#add({ name, sourceId: known.sourceId }, known, settings)
+  }
+
+  #add(
+    { name, sourceId }: { readonly name: string; readonly sourceId: Uuid },
+    remembered: RememberedTopic,
+    settings: CopiedSettings,
+  ): Followed {
+    const { target, memory } = this.#options
+    const followed: Followed = {
+      name,
+      sourceId,
+      remembered,
+      settings,
+      copies: [],
+      get mayHaveGaps() {
+        return this.settings.mayHaveGaps
+      },
+      get isLimited() {
+        return this.settings.isLimited
+      },
+      get deleteRetentionMs() {
+        return this.settings.deleteRetentionMs
+      },
+      currentAt: (partition) => remembered.currentAt?.[partition] ?? undefined,
+      setCurrentAt(partition, time) {
+        remembered.currentAt ??= []
+        remembered.currentAt[partition] = time
+      },
+      log: (partition) => {
+        const isFollowed = this.#followed.get(name) === followed
+        return isFollowed ? target.log(name, partition, remembered.localId) : undefined
+      },
+      willAppend(partition, { leaderEpoch }) {
+        if (remembered.epochs[partition] === leaderEpoch) return
+        remembered.epochs[partition] = leaderEpoch
+        memory.save()
+      },
+    }
+    this.#followed.set(name, followed)
+    return followed
+  }
+
+  async #configure(followed: Followed, settings: CopiedSettings): Promise<void> {
+    const { target, local, warnOnce } = this.#options
+    const { name: resourceName } = followed
+    followed.settings = settings
+    for (const key of settings.leftOut) warnOnce(`The setting ${key} of topics is not copied`)
+    const present = target.topic(resourceName)?.settings ?? settings.values
+    const configs = [...new Set([...present.keys(), ...settings.values.keys()])]
+      .filter((name) => present.get(name) !== settings.values.get(name))
+      .map((name) => {
+        const value = settings.values.get(name) ?? null
+        return { name, value, configOperation: value === null ? DELETE : SET }
+      })
+    if (configs.length === 0) return
+    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configs }]
+    const reply = await local.send(IncrementalAlterConfigs, { resources, validateOnly: false })
+    const refusal = refusalIn(reply.responses)
+    if (refusal !== undefined) warnOnce(`${resourceName} keeps its settings: ${refusal}`)
+  }
+
+  async #grow(followed: Followed, count: number): Promise<void> {
+    const { name, copies, remembered } = followed
+    const { target, local } = this.#options
+    const present = target.topic(name)?.partitions ?? count
+    if (present < count) check(await growTopics(local, [name], count))
+    for (let index = copies.length; index < count; index++) {
+      remembered.epochs[index] = followed.log(index)?.leaderEpoch ?? -1
+      copies.push(new PartitionCopy(followed, index, this.#options))
+    }
+  }
+
+  /** A list of all topics also lacks those that the user may not see, so each is asked for. */
+  async #forgetDeleted(listed: ReadonlySet<string>): Promise<void> {
+    const { source, selection, memory, target, local, log, warnOnce } = this.#options
+    const missed = [...memory.topics.keys()].filter((one) => selection.has(one) && !listed.has(one))
+    if (missed.length === 0) return
+    const { topics } = await source.metadata(missed)
+    for (const name of missed) {
+      const errorCode = topics.find((topic) => topic.name === name)?.errorCode
+      if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
+        warnOnce(`${name}: the source no longer shows it to this user, and its copy stays`)
+      }
+      if (errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) continue
+      this.#followed.delete(name)
+      const here = target.topic(name)
+      try {
+        const isCopy = here !== undefined && here.id === memory.topics.get(name)!.localId
+        if (isCopy && !this.#hasLocalRecords(name, here)) {
+          check(await deleteTopics(local, [name]))
+          log.warn(`${name} was deleted at the source, and so is its copy`)
+        }
+        memory.topics.delete(name)
+      } catch (error) {
+        if (!(error instanceof TopicRefusal)) throw error
+        warnOnce(`${name} was deleted at the source, and its copy stays: ${error.message}`)
+      }
+    }
+  }
+
+  /** At the end of a run: nobody would end these transactions, and they would hold up readers of
+   * committed records for good. Resolves with their number; rejects with LogFailure. */
+  async abortOpenTransactions(): Promise<number> {
+    const open = [...this.#followed.values()].flatMap((topic) =>
+      topic.copies.flatMap(({ partition }) => {
+        const log = topic.log(partition)
+        const offset = log?.firstOpenOffset()
+        if (log === undefined || offset === undefined) return []
+        topic.willAppend(partition, log)
+        topic.remembered.aborted.push([partition, offset])
+        return [log]
+      }),
+    )
+    if (open.length > 0) this.#options.memory.save()
+    const counts = await Promise.all(open.map((log) => log.abortOpenTransactions()))
+    return counts.reduce((sum, count) => sum + count, 0)
+  }
+}
+
+/** Without ids, a topic that was made anew shows by fewer partitions, or by its records. */
+function isSameTopic({ sourceId, epochs }: RememberedTopic, topic: Listed): boolean {
+  if (sourceId !== ZERO_UUID && topic.topicId !== ZERO_UUID) return sourceId === topic.topicId
+  return epochs.length <= topic.partitions.length
+}
+
+function check(outcomes: readonly Outcome[]): void {
+  const refusal = refusalIn(outcomes)
+  if (refusal !== undefined) throw new TopicRefusal(refusal)
+}
+
+function refusalIn(outcomes: readonly Outcome[]): string | undefined {
+  const refused = outcomes.find(({ errorCode }) => errorCode !== errors.NONE)
+  return refused && (refused.errorMessage?.replace(/\.$/, '') ?? errorName(refused.errorCode))
+}

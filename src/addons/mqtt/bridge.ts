@@ -1,0 +1,109 @@
+// Between an MQTT broker that is there already and any Kafka: joins the two sides and stops them in
+// order.
+import type { Address, Network } from '../../net/network.ts'
+import { Echoes } from './echoes.ts'
+import type { Traffic } from './forwarder.ts'
+import { KafkaSide, type KafkaSideOptions, type Say } from './kafka-side.ts'
+import { Outflow } from './outflow.ts'
+import { loadPacketFormat } from './packets.ts'
+import type { Version } from './publish.ts'
+import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
+import { inward, outward, type Route } from './routes.ts'
+import { covers, overlap } from './topic-filter.ts'
+
+export interface BridgeOptions extends KafkaSideOptions {
+  readonly mqtt: {
+    readonly network: Network
+    readonly address: Address
+    readonly webSocket?: RemoteBrokerOptions['webSocket']
+    readonly clientId: string
+    readonly username?: string
+    readonly password?: string
+    /** Default: 5 where the broker speaks it. */
+    readonly version?: Version | undefined
+  }
+  /** The MQTT broker refuses what trying again does not change. Told once. */
+  readonly failed: (sentence: string) => void
+}
+
+export interface RunningBridge {
+  traffic(): Traffic
+  /** Acknowledges what was read, then disconnects. Ends the waiting for Kafka, too. */
+  stop(): Promise<void>
+}
+
+const STOP_PATIENCE_MS = 5000
+
+/** Connects to the MQTT broker when Kafka answers. */
+export function startBridge(options: BridgeOptions): RunningBridge {
+  const { clock, say, routes, mqtt, failed } = options
+  const format = loadPacketFormat()
+  const { host, port } = mqtt.address
+  let said: string | null = null
+  let isStopped = false
+  let remote: RemoteBroker | undefined
+  let outflow: Outflow | undefined
+  const unrouted = (topic: string): void => remote?.unrouted(topic)
+  const kafka = new KafkaSide({
+    ...options,
+    unrouted,
+    facts: () => (outflow === undefined ? {} : { sent: outflow.sentCount }),
+  })
+  const { client, forwarder } = kafka
+  const routesOut = outward(routes)
+  const echoes = new Echoes(mqtt.clientId, inward(routes), routesOut)
+  const remoteOptions: RemoteBrokerOptions = {
+    ...mqtt,
+    clock,
+    format,
+    filters: filtersOf(inward(routes), say),
+    echoes,
+    retains: routesOut.some(({ retain }) => retain),
+    forwarder,
+    say,
+    failed,
+    changed: (reason, version) => {
+      if (reason === null)
+        say('info', `Connected to the MQTT broker at ${host}:${port}`, { version })
+      else if (reason !== said)
+        say('warn', `No MQTT broker at ${host}:${port}, trying again: ${reason}`)
+      said = reason
+    },
+  }
+  void kafka.reachable().then((isReached) => {
+    if (!isReached || isStopped) return
+    if (routesOut.length > 0) {
+      const markOf = echoes.markOf.bind(echoes)
+      const groupId = mqtt.clientId
+      outflow = new Outflow({ client, groupId, routes: routesOut, forwarder, markOf, say })
+    }
+    remote = new RemoteBroker({ ...remoteOptions, outflow })
+  })
+  return {
+    traffic: () => kafka.forwarder.traffic(),
+    async stop() {
+      isStopped = true
+      await outflow?.stop(STOP_PATIENCE_MS)
+      await remote?.close(STOP_PATIENCE_MS)
+      await kafka.close()
+    },
+  }
+}
+
+/** What to subscribe to. A broker may send a message once for each subscription that it matches, so
+ * those inside others are left out. */
+function filtersOf(routes: readonly Route[], say: Say): string[] {
+  const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
+  const isInside = (one: Route, other: Route): boolean =>
+    other !== one && other.share === one.share && covers(other.filter, one.filter)
+  const widest = all.filter((one) => !all.some((other) => isInside(one, other)))
+  for (const [index, { filter }] of widest.entries()) {
+    const twin = widest.slice(index + 1).find((other) => overlap(filter, other.filter))?.filter
+    if (twin === undefined) continue
+    say(
+      'warn',
+      `Messages that match both ${filter} and ${twin} may come twice from the MQTT broker`,
+    )
+  }
+  return widest.map(({ share, filter }) => share + filter)
+}

@@ -1,0 +1,100 @@
+// Where the messages of an MQTT topic go: worked out once for each topic, since devices send to
+// few. Takes key and value out of a payload too.
+import { isError } from '../../../base/built-in-types.ts'
+import type { RecordHeader } from '../../../protocol/records/index.ts'
+import { COPY, TOPIC_HEADER } from './headers.ts'
+import { fieldText } from './json-text.ts'
+import { MAX_REMEMBERED_TOPICS } from './limits.ts'
+import { fillTemplate, findRoutes, refusesMessages, type Route, type RouteMatch } from './routes.ts'
+
+/** Why a message that no route matches becomes a dead letter. */
+export const NO_ROUTE = 'no route matches the MQTT topic'
+
+export interface Destination {
+  /** null: there is none, for this reason. */
+  readonly topic: string | null
+  readonly reason: string
+  readonly key: Buffer
+  readonly keyField: Route['keyField']
+  readonly headers: readonly RecordHeader[]
+  readonly field: Route['field']
+  readonly isEmptyNull: boolean
+}
+
+export class Destinations {
+  readonly #routes: readonly Route[]
+  readonly #deadLetterTopic: string
+  readonly #known = new Map<string, readonly Destination[]>()
+
+  constructor(routes: readonly Route[], deadLetterTopic: string) {
+    this.#routes = routes
+    this.#deadLetterTopic = deadLetterTopic
+  }
+
+  /** At least one. */
+  of(mqttTopic: string): readonly Destination[] {
+    const known = this.#known.get(mqttTopic)
+    if (known !== undefined) return known
+    const [first, ...others] = findRoutes(this.#routes, mqttTopic)
+    const found = [
+      this.#find(mqttTopic, first, []),
+      ...others.map((match) => this.#find(mqttTopic, match, [COPY])),
+    ]
+    if (this.#known.size >= MAX_REMEMBERED_TOPICS) this.#known.clear()
+    this.#known.set(mqttTopic, found)
+    return found
+  }
+
+  #find(mqttTopic: string, match: RouteMatch | undefined, more: RecordHeader[]): Destination {
+    const name = Buffer.from(mqttTopic)
+    const headers = [{ key: TOPIC_HEADER, value: name }, ...more]
+    const nowhere = {
+      topic: null,
+      key: name,
+      keyField: null,
+      headers,
+      field: null,
+      isEmptyNull: false,
+    }
+    if (match === undefined) return { ...nowhere, reason: NO_ROUTE }
+    const { route, found } = match
+    const topic = fillTemplate(route.topic, mqttTopic, found).replaceAll('/', '.')
+    const refusal = refusesMessages(topic) ?? this.#refusesForged(topic, route)
+    if (refusal !== undefined) return { ...nowhere, reason: `'${topic}' ${refusal}` }
+    const key = Buffer.from(fillTemplate(route.key, mqttTopic, found))
+    const { keyField, field, isEmptyNull } = route
+    return { topic, reason: '', key, keyField, headers, field, isEmptyNull }
+  }
+
+  /** Only the owner of the routes sends messages there, by its name. */
+  #refusesForged(topic: string, route: Route): string | undefined {
+    const isNamed = route.topic.length === 1 && route.topic[0] === topic
+    return topic !== this.#deadLetterTopic || isNamed ? undefined : 'holds the refused messages'
+  }
+}
+
+/** Key and value that the route of a message asks for, or why its payload does not have them. */
+export function readPayload(
+  payload: Buffer,
+  { key, keyField, field, isEmptyNull }: Destination,
+): { readonly key: Buffer; readonly value: Buffer | null } | string {
+  if (isEmptyNull && payload.length === 0) return { key, value: null }
+  if (keyField === null && field === null) return { key, value: payload }
+  const text = payload.toString('utf8')
+  try {
+    JSON.parse(text)
+  } catch (error) {
+    return `the payload is not JSON: ${isError(error) ? error.message : String(error)}`
+  }
+  const foundKey = keyField === null ? key : fieldOf(text, keyField)
+  if (typeof foundKey === 'string') return foundKey
+  const value = field === null || field.length === 0 ? payload : fieldOf(text, field)
+  return typeof value === 'string' ? value : { key: foundKey, value }
+}
+
+/** The bytes of a field, or why there are none. */
+function fieldOf(json: string, field: readonly string[]): Buffer | string {
+  const found = fieldText(json, field)
+  if (typeof found === 'string') return Buffer.from(found)
+  return `the payload has no field $.${field.slice(0, found.depth + 1).join('.')}`
+}

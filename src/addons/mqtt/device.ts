@@ -1,0 +1,531 @@
+// One connection of a device or subscriber to our own MQTT port: the server's side of MQTT. A
+// message is acknowledged when Kafka has it; what a client subscribes to comes by its session.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import type { Occupant } from '../../net/connection-count.ts'
+import type { Socket } from '../../net/network.ts'
+import { ANONYMOUS, type Principal } from '../../net/session.ts'
+import type { Appearances } from './appearances.ts'
+import type { Forwarder, MqttMessage } from './forwarder.ts'
+import { grantsOf } from './grants.ts'
+import { ALL_RIGHTS, type Guard, type Meter, type TopicRights } from './guard.ts'
+import { bytesOf, headersOf, PUBLISHER_HEADER } from './headers.ts'
+import { Intake } from './intake.ts'
+import {
+  MAX_PACKET_BYTES,
+  MAX_TOPIC_ALIASES,
+  MAX_UNSENT_BYTES,
+  MAX_UNTAKEN_ANSWERS,
+  MAX_WAITING_MESSAGES,
+} from './limits.ts'
+import { type LinkCounts, PacketLink } from './packet-link.ts'
+import type { ConnectPacket, PacketFormat, ReceivedPacket, SubscribePacket } from './packets.ts'
+import { FOR_EVER, NO_PROPERTIES, type Properties } from './properties.ts'
+import type { Publish } from './publish.ts'
+import { isFailure, type MalformedPacket, REASONS } from './reasons.ts'
+import type { RetainedMessages } from './retained.ts'
+import type { Session } from './session.ts'
+import type { Opened, Sessions, SessionWish, Will } from './sessions.ts'
+import { violationOf } from './violations.ts'
+
+/** What the connections of a port share. */
+export interface Surroundings {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly format: PacketFormat
+  readonly counts: LinkCounts
+  readonly forwarder: Forwarder
+  readonly sessions: Sessions
+  readonly appearances: Appearances
+  readonly retained: RetainedMessages
+  /** undefined: everybody may connect. */
+  readonly guard: Guard | undefined
+  /** The session of a client, which any other connection with its id loses. undefined: the id
+   * belongs to another user. */
+  readonly open: (device: Device, clientId: string, wish: SessionWish) => Opened | undefined
+  /** It does not hold its client id any more. */
+  readonly left: (device: Device) => void
+  readonly closed: (device: Device) => void
+  /** Something about a client that its owner should know. */
+  readonly note: (device: Device, line: string) => void
+}
+
+const CONNECT_TIMEOUT_MS = 10_000
+/** A device that has left is not seen while it waits. A Kafka client is closed as idle by then. */
+const LONGEST_WAIT_MS = 600_000
+/** The return codes of CONNACK in MQTT 3.1.1, by the reason codes of MQTT 5. */
+const RETURN_CODES: Readonly<Record<number, number>> = {
+  [REASONS.UNSUPPORTED_PROTOCOL_VERSION]: 1,
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 2,
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 4,
+  [REASONS.NOT_AUTHORIZED]: 5,
+}
+/** Who tries passwords gets no further this way than at the other listeners. */
+const REFUSAL_DELAY_MS = 100
+/** What a client of MQTT 5 is told of the port. */
+const LIMITS = {
+  receiveMaximum: MAX_WAITING_MESSAGES,
+  maximumPacketSize: MAX_PACKET_BYTES,
+  topicAliasMaximum: MAX_TOPIC_ALIASES,
+}
+
+export class Device implements Occupant {
+  readonly remote: string
+  readonly host: string
+  clientId: string | null = null
+  session: Session | null = null
+  /** Who has logged in. */
+  principal: Principal = ANONYMOUS
+  rights: TopicRights = ALL_RIGHTS
+  /** Monotonic time of its last packet. */
+  lastActiveMs: number
+  readonly link: PacketLink
+  readonly #around: Surroundings
+  readonly #intake: Intake
+  readonly #socket: Socket
+  /** 'refused': it is told so after a while. 'gone': it has no session any more. */
+  #state: 'new' | 'refused' | 'connected' | 'gone' = 'new'
+  #will: Will | undefined
+  #isBridge = false
+  #keepAliveMs = 0
+  /** For CONNECT, for the answer to a refused one, or for the keep-alive. */
+  #deadline: Deadline | undefined
+  #loginEnd: Deadline | undefined
+  #meter: Meter | undefined
+  /** Set while a quota is exceeded. */
+  #throttle: { readonly untilMs: number; readonly end: Deadline } | undefined
+  /** Kafka topics whose creation was counted, until they are there. */
+  readonly #creating = new Set<string>()
+  /** Packets that it has sent since its socket is full, and that are answered. */
+  #untaken = 0
+  readonly #elapsedMs = (): number => this.#around.clock.monotonic() - this.lastActiveMs
+
+  /** `left` is called when the connection has closed. */
+  constructor(socket: Socket, around: Surroundings, left: () => void) {
+    this.#around = around
+    this.#socket = socket
+    this.remote = `${socket.remote.host}:${socket.remote.port}`
+    this.host = socket.remote.host
+    this.link = new PacketLink({
+      clock: around.clock,
+      format: around.format,
+      counts: around.counts,
+      maxPacketBytes: MAX_PACKET_BYTES,
+      received: (packet) => this.#received(packet),
+      malformed: (error) => this.#malformed(error),
+      closed: (reason) => {
+        this.#closed(reason)
+        left()
+      },
+      drained: () => this.session?.progress(),
+    })
+    this.#intake = new Intake(this.link, around.forwarder, REASONS.NO_MATCHING_SUBSCRIBERS)
+    this.lastActiveMs = around.clock.monotonic()
+    // A TLS handshake has a time of its own.
+    if (socket.whenSecured === undefined) this.#awaitConnect()
+    else socket.whenSecured(() => this.#awaitConnect())
+    this.link.attach(socket)
+  }
+
+  #awaitConnect(): void {
+    const { clock, deadlines } = this.#around
+    const late = (): void => this.link.destroy(`no CONNECT within ${CONNECT_TIMEOUT_MS / 1000} s`)
+    this.#deadline = deadlines.set(clock.monotonic() + CONNECT_TIMEOUT_MS, late)
+  }
+
+  #cancelDeadline(): void {
+    if (this.#deadline !== undefined) this.#around.deadlines.cancel(this.#deadline)
+  }
+
+  isServing(): boolean {
+    return !this.link.isClosed()
+  }
+
+  refuse(reason: string): void {
+    this.#disconnect(REASONS.SERVER_BUSY, reason)
+  }
+
+  /** Another connection has taken the client id over. */
+  replace(): void {
+    this.#disconnect(REASONS.SESSION_TAKEN_OVER, 'another connection has the same client id')
+  }
+
+  /** Ends the connection. Only in MQTT 5, and only behind CONNACK, the client can be told why. */
+  #disconnect(reasonCode: number, reason: string): void {
+    if (this.link.version === 5 && this.#state === 'connected' && !this.link.isClosed()) {
+      this.link.endWith('disconnect', reasonCode, reason)
+      this.#around.note(this, `was disconnected: ${reason}`)
+    } else this.link.destroy(reason)
+    this.#leave()
+  }
+
+  #malformed({ reasonCode, message }: MalformedPacket): void {
+    if (this.#state !== 'new') return this.#disconnect(reasonCode, message)
+    if (reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
+      return this.#disconnect(reasonCode, `its first bytes are no CONNECT of MQTT (${message})`)
+    }
+    this.#around.note(this, `was refused: ${message}`)
+    this.#sendRefusal(reasonCode, message)
+  }
+
+  /** Acknowledges what was read, then closes. */
+  drain(): Promise<void> {
+    // The device has not failed: its will is not due.
+    this.#will = undefined
+    return new Promise((resolve) =>
+      this.#intake.drain(() => {
+        if (this.link.version === 5 && this.#state === 'connected') {
+          this.link.endWith('disconnect', REASONS.SERVER_SHUTTING_DOWN, 'the broker stops')
+        } else this.link.end()
+        this.#leave()
+        resolve()
+      }),
+    )
+  }
+
+  #received(packet: ReceivedPacket): void {
+    if (this.#state === 'refused') return
+    this.lastActiveMs = this.#around.clock.monotonic()
+    const violation = violationOf(packet)
+    if (violation !== undefined) {
+      this.#disconnect(REASONS.PROTOCOL_ERROR, violation)
+      return
+    }
+    if (this.session === null) {
+      if (packet.cmd === 'connect') this.#connect(packet)
+      else this.link.destroy(`the first packet is ${packet.cmd.toUpperCase()}, not CONNECT`)
+      return
+    }
+    if (this.link.unsent() < MAX_UNSENT_BYTES) this.#untaken = 0
+    else if (isAnswered(packet) && ++this.#untaken > MAX_UNTAKEN_ANSWERS) {
+      this.link.destroy('it does not take the answers to its packets')
+      return
+    }
+    this.#serve(packet, this.session)
+    this.#wait(this.#meter?.served(this.#elapsedMs))
+  }
+
+  /** Nothing more is read for so long: MQTT has no other way to slow a device down. */
+  #wait(ms = 0): void {
+    if (ms === 0 || this.link.isClosed()) return
+    const { clock, deadlines } = this.#around
+    const untilMs = clock.monotonic() + Math.min(ms, LONGEST_WAIT_MS)
+    if (this.#throttle !== undefined) {
+      if (untilMs <= this.#throttle.untilMs) return
+      deadlines.cancel(this.#throttle.end)
+    }
+    const end = deadlines.set(untilMs, () => {
+      this.#throttle = undefined
+      // Its packets have waited in the socket.
+      this.lastActiveMs = clock.monotonic()
+      this.#intake.throttle(false)
+    })
+    this.#throttle = { untilMs, end }
+    this.#intake.throttle(true)
+  }
+
+  #serve(packet: ReceivedPacket, session: Session): void {
+    switch (packet.cmd) {
+      case 'publish':
+        this.#publish(packet, session)
+        break
+      case 'puback':
+        if (!session.acknowledged(packet.messageId!)) {
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBACK for a QoS 2 message')
+        }
+        break
+      case 'pubrec':
+        if (!session.received(packet.messageId!, packet.reasonCode ?? REASONS.SUCCESS)) {
+          this.#disconnect(REASONS.PROTOCOL_ERROR, 'it sent PUBREC for a QoS 1 message')
+        }
+        break
+      case 'pubcomp':
+        session.completed(packet.messageId!)
+        break
+      case 'pubrel': {
+        const isKnown = session.unreleased.delete(packet.messageId!)
+        const reasonCode = isKnown ? REASONS.SUCCESS : REASONS.PACKET_IDENTIFIER_NOT_FOUND
+        this.link.send({ cmd: 'pubcomp', messageId: packet.messageId!, reasonCode })
+        break
+      }
+      case 'subscribe':
+        void this.#subscribe(packet, session)
+        break
+      case 'unsubscribe':
+        void this.#unsubscribe(packet.messageId!, packet.unsubscriptions, session)
+        break
+      case 'pingreq':
+        this.link.send({ cmd: 'pingresp' })
+        break
+      case 'disconnect':
+        this.#sayGoodbye(session, packet.reasonCode, packet.ofFive?.sessionExpirySeconds)
+        break
+      default:
+        this.#disconnect(
+          REASONS.PROTOCOL_ERROR,
+          `a client does not send ${packet.cmd.toUpperCase()} here`,
+        )
+    }
+  }
+
+  #sayGoodbye(session: Session, reasonCode = 0, expirySeconds = session.expirySeconds): void {
+    if (session.expirySeconds === 0 && expirySeconds > 0) {
+      return this.#disconnect(
+        REASONS.PROTOCOL_ERROR,
+        'its CONNECT has not asked to keep the session',
+      )
+    }
+    session.expirySeconds = expirySeconds
+    session.stored = undefined
+    if (reasonCode === REASONS.SUCCESS) this.#will = undefined
+    this.link.end()
+    this.#leave()
+  }
+
+  #connect(packet: ConnectPacket): void {
+    const { clientId, ofFive } = packet
+    const isClean = packet.clean === true
+    this.clientId = clientId
+    if (ofFive !== undefined) this.link.speakFive(ofFive)
+    if (ofFive === undefined && clientId === '' && !isClean) {
+      this.#around.note(this, 'wants its session kept, but has no client id')
+      return this.#sendRefusal(REASONS.CLIENT_IDENTIFIER_NOT_VALID, '')
+    }
+    if (ofFive?.authenticationMethod !== undefined) {
+      const why = 'it asks for an authentication method, where a name and a password are taken'
+      return this.#refuse(REASONS.BAD_AUTHENTICATION_METHOD, why)
+    }
+    if (!this.#logIn(packet)) return
+    const expirySeconds = ofFive ? (ofFive.sessionExpirySeconds ?? 0) : isClean ? 0 : FOR_EVER
+    const opened = this.#around.open(this, clientId, { isClean, expirySeconds })
+    if (opened === undefined) {
+      this.#refuse(REASONS.CLIENT_IDENTIFIER_NOT_VALID, 'its client id belongs to another user')
+    } else this.#accept(packet, opened)
+  }
+
+  #accept(packet: ConnectPacket, { session, isPresent }: Opened): void {
+    const { clientId } = packet
+    this.#state = 'connected'
+    this.session = session
+    this.#will = this.#willOf(packet)
+    this.#isBridge = packet.bridgeMode === true
+    this.#cancelDeadline()
+    this.#keepAliveMs = (packet.keepalive ?? 0) * 1500
+    this.#watch()
+    this.#nameIfNoLocal(session)
+    const assigned = clientId === '' && { assignedClientIdentifier: session.clientId }
+    const codes = { returnCode: 0, reasonCode: REASONS.SUCCESS, sessionPresent: isPresent }
+    this.link.send({ cmd: 'connack', ...codes, properties: { ...LIMITS, ...assigned } })
+    this.#meter = this.#around.guard?.meterOf?.(this.principal, clientId)
+    session.connect(this.link, this.rights, this.#meter)
+    // A new connection is no way round what the ones before have used up.
+    this.#wait(this.#meter?.produced(0))
+  }
+
+  #willOf({ will, ofWill = NO_PROPERTIES }: ConnectPacket): Will | undefined {
+    if (will === undefined) return undefined
+    const { topic, qos = 0, retain = false } = will
+    // The payload is a view of what arrived.
+    const payload = Buffer.from(will.payload)
+    const { mayCreate } = this.#intake
+    const message = { topic, payload, qos, retain, headers: headersOf(ofWill), mayCreate }
+    const publish = (): void => {
+      const missing = this.#admit(message, ofWill)
+      const { publisher } = this.#intake
+      const named = publisher ? { ...message, headers: [...message.headers, publisher] } : message
+      if (missing === undefined) this.#around.forwarder.forward(named, () => undefined)
+      else this.#around.note(this, `left a will, but may not ${missing} the topic behind ${topic}`)
+    }
+    return { delaySeconds: ofWill.willDelaySeconds ?? 0, publish }
+  }
+
+  /** Its messages go through Kafka, and only a header tells them from those of others. */
+  #nameIfNoLocal({ subscriptions, clientId }: Session): void {
+    const isNamed = [...subscriptions.values()].some(({ noLocal }) => noLocal)
+    this.#intake.publisher = isNamed
+      ? { key: PUBLISHER_HEADER, value: Buffer.from(clientId) }
+      : undefined
+  }
+
+  /** False: it is refused. */
+  #logIn({ username, password, clientId }: ConnectPacket): boolean {
+    const { guard } = this.#around
+    if (guard === undefined) return true
+    const { peerCertificate, remote } = this.#socket
+    const login = { username, password: password?.toString(), peerCertificate }
+    const principal = guard.identify(login)
+    if (principal !== undefined) {
+      this.principal = principal
+      this.rights = guard.rightsOf(principal, remote.host)
+      this.#intake.mayCreate =
+        guard.creatorOf?.(principal, remote.host, clientId) ?? this.rights.mayCreate
+      if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
+      return true
+    }
+    if (username === undefined) this.#refuse(REASONS.NOT_AUTHORIZED, 'it has to log in')
+    else this.#refuse(REASONS.BAD_USER_NAME_OR_PASSWORD, 'its user name or password is wrong')
+    return false
+  }
+
+  #limitLogin(ms: number): void {
+    const { clock, deadlines } = this.#around
+    this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
+      this.#disconnect(
+        REASONS.MAXIMUM_CONNECT_TIME,
+        `its login is older than ${ms} ms (connections.max.reauth.ms)`,
+      ),
+    )
+  }
+
+  #refuse(reasonCode: number, why: string): void {
+    const { clock, deadlines, note } = this.#around
+    this.#state = 'refused'
+    note(this, `was refused: ${why}`)
+    this.#cancelDeadline()
+    const later = clock.monotonic() + REFUSAL_DELAY_MS
+    this.#deadline = deadlines.set(later, () => this.#sendRefusal(reasonCode, why))
+  }
+
+  #sendRefusal(reasonCode: number, why: string): void {
+    if (this.link.version === 5) return this.link.endWith('connack', reasonCode, why)
+    this.link.send({ cmd: 'connack', returnCode: RETURN_CODES[reasonCode]!, sessionPresent: false })
+    this.link.end()
+  }
+
+  /** Closes a silent connection after one and a half times its keep-alive [MQTT-3.1.2-24]. */
+  #watch(): void {
+    if (this.#keepAliveMs === 0) return
+    const { clock, deadlines } = this.#around
+    this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
+      // While it is not read its packets wait in the socket.
+      if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
+      if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watch()
+      else
+        this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'it was silent for longer than its keep-alive')
+    })
+  }
+
+  #publish(packet: Publish, session: Session): void {
+    const missing = this.#admit(packet, packet.ofFive)
+    if (missing !== undefined) {
+      const why = `it may not ${missing} the topic behind ${packet.topic}`
+      // Without a reason code only a false acknowledgement is left [MQTT-3.3.5-2].
+      if (this.link.version === 4 || packet.qos === 0)
+        return this.#disconnect(REASONS.NOT_AUTHORIZED, why)
+      this.#around.note(this, `was refused a message: ${why}`)
+      return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
+    }
+    if (packet.qos === 2) this.#takeOnce(packet, session)
+    else this.#intake.take(packet)
+  }
+
+  /** Receive Maximum is not enforced: MQTT.js ignores it, and after a disconnect it would publish
+   * everything again. The 65,535 packet identifiers limit `session.unreleased`. */
+  #takeOnce(packet: Publish, session: Session): void {
+    const { messageId } = packet
+    const repeat = (): void => this.link.acknowledge(messageId, 2)
+    // The device has not seen PUBREC: the message is in Kafka already, or on its way.
+    const known = session.unreleased.get(messageId)
+    if (known === 'in Kafka') repeat()
+    else if (known !== undefined) known.push(repeat)
+    else {
+      const repeats: (() => void)[] = []
+      session.unreleased.set(messageId, repeats)
+      this.#intake.take(packet, () => {
+        session.unreleased.set(messageId, 'in Kafka')
+        for (const run of repeats) run()
+      })
+    }
+  }
+
+  /** Counts a message against the quotas, or returns the right that is missing for it. */
+  #admit(
+    message: Pick<MqttMessage, 'topic' | 'payload' | 'retain'>,
+    properties: Properties,
+  ): 'write to' | 'create' | undefined {
+    const { guard, forwarder, retained } = this.#around
+    if (guard === undefined) return undefined
+    const topics = forwarder.topicsOf(message.topic)
+    if (!topics.every((topic) => this.rights.mayWrite(topic))) return 'write to'
+    const replaced = message.retain ? retained.sourceOf(message.topic) : undefined
+    if (replaced !== undefined && !this.rights.mayWrite(replaced)) return 'write to'
+    if (!topics.every((topic) => this.#admitCreation(topic))) return 'create'
+    const bytes = message.topic.length + message.payload.length + bytesOf(headersOf(properties))
+    this.#wait(this.#meter?.produced(bytes * topics.length))
+    return undefined
+  }
+
+  /** Counts a topic that is not there yet against the quota. False: it may not be created. */
+  #admitCreation(topic: string): boolean {
+    const { guard, forwarder } = this.#around
+    // The topic of dead letters is the port's own.
+    const partitions = forwarder.isOfDeadLetters(topic)
+      ? 0
+      : (guard?.partitionsToCreate?.(topic) ?? 0)
+    if (partitions === 0) this.#creating.delete(topic)
+    else if (!this.rights.mayCreate(topic)) return false
+    else if (!this.#creating.has(topic)) {
+      if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
+      this.#creating.add(topic)
+      this.#wait(this.#meter?.created(partitions))
+    }
+    return true
+  }
+
+  /** Never rejects. SUBACK comes when nothing more is missed; retained messages follow it. */
+  async #subscribe(packet: SubscribePacket, session: Session): Promise<void> {
+    const { appearances, sessions, note } = this.#around
+    const { granted, codes } = grantsOf(packet, session, {
+      appearances,
+      isBridge: this.#isBridge,
+      refused: (filter, why) => note(this, `was refused the subscription to ${filter}: ${why}`),
+    })
+    const subscribed = sessions.subscribe(session, granted)
+    this.#nameIfNoLocal(session)
+    await subscribed
+    // MQTT 3.1.1 has one code for all refusals.
+    const told = codes.map((code) => (this.link.version === 4 && isFailure(code) ? 0x80 : code))
+    this.link.send({ cmd: 'suback', messageId: packet.messageId!, granted: told })
+    session.progress()
+  }
+
+  /** Never rejects. */
+  async #unsubscribe(messageId: number, filters: string[], session: Session): Promise<void> {
+    const ended = new Set<string>()
+    const granted = filters.map((filter) => {
+      const isThere = session.subscriptions.has(filter) && !ended.has(filter)
+      ended.add(filter)
+      return isThere ? REASONS.SUCCESS : REASONS.NO_SUBSCRIPTION_EXISTED
+    })
+    await this.#around.sessions.unsubscribe(session, filters)
+    this.#nameIfNoLocal(session)
+    this.link.send({ cmd: 'unsuback', messageId, granted })
+  }
+
+  /** Gives up session and client id. The socket may take longer to close, and a will that came then
+   * would follow the messages of the client's next connection. */
+  #leave(): void {
+    if (this.#state !== 'connected') return
+    const session = this.session!
+    this.#state = 'gone'
+    this.session = null
+    this.#around.left(this)
+    this.#around.sessions.leave(session, this.#will)
+  }
+
+  #closed(reason: string | null): void {
+    const { deadlines, closed, note } = this.#around
+    for (const deadline of [this.#deadline, this.#loginEnd, this.#throttle?.end]) {
+      if (deadline !== undefined) deadlines.cancel(deadline)
+    }
+    this.#leave()
+    // A health check connects and leaves.
+    if (reason !== null && !this.link.hasLeftSilently()) note(this, `was disconnected: ${reason}`)
+    closed(this)
+  }
+}
+
+function isAnswered(packet: ReceivedPacket): boolean {
+  if (packet.cmd === 'publish') return packet.qos !== 0
+  return packet.cmd !== 'puback' && packet.cmd !== 'pubcomp'
+}

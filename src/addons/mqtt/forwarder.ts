@@ -1,0 +1,242 @@
+// From an MQTT message to a Kafka record: finds the route, makes key and value, and says when Kafka
+// has the record. A message that cannot become one goes to the dead-letter topic with the reason.
+// Counts what came, went and was refused, and how much is on its way.
+import type { Clock } from '../../../base/clock.ts'
+import type { DecodedRecord, RecordHeader } from '../../../protocol/records/index.ts'
+import { ClientError, KafkaError, type Producer, type ProducerRecord } from '../../client/index.ts'
+import type { TopicPartition } from '../../client/index.ts'
+import { type Destination, Destinations, NO_ROUTE, readPayload } from './destinations.ts'
+import { headerText, PUBLISHER_HEADER, RETAINED, TOPIC_HEADER } from './headers.ts'
+import { weightOf, withQos } from './headers.ts'
+import { MAX_WAITING_BYTES } from './limits.ts'
+import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.ts'
+import type { Route } from './routes.ts'
+
+const ERROR_HEADER = 'mqtt.error'
+
+export interface MqttMessage {
+  readonly topic: string
+  /** Borrowed during the call. */
+  readonly payload: Uint8Array
+  readonly qos: 0 | 1 | 2
+  readonly retain: boolean
+  /** Its properties, and whatever else the record gets behind the headers of every message. */
+  readonly headers: readonly RecordHeader[]
+  /** Whether its Kafka topic may be created for it; without this it may. */
+  readonly mayCreate?: ProducerRecord['mayCreate']
+}
+
+export interface ForwarderOptions {
+  readonly clock: Clock
+  readonly producer: Producer
+  readonly routes: readonly Route[]
+  readonly deadLetterTopic: string
+  /** Told of each message that goes to the dead-letter topic. */
+  readonly refused: (topic: string, reason: string) => void
+  /** Told of the topic of each message that no route matches. */
+  readonly unrouted?: (topic: string) => void
+  /** Announces a retained message, which is kept for later subscribers once it is in Kafka. */
+  readonly retain?: (topic: string) => FinishRetain | undefined
+  /** Told of the Kafka topic of each message that is in it. */
+  readonly written?: (topic: string) => void
+}
+
+export interface Traffic {
+  readonly received: number
+  readonly delivered: number
+  readonly refused: number
+  /** Received, and neither in Kafka nor given up. */
+  readonly waiting: number
+}
+
+interface DeadLetter {
+  /** For the log, and the key where there is no other. */
+  readonly topic: string
+  readonly key?: Uint8Array | null
+  readonly payload: Buffer
+  readonly headers: readonly RecordHeader[]
+}
+
+interface WrittenRecord extends TopicPartition {
+  readonly offset: number
+  readonly value: Buffer | null
+  readonly timestamp: number
+}
+
+const DEAD_LETTER_RETRY_MS = 1000
+const KEPT_OF_LARGE_BYTES = 500
+
+export class Forwarder {
+  readonly #options: ForwarderOptions
+  readonly #destinations: Destinations
+  #received = 0
+  #delivered = 0
+  #refused = 0
+  #waitingBytes = 0
+  /** Who reads again when there is room. */
+  #whenRoom: (() => void)[] = []
+
+  constructor(options: ForwarderOptions) {
+    this.#options = options
+    this.#destinations = new Destinations(options.routes, options.deadLetterTopic)
+  }
+
+  traffic(): Traffic {
+    const [received, delivered, refused] = [this.#received, this.#delivered, this.#refused]
+    return { received, delivered, refused, waiting: received - delivered - refused }
+  }
+
+  /** The Kafka topic that takes the messages of an MQTT topic; of several, the first. */
+  topicOf(mqttTopic: string): string {
+    return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
+  }
+
+  /** All Kafka topics that take them. */
+  topicsOf(mqttTopic: string): string[] {
+    return this.#destinations
+      .of(mqttTopic)
+      .map(({ topic }) => topic ?? this.#options.deadLetterTopic)
+  }
+
+  isOfDeadLetters(topic: string): boolean {
+    return topic === this.#options.deadLetterTopic
+  }
+
+  /** False: nothing more may be read until `whenRoom` calls. */
+  hasRoom(): boolean {
+    return this.#waitingBytes < MAX_WAITING_BYTES
+  }
+
+  whenRoom(run: () => void): void {
+    this.#whenRoom.push(run)
+  }
+
+  /** `done` is called once Kafka has the message, in each of its topics or as a dead letter. */
+  forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
+    const payload = Buffer.from(message.payload)
+    const bytes = payload.length + weightOf(message.headers)
+    this.#waitingBytes += bytes
+    const destinations = this.#destinations.of(message.topic)
+    const finishRetain = message.retain ? this.#options.retain?.(message.topic) : undefined
+    let left = destinations.length
+    let isDeadLetter = false
+    const finish = (): void => {
+      if (--left > 0) return
+      this.#waitingBytes -= bytes
+      done(isDeadLetter)
+      if (this.#whenRoom.length > 0 && this.#waitingBytes <= MAX_WAITING_BYTES / 2) {
+        for (const run of this.#whenRoom.splice(0)) run()
+      }
+    }
+    for (const destination of destinations) {
+      this.#write(message, payload, destination, (record) => {
+        isDeadLetter ||= record === null
+        // Live subscribers get the record of the first route.
+        if (finishRetain === undefined || destination !== destinations[0]) finish()
+        else finishRetain(this.#retainedOf(message, payload, record), finish)
+      })
+    }
+  }
+
+  /** Returns the message as live subscribers get it, or null for a dead letter. An empty message
+   * always clears its topic, even if the route cannot read it. */
+  #retainedOf(
+    { topic, qos, headers }: MqttMessage,
+    payload: Buffer,
+    record: WrittenRecord | null,
+  ): RetainedMessage | null {
+    const now = this.#options.clock.now()
+    if (record === null) {
+      return payload.length === 0 ? { topic, qos, headers, payload, timestamp: now } : null
+    }
+    const { value, timestamp, ...written } = record
+    const position: RecordPosition = { ...written, writtenAt: Math.max(now, timestamp) }
+    const publisher = headerText(headers, PUBLISHER_HEADER)
+    return { topic, qos, headers, payload: value ?? payload, timestamp, position, publisher }
+  }
+
+  /** Calls `finish` with the record when Kafka has it, or with null for a dead letter. */
+  #write(
+    message: MqttMessage,
+    payload: Buffer,
+    destination: Destination,
+    finish: (record: WrittenRecord | null) => void,
+  ): void {
+    this.#received++
+    const { topic } = destination
+    let { headers } = destination
+    if (message.retain) headers = [...headers, RETAINED]
+    headers = withQos(headers, message.qos)
+    if (message.headers.length > 0) headers = [...headers, ...message.headers]
+    const record = readPayload(payload, destination)
+    const { topic: mqttTopic, mayCreate } = message
+    if (topic === null || typeof record === 'string') {
+      const reason = typeof record === 'string' ? record : destination.reason
+      if (reason === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
+      this.#bury({ topic: mqttTopic, payload, headers }, reason, () => finish(null))
+      return
+    }
+    const timestamp = this.#options.clock.now()
+    const sent = { timestamp, ...record, headers, mayCreate }
+    this.#options.producer.send(topic, sent, (error, offset = -1, partition = 0) => {
+      if (error === null) {
+        this.#delivered++
+        this.#options.written?.(topic)
+        finish({ topic, partition, offset, value: record.value, timestamp })
+      } else if (!isClosed(error)) {
+        this.#bury({ topic: mqttTopic, payload, headers }, error.message, () => finish(null))
+      }
+    })
+  }
+
+  /** A record that cannot be published becomes a dead letter; `done` is called when it is one. */
+  buryRecord(
+    { kafkaTopic, place, record }: { kafkaTopic: string; place: string; record: DecodedRecord },
+    reason: string,
+    done: () => void,
+  ): void {
+    // It is one already, and would come back for ever.
+    if (this.isOfDeadLetters(kafkaTopic)) return done()
+    this.#received++
+    const { key, value, headers } = record
+    const letter = { topic: place, key, payload: Buffer.from(value ?? []), headers }
+    this.#bury(letter, `${reason} (${place})`, done)
+  }
+
+  /** The dead-letter topic takes everything: a message is acknowledged only when it is
+   * somewhere. */
+  #bury(from: DeadLetter, reason: string, finish: () => void): void {
+    const { producer, deadLetterTopic, refused, clock } = this.#options
+    const { topic, payload, key = Buffer.from(topic) } = from
+    let { headers } = from
+    refused(topic, reason)
+    const send = (value: Buffer, why: string): void => {
+      const error = { key: ERROR_HEADER, value: Buffer.from(why) }
+      const keptKey = value === payload ? key : (key?.subarray(0, KEPT_OF_LARGE_BYTES) ?? null)
+      const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
+      producer.send(deadLetterTopic, record, (error) => {
+        if (error === null) {
+          this.#refused++
+          finish()
+        } else if (isTooLarge(error) && value === payload) {
+          headers = headers.filter((header) => header.key === TOPIC_HEADER)
+          // It could be sent again for ever: its beginning and its length are worth more.
+          const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
+          send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
+        } else if (!isClosed(error)) {
+          refused(topic, `${deadLetterTopic} does not take it either: ${error.message}`)
+          clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, () => send(value, why))
+        }
+      })
+    }
+    send(payload, reason)
+  }
+}
+
+function isTooLarge(error: Error): boolean {
+  return error instanceof KafkaError && error.code.endsWith('_TOO_LARGE')
+}
+
+function isClosed(error: Error): boolean {
+  return error instanceof ClientError && error.code === 'CLOSED'
+}

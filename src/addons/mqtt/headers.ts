@@ -1,0 +1,134 @@
+// The headers of a record and what they are in MQTT: its topic, QoS and retain flag, and the
+// properties of a message of MQTT 5. Any other header is a user property.
+import { isUtf8 } from 'node:buffer'
+import type { RecordHeader } from '../../../protocol/records/index.ts'
+import { NO_PROPERTIES, type Properties } from './properties.ts'
+import type { Qos } from './publish.ts'
+import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
+
+/** Of each record that came by MQTT: its MQTT topic. */
+export const TOPIC_HEADER = 'mqtt.topic'
+/** The QoS with which a message was published. Omitted for QoS 1. */
+const QOS_HEADER = 'mqtt.qos'
+const QOS_0: RecordHeader = { key: QOS_HEADER, value: Buffer.from('0') }
+const QOS_2: RecordHeader = { key: QOS_HEADER, value: Buffer.from('2') }
+export const RETAINED: RecordHeader = { key: 'mqtt.retain', value: Buffer.from('1') }
+/** Of the further records of a message that has several routes: subscribers get the first. */
+export const COPY: RecordHeader = { key: 'mqtt.copy', value: Buffer.from('1') }
+/** Of a record whose publisher does not want it back (No Local): its client id. */
+export const PUBLISHER_HEADER = 'mqtt.client-id'
+/** Of a retained message that a route has made: the Kafka topic whose ACLs count for it. */
+export const SOURCE_HEADER = 'mqtt.source'
+
+const FORMAT = 'mqtt.payload-format'
+const EXPIRY = 'mqtt.message-expiry'
+const CONTENT_TYPE = 'mqtt.content-type'
+const RESPONSE_TOPIC = 'mqtt.response-topic'
+const CORRELATION = 'mqtt.correlation-data'
+const OWN_PREFIX = 'mqtt.'
+/** Before a user property whose name begins as ours do: no device writes a header of ours. */
+const USER_PREFIX = 'mqtt.user.'
+const NO_PROPERTY: ReadonlySet<string> = new Set([
+  TOPIC_HEADER,
+  QOS_HEADER,
+  RETAINED.key,
+  COPY.key,
+  PUBLISHER_HEADER,
+  SOURCE_HEADER,
+])
+/** Bytes of memory that a header or user property takes besides its name and value. */
+export const HEADER_WEIGHT = 200
+const MAX_EXPIRY_SECONDS = 0xffff_ffff
+const NO_HEADERS: readonly RecordHeader[] = []
+
+/** Returns the highest QoS with which subscribers get a record. */
+export function qosOf(headers: readonly RecordHeader[]): Qos {
+  const text = headerText(headers, QOS_HEADER)
+  return text === '0' ? 0 : text === '2' ? 2 : 1
+}
+
+/** Returns the headers, followed by the header that records the QoS if one is needed. */
+export function withQos(headers: readonly RecordHeader[], qos: Qos): readonly RecordHeader[] {
+  return qos === 1 ? headers : [...headers, qos === 0 ? QOS_0 : QOS_2]
+}
+
+/** The first header of this name. */
+export function headerText(headers: readonly RecordHeader[], name: string): string | undefined {
+  const value = headers.find(({ key }) => key === name)?.value
+  return value ? textOf(value) : undefined
+}
+
+export function bytesOf(headers: readonly RecordHeader[]): number {
+  let bytes = 0
+  for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0)
+  return bytes
+}
+
+/** What they take in memory, roughly: empty ones take some too. */
+export function weightOf(headers: readonly RecordHeader[]): number {
+  return bytesOf(headers) + headers.length * HEADER_WEIGHT
+}
+
+export function headersOf(properties: Readonly<Properties>): readonly RecordHeader[] {
+  if (properties === NO_PROPERTIES) return NO_HEADERS
+  const headers: RecordHeader[] = []
+  const add = (key: string, value: string | number | Buffer | undefined): void => {
+    if (value === undefined) return
+    headers.push({ key, value: typeof value === 'object' ? value : Buffer.from(String(value)) })
+  }
+  add(FORMAT, properties.payloadFormat)
+  add(EXPIRY, properties.messageExpirySeconds)
+  add(CONTENT_TYPE, properties.contentType)
+  add(RESPONSE_TOPIC, properties.responseTopic)
+  add(CORRELATION, properties.correlationData)
+  for (const [name, value] of properties.user ?? []) {
+    add(name.startsWith(OWN_PREFIX) ? USER_PREFIX + name : name, value)
+  }
+  return headers
+}
+
+/** Leaves out the headers for which a receiver may close its connection. Nothing in the result is a
+ * view. */
+export function propertiesOf(headers: readonly RecordHeader[]): Readonly<Properties> {
+  let found: Properties | undefined
+  for (const { key, value } of headers) {
+    if (NO_PROPERTY.has(key) || (value?.length ?? 0) > MAX_TEXT_BYTES) continue
+    found ??= {}
+    const bytes = Buffer.from(value ?? [])
+    if (key === CORRELATION) found.correlationData = bytes
+    else if (isUtf8(bytes)) addText(found, key, bytes.toString('utf8'))
+  }
+  return found ?? NO_PROPERTIES
+}
+
+function addText(found: Properties, key: string, text: string): void {
+  if (hasControlCharacter(key + text) || Buffer.byteLength(key) > MAX_TEXT_BYTES) return
+  if (key === FORMAT) {
+    if (text === '0' || text === '1') found.payloadFormat = Number(text)
+  } else if (key === EXPIRY) {
+    if (/^\d+$/.test(text)) found.messageExpirySeconds = Math.min(Number(text), MAX_EXPIRY_SECONDS)
+  } else if (key === CONTENT_TYPE) found.contentType = text
+  else if (key === RESPONSE_TOPIC) {
+    if (invalidTopicName(text) === undefined) found.responseTopic = text
+  } else {
+    found.user ??= []
+    found.user.push([key.startsWith(USER_PREFIX) ? key.slice(USER_PREFIX.length) : key, text])
+  }
+}
+
+export function hasExpiry(headers: readonly RecordHeader[]): boolean {
+  return headers.some(({ key }) => key === EXPIRY)
+}
+
+/** `ageMs` is the time since the timestamp of the record. An interval of 0 lasts for a second:
+ * every message takes some time through Kafka. */
+export function isExpired({ messageExpirySeconds }: Properties, ageMs: number): boolean {
+  return messageExpirySeconds !== undefined && ageMs >= Math.max(1, messageExpirySeconds) * 1000
+}
+
+/** The properties with what is left of the expiry interval [MQTT-3.3.2-6]. */
+export function aged(properties: Readonly<Properties>, ageMs: number): Readonly<Properties> {
+  const seconds = properties.messageExpirySeconds
+  if (seconds === undefined || ageMs < 1000) return properties
+  return { ...properties, messageExpirySeconds: Math.max(1, seconds - Math.floor(ageMs / 1000)) }
+}

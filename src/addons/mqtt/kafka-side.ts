@@ -1,0 +1,136 @@
+// The Kafka side of the bridge, the same whichever way messages come: client, producer and
+// forwarder, and the lines that say what goes on.
+import { isError } from '../../../base/built-in-types.ts'
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import { Client, Producer } from '../../client/index.ts'
+import type { Address, Network } from '../../net/network.ts'
+import { PeerLog } from '../../net/peer-log.ts'
+import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
+import { routeWarnings } from './route-warnings.ts'
+import { type AnyRoute, inward } from './routes.ts'
+
+type Level = 'info' | 'warn' | 'error'
+/** Takes a line of the log and its details. */
+export type Say = (
+  level: Level,
+  message: string,
+  facts?: Readonly<Record<string, string | number>>,
+) => void
+
+export interface KafkaSideOptions {
+  readonly network: Network
+  readonly clock: Clock
+  readonly bootstrap: readonly Address[]
+  readonly prefersBootstrap?: boolean
+  readonly routes: readonly AnyRoute[]
+  readonly deadLetterTopic: string
+  readonly say: Say
+  /** More numbers for the line about the traffic. A change of `sent` is a reason for one. */
+  readonly facts?: () => Readonly<Record<string, number>>
+  readonly unrouted?: ForwarderOptions['unrouted']
+  readonly retain?: ForwarderOptions['retain']
+  readonly written?: ForwarderOptions['written']
+}
+
+const REPORT_MS = 10_000
+const ASK_AGAIN_MS = 1000
+
+export class KafkaSide {
+  readonly client: Client
+  readonly forwarder: Forwarder
+  readonly #options: KafkaSideOptions
+  readonly producer: Producer
+  #reported: Traffic = { received: 0, delivered: 0, refused: 0, waiting: 0 }
+  #reportedSent = 0
+  #alarm: Alarm | null = null
+  #isTroubled = false
+  #isClosed = false
+
+  constructor(options: KafkaSideOptions) {
+    this.#options = options
+    const { network, clock, bootstrap, routes, deadLetterTopic, say, unrouted, retain, written } =
+      options
+    const clientId = 'samsa-mqtt'
+    const { prefersBootstrap } = options
+    this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    this.producer = new Producer({
+      client: this.client,
+      trouble: (error) => this.#troubled(error),
+    })
+    const letters = new PeerLog(clock, (_level, line) => say('warn', line))
+    this.forwarder = new Forwarder({
+      clock,
+      producer: this.producer,
+      routes: inward(routes),
+      deadLetterTopic,
+      ...(unrouted === undefined ? {} : { unrouted }),
+      ...(retain === undefined ? {} : { retain }),
+      ...(written === undefined ? {} : { written }),
+      refused: (topic, reason) =>
+        letters.line('warn', deadLetterTopic, `${topic} goes to ${deadLetterTopic}: ${reason}`),
+    })
+    for (const warning of routeWarnings(routes)) say('warn', warning)
+    this.#reportLater()
+  }
+
+  /** True when Kafka answers, false when this was closed before. Never rejects. */
+  async reachable(): Promise<boolean> {
+    while (!this.#isClosed) {
+      try {
+        await this.client.bootstrap()
+        this.#troubled(null)
+        return true
+      } catch (error) {
+        if (this.#isClosed) break
+        this.#troubled(isError(error) ? error : new Error(String(error)))
+        await this.client.sleep(ASK_AGAIN_MS)
+      }
+    }
+    return false
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#alarm?.cancel()
+    this.producer.close()
+    await this.client.close()
+    this.#report()
+  }
+
+  /** One line when Kafka stops taking messages, and one when it goes on. */
+  #troubled(error: Error | null): void {
+    if ((error !== null) === this.#isTroubled) return
+    this.#isTroubled = error !== null
+    const { say } = this.#options
+    if (error === null) say('info', 'Kafka takes messages again')
+    else say('warn', `Kafka takes no messages, which wait until it does: ${error.message}`)
+  }
+
+  #reportLater(): void {
+    const { clock } = this.#options
+    this.#alarm = clock.at(clock.monotonic() + REPORT_MS, () => {
+      this.#report()
+      this.#reportLater()
+    })
+  }
+
+  #report(): void {
+    const now = this.forwarder.traffic()
+    const last = this.#reported
+    const facts = this.#options.facts?.()
+    const sent = facts?.['sent'] ?? 0
+    const isSame = now.received === last.received && now.waiting === last.waiting
+    if (isSame && sent === this.#reportedSent) return
+    this.#reportedSent = sent
+    this.#reported = now
+    const perSecond = Math.round(((now.received - last.received) * 1000) / REPORT_MS)
+    this.#options.say('info', 'MQTT messages', {
+      received: now.received,
+      inKafka: now.delivered,
+      deadLetters: now.refused,
+      waiting: now.waiting,
+      perSecond,
+      ...facts,
+    })
+  }
+}

@@ -1,0 +1,58 @@
+// Gives a record to the subscribers whose filters match it, each of them once. It does not know
+// whether the record is new or is read again.
+import type { DecodedRecord } from '../../../protocol/records/index.ts'
+import type { Appearances } from './appearances.ts'
+import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from './headers.ts'
+import type { OutgoingMessage, Source, Subscriber, Subscription } from './inbox.ts'
+import type { SubscriptionTree } from './subscription-tree.ts'
+
+export interface Audience {
+  readonly appearances: Appearances
+  readonly subscriptions: SubscriptionTree<Subscription>
+}
+
+const EMPTY = Buffer.alloc(0)
+
+/** A function that offers records of one partition. With `rereaders` they are for those subscribers
+ * only, each from its offset on. */
+export function offering(
+  { appearances, subscriptions }: Audience,
+  source: Source,
+  rereaders?: ReadonlyMap<Subscriber, number>,
+): (record: DecodedRecord) => void {
+  const kafkaTopic = source.topic
+  const appearancesOf = appearances.of(kafkaTopic)
+  return (record) => {
+    const { offset, timestamp, headers } = record
+    const isOld = offset < source.liveFrom
+    for (const { topic, qos, route } of appearancesOf(record)) {
+      const found = new Map<Subscriber, Subscription[]>()
+      for (const subscription of subscriptions.match(topic).keys()) {
+        const { subscriber, since, isRestored } = subscription
+        if ((isOld && !isRestored) || offset < (since.get(source) ?? 0)) continue
+        // With QoS 0 it may have been sent already.
+        if ((isOld || rereaders) && (qos === 0 || subscription.qos === 0)) continue
+        if (rereaders && offset < (rereaders.get(subscriber) ?? Infinity)) continue
+        const others = found.get(subscriber)
+        if (others === undefined) found.set(subscriber, [subscription])
+        else others.push(subscription)
+      }
+      if (found.size === 0) continue
+      const message: OutgoingMessage = {
+        topic,
+        // Copied: it may wait for a subscriber, and would hold the whole answer in memory.
+        payload: Buffer.from(record.value ?? EMPTY),
+        qos,
+        isRetained: route?.retain ?? headers.some(({ key }) => key === RETAINED.key),
+        properties: propertiesOf(headers),
+        timestamp,
+        publisher: route === null ? headerText(headers, PUBLISHER_HEADER) : undefined,
+        kafkaTopic,
+        isForged: route === null && appearances.topicBehind(topic) !== kafkaTopic,
+        source,
+        offset,
+      }
+      for (const [subscriber, matching] of found) subscriber.offer(message, matching)
+    }
+  }
+}

@@ -1,0 +1,297 @@
+// From Kafka to an MQTT broker that is there already: reads the topics of the routes with `<=` and
+// publishes their committed records with QoS 1, in their order. An offset is committed when the
+// broker has acknowledged everything before it. It does not know how a connection is made.
+import type { Alarm } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { Bell } from '../../client/bell.ts'
+import { asError } from '../../client/errors.ts'
+import { type Client, type ConsumedRecord, Consumer, type Polled } from '../../client/index.ts'
+import type { TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
+import { nameOf } from '../../client/topic-partition.ts'
+import { Breaks, QUIET_MS } from './breaks.ts'
+import type { Forwarder } from './forwarder.ts'
+import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
+import type { Say } from './kafka-side.ts'
+import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
+import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
+import type { PacketLink } from './packet-link.ts'
+import type { UserProperty } from './properties.ts'
+import { isFailure, reasonText } from './reasons.ts'
+import { SendWindow } from './send-window.ts'
+
+export interface OutflowOptions {
+  readonly client: Client
+  /** Its offsets say how far the topics are published. */
+  readonly groupId: string
+  readonly routes: readonly OutwardRoute[]
+  readonly forwarder: Forwarder
+  /** The user property by which the bridge knows a message when it comes back, where it may. */
+  readonly markOf: (topic: string) => UserProperty | undefined
+  readonly say: Say
+}
+
+/** A record on its way by one route. */
+interface Outgoing {
+  readonly route: OutwardRoute
+  readonly record: ConsumedRecord
+  /** Empty where the route finds none. */
+  readonly topic: string
+}
+
+const POLL_MS = 200
+const COMMIT_MS = 200
+/** Kafka forgets offsets that nobody commits for a week. */
+const COMMIT_AGAIN_MS = 60_000
+/** New topics and partitions are found within this time. */
+const LOOK_AGAIN_MS = 1000
+const EMPTY = Buffer.alloc(0)
+
+export class Outflow {
+  /** Messages that the broker has acknowledged. */
+  sentCount = 0
+  readonly #options: OutflowOptions
+  readonly #consumer: Consumer
+  readonly #bell: Bell
+  /** Read, and neither acknowledged nor a dead letter; in their order. */
+  readonly #open = new Set<Outgoing>()
+  #openBytes = 0
+  readonly #unsent: Outgoing[] = []
+  readonly #window = new SendWindow<Outgoing>()
+  /** Behind what was read, by the name of the partition. */
+  readonly #reached = new Map<string, TopicPartitionOffset>()
+  #committed = { text: '[]', at: 0 }
+  #link: PacketLink | null = null
+  readonly #breaks = new Breaks<Outgoing>()
+  /** Set while a new connection has to last without messages. */
+  #quiet: Alarm | undefined
+  #sentAt = 0
+  #trouble: string | null = null
+  #isStopping = false
+
+  /** Begins to read. */
+  constructor(options: OutflowOptions) {
+    this.#options = options
+    const { client, groupId } = options
+    this.#bell = new Bell(client.clock)
+    const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
+    // Without membership: the client id has one bridge, and a start after a kill need not wait
+    // until the group has given up on the old one.
+    const trouble = (error: Error): void => this.#troubled(error)
+    this.#consumer = new Consumer({ client, groupId, trouble, ...reading })
+    void this.#repeat(LOOK_AGAIN_MS, () => this.#assign())
+    void this.#repeat(0, () => this.#read())
+    void this.#repeat(COMMIT_MS, () => this.#commit())
+  }
+
+  /** What had no acknowledgement is sent again, before anything else [MQTT-4.4.0-1]. */
+  connect(link: PacketLink): void {
+    const { clock } = this.#options.client
+    const use = (windowSize: number): void => {
+      this.#link = link
+      this.#window.reopen(windowSize)
+      this.#sendUnsent()
+    }
+    if (this.#breaks.isOnTrial()) this.#quiet = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
+    else use(link.receiveMaximum)
+  }
+
+  hasUnacknowledged(): boolean {
+    return this.#window.items.size > 0
+  }
+
+  disconnect(): void {
+    this.#quiet?.cancel()
+    const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
+    const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
+    if (oldest !== undefined && this.#breaks.isCausedBy(oldest[1], ageMs)) {
+      this.#window.remove(oldest[0])
+      this.#bury(oldest[1], 'the MQTT broker closes the connection for it')
+    }
+    this.#link = null
+    this.#bell.ring()
+  }
+
+  acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
+    const outgoing = this.#window.remove(messageId)
+    if (outgoing === undefined) return
+    if (isFailure(reasonCode)) {
+      this.#bury(outgoing, `the MQTT broker refuses it: ${reasonText(reasonCode, reasonString)}`)
+    } else {
+      this.sentCount++
+      this.#finish(outgoing)
+    }
+    if (this.#link !== null && this.#window.items.size === 0) {
+      this.#breaks.endTrial()
+      this.#window.reopen(this.#link.receiveMaximum)
+    }
+    this.#sendUnsent()
+  }
+
+  /** Sends no more, and commits when what was sent is acknowledged, or after `patienceMs`. */
+  async stop(patienceMs: number): Promise<void> {
+    const { clock } = this.#options.client
+    const deadline = clock.monotonic() + patienceMs
+    this.#isStopping = true
+    while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
+      await this.#bell.wait(deadline)
+    }
+    const late = new Bell(clock)
+    const commit = this.#commit().catch((error: unknown) => this.#troubled(error))
+    await Promise.race([commit, late.wait(clock.monotonic() + patienceMs)])
+    late.ring()
+    await this.#consumer.close()
+  }
+
+  /** Never rejects. */
+  async #repeat(pauseMs: number, step: () => Promise<void>): Promise<void> {
+    const { client } = this.#options
+    while (!this.#isStopping) {
+      try {
+        await step()
+        if (pauseMs > 0) await client.sleep(pauseMs)
+      } catch (error) {
+        this.#warnUnlessStopping(error)
+        await client.sleep(LOOK_AGAIN_MS)
+      }
+    }
+  }
+
+  #warnUnlessStopping(error: unknown): void {
+    if (!this.#isStopping) this.#troubled(error)
+  }
+
+  #troubled(error: unknown): void {
+    const { message } = asError(error)
+    if (message === this.#trouble) return
+    this.#trouble = message
+    this.#options.say('warn', `Records for the MQTT broker wait in Kafka: ${message}`)
+  }
+
+  async #assign(): Promise<void> {
+    const { client, routes } = this.#options
+    const { topics } = await client.metadata([...new Set(routes.map((one) => one.kafkaTopic))])
+    const assigned = this.#consumer.assignment()
+    const partitions = topics.flatMap(({ name, errorCode, partitions }): TopicPartition[] => {
+      const topic = name!
+      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
+      if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
+        this.#troubled(`${topic} may not be read`)
+      if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
+      return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
+    })
+    const names = new Set(partitions.map(nameOf))
+    for (const name of this.#reached.keys()) if (!names.has(name)) this.#reached.delete(name)
+    this.#consumer.assign(partitions)
+  }
+
+  async #read(): Promise<void> {
+    const { clock } = this.#options.client
+    if (!this.#hasRoom()) return this.#bell.wait(clock.monotonic() + POLL_MS)
+    const limits = { maxRecords: MAX_QUEUED_MESSAGES / 2, maxBytes: MAX_OUTFLOW_BYTES / 2 }
+    for (const polled of await this.#consumer.poll({ timeoutMs: POLL_MS, ...limits })) {
+      this.#take(polled)
+    }
+    this.#sendUnsent()
+  }
+
+  #hasRoom(): boolean {
+    return this.#open.size <= MAX_QUEUED_MESSAGES / 2 && this.#openBytes <= MAX_OUTFLOW_BYTES / 2
+  }
+
+  #take({ topic: kafkaTopic, partition, records, nextOffset }: Polled): void {
+    const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
+    for (const record of records) {
+      for (const route of routes) {
+        const topic = topicOfRecord(route, record)
+        if (typeof topic === 'string' && this.#hasComeBy(topic, record, kafkaTopic)) continue
+        const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
+        this.#open.add(outgoing)
+        this.#openBytes += sizeOf(record)
+        if (typeof topic === 'string') this.#unsent.push(outgoing)
+        else this.#bury(outgoing, topic.reason)
+      }
+    }
+    const reached = { topic: kafkaTopic, partition, offset: nextOffset }
+    this.#reached.set(nameOf(reached), reached)
+  }
+
+  /** The record is a message of that very MQTT topic, whose subscribers have had it. */
+  #hasComeBy(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
+    if (headerText(headers, TOPIC_HEADER) !== topic) return false
+    return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
+  }
+
+  #sendUnsent(): void {
+    if (this.#link === null || this.#isStopping) return
+    this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId, true))
+    let count = 0
+    while (count < this.#unsent.length && this.#window.hasRoom()) {
+      const outgoing = this.#unsent[count++]!
+      this.#send(outgoing, this.#window.add(outgoing), false)
+    }
+    if (count > 0) this.#unsent.splice(0, count)
+  }
+
+  #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
+    const { route, record, topic } = outgoing
+    const { client, markOf } = this.#options
+    const { buffer, byteOffset, length } = record.value ?? EMPTY
+    const payload = Buffer.from(buffer, byteOffset, length)
+    const properties = propertiesOf(record.headers)
+    const ageMs = client.clock.now() - record.timestamp
+    if (isExpired(properties, ageMs)) {
+      this.#window.remove(messageId)
+      return this.#finish(outgoing)
+    }
+    let ofFive = aged(properties, ageMs)
+    const mark = markOf(topic)
+    if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
+    const { retain } = route
+    this.#sentAt = client.clock.monotonic()
+    if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
+    this.#window.remove(messageId)
+    this.#bury(outgoing, 'it is larger than the MQTT broker allows')
+  }
+
+  #bury(outgoing: Outgoing, reason: string): void {
+    const { route, record } = outgoing
+    const place = `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
+    const letter = { kafkaTopic: route.kafkaTopic, place, record }
+    this.#options.forwarder.buryRecord(letter, reason, () => this.#finish(outgoing))
+  }
+
+  #finish(outgoing: Outgoing): void {
+    this.#open.delete(outgoing)
+    this.#openBytes -= sizeOf(outgoing.record)
+    if (this.#hasRoom() || this.#isStopping) this.#bell.ring()
+  }
+
+  async #commit(): Promise<void> {
+    const now = this.#options.client.clock.monotonic()
+    const places = new Map(this.#reached)
+    for (const { route, record } of this.#open) {
+      const place = { topic: route.kafkaTopic, partition: record.partition, offset: record.offset }
+      const name = nameOf(place)
+      if (place.offset < (places.get(name)?.offset ?? 0)) places.set(name, place)
+    }
+    const isOld = now - this.#committed.at >= COMMIT_AGAIN_MS
+    if (isOld) await this.#addSilent(places)
+    const text = JSON.stringify([...places.values()])
+    if (text === this.#committed.text && !isOld) return
+    await this.#consumer.commit([...places.values()])
+    this.#committed = { text, at: isOld ? now : this.#committed.at }
+    this.#trouble = null
+  }
+
+  /** Adds the committed offsets of the partitions that have had no record since the start. */
+  async #addSilent(places: Map<string, TopicPartitionOffset>): Promise<void> {
+    const silent = this.#consumer.assignment().filter((one) => !places.has(nameOf(one)))
+    if (silent.length === 0) return
+    for (const one of await this.#consumer.committed(silent)) places.set(nameOf(one), one)
+  }
+}
+
+function sizeOf({ key, value, headers }: ConsumedRecord): number {
+  return (key?.length ?? 0) + (value?.length ?? 0) + bytesOf(headers)
+}

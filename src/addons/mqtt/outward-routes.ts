@@ -1,0 +1,124 @@
+// Routes from Kafka to MQTT: under which MQTT topic the records of a Kafka topic are published.
+// Owns the text form,
+//
+//   MQTT-TOPIC <= TOPIC [retain]
+//
+// where MQTT-TOPIC may hold {key} and {header.NAME}. Each of them stays within its level, except in
+// the last level, where it may stand for several.
+import { isUtf8 } from 'node:buffer'
+import type { DecodedRecord } from '../../../protocol/records/index.ts'
+import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
+
+/** A place in the MQTT topic that each record fills. */
+interface Blank {
+  /** null: the key. */
+  readonly header: string | null
+  readonly isInLastLevel: boolean
+}
+
+export interface OutwardRoute {
+  readonly direction: 'out'
+  /** As it was written. */
+  readonly text: string
+  readonly kafkaTopic: string
+  readonly template: readonly (string | Blank)[]
+  /** Matches every MQTT topic that the route can publish to, and perhaps more. */
+  readonly filter: string
+  readonly retain: boolean
+}
+
+/** Throws the error of a route, for the character with this index. */
+export type Fail = (at: number, why: string) => never
+
+/** `refuses` says why a Kafka topic cannot be read. */
+export function parseOutwardRoute(
+  text: string,
+  refuses: (topic: string) => string | undefined,
+  fail: Fail,
+): OutwardRoute {
+  const arrow = text.lastIndexOf('<=')
+  const start = text.length - text.trimStart().length
+  const name = text.slice(0, arrow).trim()
+  if (name === '') fail(start, 'an MQTT topic is missing before <=')
+  const template = parseTemplate(name, (at, why) => fail(start + at, why))
+  const [source, ...options] = wordsOf(text, arrow + 2)
+  if (source === undefined) return fail(text.length, 'a Kafka topic is missing after <=')
+  const refusal = refuses(source.word)
+  if (refusal !== undefined) fail(source.at, `'${source.word}' ${refusal}`)
+  const wrong = options.find(({ word }, index) => word !== 'retain' || index > 0)
+  if (wrong !== undefined) fail(wrong.at, `'${wrong.word}' is not understood: allowed is retain`)
+  return {
+    direction: 'out',
+    text: text.trim(),
+    kafkaTopic: source.word,
+    template,
+    filter: filterOf(template),
+    retain: options.length > 0,
+  }
+}
+
+/** The words of a route from an index on, each with its own index. */
+export function wordsOf(text: string, from: number): { word: string; at: number }[] {
+  return [...text.slice(from).matchAll(/\S+/g)].map((match) => ({
+    word: match[0],
+    at: from + match.index,
+  }))
+}
+
+/** The MQTT topic of a record, or why it has none. */
+export function topicOfRecord(
+  { template }: OutwardRoute,
+  { key, headers }: Pick<DecodedRecord, 'key' | 'headers'>,
+): string | { readonly reason: string } {
+  let topic = ''
+  for (const piece of template) {
+    if (typeof piece === 'string') {
+      topic += piece
+      continue
+    }
+    const { header, isInLastLevel } = piece
+    const bytes = header === null ? key : headers.findLast((one) => one.key === header)?.value
+    const what = header === null ? 'key' : `header ${header}`
+    if (!bytes?.length) return { reason: `the record has no ${what}` }
+    if (!isUtf8(bytes)) return { reason: `the ${what} is not UTF-8` }
+    const text = textOf(bytes)
+    if (!isInLastLevel && text.includes('/')) return { reason: `the ${what} holds a '/'` }
+    if (topic === '' && text.startsWith('$')) return { reason: `the ${what} begins with '$'` }
+    topic += text
+  }
+  if (Buffer.byteLength(topic) > MAX_TEXT_BYTES) return { reason: 'the MQTT topic is too long' }
+  if (hasControlCharacter(topic)) {
+    return { reason: 'the MQTT topic would hold a control character' }
+  }
+  const reason = invalidTopicName(topic)
+  return reason === undefined ? topic : { reason }
+}
+
+function parseTemplate(name: string, fail: Fail): (string | Blank)[] {
+  const pieces: (string | Blank)[] = []
+  for (const { 0: piece, index } of name.matchAll(/\{[^{}]*\}?|[^{]+/g)) {
+    if (!piece.startsWith('{')) {
+      const wildcard = piece.search(/[+#\0]/)
+      if (wildcard >= 0) fail(index + wildcard, 'before <= stands {key} in place of a wildcard')
+      pieces.push(piece)
+      continue
+    }
+    const header = piece === '{key}' ? null : /^\{header\.(.+)\}$/.exec(piece)?.[1]
+    if (header === undefined) {
+      return fail(index, `'${piece}' is not understood: allowed is {key}, {header.NAME}`)
+    }
+    const rest = name.slice(index).replaceAll(/\{[^{}]*\}/g, '')
+    pieces.push({ header, isInLastLevel: !rest.includes('/') })
+  }
+  return pieces
+}
+
+function filterOf(template: OutwardRoute['template']): string {
+  const levels = template.map((piece) => (typeof piece === 'string' ? piece : '+')).join('')
+  return levels
+    .split('/')
+    .map((level, index, all) =>
+      level.includes('+') ? (index < all.length - 1 ? '+' : '#') : level,
+    )
+    .join('/')
+}

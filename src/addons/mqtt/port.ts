@@ -1,0 +1,277 @@
+// Samsa's own MQTT port: devices connect to it as to any MQTT broker, and Kafka is what stands
+// behind it. Owns who holds which client id; joins connections, sessions, forwarder and feed.
+import { Deadlines } from '../../../base/deadlines.ts'
+import type { Random } from '../../../base/random.ts'
+import { Client } from '../../client/index.ts'
+import { Gate, type Serve } from '../../net/gate.ts'
+import type { Address, Listening } from '../../net/network.ts'
+import { PeerLog } from '../../net/peer-log.ts'
+import { ANONYMOUS } from '../../net/session.ts'
+import { Appearances, KAFKA_PREFIX } from './appearances.ts'
+import { CatchUp } from './catch-up.ts'
+import { Device, type Surroundings } from './device.ts'
+import { Feed } from './feed.ts'
+import type { Traffic } from './forwarder.ts'
+import { ALL_RIGHTS, type Guard } from './guard.ts'
+import type { Source, Subscription } from './inbox.ts'
+import { KafkaSide, type KafkaSideOptions } from './kafka-side.ts'
+import { MAX_CONNECTIONS } from './limits.ts'
+import { loadPacketFormat } from './packets.ts'
+import type { ReplayRequest, RetainedReplay } from './replay.ts'
+import { RetainedMessages } from './retained.ts'
+import { RETAINED_TOPIC, SESSIONS_TOPIC } from './routes.ts'
+import { type Opened, Sessions, type SessionWish } from './sessions.ts'
+import { type Census, Statistics } from './statistics.ts'
+import { SubscriptionTree } from './subscription-tree.ts'
+import { isOfSystem } from './topic-filter.ts'
+import { Doorway } from './web-socket.ts'
+
+export interface MqttPortOptions extends KafkaSideOptions {
+  readonly random: Random
+  readonly address: Address
+  /** Of the broker whose port it is: each node has sessions of its own. Default 1. */
+  readonly nodeId?: number
+  /** Name and version of the program, for $SYS. */
+  readonly version?: string
+  /** The sites whose pages may open a WebSocket, besides those of this machine; `*` is any. */
+  readonly origins?: readonly string[]
+  /** Who may connect; without it everybody may. */
+  readonly guard?: Guard | undefined
+}
+
+export interface RunningMqttPort {
+  readonly address: Address
+  traffic(): Traffic
+  connections(): number
+  stop(): Promise<void>
+}
+
+const STOP_PATIENCE_MS = 5000
+
+/** Settles when devices can connect. Rejects with KafkaError, or Node's own errors
+ * of a port that is taken. */
+export async function openMqttPort(options: MqttPortOptions): Promise<RunningMqttPort> {
+  const port = new MqttPort(options)
+  try {
+    await port.open()
+  } catch (error) {
+    await port.stop()
+    throw error
+  }
+  return port
+}
+
+class MqttPort implements RunningMqttPort {
+  address: Address
+  readonly #options: MqttPortOptions
+  readonly #kafka: KafkaSide
+  readonly #reading: Client
+  readonly #peers: PeerLog
+  readonly #retained: RetainedMessages
+  readonly #feed: Feed
+  readonly #around: Surroundings
+  readonly #catchUp: CatchUp
+  readonly #sessions: Sessions
+  readonly #statistics: Statistics
+  readonly #devices = new Set<Device>()
+  readonly #byClientId = new Map<string, Device>()
+  #listening: Listening | null = null
+  #gate: Gate | undefined
+
+  constructor(options: MqttPortOptions) {
+    const format = loadPacketFormat()
+    this.#options = options
+    this.address = options.address
+    const { clock, network, bootstrap, prefersBootstrap, say } = options
+    const peers = (this.#peers = new PeerLog(clock, (level, line) =>
+      say(level === 'debug' ? 'info' : level, line),
+    ))
+    this.#kafka = new KafkaSide({
+      ...options,
+      facts: () => ({ devices: this.#devices.size, dropped: this.#statistics.counts.dropped }),
+      retain: (topic) => (isOfSystem(topic) ? undefined : this.#retained.begin(topic)),
+      written: (topic) => this.#feed.written(topic),
+    })
+    const { client, producer, forwarder } = this.#kafka
+    const clientId = 'samsa-mqtt-subscribers'
+    const reading = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    this.#reading = reading
+    const appearances = this.#appearances()
+    const audience = { appearances, subscriptions: new SubscriptionTree<Subscription>() }
+    const retained = (this.#retained = this.#retainedMessages(appearances))
+    const trouble = ({ message }: Error): void =>
+      say('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
+    const feeding = { clock, reading, asking: client, retained, trouble }
+    const feed = (this.#feed = new Feed({ ...audience, ...feeding }))
+    this.#catchUp = new CatchUp({
+      ...audience,
+      client: reading.fork(),
+      trouble,
+      missed: (source, from, to) => this.#missed(source, from, to),
+    })
+    this.#statistics = this.#statisticsOf(audience.subscriptions)
+    const deadlines = new Deadlines(clock)
+    this.#sessions = new Sessions({
+      ...audience,
+      clock,
+      deadlines,
+      client,
+      producer,
+      feed,
+      replay: (request) => this.#replay(request),
+      nodeId: options.nodeId ?? 1,
+      hasRetainingRoutes: appearances.retainedTopics().size > 0,
+      rightsOf: (name, host) => options.guard?.rightsOf({ type: 'User', name }, host) ?? ALL_RIGHTS,
+      isRemoved: options.guard?.knows && ((user) => this.#isRemoved(user)),
+      hungry: (subscriber) => this.#catchUp.feed(subscriber),
+      dropped: () => this.#statistics.counts.dropped++,
+      warn: (line) => peers.line('warn', SESSIONS_TOPIC, line),
+    })
+    this.#around = {
+      clock,
+      deadlines,
+      format,
+      counts: this.#statistics.counts,
+      forwarder,
+      appearances,
+      retained,
+      sessions: this.#sessions,
+      guard: options.guard,
+      open: (device, clientId, wish) => this.#open(device, clientId, wish),
+      left: ({ clientId }) => void this.#byClientId.delete(clientId!),
+      closed: (device) => void this.#devices.delete(device),
+      note: (device, line) => this.#note(device, line),
+    }
+  }
+
+  #replay(request: ReplayRequest): RetainedReplay {
+    const { filter } = request.subscription
+    return isOfSystem(filter) ? this.#statistics.replay(filter) : this.#retained.replay(request)
+  }
+
+  #note({ clientId, remote, host }: Device, line: string): void {
+    this.#peers.line('info', host, `${clientId || 'A client'} (${remote}) ${line}`)
+  }
+
+  #isRemoved(user: string): boolean {
+    return user !== ANONYMOUS.name && this.#options.guard?.knows?.(user) === false
+  }
+
+  #missed({ topic, partition }: Source, from: number, to: number): void {
+    const what = `Offsets ${from} to ${to - 1} of ${topic}-${partition}`
+    this.#peers.line('warn', topic, `${what} were deleted before a subscriber had got them`)
+  }
+
+  #statisticsOf(subscriptions: SubscriptionTree<Subscription>): Statistics {
+    const { clock, version = 'Samsa' } = this.#options
+    const census = (): Census => ({
+      ...this.#sessions.census(),
+      connected: this.#byClientId.size,
+      retained: this.#retained.count(),
+    })
+    return new Statistics({ clock, version, subscriptions, census })
+  }
+
+  #appearances(): Appearances {
+    const { routes, deadLetterTopic } = this.#options
+    return new Appearances({
+      routes,
+      deadLetterTopic,
+      topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
+      unplaced: ({ text }, reason) =>
+        this.#peers.line('warn', text, `The route ${text} passes over a record: ${reason}`),
+    })
+  }
+
+  #retainedMessages(appearances: Appearances): RetainedMessages {
+    const { client, producer } = this.#kafka
+    return new RetainedMessages({
+      clock: this.#options.clock,
+      client,
+      producer,
+      warn: (line) => this.#peers.line('warn', RETAINED_TOPIC, line),
+      feedSource: (partition) => this.#feed.source(partition),
+      originOf: (topic) => ({
+        kafkaTopic: appearances.topicBehind(topic),
+        // Its publisher had the right to the topic of a route, not to the one that this name
+        // claims.
+        isForged: topic.startsWith(KAFKA_PREFIX),
+      }),
+    })
+  }
+
+  async open(): Promise<void> {
+    const { network, address, guard, origins = [] } = this.#options
+    await this.#kafka.reachable()
+    await this.#retained.load()
+    await this.#sessions.load()
+    const serve: Serve = (socket, left) => {
+      const device = new Device(socket, this.#around, left)
+      this.#devices.add(device)
+      this.#statistics.counts.sockets++
+      const refused = (why: string): void => this.#note(device, `was refused: ${why}`)
+      return new Doorway(socket, device.link, { origins, refused })
+    }
+    const limits = guard?.gate?.()
+    const gate = (this.#gate = limits && new Gate(limits, this.#devices, serve))
+    this.#listening = await network.listen(
+      address,
+      (socket) => {
+        if (this.#devices.size >= MAX_CONNECTIONS) {
+          const line = `A device was refused: ${MAX_CONNECTIONS} are connected already`
+          this.#peers.line('warn', 'the limit of devices', line)
+          return undefined
+        }
+        return gate === undefined ? serve(socket, () => undefined) : gate.accept(socket)
+      },
+      guard?.tls,
+    )
+    this.address = this.#listening.address
+  }
+
+  traffic(): Traffic {
+    return this.#kafka.forwarder.traffic()
+  }
+
+  connections(): number {
+    return this.#devices.size
+  }
+
+  async stop(): Promise<void> {
+    await this.#listening?.close()
+    this.#gate?.close()
+    const { clock } = this.#options
+    const late = new Promise<void>((resolve) =>
+      clock.at(clock.monotonic() + STOP_PATIENCE_MS, resolve),
+    )
+    await Promise.race([late, Promise.all(Array.from(this.#devices, (device) => device.drain()))])
+    for (const { link } of this.#devices) link.destroy(null)
+    this.#around.deadlines.stop()
+    this.#statistics.close()
+    this.#retained.close()
+    this.#feed.close()
+    this.#catchUp.close()
+    await this.#sessions.close()
+    await this.#kafka.close()
+    await this.#reading.close()
+  }
+
+  #open(device: Device, wanted: string, wish: SessionWish): Opened | undefined {
+    const { random } = this.#options
+    const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
+    const user = device.principal.name
+    const other = this.#byClientId.get(clientId)
+    // Neither the connection nor the messages that wait are this one's.
+    const owner = other?.principal.name ?? this.#sessions.userOf(clientId)
+    if (owner !== undefined && owner !== user) {
+      // A session from the time before logins, or of a removed user, would lock its device out.
+      const isOfNobody = owner === ANONYMOUS.name || this.#isRemoved(owner)
+      if (other !== undefined || !isOfNobody) return undefined
+    }
+    device.clientId = clientId
+    other?.replace()
+    this.#byClientId.set(clientId, device)
+    this.#statistics.connected(this.#byClientId.size)
+    return this.#sessions.open(clientId, { user, host: device.host }, wish)
+  }
+}

@@ -1,0 +1,320 @@
+// The connection to an MQTT broker that is there already: subscribes to what the routes name, hands
+// on what comes, and connects again for as long as it takes. Its session at the broker is kept
+// (clean session = 0), so what comes while nobody is connected waits there.
+import { isError } from '../../../base/built-in-types.ts'
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { Address, Network } from '../../net/network.ts'
+import type { Echoes } from './echoes.ts'
+import type { Forwarder } from './forwarder.ts'
+import { Intake } from './intake.ts'
+import type { Say } from './kafka-side.ts'
+import { MAX_TOPIC_ALIASES } from './limits.ts'
+import { OldSubscriptions } from './old-subscriptions.ts'
+import type { Outflow } from './outflow.ts'
+import { PacketLink } from './packet-link.ts'
+import type { PacketFormat, ReceivedPacket } from './packets.ts'
+import { FOR_EVER, type Properties } from './properties.ts'
+import type { Version } from './publish.ts'
+import { isFailure, REASONS, reasonText } from './reasons.ts'
+import { isShared } from './topic-filter.ts'
+import { VersionChoice } from './version-choice.ts'
+import { Call, type CallOptions } from './web-socket.ts'
+
+export interface RemoteBrokerOptions {
+  readonly network: Network
+  readonly clock: Clock
+  readonly format: PacketFormat
+  readonly address: Address
+  /** Absent: MQTT goes over the connection itself. */
+  readonly webSocket?: CallOptions | undefined
+  readonly clientId: string
+  readonly username?: string
+  readonly password?: string
+  readonly filters: readonly string[]
+  readonly version?: Version | undefined
+  readonly echoes: Echoes
+  /** The outflow publishes retained messages. */
+  readonly retains: boolean
+  readonly forwarder: Forwarder
+  readonly outflow?: Outflow | undefined
+  readonly say: Say
+  /** The connection is there (null), or gone for this reason; it is tried again. */
+  readonly changed: (reason: string | null, version: string) => void
+  /** The broker refuses what trying again does not change. Told once. */
+  readonly failed: (sentence: string) => void
+}
+
+/** A broker sends no packet that is longer than MQTT allows; routes refuse what Kafka cannot
+ * hold. */
+const MAX_PACKET_BYTES = 256 * 1024 * 1024
+const KEEPALIVE_SECONDS = 30
+const CONNECT_TIMEOUT_MS = 10_000
+const FIRST_RETRY_MS = 100
+const LAST_RETRY_MS = 5000
+/** Two clients with one id take the connection from each other as fast as they connect. So many
+ * connections in a row that end this soon are taken for that. */
+const RIVALRY_CONNECTIONS = 5
+const SHORT_CONNECTION_MS = 2 * LAST_RETRY_MS
+const SUBSCRIBE_ID = 1
+/** Messages that the broker may send before one is acknowledged. Those that are on their way when a
+ * connection breaks come twice. */
+const RECEIVE_MAXIMUM = 1000
+const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
+/** Of MQTT 3.1.1, and of MQTT 5. */
+const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
+
+/** Answers to CONNECT that a second attempt does not change. */
+const REFUSALS: Readonly<Record<number, string>> = {
+  2: 'it does not accept the client id',
+  4: 'user name or password are wrong',
+  5: 'this client is not allowed to connect',
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'it does not accept the client id',
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'user name or password are wrong',
+  [REASONS.NOT_AUTHORIZED]: 'this client is not allowed to connect',
+  [REASONS.BANNED]: 'this client is banned',
+  [REASONS.BAD_AUTHENTICATION_METHOD]: 'it asks for another way to log in',
+}
+
+export class RemoteBroker {
+  readonly #options: RemoteBrokerOptions
+  /** 'asking': CONNECT has left, and has no answer. 'subscribing': it has one. */
+  #state: 'connecting' | 'asking' | 'subscribing' | 'connected' | 'waiting' | 'closed' = 'waiting'
+  #link: PacketLink | null = null
+  #intake: Intake | null = null
+  #alarm: Alarm | null = null
+  #failures = 0
+  /** Monotonic time of the last CONNACK. */
+  #acceptedAt = 0
+  #shortConnections = 0
+  #hasSubscribed = false
+  #receivedAtPing = 0
+  #keepAliveSeconds = KEEPALIVE_SECONDS
+  readonly #old: OldSubscriptions
+  readonly #choice: VersionChoice
+
+  constructor(options: RemoteBrokerOptions) {
+    this.#options = options
+    this.#old = new OldSubscriptions(options.filters)
+    this.#choice = new VersionChoice(options.version)
+    this.#connect()
+  }
+
+  /** Reads no more, and disconnects when what was read is acknowledged, or after `patienceMs`. */
+  close(patienceMs: number): Promise<void> {
+    const { clock } = this.#options
+    this.#alarm?.cancel()
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
+        this.#state = 'closed'
+        this.#link?.end()
+        resolve()
+      }
+      if (this.#state !== 'connected') finish()
+      else {
+        const late = clock.at(clock.monotonic() + patienceMs, finish)
+        this.#intake!.drain(() => {
+          late.cancel()
+          finish()
+        })
+      }
+    })
+  }
+
+  /** A message came by this connection that no route matches. */
+  unrouted(topic: string): void {
+    if (this.#state !== 'closed') this.#old.end(topic, this.#link!)
+  }
+
+  #connect(): void {
+    const { network, clock, format, address, forwarder, webSocket } = this.#options
+    this.#state = 'connecting'
+    const link = new PacketLink({
+      clock,
+      format,
+      maxPacketBytes: MAX_PACKET_BYTES,
+      received: (packet) => this.#received(packet),
+      closed: (reason) => this.#lost(link, reason ?? 'the broker closed the connection'),
+    })
+    this.#link = link
+    this.#old.connected()
+    this.#intake = new Intake(link, forwarder)
+    this.#alarm = clock.at(clock.monotonic() + CONNECT_TIMEOUT_MS, () =>
+      link.destroy(`no answer within ${CONNECT_TIMEOUT_MS / 1000} s`),
+    )
+    const opened = (): void => {
+      if (this.#state === 'connecting' && link === this.#link) this.#state = 'asking'
+    }
+    const call = webSocket && new Call(link, webSocket)
+    network.connect(address, call ?? link, (result) => {
+      if (isError(result)) link.closed(result)
+      else if (call !== undefined) call.begin(result, opened)
+      else {
+        opened()
+        link.attach(result)
+      }
+    })
+    if (this.#choice.version === 5) link.speakFive()
+    const { clientId, username, password } = this.#options
+    link.send({
+      cmd: 'connect',
+      protocolId: 'MQTT',
+      protocolVersion: link.version,
+      clientId,
+      clean: false,
+      keepalive: KEEPALIVE_SECONDS,
+      properties: {
+        sessionExpiryInterval: FOR_EVER,
+        receiveMaximum: RECEIVE_MAXIMUM,
+        topicAliasMaximum: MAX_TOPIC_ALIASES,
+      },
+      ...(username === undefined ? {} : { username }),
+      ...(password === undefined ? {} : { password: Buffer.from(password) }),
+    })
+  }
+
+  #received(packet: ReceivedPacket): void {
+    const { echoes, outflow } = this.#options
+    const link = this.#link!
+    switch (packet.cmd) {
+      case 'publish':
+        if (echoes.isEcho(packet, link.version)) this.#intake!.pass(packet)
+        else this.#intake!.take(packet)
+        break
+      case 'puback':
+        outflow?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
+        break
+      case 'connack':
+        this.#state = 'subscribing'
+        this.#acceptedAt = this.#options.clock.monotonic()
+        this.#answered(
+          packet.returnCode ?? packet.reasonCode ?? 0,
+          packet.sessionPresent,
+          packet.ofFive,
+        )
+        break
+      case 'unsuback':
+        this.#old.answered()
+        break
+      case 'suback':
+        this.#subscribed(packet.granted as readonly number[])
+        break
+      case 'disconnect':
+        link.destroy(
+          `the broker says ${reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString)}`,
+        )
+        break
+      default:
+    }
+  }
+
+  #answered(code: number, sessionPresent: boolean, properties: Properties = {}): void {
+    const link = this.#link!
+    const refusal = REFUSALS[code]
+    if (UNKNOWN_VERSION.includes(code)) {
+      if (this.#choice.refused()) this.#connectAnew()
+      else
+        this.#fail(`refuses the connection: it does not speak MQTT ${VERSION_NAMES[link.version]}.`)
+    } else if (refusal !== undefined) this.#fail(`refuses the connection: ${refusal}.`)
+    else if (code !== 0)
+      link.destroy(`the broker says ${reasonText(code, properties.reasonString)}`)
+    else if (!this.#choice.accepted()) this.#connectAnew()
+    else this.#accepted(sessionPresent, properties)
+  }
+
+  /** With another version, which is no trouble to be told. */
+  #connectAnew(): void {
+    this.#alarm?.cancel()
+    this.#link!.destroy(null)
+    this.#connect()
+  }
+
+  #accepted(sessionPresent: boolean, properties: Properties): void {
+    const { filters, outflow, retains } = this.#options
+    const link = this.#link!
+    if (link.version === 5) link.speakFive(properties)
+    this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
+    if (outflow !== undefined && properties.maximumQos === 0)
+      this.#fail('takes no messages of QoS 1.')
+    else if (retains && properties.retainAvailable === 0) this.#fail('retains no messages.')
+    // In MQTT 3.1.1 subscribing again brings every retained message again.
+    else if (filters.length === 0 || (sessionPresent && this.#hasSubscribed)) this.#ready()
+    else {
+      const subscriptions = filters.map((topic) => ({
+        topic,
+        qos: 1 as const,
+        nl: !isShared(topic),
+        // Without Retain As Published, the broker clears the flag of live messages.
+        rap: true,
+        rh: 1,
+      }))
+      link.send({ cmd: 'subscribe', messageId: SUBSCRIBE_ID, subscriptions })
+    }
+  }
+
+  #subscribed(granted: readonly number[]): void {
+    const refused = this.#options.filters.filter((_, index) => isFailure(granted[index] ?? 0))
+    if (refused.length > 0) this.#fail(`refuses the subscription to ${refused.join(', ')}.`)
+    else this.#ready()
+  }
+
+  #ready(): void {
+    const { echoes, say, changed, outflow } = this.#options
+    const link = this.#link!
+    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoes.crossing) {
+      const why = 'MQTT 3.1.1 does not tell our own messages there from others'
+      say('warn', `Nothing is taken from ${filter}: ${why}`)
+    }
+    this.#hasSubscribed = true
+    this.#state = 'connected'
+    this.#failures = 0
+    changed(null, VERSION_NAMES[link.version])
+    this.#keepAlive()
+    outflow?.connect(link)
+  }
+
+  /** Asks for a sign of life twice in the time that the broker waits for one of ours. */
+  #keepAlive(): void {
+    const { clock } = this.#options
+    const link = this.#link!
+    this.#alarm?.cancel()
+    this.#receivedAtPing = link.receivedCount
+    link.send({ cmd: 'pingreq' })
+    const next = clock.monotonic() + (this.#keepAliveSeconds / 2) * 1000
+    this.#alarm = clock.at(next, () => {
+      const isSilent = link.receivedCount === this.#receivedAtPing && !this.#intake!.isPaused()
+      if (isSilent) link.destroy('the broker is silent')
+      else this.#keepAlive()
+    })
+  }
+
+  #lost(link: PacketLink, reason: string): void {
+    if (link !== this.#link) return
+    const { clock, outflow, clientId } = this.#options
+    // A message that the broker closes the connection for is the outflow's to find.
+    const isShort =
+      this.#state === 'connected' &&
+      clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS &&
+      outflow?.hasUnacknowledged() !== true
+    this.#shortConnections = isShort ? this.#shortConnections + 1 : 0
+    const hasRival = this.#shortConnections >= RIVALRY_CONNECTIONS
+    outflow?.disconnect()
+    if (this.#state === 'closed') return
+    this.#alarm?.cancel()
+    if (this.#state === 'asking') this.#choice.unanswered()
+    this.#state = 'waiting'
+    const hint = `; another client may have the id ${clientId} too`
+    this.#options.changed(hasRival ? reason + hint : reason, VERSION_NAMES[link.version])
+    const wanted = hasRival ? Infinity : FIRST_RETRY_MS * 2 ** this.#failures++
+    const delay = Math.min(wanted, LAST_RETRY_MS)
+    this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
+  }
+
+  #fail(what: string): void {
+    const { host, port } = this.#options.address
+    this.#state = 'closed'
+    this.#alarm?.cancel()
+    this.#link!.end()
+    this.#options.failed(`The MQTT broker at ${host}:${port} ${what}`)
+  }
+}

@@ -1,0 +1,224 @@
+// Retained messages: the last one of each MQTT topic, for whoever subscribes later. They are kept
+// in a compacted topic, from which the next start reads them, and in memory.
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { RecordHeader } from '../../../protocol/records/index.ts'
+import type { Client, Producer, TopicPartition } from '../../client/index.ts'
+import { createCompacted, readCompacted } from './compacted-topic.ts'
+import { headersOf, headerText, isExpired, propertiesOf } from './headers.ts'
+import { hasExpiry, qosOf, SOURCE_HEADER, weightOf, withQos } from './headers.ts'
+import type { Source } from './inbox.ts'
+import { MAX_RETAINED_BYTES, MAX_RETAINED_MESSAGES } from './limits.ts'
+import { Replay, type ReplayRequest, type ReplayStore } from './replay.ts'
+import { RETAINED_TOPIC } from './routes.ts'
+import { textOf } from './topic-filter.ts'
+
+export interface RetainedOptions {
+  readonly clock: Clock
+  readonly client: Client
+  readonly producer: Producer
+  readonly warn: (line: string) => void
+  /** Whose ACLs count for a message that a device has published. */
+  readonly originOf: ReplayStore['originOf']
+  /** Returns the feed's state of a partition, or undefined if the feed does not read it. */
+  readonly feedSource: ReplayStore['feedSource']
+}
+
+export interface RetainedMessage {
+  readonly topic: string
+  readonly payload: Buffer
+  readonly qos: 0 | 1 | 2
+  /** Its properties. */
+  readonly headers: readonly RecordHeader[]
+  readonly timestamp: number
+  /** Of a record that a route has published: where it is from. */
+  readonly kafkaTopic?: string | undefined
+  /** Where its record is. Not stored, and neither is `publisher`. */
+  readonly position?: RecordPosition | undefined
+  /** The client id of a publisher that has a subscription with No Local. */
+  readonly publisher?: string | undefined
+}
+
+export interface RecordPosition extends TopicPartition {
+  readonly offset: number
+  /** No earlier than the record's timestamp. Distinguishes it from records of a recreated topic. */
+  readonly writtenAt: number
+  /** Set if the feed was reading the partition. */
+  readonly source?: Source
+}
+
+export interface Kept {
+  readonly message: RetainedMessage
+  /** The version of the topic's first message. The map of messages is ordered by it. */
+  readonly number: number
+  /** Increases with every retained message. */
+  readonly version: number
+}
+
+/** Counts the retained messages of one MQTT topic while any of them is on its way to Kafka. */
+export interface RetainedWrites {
+  started: number
+  settled: number
+  /** The value of `started` for the newest message that was kept. */
+  newestKept: number
+}
+
+/** Keeps a message, or nothing if it is null. Calls `done` when that is stored. */
+export type FinishRetain = (message: RetainedMessage | null, done: () => void) => void
+
+/** Expired messages are removed so often. Until then they only take room. */
+const SWEEP_MS = 60_000
+
+export class RetainedMessages {
+  readonly #options: RetainedOptions
+  readonly #messages = new Map<string, Kept>()
+  readonly #writes = new Map<string, RetainedWrites>()
+  #version = 0
+  #bytes = 0
+  #hasWarned = false
+  /** Set while a message has an expiry. */
+  #sweep: Alarm | null = null
+
+  constructor(options: RetainedOptions) {
+    this.#options = options
+  }
+
+  /** Makes the topic, or reads what it holds. Rejects with KafkaError, PeerError, ClientError. */
+  async load(): Promise<void> {
+    const { client } = this.#options
+    if (await createCompacted(client, RETAINED_TOPIC)) return
+    await readCompacted(client, RETAINED_TOPIC, ({ key, value, headers, timestamp }) => {
+      if (key === null) return
+      this.#set({
+        topic: textOf(key),
+        payload: Buffer.from(value ?? []),
+        qos: qosOf(headers),
+        headers: headersOf(propertiesOf(headers)),
+        timestamp,
+        kafkaTopic: headerText(headers, SOURCE_HEADER),
+      })
+    })
+  }
+
+  count(): number {
+    return this.#messages.size
+  }
+
+  /** The Kafka topic from which a route has made the retained message of an MQTT topic. */
+  sourceOf(topic: string): string | undefined {
+    return this.#messages.get(topic)?.message.kafkaTopic
+  }
+
+  close(): void {
+    this.#sweep?.cancel()
+  }
+
+  /** Announces a retained message whose record is being written. Writes to different partitions
+   * finish in any order, so a message is not kept once a later one of its topic has been. */
+  begin(topic: string): FinishRetain {
+    const writes = this.#writes.get(topic) ?? { started: 0, settled: 0, newestKept: 0 }
+    this.#writes.set(topic, writes)
+    const number = ++writes.started
+    return (message, done) => {
+      if (++writes.settled === writes.started) this.#writes.delete(topic)
+      if (message === null || number < writes.newestKept) return done()
+      writes.newestKept = number
+      this.keep(message, done)
+    }
+  }
+
+  /** Keeps a message; an empty one ends what its topic had. `done` is called when Kafka has it. */
+  keep(message: RetainedMessage, done: () => void): void {
+    if (!this.#hasRoomFor(message)) {
+      this.#warnOnce()
+      done()
+      return
+    }
+    this.#set(message)
+    this.#write(message, done)
+  }
+
+  #write(message: RetainedMessage, done: () => void): void {
+    const { topic, payload: value, qos, headers, timestamp, kafkaTopic } = message
+    const { producer, warn } = this.#options
+    const key = Buffer.from(topic)
+    const record = {
+      timestamp,
+      key,
+      value: value.length === 0 ? null : value,
+      headers: [...withQos(headers, qos)],
+      mayCreate: this.#makeAgain,
+    }
+    if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
+    producer.send(RETAINED_TOPIC, record, (error) => {
+      if (error !== null) warn(`${topic} is retained until the next start only: ${error.message}`)
+      done()
+    })
+  }
+
+  /** The topic was deleted. Made by its first record, it would not be compacted, and retention
+   * would delete the messages. */
+  readonly #makeAgain = async (): Promise<boolean> => {
+    if (await createCompacted(this.#options.client, RETAINED_TOPIC)) {
+      this.#options.warn(`${RETAINED_TOPIC} was deleted, and is written anew`)
+      for (const { message } of this.#messages.values()) this.#write(message, () => undefined)
+    }
+    return true
+  }
+
+  /** Those that a new subscription gets. */
+  replay(request: ReplayRequest): Replay {
+    const { originOf, feedSource } = this.#options
+    const state = { messages: this.#messages, writes: this.#writes, version: this.#version }
+    return new Replay({ ...state, originOf, feedSource }, request)
+  }
+
+  #hasRoomFor(message: RetainedMessage): boolean {
+    if (message.payload.length === 0) return true
+    const old = this.#messages.get(message.topic)
+    if (old === undefined && this.#messages.size >= MAX_RETAINED_MESSAGES) return false
+    return this.#bytes - sizeOf(old?.message) + sizeOf(message) <= MAX_RETAINED_BYTES
+  }
+
+  #set(message: RetainedMessage): void {
+    const { topic, payload } = message
+    const old = this.#messages.get(topic)
+    this.#bytes += sizeOf(message) - sizeOf(old?.message)
+    const version = ++this.#version
+    if (payload.length === 0) this.#messages.delete(topic)
+    else this.#messages.set(topic, { message, number: old?.number ?? version, version })
+    if (hasExpiry(message.headers)) this.#sweepLater()
+  }
+
+  #sweepLater(): void {
+    const { clock } = this.#options
+    this.#sweep ??= clock.at(clock.monotonic() + SWEEP_MS, () => {
+      this.#sweep = null
+      const ending = {
+        payload: Buffer.alloc(0),
+        qos: 1,
+        headers: [],
+        timestamp: clock.now(),
+      } as const
+      for (const [topic, { message }] of this.#messages) {
+        if (!hasExpiry(message.headers)) continue
+        const ageMs = ending.timestamp - message.timestamp
+        if (isExpired(propertiesOf(message.headers), ageMs))
+          this.keep({ ...ending, topic }, () => undefined)
+        else this.#sweepLater()
+      }
+    })
+  }
+
+  #warnOnce(): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    const limits = `${MAX_RETAINED_MESSAGES} messages or ${MAX_RETAINED_BYTES} bytes`
+    this.#options.warn(`${limits} are retained already: further topics are not`)
+  }
+}
+
+/** A topic's name may be far longer than its payload. */
+function sizeOf(message: RetainedMessage | undefined): number {
+  if (message === undefined || message.payload.length === 0) return 0
+  return message.topic.length + message.payload.length + weightOf(message.headers)
+}

@@ -1,0 +1,384 @@
+// What a broker remembers of a client by its id, over connections where it asks for that: its
+// subscriptions, and the messages of QoS 1 and 2 that it has not acknowledged. Sends them as fast
+// as the client takes them.
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import { ALL_RIGHTS, type Meter, type TopicRights } from './guard.ts'
+import { aged, isExpired } from './headers.ts'
+import { type Delivery, Inbox, type OutgoingMessage, type Places } from './inbox.ts'
+import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
+import { MAX_UNSENT_BYTES } from './limits.ts'
+import type { PacketLink } from './packet-link.ts'
+import { lowerQos, type Qos } from './publish.ts'
+import { Qos2Sender } from './qos2-sender.ts'
+import { isFailure, REASONS } from './reasons.ts'
+import { type RetainedReplay, wasReplayed } from './replay.ts'
+import { QOS_2_IDS, SendWindow } from './send-window.ts'
+import type { Share } from './share.ts'
+
+export interface SessionOptions {
+  readonly clock: Clock
+  readonly memory: InboxMemory
+  /** The session has become full, or is not any more. */
+  readonly fullness: (session: Session, isFull: boolean) => void
+  /** It has room for records that it has left in Kafka. */
+  readonly hungry: (session: Session) => void
+  /** A message was left out because the subscriber does not take them, or none so large. */
+  readonly dropped: () => void
+  readonly warn: (line: string) => void
+}
+
+/** How long a subscriber that takes nothing holds up the others. */
+const PATIENCE_MS = 2000
+/** How often a replay checks on retained messages that are still being written to Kafka. */
+const REPLAY_RETRY_MS = 100
+
+export class Session implements Subscriber {
+  readonly clientId: string
+  /** Who has logged in with it. */
+  readonly user: string
+  /** Of the connection that it had last. */
+  rights: TopicRights = ALL_RIGHTS
+  /** From where that connection came: ACLs may ask for it. */
+  host: string | undefined
+  /** By filter. */
+  readonly subscriptions = new Map<string, Subscription>()
+  /** The shared subscriptions of which it is a member. */
+  readonly shares = new Set<Share>()
+  readonly inbox: Inbox
+  /** How long it lasts without a connection. */
+  expirySeconds = 0
+  /** When its last connection ended, by the calendar; null while it has one. */
+  leftAt: number | null = null
+  /** The text in which it outlasts a restart; undefined when that may have changed. */
+  stored: string | undefined
+  /** Messages of QoS 2 that the device has not released yet. Those on their way to Kafka have a
+   * list of what waits for them: the device may send them again by another connection. */
+  readonly unreleased = new Map<number, 'in Kafka' | (() => void)[]>()
+  /** The session was restored, and the QoS 2 identifiers of the last run are not released yet. */
+  mayHoldOldIds = false
+  readonly #options: SessionOptions
+  #link: PacketLink | null = null
+  readonly #window = new SendWindow<Delivery>()
+  readonly #qos2: Qos2Sender
+  #hasWarnedOfQos1 = false
+  /** Retained messages that new subscriptions still have to get, by filter. */
+  readonly #replays = new Map<
+    string,
+    { readonly replay: RetainedReplay; readonly subscription: Subscription }
+  >()
+  #replayRetry: Alarm | null = null
+  #isFull = false
+  /** It was full for too long: until it has caught up it holds nobody up. */
+  #isLate = false
+  #alarm: Alarm | null = null
+  #meter: Meter | undefined
+  /** Set while its quota is exceeded: nothing is sent. */
+  #throttle: Alarm | null = null
+  /** Messages of QoS 0 in the queue. They wait there only for the end of a throttle. */
+  #queuedAtMostOnce = 0
+
+  constructor(clientId: string, user: string, options: SessionOptions) {
+    this.#options = options
+    this.clientId = clientId
+    this.user = user
+    this.inbox = new Inbox(options.memory, () => this.isConnected())
+    this.#qos2 = new Qos2Sender(options.clock, this.#window.items, () => this.progress())
+  }
+
+  isConnected(): boolean {
+    return this.#link !== null
+  }
+
+  /** Where its first message without an acknowledgement is, in each partition that has one. */
+  owed(): Places {
+    const sent = [...this.#window.items.values()]
+    return this.inbox.places(sent.filter(({ share }) => share === undefined))
+  }
+
+  /** By the rights of this moment. */
+  mayGet({ kafkaTopic, isForged }: OutgoingMessage): boolean {
+    if (kafkaTopic === null) return this.rights.maySeeStatistics?.() ?? true
+    return this.rights === ALL_RIGHTS || (!isForged && this.rights.mayRead(kafkaTopic))
+  }
+
+  /** The connection that the client has now; what was not acknowledged is sent again. */
+  connect(link: PacketLink, rights: TopicRights, meter: Meter | undefined): void {
+    this.#link = link
+    this.rights = rights
+    this.#meter = meter
+    this.#count(0)
+    this.#window.reopen(link.receiveMaximum)
+    for (const id of this.#window.items.keys()) {
+      if (this.#qos2.isReleased(id)) this.#window.skipResend(id)
+    }
+    this.progress()
+  }
+
+  disconnect(): void {
+    this.#link = null
+    this.#throttle?.cancel()
+    this.#throttle = null
+    this.#replayRetry?.cancel()
+    this.#replayRetry = null
+    this.#qos2.disconnect()
+    // A QoS 2 message stays with the member that it was sent to [MQTT-4.8.2-4].
+    const shared = [...this.#window.items].filter(([, { share, qos }]) => share && qos === 1)
+    for (const [messageId, delivery] of shared.toReversed()) {
+      this.#window.remove(messageId)
+      delivery.share!.giveBack(delivery)
+    }
+    for (const share of new Set(shared.map(([, delivery]) => delivery.share!))) share.progress()
+    this.inbox.spill()
+    this.#look()
+  }
+
+  /** Discards all messages. A QoS 2 message does not go to another member [MQTT-4.8.2-5]. */
+  end(): void {
+    this.disconnect()
+    for (const messageId of this.#window.items.keys()) this.#settle(messageId)
+    this.inbox.clear()
+  }
+
+  /** Adds a subscription, or replaces the one with the same filter. */
+  subscribe(subscription: Subscription): void {
+    this.subscriptions.set(subscription.filter, subscription)
+    if (subscription.qos !== 2 || !this.mayHoldOldIds) return
+    this.mayHoldOldIds = false
+    for (const id of QOS_2_IDS) this.#qos2.markStale(id)
+  }
+
+  /** `replay` is sent as the client takes it, from the next call of `progress` on. */
+  replay(subscription: Subscription, replay: RetainedReplay): void {
+    this.#replays.set(subscription.filter, { replay, subscription })
+  }
+
+  unsubscribe(filter: string): void {
+    this.subscriptions.delete(filter)
+    this.#replays.delete(filter)
+  }
+
+  offer(message: OutgoingMessage, matching: readonly Subscription[]): void {
+    if (!this.mayGet(message)) return
+    const isOwn = message.publisher === this.clientId
+    let wanting = isOwn ? matching.filter(({ noLocal }) => !noLocal) : matching
+    if (wanting.length === 0) return
+    for (const { replay, subscription } of this.#replays.values()) {
+      const older = replay.take(message)
+      if (older !== undefined && this.mayGet(older))
+        this.#deliver(deliveryOf(older, [subscription], true))
+    }
+    if (wanting.some(({ replayed }) => replayed.size > 0)) {
+      wanting = wanting.filter((subscription) => !wasReplayed(subscription, message))
+      if (wanting.length === 0) return
+    }
+    const retain = message.isRetained && wanting.some((one) => one.retainAsPublished)
+    this.#deliver(deliveryOf(message, wanting, retain))
+  }
+
+  /** Whether a message with this QoS can be sent at once. */
+  hasRoom(qos: Qos): boolean {
+    if (this.#link === null || this.#throttle !== null) return false
+    if (qos === 2 && this.#qos2.freeId() === undefined && !this.#qos2.isUnavailable()) return false
+    return this.#link.unsent() < MAX_UNSENT_BYTES && (qos === 0 || this.#window.hasRoom())
+  }
+
+  /** Returns the QoS to send a message with now: 1 instead of 2 while QoS 2 is unavailable. */
+  usableQos(qos: Qos): Qos {
+    if (qos !== 2 || !this.#qos2.isUnavailable()) return qos
+    if (!this.#hasWarnedOfQos1) {
+      this.#hasWarnedOfQos1 = true
+      this.#options.warn(
+        `Client ${this.clientId} has not responded to PUBREL with PUBCOMP. ` +
+          'Until it does, it gets QoS 2 messages with QoS 1',
+      )
+    }
+    return 1
+  }
+
+  #deliver(delivery: Delivery): void {
+    const isAtMostOnce = delivery.qos === 0
+    if (isAtMostOnce && this.#link === null) return
+    if (isAtMostOnce && this.#throttle === null && this.#queuedAtMostOnce === 0) {
+      if (this.#link!.unsent() < MAX_UNSENT_BYTES) this.transmit(delivery)
+      else this.#options.dropped()
+    } else if (this.inbox.add(delivery)) {
+      if (isAtMostOnce) this.#queuedAtMostOnce++
+      this.stored = undefined
+      this.#sendQueued()
+    } else this.#options.dropped()
+    this.#look()
+  }
+
+  /** Handles PUBACK. Returns false if the message was sent with QoS 2. */
+  acknowledged(messageId: number): boolean {
+    const qos = this.#window.items.get(messageId)?.qos
+    if (qos === 1) {
+      this.#settle(messageId)
+      this.progress()
+    }
+    return qos !== 2
+  }
+
+  /** Handles PUBREC. Returns false if the message was sent with QoS 1. */
+  received(messageId: number, reasonCode: number): boolean {
+    const delivery = this.#window.items.get(messageId)
+    if (delivery?.qos === 1) return false
+    if (isFailure(reasonCode)) {
+      this.#qos2.completed(messageId)
+      this.#settle(messageId)
+    } else if (delivery === undefined) {
+      const notFound = REASONS.PACKET_IDENTIFIER_NOT_FOUND
+      this.#link?.send({ cmd: 'pubrel', messageId, reasonCode: notFound })
+    } else {
+      this.#window.skipResend(messageId)
+      this.#qos2.received(messageId)
+      delivery.share?.settled(delivery)
+    }
+    this.progress()
+    return true
+  }
+
+  /** Handles PUBCOMP. */
+  completed(messageId: number): void {
+    if (this.#qos2.completed(messageId)) this.#settle(messageId)
+    this.progress()
+  }
+
+  #settle(messageId: number): void {
+    const delivery = this.#window.remove(messageId)
+    delivery?.share?.settled(delivery)
+  }
+
+  /** Gives up a message that cannot be resent. The client may have received it before. */
+  #abandon(messageId: number, qos: Qos): void {
+    this.#settle(messageId)
+    if (qos !== 2) return
+    this.#qos2.markStale(messageId)
+    this.#qos2.flush(this.#link!)
+  }
+
+  /** The client has taken something: more can be sent. */
+  progress(): void {
+    this.stored = undefined
+    this.#sendQueued()
+    this.#look()
+    if (this.inbox.isHungry()) this.#options.hungry(this)
+    for (const share of this.shares) share.progress()
+  }
+
+  #sendQueued(): void {
+    if (this.#link === null) return
+    this.#qos2.flush(this.#link)
+    this.#window.resend((delivery, messageId) => {
+      if (this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
+      else this.#abandon(messageId, delivery.qos)
+    })
+    const { waiting } = this.inbox
+    let count = 0
+    while (count < waiting.length && this.hasRoom(waiting[count]!.qos)) {
+      const delivery = waiting[count++]!
+      if (delivery.qos === 0) this.#queuedAtMostOnce--
+      this.transmit(delivery)
+    }
+    this.inbox.removeFirst(count)
+    if (waiting.length === 0) this.#sendRetained(this.#link)
+  }
+
+  /** Leaves room for live messages: a subscriber counts as slow for those alone. */
+  #sendRetained(link: PacketLink): void {
+    for (const [filter, { replay, subscription }] of this.#replays) {
+      while (this.#throttle === null && link.unsent() < MAX_UNSENT_BYTES / 2) {
+        if (!this.hasRoom(subscription.qos)) break
+        const message = replay.next()
+        if (message === undefined) {
+          if (replay.isWaiting?.() === true) this.#retryReplayLater()
+          else this.#replays.delete(filter)
+          break
+        }
+        this.transmit(deliveryOf(message, [subscription], true))
+      }
+    }
+  }
+
+  #retryReplayLater(): void {
+    const { clock } = this.#options
+    this.#replayRetry ??= clock.at(clock.monotonic() + REPLAY_RETRY_MS, () => {
+      this.#replayRetry = null
+      this.progress()
+    })
+  }
+
+  /** Sends a message for which there is room, unless it has expired or may not be read any more. */
+  transmit(delivery: Delivery): void {
+    const { message, qos, share } = delivery
+    const ageMs = this.#options.clock.now() - message.timestamp
+    if (!this.mayGet(message) || isExpired(message.properties, ageMs)) share?.settled(delivery)
+    else if (qos === 0) this.#send(delivery, 0, false)
+    else if (qos === 1) this.#send(delivery, this.#window.add(delivery), false)
+    else if (this.usableQos(qos) === 1) this.transmit({ ...delivery, qos: 1 })
+    else this.#send(delivery, this.#window.add(delivery, this.#qos2.freeId()), false)
+  }
+
+  #send({ message, qos, retain, ids }: Delivery, messageId: number, dup: boolean): void {
+    const { topic, payload, timestamp } = message
+    let ofFive = aged(message.properties, this.#options.clock.now() - timestamp)
+    if (ids !== undefined) ofFive = { ...ofFive, subscriptionIds: ids }
+    const link = this.#link!
+    const before = link.unsent()
+    if (link.publish({ topic, payload, qos, retain, dup, messageId, ofFive })) {
+      this.#count(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
+    } else {
+      // As if it had been sent [MQTT-3.1.2-25].
+      if (dup) this.#abandon(messageId, qos)
+      else this.#settle(messageId)
+      this.#options.dropped()
+    }
+  }
+
+  /** Counts bytes against the quota of the subscriber. */
+  #count(bytes: number): void {
+    const waitMs = this.#meter?.fetched(bytes) ?? 0
+    if (waitMs === 0) return
+    const { clock } = this.#options
+    this.#throttle?.cancel()
+    this.#throttle = clock.at(clock.monotonic() + waitMs, () => {
+      this.#throttle = null
+      this.progress()
+    })
+  }
+
+  /** A connected client that falls behind holds up the reading from Kafka, for a while. */
+  #look(): void {
+    const { inbox } = this
+    const isBehind = inbox.isFull() || (this.#link?.unsent() ?? 0) >= MAX_UNSENT_BYTES
+    if (inbox.unread.size > 0) this.#isLate = true
+    else if (!isBehind && inbox.waiting.length === 0) this.#isLate = false
+    const isFull = isBehind && this.#link !== null && !this.#isLate
+    if (isFull === this.#isFull) return
+    this.#isFull = isFull
+    this.#alarm?.cancel()
+    this.#alarm = null
+    if (isFull) {
+      const { clock } = this.#options
+      this.#alarm = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+        this.#isLate = true
+        this.#look()
+      })
+    }
+    this.#options.fullness(this, isFull)
+  }
+}
+
+function deliveryOf(
+  message: OutgoingMessage,
+  matching: readonly Subscription[],
+  retain: boolean,
+): Delivery {
+  let qos: Qos = 0
+  let ids: number[] | undefined
+  for (const subscription of matching) {
+    if (subscription.qos > qos) qos = lowerQos(subscription.qos, message.qos)
+    if (subscription.id !== 0) (ids ??= []).push(subscription.id)
+  }
+  return { message, qos, retain, ids }
+}

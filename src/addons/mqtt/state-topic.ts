@@ -1,0 +1,165 @@
+// What the port of one node remembers over a restart, as JSON texts by key in a compacted topic.
+// The topic is made when there is something to remember. It does not know what the texts mean.
+import type { Alarm } from '../../../base/clock.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { asError } from '../../client/errors.ts'
+import { type Client, hasCode, isOfOneRecord, type Producer } from '../../client/index.ts'
+import { createCompacted, readCompacted, untilKnown } from './compacted-topic.ts'
+import { SESSIONS_TOPIC } from './routes.ts'
+import { textOf } from './topic-filter.ts'
+
+export interface StateTopicOptions {
+  readonly client: Client
+  readonly producer: Producer
+  /** Ports of several nodes share the topic. */
+  readonly nodeId: number
+  /** Everything that is to be remembered at this moment. Changes are written in the order of their
+   * keys, and a crash may cut them off at any of them. */
+  readonly snapshot: () => ReadonlyMap<string, string>
+  readonly warn: (line: string) => void
+}
+
+/** After a crash subscribers get again what they have acknowledged within this time. */
+const SAVE_MS = 1000
+/** How long a device waits for a save. The leader of the topic may be gone for hours. */
+const PATIENCE_MS = 5000
+/** Where there are so many brokers: no port starts while the topic has no leader. */
+const REPLICAS = 3
+/** The active segment is not compacted, and a start reads all of it. */
+const SEGMENT_BYTES = 16 * 1024 * 1024
+
+export class StateTopic {
+  readonly #options: StateTopicOptions
+  readonly #prefix: string
+  /** What Kafka has. */
+  readonly #saved = new Map<string, string>()
+  #isThere = false
+  /** A record of the save under way has not found the topic. */
+  #isMissing = false
+  #saving: Promise<void> = Promise.resolve()
+  /** The save that has not taken its snapshot yet. */
+  #next: Promise<void> | null = null
+  #alarm: Alarm | null = null
+  #trouble: string | null = null
+  #isClosed = false
+
+  constructor(options: StateTopicOptions) {
+    this.#options = options
+    this.#prefix = `${options.nodeId}/`
+  }
+
+  /** What the last run has left. Rejects with KafkaError, PeerError, ClientError. */
+  async load(): Promise<ReadonlyMap<string, string>> {
+    const { client } = this.#options
+    const { topics } = await client.metadata([SESSIONS_TOPIC])
+    const missing: number[] = [errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED]
+    if (missing.includes(topics[0]!.errorCode)) return this.#saved
+    await readCompacted(client, SESSIONS_TOPIC, ({ key, value }) => {
+      const name = key === null ? '' : textOf(key)
+      if (!name.startsWith(this.#prefix)) return
+      if (value === null) this.#saved.delete(name.slice(this.#prefix.length))
+      else this.#saved.set(name.slice(this.#prefix.length), textOf(value))
+    })
+    this.#isThere = true
+    return this.#saved
+  }
+
+  /** Settles when Kafka has the state of this moment, has refused it, or takes too long. Later
+   * changes are saved every second. Never rejects. */
+  save(): Promise<void> {
+    if (this.#next !== null) return this.#next
+    const { client, warn } = this.#options
+    const { clock } = client
+    const saving = (this.#saving = this.#saving.then(() => {
+      this.#next = null
+      return this.#saveOnce()
+    }))
+    this.#next = new Promise((resolve) => {
+      const late = clock.at(clock.monotonic() + PATIENCE_MS, () => {
+        if (!this.#isClosed)
+          warn(`Changes of sessions wait in memory until ${SESSIONS_TOPIC} takes them`)
+        resolve()
+      })
+      void saving.then(() => {
+        late.cancel()
+        return resolve()
+      })
+    })
+    return this.#next
+  }
+
+  /** Saves a last time, unless nothing was ever saved: the state may not have been loaded. */
+  async close(): Promise<void> {
+    if (this.#alarm !== null) await this.save()
+    this.#isClosed = true
+    this.#alarm?.cancel()
+  }
+
+  async #saveOnce(): Promise<void> {
+    const { client, snapshot, warn } = this.#options
+    if (this.#isClosed) return
+    this.#alarm?.cancel()
+    const { clock } = client
+    this.#alarm = clock.at(clock.monotonic() + SAVE_MS, () => void this.save())
+    const now = snapshot()
+    const changed = [...now.keys()].filter((key) => now.get(key) !== this.#saved.get(key))
+    for (const key of this.#saved.keys()) if (!now.has(key)) changed.push(key)
+    if (changed.length === 0) return
+    try {
+      if (!this.#isThere) {
+        const { brokers } = await client.metadata([])
+        const settings = { 'segment.bytes': String(SEGMENT_BYTES) }
+        const replicas = brokers.length >= REPLICAS ? REPLICAS : undefined
+        await createCompacted(client, SESSIONS_TOPIC, settings, replicas)
+        await untilKnown(client, SESSIONS_TOPIC)
+        this.#isThere = true
+      }
+      await Promise.all(changed.toSorted().map((key) => this.#write(key, now.get(key))))
+      this.#trouble = null
+    } catch (error) {
+      const { message } = asError(error)
+      const isDeleted = this.#isMissing
+      this.#isMissing = false
+      // It was deleted: everything is written into a new one.
+      if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED)) {
+        this.#isThere = false
+        this.#saved.clear()
+      }
+      if (isDeleted) warn(`${SESSIONS_TOPIC} was deleted, and is written anew`)
+      else if (message !== this.#trouble && !this.#hasClosed()) {
+        warn(`Sessions are kept until the next start only: ${message}`)
+      }
+      this.#trouble = isDeleted ? null : message
+    }
+  }
+
+  readonly #refuseCreation = (): boolean => {
+    this.#isMissing = true
+    return false
+  }
+
+  #hasClosed(): boolean {
+    return this.#isClosed
+  }
+
+  #write(key: string, text: string | undefined): Promise<void> {
+    const { client, producer, warn } = this.#options
+    const record = {
+      timestamp: client.clock.now(),
+      key: Buffer.from(this.#prefix + key),
+      value: text === undefined ? null : Buffer.from(text),
+      partition: 0,
+      // A topic that is made by its first record is not compacted.
+      mayCreate: this.#refuseCreation,
+    }
+    return new Promise((resolve, reject) => {
+      producer.send(SESSIONS_TOPIC, record, (error) => {
+        if (error !== null && !isOfOneRecord(error)) return reject(error)
+        if (error !== null) warn(`${key} is kept until the next start only: ${error.message}`)
+        if (text === undefined) this.#saved.delete(key)
+        else this.#saved.set(key, text)
+        resolve()
+      })
+    })
+  }
+}

@@ -1,0 +1,106 @@
+// The texts in which sessions outlast a restart. No message is among them, only offsets:
+//
+//   session/CLIENT-ID   its user and host, its subscriptions, and `owed`: where its first message
+//                       without an acknowledgement is, in each partition that has one
+//   share/FILTER        `owed` of a shared subscription that has a member among them
+//   topic/NAME          how far the feed has offered that topic. A session has everything before,
+//                       except what it is owed
+//
+// The keys of topics sort last, so a crash between two records repeats messages and loses none.
+import type { TopicPartition } from '../../client/index.ts'
+import type { Progress } from './feed.ts'
+import type { Places, Source, SubscriptionOptions } from './inbox.ts'
+import type { Qos } from './publish.ts'
+
+export const SESSION_KEY = 'session/'
+export const SHARE_KEY = 'share/'
+export const TOPIC_KEY = 'topic/'
+
+export type StoredPlaces = readonly (readonly [topic: string, partition: number, offset: number])[]
+
+export interface StoredSubscription extends Partial<SubscriptionOptions> {
+  readonly filter: string
+  readonly qos: Qos
+  readonly since: StoredPlaces
+}
+
+export interface StoredSession {
+  readonly user: string
+  /** Of its last connection. */
+  readonly host?: string | undefined
+  readonly subscriptions: readonly StoredSubscription[]
+  readonly owed: StoredPlaces
+  /** Absent: it never expires. */
+  readonly expirySeconds?: number
+  /** Absent: it was connected, or never expires. */
+  readonly leftAt?: number
+}
+
+export function storedPlaces(places: Places): StoredPlaces {
+  return [...places]
+    .filter(([source]) => !source.isGone)
+    .map(([{ topic, partition }, offset]) => [topic, partition, offset])
+}
+
+export function restoredPlaces(
+  stored: StoredPlaces,
+  sourceOf: (partition: TopicPartition) => Source | undefined,
+): Map<Source, number> {
+  const places = new Map<Source, number>()
+  for (const [topic, partition, offset] of stored) {
+    const source = sourceOf({ topic, partition })
+    // An offset ahead of the feed is one of an earlier topic of that name.
+    if (source !== undefined) places.set(source, Math.min(offset, source.next))
+  }
+  return places
+}
+
+/** undefined: somebody else has written it. */
+export function readProgress(text: string): Progress | undefined {
+  const { topicId, offsets } = fieldsOf(text)
+  if (typeof topicId !== 'string' || typeof offsets !== 'object' || !offsets) return undefined
+  const isOffset = ([at, offset]: [string, unknown]): boolean => /^\d+$/.test(at) && isCount(offset)
+  if (!Object.entries(offsets).every(isOffset)) return undefined
+  return { topicId, offsets: offsets as Progress['offsets'] }
+}
+
+/** undefined: somebody else has written it. */
+export function readSession(text: string): StoredSession | undefined {
+  const found = fieldsOf(text)
+  const { user, host = '', subscriptions, owed, expirySeconds = 0, leftAt = 0 } = found
+  if (!isCount(expirySeconds) || typeof leftAt !== 'number' || typeof host !== 'string')
+    return undefined
+  if (typeof user !== 'string' || !arePlaces(owed) || !Array.isArray(subscriptions)) {
+    return undefined
+  }
+  const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
+    const { filter, qos, since, id = 0 } = one ?? {}
+    const isQos = qos === 0 || qos === 1 || qos === 2
+    return typeof filter === 'string' && isQos && arePlaces(since) && isCount(id)
+  })
+  return areWhole ? (found as unknown as StoredSession) : undefined
+}
+
+/** undefined: somebody else has written it. */
+export function readShare(text: string): StoredPlaces | undefined {
+  const { owed } = fieldsOf(text)
+  return arePlaces(owed) ? owed : undefined
+}
+
+function fieldsOf(text: string): Record<string, unknown> {
+  try {
+    return (JSON.parse(text) as Record<string, unknown> | null) ?? {}
+  } catch {
+    return {}
+  }
+}
+
+function arePlaces(value: unknown): value is StoredPlaces {
+  const isPlace = (one: unknown): boolean =>
+    Array.isArray(one) && typeof one[0] === 'string' && isCount(one[1]) && isCount(one[2])
+  return Array.isArray(value) && value.every(isPlace)
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0
+}

@@ -1,0 +1,299 @@
+// MQTT over WebSockets (RFC 6455), of either side. On the port of all devices the first byte of a
+// connection says whether it is one. Frames are passed on as their bytes come and are never
+// collected, so the limits of packets are the only ones needed. It does not know what the bytes
+// mean.
+import { pushAll } from '../../../base/arrays.ts'
+import type { Random } from '../../../base/random.ts'
+import type { Socket, SocketEvents } from '../../net/network.ts'
+import { MAX_HANDSHAKE_BYTES, MAX_UNSENT_BYTES } from './limits.ts'
+import type { PacketLink, Transport } from './packet-link.ts'
+import { answerHandshake, askHandshake, refusalIn, refuse, type WebPlace } from './web-handshake.ts'
+
+export interface DoorwayOptions {
+  /** The sites whose pages get in, besides those of this machine. */
+  readonly origins: readonly string[]
+  readonly refused: (why: string) => void
+}
+
+export interface CallOptions extends WebPlace {
+  /** For the key of the request and the masks of frames. */
+  readonly random: Random
+}
+
+/** Of `GET`. As the first byte of MQTT it would be a PUBACK with reserved flags. */
+const G = 0x47
+const [CONTINUATION, BINARY, CLOSE, PING, PONG] = [0, 2, 8, 9, 10]
+const FINAL = 0x80
+const MASKED = 0x80
+const MASK_BYTES = 4
+const KEY_BYTES = 16
+const MAX_CONTROL_BYTES = 125
+const [NORMAL_CLOSURE, PROTOCOL_ERROR, UNSUPPORTED_DATA] = [1000, 1002, 1003]
+const NOTHING: Buffer = Buffer.alloc(0)
+const NO_MASK: Buffer = Buffer.alloc(MASK_BYTES)
+
+/** The events of a device's socket, for its link or for a WebSocket before that. */
+export class Doorway implements SocketEvents {
+  readonly #socket: Socket
+  readonly #link: PacketLink
+  readonly #options: DoorwayOptions
+  #reader: Pick<SocketEvents, 'bytes'> | undefined
+
+  constructor(socket: Socket, link: PacketLink, options: DoorwayOptions) {
+    this.#socket = socket
+    this.#link = link
+    this.#options = options
+  }
+
+  bytes(chunk: Buffer): void {
+    if (chunk.length === 0) return
+    this.#reader ??=
+      chunk[0] === G ? new WebSocket(this.#socket, this.#link, this.#side()) : this.#link
+    this.#reader.bytes(chunk)
+  }
+
+  #side(): Side {
+    const greeted = (head: string | undefined): boolean => {
+      const { response, refusal } =
+        head === undefined
+          ? refuse('431 Request Header Fields Too Large', 'the request is too long')
+          : answerHandshake(head, this.#options.origins)
+      this.#socket.send([Buffer.from(response, 'latin1')])
+      if (refusal === undefined) return true
+      this.#options.refused(refusal)
+      this.#link.end()
+      return false
+    }
+    return { greeted }
+  }
+
+  drained(): void {
+    this.#link.drained()
+  }
+
+  ended(): void {
+    this.#link.ended()
+  }
+
+  closed(error: Error | null): void {
+    this.#link.closed(error)
+  }
+}
+
+/** The events of a socket on which a client asks for a WebSocket. */
+export class Call implements SocketEvents {
+  readonly #link: PacketLink
+  readonly #options: CallOptions
+  #webSocket: WebSocket | undefined
+
+  constructor(link: PacketLink, options: CallOptions) {
+    this.#link = link
+    this.#options = options
+  }
+
+  /** The link's packets wait until the server has agreed, and `opened` is called. */
+  begin(socket: Socket, opened: () => void): void {
+    const { random } = this.#options
+    const key = Buffer.from(random.bytes(KEY_BYTES)).toString('base64')
+    socket.send([Buffer.from(askHandshake(this.#options, key), 'latin1')])
+    const greeted = (head: string | undefined): boolean => {
+      const refusal = refusalIn(head ?? 'too many bytes', key)
+      if (refusal === undefined) opened()
+      else this.#link.destroy(refusal)
+      return refusal === undefined
+    }
+    this.#webSocket = new WebSocket(socket, this.#link, { greeted, random })
+  }
+
+  bytes(chunk: Buffer): void {
+    this.#webSocket?.bytes(chunk)
+  }
+
+  drained(): void {
+    this.#link.drained()
+  }
+
+  ended(): void {
+    this.#link.ended()
+  }
+
+  closed(error: Error | null): void {
+    this.#link.closed(error)
+  }
+}
+
+/** What server and client do differently. */
+interface Side {
+  /** Takes the peer's HTTP up to its empty line; undefined if that is too long. False: it has
+   * closed the link. */
+  readonly greeted: (head: string | undefined) => boolean
+  /** Of a client, which masks its frames. */
+  readonly random?: Random
+}
+
+/** A frame whose payload has not all come. */
+interface Frame {
+  readonly opcode: number
+  readonly mask: Buffer
+  readonly length: number
+  /** Bytes of the payload that have come. */
+  seen: number
+  /** Those of a control frame. */
+  readonly kept: Buffer[]
+}
+
+class WebSocket implements Transport {
+  readonly #socket: Socket
+  readonly #link: PacketLink
+  readonly #side: Side
+  /** What the link has sent during the handshake: the CONNECT of a client. */
+  readonly #early: Buffer[] = []
+  /** 'closing': a frame that closes has been sent, and nothing follows it. */
+  #state: 'handshake' | 'open' | 'closing' = 'handshake'
+  /** The beginning of the handshake, or of the head of a frame. */
+  #rest = NOTHING
+  #frame: Frame | null = null
+  /** The last frame of data was not the final one of its message. */
+  #isFragmented = false
+
+  constructor(socket: Socket, link: PacketLink, side: Side) {
+    this.#socket = socket
+    this.#link = link
+    this.#side = side
+    link.attach(this)
+  }
+
+  get unsent(): number {
+    return this.#socket.unsent
+  }
+
+  send(parts: readonly Buffer[]): void {
+    if (this.#state === 'handshake') pushAll(this.#early, parts)
+    else this.#sendFrame(BINARY, parts)
+  }
+
+  pause(): void {
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    this.#socket.resume()
+  }
+
+  end(): void {
+    this.#close(NORMAL_CLOSURE)
+    this.#socket.end()
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+
+  bytes(chunk: Buffer): void {
+    let bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
+    this.#rest = NOTHING
+    while (bytes.length > 0 && this.#state !== 'closing' && !this.#link.isClosed()) {
+      const used = this.#state === 'handshake' ? this.#readHttp(bytes) : this.#readFrame(bytes)
+      if (used === 0) {
+        this.#rest = Buffer.from(bytes)
+        return
+      }
+      bytes = bytes.subarray(used)
+    }
+  }
+
+  /** Returns how many bytes it has used; 0 when it needs more. */
+  #readHttp(bytes: Buffer): number {
+    const end = bytes.subarray(0, MAX_HANDSHAKE_BYTES).indexOf('\r\n\r\n')
+    if (end < 0 && bytes.length < MAX_HANDSHAKE_BYTES) return 0
+    if (this.#side.greeted(end < 0 ? undefined : bytes.toString('latin1', 0, end))) {
+      this.#state = 'open'
+      if (this.#early.length > 0) this.send(this.#early.splice(0))
+    }
+    return end + 4
+  }
+
+  /** Returns how many bytes it has used; 0 when it needs more. */
+  #readFrame(bytes: Buffer): number {
+    const headBytes = this.#frame === null ? this.#readHead(bytes) : 0
+    const frame = this.#frame
+    if (frame === null) return headBytes
+    const { opcode, mask, length, seen, kept } = frame
+    const count = Math.min(length - seen, bytes.length - headBytes)
+    const payload = Buffer.allocUnsafe(count)
+    for (let index = 0; index < count; index++) {
+      payload[index] = bytes[headBytes + index]! ^ mask[(seen + index) & 3]!
+    }
+    frame.seen += count
+    if (frame.seen === length) this.#frame = null
+    if (opcode < CLOSE) this.#link.bytes(payload)
+    else {
+      kept.push(payload)
+      if (frame.seen === length) this.#control(opcode, kept)
+    }
+    return headBytes + count
+  }
+
+  /** Begins a frame. Returns the size of its head; 0 when that is not whole or is wrong. */
+  #readHead(bytes: Buffer): number {
+    if (bytes.length < 2) return 0
+    const [first, second] = [bytes[0]!, bytes[1]!]
+    const [opcode, isFinal, short] = [first & 0x7f, first >= FINAL, second & 0x7f]
+    const maskBytes = this.#side.random === undefined ? MASK_BYTES : 0
+    if (second >= MASKED !== maskBytes > 0) {
+      const rule = maskBytes > 0 ? 'a client has a mask' : 'a server has no mask'
+      return this.#fail(PROTOCOL_ERROR, `a frame of ${rule}`)
+    }
+    if (opcode === 1)
+      return this.#fail(UNSUPPORTED_DATA, 'MQTT comes in binary frames [MQTT-6.0.0-1]')
+    const isControl = opcode === CLOSE || opcode === PING || opcode === PONG
+    const isRight = isControl
+      ? isFinal && short <= MAX_CONTROL_BYTES
+      : opcode === (this.#isFragmented ? CONTINUATION : BINARY)
+    if (!isRight) return this.#fail(PROTOCOL_ERROR, 'a frame of the WebSocket is malformed')
+    const maskAt = short === 127 ? 10 : short === 126 ? 4 : 2
+    if (bytes.length < maskAt + maskBytes) return 0
+    let length = short === 126 ? bytes.readUInt16BE(2) : short
+    if (short === 127) length = Number(bytes.readBigUInt64BE(2))
+    if (!isControl) this.#isFragmented = !isFinal
+    const mask = maskBytes > 0 ? Buffer.from(bytes.subarray(maskAt, maskAt + maskBytes)) : NO_MASK
+    this.#frame = { opcode, mask, length, seen: 0, kept: [] }
+    return maskAt + maskBytes
+  }
+
+  #control(opcode: number, payload: readonly Buffer[]): void {
+    if (opcode === CLOSE) {
+      this.#close(NORMAL_CLOSURE)
+      this.#link.ended()
+    }
+    // A peer that takes nothing would make the answers pile up.
+    if (opcode === PING && this.unsent < MAX_UNSENT_BYTES) this.#sendFrame(PONG, payload)
+  }
+
+  #fail(status: number, reason: string): 0 {
+    this.#close(status)
+    this.#link.destroy(reason)
+    return 0
+  }
+
+  #close(status: number): void {
+    this.#sendFrame(CLOSE, [Buffer.of(status >>> 8, status & 0xff)])
+    this.#state = 'closing'
+  }
+
+  #sendFrame(opcode: number, parts: readonly Buffer[]): void {
+    if (this.#state !== 'open') return
+    const length = parts.reduce((sum, part) => sum + part.length, 0)
+    const head = Buffer.alloc(length < 126 ? 2 : length < 65_536 ? 4 : 10)
+    head[0] = FINAL | opcode
+    head[1] = head.length === 2 ? length : head.length === 4 ? 126 : 127
+    if (head.length === 4) head.writeUInt16BE(length, 2)
+    else if (head.length === 10) head.writeUInt32BE(length, 6)
+    const { random } = this.#side
+    if (random === undefined) return this.#socket.send([head, ...parts])
+    const [mask, payload] = [Buffer.from(random.bytes(MASK_BYTES)), Buffer.concat(parts)]
+    for (let index = 0; index < length; index++) payload[index]! ^= mask[index & 3]!
+    head[1] |= MASKED
+    this.#socket.send([head, mask, payload])
+  }
+}

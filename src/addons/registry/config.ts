@@ -1,0 +1,62 @@
+// Config and mode of a subject or a context: their fields and words.
+import type { JsonObject } from '../../net/rest/exchange.ts'
+import { readMetadata, readRuleSet } from './contracts.ts'
+import { optional, text, truth } from './fields.ts'
+import { refusal } from './refusals.ts'
+
+export const LEVELS = [
+  'NONE',
+  'BACKWARD',
+  'BACKWARD_TRANSITIVE',
+  'FORWARD',
+  'FORWARD_TRANSITIVE',
+  'FULL',
+  'FULL_TRANSITIVE',
+] as const
+export type Level = (typeof LEVELS)[number]
+
+export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const
+export type Mode = (typeof MODES)[number]
+
+const FIELDS = {
+  alias: text,
+  aliasForDeks: text,
+  normalize: truth,
+  validateFields: truth,
+  validateNewSchemas: truth,
+  validateRules: truth,
+  compatibilityLevel: readLevel,
+  compatibilityPolicy: text,
+  compatibilityGroup: text,
+  defaultMetadata: readMetadata,
+  overrideMetadata: readMetadata,
+  defaultRuleSet: readRuleSet,
+  overrideRuleSet: readRuleSet,
+}
+
+/** Has only the fields that are set. */
+export type Config = { readonly [Name in keyof typeof FIELDS]?: ReturnType<(typeof FIELDS)[Name]> }
+
+/** Throws RestError. */
+export function readConfig(from: JsonObject): Config {
+  const fields = Object.entries(FIELDS).map(([name, read]) => {
+    return [name, optional<unknown>(from, name, read)] as const
+  })
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined && value !== ''))
+}
+
+/** In any case. Throws RestError. */
+export function readLevel(value: unknown, name: string): Level {
+  const word = text(value, name).toUpperCase()
+  const found = LEVELS.find((level) => level === word)
+  if (found !== undefined) return found
+  throw refusal('invalidCompatibility', `The compatibility has to be one of ${LEVELS.join(', ')}.`)
+}
+
+/** In any case. Throws RestError. */
+export function readMode(value: unknown, name: string): Mode {
+  const word = text(value, name).toUpperCase()
+  const found = MODES.find((mode) => mode === word)
+  if (found !== undefined) return found
+  throw refusal('invalidMode', `The mode has to be one of ${MODES.join(', ')}.`)
+}

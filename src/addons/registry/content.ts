@@ -1,0 +1,82 @@
+// What an id stands for: the text of a schema with its type, references, metadata and rules. And
+// its GUID, which is the same in every registry.
+import { createHash } from 'node:crypto'
+import type { JsonObject } from '../../net/rest/exchange.ts'
+import { type Metadata, readMetadata, readRuleSet, type RuleSet, rulesOf } from './contracts.ts'
+import { listOf, object, optional, sortedEntries, text, whole } from './fields.ts'
+
+export interface Reference {
+  readonly name: string
+  /** Without a context it is in that of the schema that refers to it. */
+  readonly subject: string
+  readonly version: number
+}
+
+export interface Content {
+  /** Another registry may have stored a type that this one cannot parse. */
+  readonly schemaType: string
+  readonly references: readonly Reference[]
+  readonly metadata: Metadata | undefined
+  readonly ruleSet: RuleSet | undefined
+  readonly schema: string
+}
+
+/** Of a request or a record. Throws RestError. */
+export function readContent(from: JsonObject): Content {
+  return {
+    schemaType: optional(from, 'schemaType', text) || 'AVRO',
+    references: optional(from, 'references', listOf(readReference)) ?? [],
+    metadata: optional(from, 'metadata', readMetadata),
+    ruleSet: optional(from, 'ruleSet', readRuleSet),
+    schema: optional(from, 'schema', text) ?? '',
+  }
+}
+
+function readReference(value: unknown, where: string): Reference {
+  const { name, subject, version } = object(value, where)
+  return {
+    name: text(name, `${where}.name`),
+    subject: text(subject, `${where}.subject`),
+    version: whole(version, `${where}.version`),
+  }
+}
+
+export function isSameContent(one: Content, other: Content): boolean {
+  return one.schema === other.schema && besidesText(one) === besidesText(other)
+}
+
+export function besidesText({ schemaType, references, metadata, ruleSet }: Content): string {
+  return JSON.stringify([schemaType, references, metadata, ruleSet])
+}
+
+/** MD5 over the parts in the order of Confluent's registry, written as a UUID. Records name it in
+ * a header, so it has to stay the same when one registry takes the topic over from the other. */
+export function guidOf({ schema, references, metadata, ruleSet }: Content): string {
+  const hash = createHash('md5').update(schema)
+  const add = (...parts: (string | undefined)[]): void => void hash.update(parts.join(''))
+  for (const { name, subject, version } of references) {
+    add(name, subject)
+    const bytes = Buffer.alloc(4)
+    bytes.writeInt32BE(version)
+    hash.update(bytes)
+  }
+  if (metadata !== undefined) {
+    const pairs = [...sortedEntries(metadata.tags), ...sortedEntries(metadata.properties)]
+    add(PRESENT, pairs.flat(2).join(''), metadata.sensitive?.join(''))
+  }
+  if (ruleSet !== undefined) add(PRESENT)
+  for (const rule of rulesOf(ruleSet)) {
+    add(rule.name, rule.doc, rule.kind, rule.mode, rule.type, rule.tags?.join(''))
+    add(sortedEntries(rule.params).flat().join(''), rule.expr, rule.onSuccess, rule.onFailure)
+    if (rule.disabled) add(PRESENT)
+  }
+  add(ruleSet?.enableAt)
+  return asUuid(hash.digest('hex'))
+}
+
+const PRESENT = '\u0001'
+
+/** Of 32 hexadecimal digits; a UUID stays as it is. */
+export function asUuid(hex: string): string {
+  return hex.toLowerCase().replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5')
+}

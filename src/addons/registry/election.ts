@@ -1,0 +1,251 @@
+// Which of the registries of one topic writes. They are the members of a group with the protocol
+// "sr" of Confluent's registry, so both programs can be in it: the eligible one with the smallest
+// URL leads. Members are static, so that one which restarts does not wait for its old session.
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
+import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
+import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
+import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { coordinatorOf } from '../../client/admin.ts'
+import { Client, type ClientOptions } from '../../client/client.ts'
+import { KafkaError } from '../../client/errors.ts'
+import { isJsonObject } from '../../net/rest/exchange.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { Conditions } from './conditions.ts'
+import { messageOf, refusal } from './refusals.ts'
+
+/** Where the other registries reach one. */
+export interface Identity {
+  readonly scheme: string
+  readonly host: string
+  readonly port: number
+  readonly isEligible: boolean
+}
+
+export interface ElectionOptions {
+  readonly groupId: string
+  readonly identity: Identity
+  readonly log: Logger
+}
+
+export interface Term {
+  readonly leader: Identity
+  readonly isOwn: boolean
+}
+
+const SESSION_MS = 10_000
+const HEARTBEAT_MS = 1000
+const REBALANCE_MS = 15_000
+const RETRY_MS = 200
+const LEAVE_MS = 1000
+const DUPLICATE_URLS = 1
+
+export function urlOf({ scheme, host, port }: Omit<Identity, 'isEligible'>): string {
+  return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+export class Election {
+  readonly #options: ElectionOptions
+  readonly #clientOptions: ClientOptions
+  readonly #client: Client
+  readonly #conditions: Conditions
+  readonly #member: { readonly groupId: string; memberId: string; readonly groupInstanceId: string }
+  #state: 'running' | 'fenced' | 'closed' = 'running'
+  #coordinator: number | undefined
+  #term: Term | undefined
+  /** The coordinator keeps this member until then at least. */
+  #sessionEnd = 0
+  #problem = 'the election has not ended'
+
+  constructor(client: ClientOptions, options: ElectionOptions) {
+    const { groupId, identity } = options
+    this.#options = options
+    this.#clientOptions = client
+    this.#client = new Client(client)
+    this.#conditions = new Conditions(client.clock)
+    // A member that comes back under its name keeps its old metadata, so the name says all of it.
+    const name = `${urlOf(identity)}${identity.isEligible ? '' : '-follower'}`
+    this.#member = { groupId, memberId: '', groupInstanceId: name.replaceAll(/[^\w.-]+/g, '-') }
+    // Ends with close(), and never rejects.
+    void this.#run()
+  }
+
+  /** A new object for each election. undefined: this member is sure of no leader. */
+  term(): Term | undefined {
+    return this.#client.clock.monotonic() < this.#sessionEnd ? this.#term : undefined
+  }
+
+  /** Waits for a term that `fits`. Rejects with RestError. */
+  async awaited(deadline: number, fits: (term: Term) => boolean): Promise<Term> {
+    const found = (): Term | undefined => [this.term()].find((term) => term && fits(term))
+    await this.#conditions.until(() => found() !== undefined || this.#state !== 'running', deadline)
+    const term = found()
+    if (term !== undefined) return term
+    const why = this.term() === undefined ? this.#problem : 'the registries disagree about it'
+    throw refusal('unknownLeader', `No registry is known that writes: ${why}.`)
+  }
+
+  async close(): Promise<void> {
+    const isMember = this.#state === 'running' && this.#member.memberId !== ''
+    this.#state = 'closed'
+    this.#end('this registry stops')
+    await this.#client.close()
+    if (!isMember || this.#coordinator === undefined) return
+    // The first connection may have been waiting for a JoinGroup.
+    const client = new Client({ ...this.#clientOptions, requestTimeoutMs: LEAVE_MS })
+    const { groupId, ...member } = this.#member
+    await client
+      .send(LeaveGroup, { groupId, members: [member] }, { to: this.#coordinator })
+      // The session ends by itself.
+      .catch(() => undefined)
+    await client.close()
+  }
+
+  async #run(): Promise<void> {
+    const { log, groupId } = this.#options
+    let generationId: number | undefined
+    while (this.#state === 'running') {
+      try {
+        this.#coordinator ??= await coordinatorOf(this.#client, groupId)
+        generationId ??= await this.#join(this.#coordinator)
+        await this.#heartbeat(this.#coordinator, generationId)
+        await this.#pause(HEARTBEAT_MS)
+      } catch (error) {
+        const { errorCode, code } = error as Partial<KafkaError>
+        const { isRetriable = code !== 'UNSUPPORTED_VERSION' } = error as Partial<KafkaError>
+        const why = messageOf(error)
+        if (errorCode === errors.FENCED_INSTANCE_ID) return this.#fenced()
+        if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#member.memberId = ''
+        if (errorCode !== undefined && REJOINS.includes(errorCode)) {
+          generationId = undefined
+          this.#end('the election has not ended')
+          continue
+        }
+        if (!isRetriable && why !== this.#problem) log.error('The registry cannot elect', { why })
+        this.#problem = why
+        this.#coordinator = undefined
+        await this.#pause(isRetriable ? RETRY_MS : HEARTBEAT_MS)
+      }
+    }
+  }
+
+  #pause(ms: number): Promise<boolean> {
+    const deadline = this.#client.clock.monotonic() + ms
+    return this.#conditions.until(() => this.#state !== 'running', deadline)
+  }
+
+  async #join(to: number): Promise<number> {
+    const { identity, log } = this.#options
+    const draft = {
+      ...this.#member,
+      sessionTimeoutMs: SESSION_MS,
+      rebalanceTimeoutMs: REBALANCE_MS,
+      protocolType: 'sr',
+      protocols: [{ name: 'v0', metadata: Buffer.from(JSON.stringify(fieldsOf(identity))) }],
+    }
+    // Members of Confluent's registry may take five minutes.
+    const joined = await this.#client.send(JoinGroup, draft, { to, timeoutMs: 305_000 })
+    this.#check(joined.errorCode)
+    const { memberId, generationId, protocolName } = joined
+    this.#member.memberId = memberId
+    const assigns = joined.leader === memberId && !joined.skipAssignment
+    const assignments = assigns ? assignmentsOf(joined.members) : []
+    const sync = { ...this.#member, generationId, protocolType: 'sr', protocolName, assignments }
+    const synced = await this.#client.send(SyncGroup, sync, { to })
+    this.#check(synced.errorCode)
+    const { error, master_identity: fields } = objectIn(synced.assignment)
+    const leader = error === DUPLICATE_URLS ? undefined : identityOf(fields)
+    if (leader === undefined) {
+      this.#end(error === DUPLICATE_URLS ? 'two of them have the same URL' : 'none is eligible')
+      log.warn('The registries have no leader', { why: this.#problem })
+    } else {
+      const isOwn = urlOf(leader) === urlOf(identity)
+      // It holds from the first heartbeat on.
+      this.#term = { leader, isOwn }
+      log[isOwn && joined.members.length === 1 ? 'debug' : 'info']('The registries have a leader', {
+        leader: urlOf(leader),
+      })
+    }
+    return generationId
+  }
+
+  async #heartbeat(to: number, generationId: number): Promise<void> {
+    const sentAt = this.#client.clock.monotonic()
+    const draft = { ...this.#member, generationId }
+    this.#check(
+      (await this.#client.send(Heartbeat, draft, { to, timeoutMs: SESSION_MS / 2 })).errorCode,
+    )
+    this.#sessionEnd = sentAt + SESSION_MS
+    this.#conditions.changed()
+  }
+
+  #check(errorCode: number): void {
+    if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `group ${this.#options.groupId}`)
+  }
+
+  /** Joining again would fence the other one, and both would write in between. */
+  #fenced(): void {
+    const why = `another one has the same URL ${urlOf(this.#options.identity)}`
+    this.#state = 'fenced'
+    this.#end(`${why}; give each its own host name and restart this one`)
+    this.#options.log.error('This registry only reads from now on', { why })
+  }
+
+  #end(problem: string): void {
+    this.#term = undefined
+    this.#sessionEnd = 0
+    this.#problem = problem
+    this.#conditions.changed()
+  }
+}
+
+const REJOINS: readonly number[] = [
+  errors.REBALANCE_IN_PROGRESS,
+  errors.ILLEGAL_GENERATION,
+  errors.UNKNOWN_MEMBER_ID,
+]
+
+function assignmentsOf(
+  members: ResponseOf<typeof JoinGroup>['members'],
+): { memberId: string; assignment: Uint8Array }[] {
+  const known = members.flatMap(({ memberId, metadata }) => {
+    const identity = identityOf(objectIn(metadata))
+    return identity === undefined ? [] : [{ memberId, identity, url: urlOf(identity) }]
+  })
+  const [first] = known
+    .filter(({ identity }) => identity.isEligible)
+    .sort((one, other) => (one.url < other.url ? -1 : 1))
+  const hasDuplicates = new Set(known.map(({ url }) => url)).size < known.length
+  const fields = {
+    error: hasDuplicates ? DUPLICATE_URLS : 0,
+    master: first?.memberId,
+    master_identity: first && fieldsOf(first.identity),
+    version: 1,
+  }
+  const assignment = Buffer.from(JSON.stringify(fields))
+  return members.map(({ memberId }) => ({ memberId, assignment }))
+}
+
+function fieldsOf({ host, port, isEligible, scheme }: Identity): object {
+  return { host, port, master_eligibility: isEligible, scheme, version: 1 }
+}
+
+function identityOf(fields: unknown): Identity | undefined {
+  if (!isJsonObject(fields)) return undefined
+  const { host, port, scheme = 'http', master_eligibility: isEligible } = fields
+  if (typeof host !== 'string' || typeof port !== 'number' || typeof scheme !== 'string') {
+    return undefined
+  }
+  return { host, port, scheme, isEligible: isEligible === true }
+}
+
+/** Empty for what is no JSON object: such a member is none of the registries. */
+function objectIn(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = JSON.parse(Buffer.from(bytes).toString())
+    return isJsonObject(value) ? value : {}
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,83 @@
+// Parses and compares schemas in a thread, so that a large one holds up neither look-ups nor the
+// broker of the same process. The thread is started for the first job and ends when it is idle.
+import { Worker } from 'node:worker_threads'
+import { isError } from '../../../base/built-in-types.ts'
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { Examiner, Job, Outcome } from './examination.ts'
+import { messageOf, refusal } from './refusals.ts'
+import { Turns } from './turns.ts'
+
+/** The formats bound their own work; this is for a fault in those bounds. On an overloaded machine
+ * the start of the thread alone has taken ten seconds, and a refusal ends a connector's task. */
+const JOB_MS = 60_000
+const IDLE_MS = 30_000
+const HEAP_MB = 512
+
+const IN_THREAD = `
+const { parentPort, workerData } = require('node:worker_threads')
+const { examine } = require(workerData)
+parentPort.on('message', (job) => parentPort.postMessage(examine(job)))`
+
+export class ExaminerThread implements Examiner {
+  readonly #program: string
+  readonly #clock: Clock
+  readonly #turns = new Turns('schemas wait to be parsed')
+  #worker: Worker | undefined
+  #alarm: Alarm | undefined
+  #settle: ((result: Outcome | Error) => void) | undefined
+
+  /** `program` is a built file that exports `examine`. */
+  constructor(program: string, clock: Clock) {
+    this.#program = program
+    this.#clock = clock
+  }
+
+  examine(job: Job): Promise<Outcome> {
+    return this.#turns.take(async () => {
+      const result = await new Promise<Outcome | Error>((resolve) => {
+        this.#settle = resolve
+        this.#endAfter(JOB_MS, `it took more than ${JOB_MS / 1000} seconds`)
+        this.#worker ??= this.#started()
+        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no window
+        this.#worker.postMessage(job)
+      })
+      this.#endAfter(IDLE_MS, 'its thread was idle')
+      if (isError(result)) throw result
+      return result
+    })
+  }
+
+  close(): void {
+    this.#end('the registry stops')
+  }
+
+  #started(): Worker {
+    const worker = new Worker(IN_THREAD, {
+      eval: true,
+      workerData: this.#program,
+      execArgv: [],
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
+    })
+    worker.on('message', (outcome: Outcome) => {
+      if (this.#worker === worker) this.#settle?.(outcome)
+    })
+    worker.on('error', (error) => {
+      if (this.#worker === worker) this.#end(messageOf(error))
+    })
+    worker.unref()
+    return worker
+  }
+
+  #endAfter(ms: number, why: string): void {
+    this.#alarm?.cancel()
+    this.#alarm = this.#clock.at(this.#clock.monotonic() + ms, () => this.#end(why))
+  }
+
+  #end(why: string): void {
+    this.#alarm?.cancel()
+    // Nothing waits for the end of the thread.
+    void this.#worker?.terminate()
+    this.#worker = undefined
+    this.#settle?.(refusal('storeFailed', `The schema could not be examined: ${why}.`))
+  }
+}

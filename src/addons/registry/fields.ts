@@ -1,0 +1,73 @@
+// Typed fields of a JSON object, from a request or from a record of the topic. As in Confluent's
+// registry, null is the same as a missing field, and unknown fields are ignored.
+import { isJsonObject, type JsonObject, RestError } from '../../net/rest/exchange.ts'
+
+/** Returns the value or throws RestError. `name` is for the message. */
+export type Reader<Value> = (value: unknown, name: string) => Value
+
+export function optional<Value>(
+  from: JsonObject,
+  name: string,
+  read: Reader<Value>,
+): Value | undefined {
+  const value = Object.hasOwn(from, name) ? from[name] : undefined
+  return value === undefined || value === null ? undefined : read(value, name)
+}
+
+export function text(value: unknown, name: string): string {
+  if (typeof value === 'string') return value
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
+  throw wrong(name, 'a string')
+}
+
+export function whole(value: unknown, name: string): number {
+  const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value
+  if (typeof number === 'number' && number === (number | 0)) return number
+  throw wrong(name, 'a whole number of 32 bits')
+}
+
+export function truth(value: unknown, name: string): boolean {
+  if (value === true || value === 'true') return true
+  if (value === false || value === 'false') return false
+  throw wrong(name, 'true or false')
+}
+
+export function object(value: unknown, name: string): JsonObject {
+  if (isJsonObject(value)) return value
+  throw wrong(name, 'an object')
+}
+
+export function oneOf<const Word extends string>(words: readonly Word[]): Reader<Word> {
+  return (value, name) => {
+    const found = words.find((word) => word === value)
+    if (found === undefined) throw wrong(name, `one of ${words.join(', ')}`)
+    return found
+  }
+}
+
+export function listOf<Value>(read: Reader<Value>): Reader<Value[]> {
+  return (value, name) => {
+    if (!Array.isArray(value)) throw wrong(name, 'a list')
+    return value.map((each, i) => read(each, `${name}[${i}]`))
+  }
+}
+
+export function mapOf<Value>(read: Reader<Value>): Reader<Record<string, Value>> {
+  return (value, name) =>
+    Object.fromEntries(
+      sortedEntries(object(value, name)).map(([key, each]) => [key, read(each, `${name}.${key}`)]),
+    )
+}
+
+export function sortedEntries<Value>(map: Readonly<Record<string, Value>> = {}): [string, Value][] {
+  return Object.entries(map).sort(([one], [other]) => (one < other ? -1 : 1))
+}
+
+/** undefined in place of a list or an object without entries, which Confluent's records omit. */
+export function unlessEmpty<Value extends object>(value: Value | undefined): Value | undefined {
+  return value === undefined || Object.keys(value).length === 0 ? undefined : value
+}
+
+function wrong(name: string, expected: string): RestError {
+  return new RestError(400, `The field ${name.slice(0, 100)} has to be ${expected}.`)
+}

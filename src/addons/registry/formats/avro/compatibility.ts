@@ -1,0 +1,158 @@
+// Whether one Avro schema reads what another wrote: the specification's "Schema Resolution", with
+// the verdicts of Apache Avro's SchemaCompatibility.
+import { ownValue } from '../../../../../base/own-value.ts'
+import type { Finding, Incompatibility, Sides } from '../comparison.ts'
+import { addBelow, asIncompatibilities, Effort } from '../comparison.ts'
+import { shortened } from '../refusal.ts'
+import type { AvroEnum, AvroNamed, AvroRecord, AvroType, AvroUnion } from './schema.ts'
+import { branchName, isNamed } from './schema.ts'
+
+export function avroIncompatibilities(
+  reader: AvroType,
+  writer: AvroType,
+  sides: Sides,
+): Incompatibility[] {
+  const found = new Comparison(sides).compare(reader, writer)
+  return asIncompatibilities(isNamed(reader) ? reader.name : 'value', found)
+}
+
+export function promotes(written: AvroType['kind'], read: AvroType['kind']): boolean {
+  return ownValue(PROMOTIONS, read)?.includes(written) === true
+}
+
+/** For each type of a reader, the other types that it reads. */
+const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
+  long: ['int'],
+  float: ['int', 'long'],
+  double: ['int', 'long', 'float'],
+  bytes: ['string'],
+  string: ['bytes'],
+}
+const NONE: readonly Finding[] = []
+
+class Comparison {
+  readonly #sides: Sides
+  readonly #effort = new Effort()
+  readonly #known = new Map<AvroNamed, Map<AvroNamed, readonly Finding[]>>()
+  readonly #unions = new Map<AvroUnion, Map<string, AvroType[]>>()
+
+  constructor(sides: Sides) {
+    this.#sides = sides
+  }
+
+  compare(reader: AvroType, writer: AvroType): readonly Finding[] {
+    return this.#effort.descend(() => {
+      const found: Finding[] = []
+      if (writer.kind === 'union') {
+        for (const branch of writer.branches) addBelow(found, '', this.compare(reader, branch))
+      } else if (reader.kind === 'union') return this.#intoUnion(reader, writer)
+      else if (reader.kind === 'array' && writer.kind === 'array') {
+        addBelow(found, '[]', this.compare(reader.items, writer.items))
+      } else if (reader.kind === 'map' && writer.kind === 'map') {
+        addBelow(found, '{}', this.compare(reader.values, writer.values))
+      } else if (reader.kind !== writer.kind) {
+        if (promotes(writer.kind, reader.kind)) return NONE
+        return [this.#differs('TYPE_MISMATCH', 'is', label(reader), label(writer))]
+      } else if (isNamed(reader) && isNamed(writer)) return this.#once(reader, writer)
+      return found
+    })
+  }
+
+  #intoUnion(reader: AvroUnion, writer: AvroType): readonly Finding[] {
+    const index = this.#indexOf(reader)
+    const keys = isNamed(writer) ? new Set([writer.name, writer.fullName]) : ['']
+    let nearest: readonly Finding[] | undefined
+    for (const branch of [...keys].flatMap((key) => index.get(key) ?? [])) {
+      const found = this.compare(branch, writer)
+      if (found.length === 0) return NONE
+      if (branch.kind === writer.kind) nearest ??= found
+    }
+    // A branch of the same kind and name says best what is wrong: which of its fields.
+    if (nearest !== undefined) return nearest
+    const { reader: reading, writer: writing } = this.#sides
+    const says = `can be ${label(writer)} in ${writing}, and its union in ${reading} has no such branch`
+    return [{ code: 'MISSING_UNION_BRANCH', path: '', says }]
+  }
+
+  /** Named branches by the names that they read; the others under the empty name. */
+  #indexOf(union: AvroUnion): ReadonlyMap<string, readonly AvroType[]> {
+    let index = this.#unions.get(union)
+    if (index !== undefined) return index
+    index = new Map()
+    for (const branch of union.branches) {
+      for (const key of isNamed(branch) ? [branch.name, ...branch.aliases] : ['']) {
+        this.#effort.spend(1)
+        if (index.get(key)?.push(branch) === undefined) index.set(key, [branch])
+      }
+    }
+    this.#unions.set(union, index)
+    return index
+  }
+
+  /** A pair that is met again while it is being compared counts as compatible. */
+  #once(reader: AvroNamed, writer: AvroNamed): readonly Finding[] {
+    const ofReader = this.#known.get(reader) ?? new Map<AvroNamed, readonly Finding[]>()
+    this.#known.set(reader, ofReader)
+    if (!ofReader.has(writer)) {
+      ofReader.set(writer, NONE)
+      ofReader.set(writer, this.#named(reader, writer))
+    }
+    const found = ofReader.get(writer)!
+    this.#effort.spend(found.length)
+    return found
+  }
+
+  #named(reader: AvroNamed, writer: AvroNamed): Finding[] {
+    const found: Finding[] = []
+    this.#effort.spend(reader.aliases.length)
+    if (reader.name !== writer.name && !reader.aliases.includes(writer.fullName)) {
+      found.push(this.#differs('NAME_MISMATCH', 'is named', reader.fullName, writer.fullName))
+    }
+    if (reader.kind === 'fixed' && writer.kind === 'fixed' && reader.size !== writer.size) {
+      found.push(
+        this.#differs('FIXED_SIZE_MISMATCH', 'has', `${reader.size} bytes`, `${writer.size}`),
+      )
+    }
+    if (reader.kind === 'enum' && writer.kind === 'enum') this.#symbols(reader, writer, found)
+    if (reader.kind === 'record' && writer.kind === 'record') this.#fields(reader, writer, found)
+    return found
+  }
+
+  #symbols(reader: AvroEnum, writer: AvroEnum, found: Finding[]): void {
+    this.#effort.spend(writer.symbols.length)
+    const missing = writer.symbols.filter((symbol) => !reader.indexes.has(symbol))
+    if (missing.length === 0 || reader.default !== undefined) return
+    const says =
+      `can be ${shortened(missing.join(', '))} in ${this.#sides.writer}, ` +
+      `and its enum in ${this.#sides.reader} has neither that nor a default`
+    found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', says })
+  }
+
+  #fields(reader: AvroRecord, writer: AvroRecord, found: Finding[]): void {
+    const { reader: reading, writer: writing } = this.#sides
+    for (const field of reader.fields.values()) {
+      this.#effort.spend(1 + field.aliases.length)
+      const step = `.${field.name}`
+      const names =
+        field.aliases.length > 0 ? new Set([field.name, ...field.aliases]) : [field.name]
+      const [written, second] = [...names].flatMap((name) => writer.fields.get(name) ?? [])
+      if (written === undefined) {
+        if (field.default !== undefined) continue
+        const says = `has no default in ${reading} and is missing from ${writing}`
+        addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', says }])
+      } else if (second !== undefined) {
+        const says = `stands for both ${written.name} and ${second.name} of ${writing}, by its aliases`
+        addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', says }])
+      } else addBelow(found, step, this.compare(field.type, written.type))
+    }
+  }
+
+  #differs(code: string, verb: string, read: string, written: string): Finding {
+    const { reader, writer } = this.#sides
+    return { code, path: '', says: `${verb} ${read} in ${reader} and ${written} in ${writer}` }
+  }
+}
+
+function label(type: AvroType): string {
+  return isNamed(type) ? `${type.kind} ${type.fullName}` : branchName(type)
+}

@@ -1,0 +1,360 @@
+// Whether one JSON Schema accepts everything that another does, by the rules of Confluent's
+// registry. They compare like with like and so refuse some harmless changes, and they do not look
+// at `format`, `if`, `contains` or `propertyNames`.
+import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
+import type { Finding, Incompatibility, Sides } from '../comparison.ts'
+import { addBelow, asIncompatibilities, ComparisonTooLarge, Effort } from '../comparison.ts'
+import { type JsonObject, jsonText } from '../json.ts'
+import { shortened } from '../refusal.ts'
+import type { JsonSchema, Subschema } from './document.ts'
+import { compareKeywords, namesOf } from './keywords.ts'
+import { type Shape, Shapes } from './shape.ts'
+
+export function jsonIncompatibilities(
+  reader: JsonSchema,
+  writer: JsonSchema,
+  sides: Sides,
+): Incompatibility[] {
+  const shared: Shared = {
+    effort: new Effort(),
+    known: new Map(),
+    assumed: new Set(),
+    isWrong: false,
+  }
+  const comparison = new Comparison(new Shapes(reader), new Shapes(writer), sides, shared)
+  for (;;) {
+    const found = comparison.compare(reader.root, writer.root)
+    if (found.length > 0 || !shared.isWrong) return asIncompatibilities('$', found)
+    // A recursive pair was taken as compatible and is not: what was built on that is done again.
+    shared.isWrong = false
+    for (const pairs of shared.known.values()) {
+      shared.effort.spend(pairs.size)
+      for (const [key, each] of pairs) if (each.length === 0) pairs.delete(key)
+    }
+  }
+}
+
+interface Shared {
+  readonly effort: Effort
+  readonly known: Map<Shape, Map<Shape, readonly Finding[]>>
+  /** The results of pairs that were asked for while they were still empty and being made. */
+  readonly assumed: Set<readonly Finding[]>
+  isWrong: boolean
+}
+
+type Part = Shape | Subschema
+/** What a schema says about the members or items that it does not list. */
+type Rest = 'open' | 'closed' | JsonObject
+
+const NONE: readonly Finding[] = []
+const EMPTY: JsonObject = new Map()
+
+class Comparison {
+  readonly #reader: Shapes
+  readonly #writer: Shapes
+  readonly #sides: Sides
+  readonly #shared: Shared
+
+  constructor(reader: Shapes, writer: Shapes, sides: Sides, shared: Shared) {
+    this.#reader = reader
+    this.#writer = writer
+    this.#sides = sides
+    this.#shared = shared
+  }
+
+  compare(readerPart: Part, writerPart: Part): readonly Finding[] {
+    const [reader, writer] = [this.#reader.of(readerPart), this.#writer.of(writerPart)]
+    const { effort, known, assumed } = this.#shared
+    const pairs = known.get(reader) ?? new Map<Shape, readonly Finding[]>()
+    const before = pairs.get(writer)
+    if (before !== undefined) {
+      effort.spend(1 + before.length)
+      assumed.add(before)
+      return before
+    }
+    const meanwhile: readonly Finding[] = []
+    known.set(reader, pairs.set(writer, meanwhile))
+    const found = effort.descend(() => this.#shapes(reader, writer))
+    if (found.length > 0 && assumed.has(meanwhile)) this.#shared.isWrong = true
+    pairs.set(writer, found)
+    // A new pair costs several times what a known one does.
+    effort.spend(3 + found.length)
+    return found
+  }
+
+  #shapes(reader: Shape, writer: Shape): readonly Finding[] {
+    if (reader.kind === 'anything' || writer.kind === 'nothing') return NONE
+    if (reader.kind === 'reference' || writer.kind === 'reference')
+      return this.compare(reader, writer)
+    if (reader.parts !== undefined && writer.parts !== undefined)
+      return this.#combinations(reader, writer)
+    const tried: (readonly Finding[])[] = []
+    const fits = (read: Part, written: Part) => {
+      const found = this.compare(read, written)
+      if (this.#reader.of(read).kind === this.#writer.of(written).kind) tried.push(found)
+      return found.length === 0
+    }
+    if (reader.parts !== undefined && (reader.kind !== 'allOf' || reader.parts.length === 1)) {
+      if (reader.parts.some((part) => fits(part, writer))) return NONE
+    } else if (
+      writer.parts !== undefined &&
+      (writer.kind === 'allOf' || writer.parts.length === 1)
+    ) {
+      if (writer.parts.some((part) => fits(reader, part))) return NONE
+    }
+    if (reader.kind !== writer.kind) {
+      // Kafka Connect changed the type of its decimals.
+      if ([reader, writer].every(({ keywords }) => keywords.get('connect.type') === 'bytes'))
+        return NONE
+      return tried.length === 1 ? tried[0]! : [this.#differs('TYPE_CHANGED', reader, writer)]
+    }
+    const found = compareKeywords(reader, writer, this.#sides, this.#shared.effort)
+    if (reader.kind === 'object') this.#objects(reader.keywords, writer.keywords, found)
+    if (reader.kind === 'array') this.#arrays(reader.keywords, writer.keywords, found)
+    if (reader.kind === 'not') {
+      const reversed = new Comparison(this.#writer, this.#reader, this.#sides, this.#shared)
+      if (reversed.compare(sub(writer.keywords, 'not')!, sub(reader.keywords, 'not')!).length > 0) {
+        found.push(
+          this.#finding('NOT_TYPE_EXTENDED', '', 'excludes more with "not" in %r than in %w'),
+        )
+      }
+    }
+    return found
+  }
+
+  #combinations(reader: Shape, writer: Shape): readonly Finding[] {
+    const [read, written] = [this.#distinct(reader.parts!), this.#distinct(writer.parts!)]
+    const [isReadSingle, isWrittenSingle] = [reader.parts!.length === 1, writer.parts!.length === 1]
+    const isComparable =
+      reader.kind === writer.kind ||
+      reader.kind === 'anyOf' ||
+      (isWrittenSingle && (isReadSingle || reader.kind === 'oneOf')) ||
+      (isReadSingle && writer.kind === 'allOf')
+    if (!isComparable) return [this.#differs('COMBINED_TYPE_CHANGED', reader, writer)]
+    if (read.length > written.length && reader.kind === 'allOf') {
+      return [
+        this.#finding('PRODUCT_TYPE_EXTENDED', '', 'must meet more conditions in %r than in %w'),
+      ]
+    }
+    if (read.length < written.length && writer.kind !== 'allOf') {
+      return [this.#finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives in %r than in %w')]
+    }
+    const partners = this.#match(read, written)
+    if (partners.size === Math.min(read.length, written.length)) return NONE
+    const matched = new Set(partners.values())
+    const alone = written.find((_, index) => !matched.has(index))!
+    const kind = this.#writer.of(alone).kind
+    const alike = read.filter(
+      (part, index) => !partners.has(index) && this.#reader.of(part).kind === kind,
+    )
+    const found = alike.length === 1 ? this.compare(alike[0]!, alone) : NONE
+    const says = `has a part (${kind}) in %w that no part of its ${reader.kind} in %r accepts`
+    return found.length > 0 ? found : [this.#finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', says)]
+  }
+
+  #distinct(parts: readonly Part[]): readonly Part[] {
+    const keyOf = (part: Part) => {
+      const key = part instanceof Map ? jsonText(part) : part
+      this.#shared.effort.spend(typeof key === 'string' ? 1 + key.length / 32 : 1)
+      return key
+    }
+    return parts.length < 2
+      ? parts
+      : [...new Map(parts.map((part) => [keyOf(part), part])).values()]
+  }
+
+  /** As many pairs as possible, each part in one at most: the written index for each read one. */
+  #match(read: readonly Part[], written: readonly Part[]): Map<number, number> {
+    const partners = new Map<number, number>()
+    // Parts mostly keep their order, so the search goes on behind the last partner.
+    let next = 0
+    const place = (index: number, seen: Set<number>): boolean =>
+      this.#shared.effort.descend(() => {
+        for (const mayDisplace of [false, true]) {
+          for (let step = 0, from = next; step < read.length; step++) {
+            const at = (from + step) % read.length
+            this.#shared.effort.spend(0.1)
+            if (seen.has(at) || partners.has(at) !== mayDisplace) continue
+            if (this.compare(read[at]!, written[index]!).length > 0) continue
+            if (mayDisplace && !place(partners.get(at)!, seen.add(at))) continue
+            partners.set(at, index)
+            next = at + 1
+            return true
+          }
+        }
+        return false
+      })
+    for (const index of written.keys()) place(index, new Set())
+    return partners
+  }
+
+  #objects(reader: JsonObject, writer: JsonObject, found: Finding[]): void {
+    const [read, written] = [members(reader, 'properties'), members(writer, 'properties')]
+    const [needed, promised] = [namesOf(reader.get('required')), namesOf(writer.get('required'))]
+    this.#shared.effort.spend(read.size + written.size + needed.size + promised.size)
+    for (const [name, before] of written) {
+      const [step, now] = [`.${shortened(name)}`, read.get(name)]
+      if (now !== undefined) addBelow(found, step, this.compare(now, before))
+      else if (this.#sides.isLenient !== true || restOf(reader, 'Properties') instanceof Map) {
+        addBelow(
+          found,
+          step,
+          this.#removed('PROPERTY', before, this.#restFor(name, reader, this.#reader)),
+        )
+      }
+    }
+    for (const [name, now] of read) {
+      const step = `.${shortened(name)}`
+      const hasDefault = this.#reader.of(now).keywords.has('default')
+      const isMissed = needed.has(name) && !hasDefault
+      if (written.has(name)) {
+        if (!isMissed || promised.has(name)) continue
+        found.push(
+          this.#finding('REQUIRED_ATTRIBUTE_ADDED', step, 'is required in %r and optional in %w'),
+        )
+        continue
+      }
+      const rest = this.#restFor(name, writer, this.#writer)
+      if (rest === 'open') {
+        if (
+          this.#reader.of(now).kind === 'anything' ||
+          (this.#sides.isLenient === true && !isMissed)
+        )
+          continue
+        const role = isMissed
+          ? 'REQUIRED_PROPERTY'
+          : needed.has(name)
+            ? 'REQUIRED_PROPERTY_WITH_DEFAULT'
+            : 'OPTIONAL_PROPERTY'
+        const says =
+          'is new in %r, and %w allows any value there, since its additionalProperties is not false'
+        found.push(this.#finding(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, says))
+        continue
+      }
+      if (rest !== 'closed') addBelow(found, step, this.compare(now, rest))
+      if (!isMissed) continue
+      const says = 'is required in %r without a default, and is missing from %w'
+      found.push(this.#finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, says))
+    }
+    const [dependent, before] = [dependentSchemas(reader), dependentSchemas(writer)]
+    this.#shared.effort.spend(dependent.size + before.size)
+    for (const [name, now] of dependent) {
+      const says = 'brings further conditions in %r that %w does not have'
+      if (before.has(name)) addBelow(found, '', this.compare(now, before.get(name)!))
+      else found.push(this.#finding('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, says))
+    }
+    for (const key of ['additional', 'unevaluated']) {
+      const [now, then] = [sub(reader, `${key}Properties`), sub(writer, `${key}Properties`)]
+      if (this.#sides.isLenient === true && !(now instanceof Map && then instanceof Map)) continue
+      addBelow(found, '.*', this.#others(`${key.toUpperCase()}_PROPERTIES`, now, then))
+    }
+  }
+
+  #restFor(name: string, schema: JsonObject, shapes: Shapes): Rest | Subschema {
+    const patterns = members(schema, 'patternProperties')
+    for (const [source, part] of patterns) {
+      try {
+        const spend = (steps: number) => this.#shared.effort.spend(steps / 4)
+        this.#shared.effort.spend(4)
+        if (shapes.schema.pattern(source)?.finds(name, spend) === true) return part
+      } catch (error) {
+        if (!(error instanceof MatchTooCostly)) throw error
+        throw new ComparisonTooLarge(`takes too many steps for the pattern ${shortened(source)}`)
+      }
+    }
+    const rest = restOf(schema, 'Properties')
+    return rest === 'open' && patterns.size > 0 ? 'closed' : rest
+  }
+
+  #arrays(readerKeywords: JsonObject, writerKeywords: JsonObject, found: Finding[]): void {
+    const [reader, writer] = [asTuple(readerKeywords), asTuple(writerKeywords)]
+    const [all, before] = [sub(reader, 'items'), sub(writer, 'items')]
+    if (all !== undefined && before !== undefined) addBelow(found, '[]', this.compare(all, before))
+    else if (all !== undefined) {
+      found.push(this.#finding('SCHEMA_ADDED', '[]', 'has a schema in %r and none in %w'))
+    }
+    const [read, written] = [reader, writer].map((each) => each.get('prefixItems') as Subschema[])
+    this.#shared.effort.spend(read!.length + written!.length)
+    for (let i = 0; i < Math.max(read!.length, written!.length); i++) {
+      const [step, now, then] = [`[${i}]`, read![i], written![i]]
+      const other = then ?? restOf(writer, 'Items')
+      if (now === undefined)
+        addBelow(found, step, this.#removed('ITEM', then!, restOf(reader, 'Items')))
+      else if (other === 'open') {
+        if (this.#reader.of(now).kind === 'anything') continue
+        const says = 'is new in %r, and %w allows any value there'
+        found.push(this.#finding('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, says))
+      } else if (other !== 'closed') addBelow(found, step, this.compare(now, other))
+    }
+    for (const key of ['additional', 'unevaluated']) {
+      const [now, then] = [sub(reader, `${key}Items`), sub(writer, `${key}Items`)]
+      addBelow(found, '[]', this.#others(`${key.toUpperCase()}_ITEMS`, now, then))
+    }
+  }
+
+  #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Finding[] {
+    if (rest === 'open' || written === false) return NONE
+    if (rest !== 'closed') return this.compare(rest, written)
+    const says = 'is in %w, and %r neither has it nor allows others'
+    return [this.#finding(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', says)]
+  }
+
+  #others(what: string, reader: Subschema = true, writer: Subschema = true): readonly Finding[] {
+    if (reader === true || writer === false) return NONE
+    if (reader !== false && writer !== true) return this.compare(reader, writer)
+    const [change, how] = reader === false ? ['REMOVED', 'forbidden'] : ['NARROWED', 'restricted']
+    return [
+      this.#finding(
+        `${what}_${change}`,
+        '',
+        `(what is not listed) is allowed in %w and ${how} in %r`,
+      ),
+    ]
+  }
+
+  #differs(code: string, reader: Shape, writer: Shape): Finding {
+    const label = ({ kind, isInteger }: Shape) => (isInteger === true ? 'integer' : kind)
+    return this.#finding(code, '', `is ${label(reader)} in %r and ${label(writer)} in %w`)
+  }
+
+  /** `%r` and `%w` stand for the reader and the writer. */
+  #finding(code: string, path: string, says: string): Finding {
+    const { reader, writer } = this.#sides
+    return {
+      code,
+      path,
+      says: says.replaceAll(/%[rw]/g, (side) => (side === '%r' ? reader : writer)),
+    }
+  }
+}
+
+function sub(schema: JsonObject, key: string): Subschema | undefined {
+  return schema.get(key) as Subschema | undefined
+}
+
+function members(schema: JsonObject, key: string): ReadonlyMap<string, Subschema> {
+  return (schema.get(key) ?? EMPTY) as Map<string, Subschema>
+}
+
+function dependentSchemas(schema: JsonObject): ReadonlyMap<string, Subschema> {
+  const all = [...members(schema, 'dependencies'), ...members(schema, 'dependentSchemas')]
+  return new Map(all.filter(([, value]) => !Array.isArray(value)))
+}
+
+function restOf(schema: JsonObject, of: 'Properties' | 'Items'): Rest {
+  const additional = sub(schema, `additional${of}`) ?? true
+  const rest = additional === true ? (sub(schema, `unevaluated${of}`) ?? true) : additional
+  return rest === true ? 'open' : rest === false ? 'closed' : rest
+}
+
+/** The keywords of all drafts as one: `prefixItems`, then `additionalItems`; `items` is for all. */
+function asTuple(schema: JsonObject): JsonObject {
+  const [items, prefix] = [schema.get('items'), schema.get('prefixItems')]
+  const tuple: JsonObject = new Map([
+    ['prefixItems', Array.isArray(items) ? items : (prefix ?? [])],
+  ])
+  for (const key of ['additionalItems', 'unevaluatedItems'])
+    if (schema.has(key)) tuple.set(key, schema.get(key)!)
+  if (items === undefined || Array.isArray(items) || items === true) return tuple
+  return tuple.set(prefix === undefined && items !== false ? 'items' : 'additionalItems', items)
+}

@@ -1,0 +1,319 @@
+// The store of a registry in a Kafka cluster: the elected registry writes to the topic, and the
+// others forward their changes to it. Either answers when it has read the change itself.
+import { errors } from '../../../protocol/errors.ts'
+import type { ClientOptions } from '../../client/client.ts'
+import { isPassing, type KafkaError } from '../../client/errors.ts'
+import type { Network } from '../../net/network.ts'
+import type { ClientTls } from '../../net/tls-network.ts'
+import { callRest } from '../../net/rest/call.ts'
+import { RestError, type RestReply, type RestRequest } from '../../net/rest/exchange.ts'
+import { Catalog } from './catalog.ts'
+import type { Change } from './changes.ts'
+import { Conditions } from './conditions.ts'
+import type { Level } from './config.ts'
+import { Election, type ElectionOptions, type Term, urlOf } from './election.ts'
+import { LateWrites } from './late-writes.ts'
+import { messageOf, refusal } from './refusals.ts'
+import { MEDIA_TYPE, type Store } from './registry.ts'
+import type { Decision } from './routes.ts'
+import { SchemasTopic, type TopicOptions } from './schemas-topic.ts'
+import { Turns } from './turns.ts'
+
+export interface KafkaStoreOptions extends TopicOptions, ElectionOptions {
+  readonly client: ClientOptions
+  /** Where no config says otherwise. */
+  readonly level: Level
+  /** Leads to the other registries. */
+  readonly network: Network
+  /** For those among them that speak HTTPS. */
+  readonly tls: () => ClientTls
+}
+
+/** For one request. Longer than the session of a leader that has died. */
+const PATIENCE_MS = 20_000
+/** For a question that this registry can also answer from what it has. */
+const CATCH_UP_MS = 1000
+const RETRY_MS = 250
+/** Confluent's registry sets it too. */
+const FORWARDED = 'x-forward'
+const NEVER_SENT = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']
+const TOO_LARGE: readonly unknown[] = [errors.MESSAGE_TOO_LARGE, errors.RECORD_LIST_TOO_LARGE]
+
+export class KafkaStore implements Store {
+  readonly catalog: Catalog
+  readonly topic: string
+  readonly #options: KafkaStoreOptions
+  readonly #topic: SchemasTopic
+  readonly #election: Election
+  readonly #lateWrites: LateWrites
+  readonly #turns = new Turns('changes wait')
+  readonly #conditions: Conditions
+  #state: 'loading' | 'serving' | 'closed' = 'loading'
+  /** Why the last attempt to load has failed. */
+  #failure: { readonly error: RestError; readonly isRetriable: boolean } | undefined
+  #clusterId = ''
+  /** In this term the catalog has every record that may ever be committed before the next write. */
+  #certainIn: Term | undefined
+  #isCorrectionDue = false
+
+  constructor(options: KafkaStoreOptions) {
+    this.#options = options
+    this.topic = options.topic
+    this.catalog = new Catalog(options.level)
+    this.#conditions = new Conditions(options.client.clock)
+    this.#lateWrites = new LateWrites(this.catalog)
+    const target = { apply: this.#apply.bind(this), forget: () => this.#forget() }
+    this.#topic = new SchemasTopic(target, options.client, options)
+    this.#election = new Election(options.client, options)
+    // Ends when it has loaded or is closed, and never rejects.
+    void this.#load()
+  }
+
+  readonly about = (): { clusterId: string; groupId: string } => ({
+    clusterId: this.#clusterId,
+    groupId: this.#options.groupId,
+  })
+
+  loaded(): Promise<void> | undefined {
+    return this.#state === 'serving' ? undefined : this.#awaitLoad(this.#after(PATIENCE_MS), true)
+  }
+
+  /** As `loaded`, for as long as the first attempt takes. */
+  started(): Promise<void> {
+    return this.#awaitLoad(Number.MAX_SAFE_INTEGER, false)
+  }
+
+  async caughtUp(): Promise<boolean> {
+    return !this.#isWriter() && this.#catchUpBriefly()
+  }
+
+  async change(
+    request: RestRequest,
+    decide: () => Decision | Promise<Decision>,
+  ): Promise<RestReply> {
+    const deadline = this.#after(PATIENCE_MS)
+    const isForwarded = request.headers[FORWARDED] === 'true'
+    let outage: RestError | undefined
+    for (;;) {
+      const term = await this.#election
+        .awaited(deadline, ({ isOwn }) => isOwn || !isForwarded)
+        // Without Kafka there is no election either. Report the cause.
+        .catch((error: RestError) => Promise.reject(outage ?? error))
+      const outcome = term.isOwn
+        ? await this.#writeInTurn(term, decide, deadline)
+        : await this.#forward(term, request, deadline)
+      if (outcome instanceof RestError) outage = outcome
+      else if (outcome !== undefined) return outcome
+    }
+  }
+
+  reset(): void {
+    this.#topic.rewind()
+  }
+
+  async close(): Promise<void> {
+    this.#state = 'closed'
+    this.#conditions.changed()
+    await this.#topic.close()
+    await this.#election.close()
+  }
+
+  #isWriter(): boolean {
+    return this.#certainIn !== undefined && this.#certainIn === this.#election.term()
+  }
+
+  #forget(): void {
+    this.#certainIn = undefined
+    this.catalog.forget()
+  }
+
+  #apply(change: Change, ts: number): boolean {
+    if (this.#lateWrites.apply(change, ts, this.#isWriter())) return true
+    const term = this.#election.term()
+    if (term?.isOwn === true && !this.#lateWrites.isEmpty && !this.#isCorrectionDue) {
+      this.#isCorrectionDue = true
+      // Never rejects.
+      void this.#correct(term)
+    }
+    return false
+  }
+
+  /** Each write begins with the corrections, so the next one makes up for a failure here. */
+  async #correct(term: Term): Promise<void> {
+    const nothing = (): Decision => ({ changes: [], reply: () => ({ body: '' }) })
+    try {
+      await this.#turns.take(() => {
+        this.#isCorrectionDue = false
+        return this.#write(term, nothing, this.#after(PATIENCE_MS))
+      })
+    } catch (error) {
+      this.#isCorrectionDue = false
+      if (this.#state === 'closed') return
+      this.#options.log.warn('A skipped record is not undone yet', { why: messageOf(error) })
+    }
+  }
+
+  async #load(): Promise<void> {
+    while (this.#state === 'loading') {
+      try {
+        this.#clusterId = await this.#topic.clusterId()
+        await this.#topic.catchUp(this.#after(3 * PATIENCE_MS))
+        if (this.#state === 'loading') this.#state = 'serving'
+      } catch (error) {
+        if (this.#state !== 'loading') return
+        const failure = asRefusal(error)
+        if (failure.message !== this.#failure?.error.message) {
+          this.#options.log.error('The registry cannot read its topic', { why: failure.message })
+        }
+        this.#failure = { error: failure, isRetriable: isPassing(error) }
+        this.#conditions.changed()
+        await this.#pause(4 * RETRY_MS)
+      }
+    }
+    this.#conditions.changed()
+  }
+
+  async #awaitLoad(deadline: number, waitsForRetries: boolean): Promise<void> {
+    const isDecided = (): boolean =>
+      this.#state !== 'loading' ||
+      (this.#failure !== undefined && !(waitsForRetries && this.#failure.isRetriable))
+    await this.#conditions.until(isDecided, deadline)
+    if (this.#state === 'serving') return
+    throw (
+      this.#failure?.error ?? refusal('timedOut', `The registry has not read ${this.topic} yet.`)
+    )
+  }
+
+  /** As `#write`. Returns an error instead of throwing it if the change can be tried again. */
+  async #writeInTurn(
+    term: Term,
+    decide: () => Decision | Promise<Decision>,
+    deadline: number,
+  ): Promise<RestReply | RestError | undefined> {
+    let isDecided = false
+    const decideOnce = (): Decision | Promise<Decision> => {
+      isDecided = true
+      return decide()
+    }
+    try {
+      return await this.#turns.take(() => this.#write(term, decideOnce, deadline))
+    } catch (error) {
+      // After the decision its records may have reached the topic, so it must not be repeated.
+      const mayRetry = !isDecided && this.#state !== 'closed' && this.#after(RETRY_MS) < deadline
+      if (!mayRetry || !isPassing((error as Error).cause)) throw error
+      await this.#pause(RETRY_MS)
+      return asRefusal(error)
+    }
+  }
+
+  /** undefined: the term has ended, and nothing was written. */
+  async #write(
+    term: Term,
+    decide: () => Decision | Promise<Decision>,
+    deadline: number,
+  ): Promise<RestReply | undefined> {
+    if (this.#after(0) >= deadline) throw refusal('timedOut', 'Earlier changes took too long.')
+    if (this.#election.term() !== term) return undefined
+    await this.#stored(async () => {
+      const isNew = await this.#topic.ensure(deadline)
+      await this.#topic.catchUp(deadline)
+      // A write of the last leader, or one that has failed here, may not be committed yet.
+      if (!isNew && this.#certainIn !== term)
+        await this.#topic.append([this.catalog.noop()], deadline)
+      this.#certainIn = term
+      if (!this.#lateWrites.isEmpty && this.#isWriter())
+        await this.#topic.append(this.#lateWrites.corrections(), deadline)
+    })
+    const { changes, reply } = await decide()
+    if (this.#election.term() !== term) return undefined
+    // A change that is being written is waited for, however long the decision has taken.
+    const readBy = this.#after(PATIENCE_MS)
+    if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, readBy))
+    return reply()
+  }
+
+  async #stored(run: () => Promise<void>): Promise<void> {
+    try {
+      await run()
+    } catch (error) {
+      this.#certainIn = undefined
+      throw asRefusal(error)
+    }
+  }
+
+  /** undefined: the leader was not reached, and there is time for another attempt. */
+  async #forward(
+    { leader }: Term,
+    { method, target, headers, body }: RestRequest,
+    deadline: number,
+  ): Promise<RestReply | undefined> {
+    const { network, client, tls, identity } = this.#options
+    const { authorization } = headers
+    // Whoever may join the group can name itself the leader. Only a certificate proves more.
+    if (authorization !== undefined && identity.scheme === 'https' && leader.scheme !== 'https') {
+      const why = 'a login is not passed on without TLS'
+      throw refusal('forwardingFailed', `The registry at ${urlOf(leader)} writes, and ${why}.`)
+    }
+    try {
+      const { status, body: text } = await callRest(
+        { network, clock: client.clock },
+        {
+          to: { host: leader.host, port: leader.port },
+          tls: leader.scheme === 'https' ? tls() : undefined,
+          method,
+          target,
+          headers: {
+            'content-type': MEDIA_TYPE,
+            [FORWARDED]: 'true',
+            ...(authorization !== undefined && { authorization }),
+          },
+          body,
+          timeoutMs: PATIENCE_MS + CATCH_UP_MS,
+        },
+      )
+      if (status < 300) await this.#catchUpBriefly()
+      return { status, body: text }
+    } catch (error) {
+      const isUnsent = NEVER_SENT.includes((error as { readonly code?: string }).code ?? '')
+      if (!isUnsent || this.#after(RETRY_MS) >= deadline) {
+        const why = `${urlOf(leader)}, which writes, did not answer: ${messageOf(error)}`
+        throw refusal('forwardingFailed', `The registry at ${why}.`)
+      }
+      await this.#pause(RETRY_MS)
+      return undefined
+    }
+  }
+
+  /** Without a cluster the registry goes on with what it has. */
+  async #catchUpBriefly(): Promise<boolean> {
+    const deadline = this.#after(CATCH_UP_MS)
+    let hasCaughtUp: boolean | undefined
+    const ended = (isDone: boolean): void => {
+      hasCaughtUp = isDone
+      this.#conditions.changed()
+    }
+    this.#topic.catchUp(deadline).then(
+      () => ended(true),
+      () => ended(false),
+    )
+    await this.#conditions.until(() => hasCaughtUp !== undefined, deadline)
+    return hasCaughtUp === true
+  }
+
+  #pause(ms: number): Promise<boolean> {
+    return this.#conditions.until(() => this.#state === 'closed', this.#after(ms))
+  }
+
+  #after(ms: number): number {
+    return this.#options.client.clock.monotonic() + ms
+  }
+}
+
+function asRefusal(error: unknown): RestError {
+  if (error instanceof RestError) return error
+  if (TOO_LARGE.includes((error as Partial<KafkaError>).errorCode)) {
+    return refusal('schemaTooLarge', "The schema is over the topic's max.message.bytes.")
+  }
+  const failure = refusal('storeFailed', `Kafka did not serve the registry: ${messageOf(error)}.`)
+  return Object.assign(failure, { cause: error })
+}

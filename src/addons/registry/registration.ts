@@ -1,0 +1,286 @@
+// Registering a schema, finding it under a subject, and testing it against earlier versions. It
+// decides which records to write and writes none.
+import type { JsonObject } from '../../net/rest/exchange.ts'
+import { type Catalog, LATEST, type Version } from './catalog.ts'
+import type { Change } from './changes.ts'
+import { besidesText, type Content, isSameContent, readContent } from './content.ts'
+import {
+  checkContractSize,
+  checkRuleSet,
+  mergedMetadata,
+  mergedRuleSets,
+  versionIn,
+  withVersion,
+} from './contracts.ts'
+import { earlierSpelling } from './earlier-spelling.ts'
+import { optional, whole } from './fields.ts'
+import { refusal } from './refusals.ts'
+import type { SchemaTexts } from './schema-texts.ts'
+import { refuseReadOnly } from './settings.ts'
+import { contextOf } from './subject-names.ts'
+
+export interface Offer {
+  readonly subject: string
+  readonly content: Content
+  /** Only an import names one. */
+  readonly id: number | undefined
+  /** 0: any that has this schema, else the next. LATEST: the latest if it has it, else the next. */
+  readonly version: number
+  readonly normalize: boolean
+}
+
+export interface Registered {
+  readonly version: number
+  readonly id: number
+  readonly content: Content
+  /** Empty where the version is there already. */
+  readonly changes: readonly Change[]
+}
+
+/** Kafka's default limit of a batch is a little more. */
+const MOST_SCHEMA_BYTES = 1024 * 1024
+/** Of ids and of versions. */
+const MOST_NUMBER = 2 ** 31 - 1
+
+/** Throws RestError. */
+export function readOffer(subject: string, body: JsonObject, normalize: boolean): Offer {
+  checkContractSize(body['metadata'], body['ruleSet'])
+  const content = readContent(body)
+  checkRuleSet(content.ruleSet)
+  if (Buffer.byteLength(content.schema) > MOST_SCHEMA_BYTES) {
+    throw refusal('schemaTooLarge', `The schema is over ${MOST_SCHEMA_BYTES} bytes.`)
+  }
+  const id = optional(body, 'id', whole) ?? -1
+  const version = Math.max(optional(body, 'version', whole) ?? 0, LATEST)
+  return { subject, content, id: id < 0 ? undefined : id, version, normalize }
+}
+
+export class Registration {
+  readonly #catalog: Catalog
+  readonly #texts: SchemaTexts
+
+  constructor(catalog: Catalog, texts: SchemaTexts) {
+    this.#catalog = catalog
+    this.#texts = texts
+  }
+
+  /** The version that has the schema. Rejects with RestError. */
+  async lookUp(offer: Offer, withDeleted: boolean): Promise<Version | undefined> {
+    const versions = this.#catalog.versions(offer.subject, withDeleted)
+    return this.#findBySpelling(
+      offer,
+      async (content) =>
+        (await this.#among(versions, content)) ??
+        (await this.#among(versions, this.#completed(offer.subject, content))),
+    )
+  }
+
+  /** The version that makes a registration needless, as most are: also a registry that does not
+   * lead, or is read-only, answers them. Rejects with RestError. */
+  async existing(offer: Offer): Promise<Version | undefined> {
+    const { subject, id, version } = offer
+    const all = this.#catalog.versions(subject)
+    if (all.length === 0 || offer.content.schema.trim() === '') return undefined
+    if (version > 0 && id === undefined) return undefined
+    const wanted = version > 0 ? all.filter((one) => one.version === version) : all
+    const fitting = wanted
+      .slice(version === LATEST ? -1 : 0)
+      .filter((one) => id === undefined || one.id === id)
+    const config = this.#catalog.config(subject)
+    const { defaultMetadata, overrideMetadata, defaultRuleSet, overrideRuleSet } = config
+    const adds = defaultMetadata ?? overrideMetadata ?? defaultRuleSet ?? overrideRuleSet
+    return this.#findBySpelling(
+      offer,
+      async (content) =>
+        (adds === undefined ? await this.#among(fitting, content) : undefined) ??
+        (id === undefined
+          ? await this.#among(fitting, this.#completed(subject, content))
+          : undefined),
+    )
+  }
+
+  /** `isForced` skips the compatibility check. Rejects with RestError. */
+  async register(offer: Offer, isForced: boolean): Promise<Registered> {
+    const { subject } = offer
+    const known = await this.existing(offer)
+    if (known !== undefined) return unchanged(known)
+    const isImport = this.#checkMode(offer)
+    const next = (this.#catalog.version(subject, LATEST, true)?.version ?? 0) + 1
+    const version = offer.version > 0 ? offer.version : next
+    if (version > MOST_NUMBER) {
+      throw refusal('notPermitted', `The subject '${subject}' has the highest version.`)
+    }
+    if (!isImport && version !== next) {
+      throw refusal('invalidSchema', `The next version of '${subject}' is ${next}, not ${version}.`)
+    }
+    const content = isImport ? await this.#spelled(offer, false) : await this.#asNext(offer, next)
+    if (!isImport) {
+      const versions = this.#catalog.versions(subject)
+      const same = offer.version === 0 ? await this.#among(versions, content) : undefined
+      if (same !== undefined) return unchanged(same)
+      const reasons = isForced ? [] : await this.#objections(subject, content, versions)
+      if (reasons.length > 0) {
+        const { compatibilityLevel: level } = this.#catalog.config(subject)
+        const what = `The schema is incompatible with an earlier schema of '${subject}' (${level})`
+        throw refusal('incompatibleSchema', `${what}. ${reasons.join(' ')}`)
+      }
+    }
+    const id = this.#idFor(offer, content, version)
+    return { version, id, content, changes: this.#changes({ subject, version, id }, content) }
+  }
+
+  /** Why the schema could not follow these versions. Rejects with RestError. */
+  async test(offer: Offer, earlier: readonly Version[]): Promise<readonly string[]> {
+    const content = this.#completed(offer.subject, await this.#spelled(offer, true))
+    return this.#objections(offer.subject, content, earlier)
+  }
+
+  /** Tries the current spelling of the schema, then the one that earlier releases stored. */
+  async #findBySpelling(
+    offer: Offer,
+    find: (content: Content) => Promise<Version | undefined>,
+  ): Promise<Version | undefined> {
+    const content = await this.#spelled(offer, false)
+    const found = await find(content)
+    const schema = found === undefined ? earlierSpelling(offer.content, content.schema) : undefined
+    if (schema === undefined) return found
+    return find(await this.#spelled({ ...offer, content: { ...content, schema } }, false))
+  }
+
+  /** True: the subject imports. */
+  #checkMode({ subject, id }: Offer): boolean {
+    refuseReadOnly(this.#catalog, subject)
+    const isImport = this.#catalog.mode(subject) === 'IMPORT'
+    if (isImport === (id !== undefined)) return isImport
+    const why = isImport
+      ? 'is in the mode IMPORT: a schema needs its id'
+      : 'is not in the mode IMPORT: the registry chooses the id'
+    throw refusal('notPermitted', `The subject '${subject}' ${why}.`)
+  }
+
+  /** Without a text it is the latest version with other metadata or rules. */
+  async #asNext(offer: Offer, next: number): Promise<Content> {
+    const latest = this.#catalog.version(offer.subject, LATEST)
+    let given = offer.content
+    if (given.schema.trim() === '' && latest !== undefined) {
+      const { schema, schemaType, references } = latest
+      given = { ...given, schema, schemaType, references }
+    }
+    const spelled = await this.#spelled({ ...offer, content: given }, true)
+    const content = this.#completed(offer.subject, spelled)
+    const isNumbered = offer.version !== 0 || versionIn(content.metadata) !== undefined
+    return isNumbered ? { ...content, metadata: withVersion(content.metadata, next) } : content
+  }
+
+  async #spelled({ subject, content, normalize }: Offer, isNew: boolean): Promise<Content> {
+    const config = this.#catalog.config(subject)
+    const isImport = this.#catalog.mode(subject) === 'IMPORT'
+    const isNormalized = !isImport && (normalize || config.normalize === true)
+    const pinned = this.#texts.pinned(subject, content)
+    const isStored = (one: Version): boolean => isSameContent(one, pinned)
+    if (!isNew && !isNormalized && this.#catalog.versions(subject).some(isStored)) return pinned
+    const form = isNormalized ? 'normalized' : 'canonical'
+    const isStrict = isNew && config.validateNewSchemas !== false
+    const schema = await this.#texts.spelled(subject, pinned, form, isStrict)
+    const references = isNormalized ? sortedByName(pinned.references) : pinned.references
+    return { ...pinned, schema, references }
+  }
+
+  /** With the config's metadata and rules, and the latest version's where it has none. */
+  #completed(subject: string, content: Content): Content {
+    const latest = this.#catalog.version(subject, LATEST)
+    const config = this.#catalog.config(subject)
+    const { metadata = latest?.metadata, ruleSet = latest?.ruleSet } = content
+    return {
+      ...content,
+      metadata: mergedMetadata(config.defaultMetadata, metadata, config.overrideMetadata),
+      ruleSet: mergedRuleSets(config.defaultRuleSet, ruleSet, config.overrideRuleSet),
+    }
+  }
+
+  /** The newest of the versions that says the same as `content`. */
+  async #among(versions: readonly Version[], content: Content): Promise<Version | undefined> {
+    const exact = versions.findLast((one) => isSameContent(one, content))
+    if (exact !== undefined) return exact
+    const numbered = versionIn(content.metadata)
+    const wanted = besidesText(unnumbered(content))
+    for (const one of versions.toReversed()) {
+      if (numbered !== undefined && numbered !== (versionIn(one.metadata) ?? `${one.version}`))
+        continue
+      // Classes generated from Avro have the types of their references inside.
+      const isInlined =
+        one.schemaType === 'AVRO' && one.references.length > 0 && content.references.length === 0
+      const references = isInlined ? [] : one.references
+      if (one.schemaType !== content.schemaType || references.length !== content.references.length)
+        continue
+      // The text first: its spelling is remembered, and large metadata takes long to compare.
+      const text = await this.#texts.spelledVersion(one, isInlined ? 'resolved' : 'canonical')
+      if (text !== content.schema) continue
+      if (besidesText(unnumbered({ ...one, references })) === wanted) return one
+    }
+    return undefined
+  }
+
+  #objections(
+    subject: string,
+    content: Content,
+    versions: readonly Version[],
+  ): Promise<readonly string[]> {
+    const config = this.#catalog.config(subject)
+    const { compatibilityLevel: level, compatibilityGroup: group } = config
+    const groupOf = ({ metadata }: Content): unknown =>
+      group === undefined ? undefined : metadata?.properties?.[group]
+    const earlier = versions.filter((one) => groupOf(one) === groupOf(content))
+    const isLenient = config.compatibilityPolicy?.toUpperCase() === 'LENIENT'
+    return this.#texts.objections(subject, content, earlier, { level, isLenient })
+  }
+
+  #idFor({ subject, id }: Offer, content: Content, version: number): number {
+    const context = contextOf(subject)
+    if (id === undefined) {
+      const found = this.#catalog.idOf(context, content) ?? this.#catalog.maxId(context) + 1
+      if (found <= MOST_NUMBER) return found
+      throw refusal('notPermitted', `The context ${context} has given out the highest id.`)
+    }
+    if (this.#catalog.withId(context, id).some((one) => !isSameContent(one, content))) {
+      throw refusal('notPermitted', `The id ${id} is that of another schema.`)
+    }
+    // Records may still name the id of a soft-deleted version.
+    const taken = this.#catalog.version(subject, version, true)
+    if (taken === undefined || taken.id === id) return id
+    const what = `Version ${version} of '${subject}' has the id ${taken.id}`
+    throw refusal('notPermitted', `${what}${taken.deleted ? ', and is only soft-deleted' : ''}.`)
+  }
+
+  #changes(place: Pick<Version, 'subject' | 'version' | 'id'>, content: Content): Change[] {
+    const { subject, version, id } = place
+    const context = contextOf(subject)
+    const isNewContext = !this.#catalog.contexts().includes(context)
+    // A subject has an id once: a soft-deleted version with it goes, unless others refer to it.
+    const replaced = this.#catalog
+      .versions(subject, true)
+      .filter((one) => one.deleted && one.id === id && one.version < version)
+      .filter((one) => this.#catalog.referrers(one).length === 0)
+    return [
+      ...(isNewContext ? [{ kind: 'CONTEXT', context, exists: true } as const] : []),
+      { kind: 'SCHEMA', subject, version, stored: { ...content, id, deleted: false } },
+      ...replaced.map((one) => {
+        return { kind: 'SCHEMA', subject, version: one.version, stored: undefined } as const
+      }),
+    ]
+  }
+}
+
+function unchanged(one: Version): Registered {
+  return { version: one.version, id: one.id, content: one, changes: [] }
+}
+
+/** Missing metadata and empty metadata are the same after this. */
+function unnumbered(content: Content): Content {
+  return { ...content, metadata: withVersion(content.metadata, undefined) }
+}
+
+function sortedByName(references: Content['references']): Content['references'] {
+  const distinct = new Map(references.map((one) => [JSON.stringify(one), one]))
+  return [...distinct.values()].sort((one, other) => (one.name < other.name ? -1 : 1))
+}

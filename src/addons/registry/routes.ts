@@ -1,0 +1,517 @@
+// Confluent's REST interface: which request means what, and the JSON of the answers. Routes that
+// change something hand their decision to `write`, which runs it where and when it may.
+import {
+  flagOf,
+  json,
+  jsonBodyOf,
+  RestError,
+  type RestReply,
+  type RestRequest,
+} from '../../net/rest/exchange.ts'
+import { router } from '../../net/rest/routes.ts'
+import { type Catalog, idKey, LATEST, targetOf, type Version } from './catalog.ts'
+import type { Change } from './changes.ts'
+import { readMode } from './config.ts'
+import { asUuid, isSameContent } from './content.ts'
+import { rulesOf } from './contracts.ts'
+import { clearForImport, deleteContext, deleteSubject, deleteVersion } from './deletion.ts'
+import { unlessEmpty } from './fields.ts'
+import { noSchema, noSubject, noVersion, refusal } from './refusals.ts'
+import { type Offer, readOffer, type Registration } from './registration.ts'
+import { isInvalidSchema, type SchemaTexts, TYPES } from './schema-texts.ts'
+import { changedConfig, refuseReadOnly } from './settings.ts'
+import {
+  ANY_CONTEXT,
+  checkSubject,
+  contextNamed,
+  contextOf,
+  DEFAULT_CONTEXT,
+  GLOBAL_CONTEXT,
+  hasPrefix,
+  isInScope,
+  joined,
+  qualified,
+  split,
+} from './subject-names.ts'
+
+export interface Decision {
+  readonly changes: readonly Change[]
+  /** Called when the catalog has the changes. */
+  readonly reply: () => RestReply | Promise<RestReply>
+}
+
+/** The registry, as its routes see it. */
+export interface Served {
+  readonly catalog: Catalog
+  readonly texts: SchemaTexts
+  readonly registration: Registration
+  readonly about: () => { version: string; clusterId: string; groupId: string }
+  readonly mayChangeEverything: (request: RestRequest) => boolean | Promise<boolean>
+  /** Whoever may write to `topic` may make this change, besides those who may make all. */
+  readonly write: (
+    request: RestRequest,
+    decide: () => Decision | Promise<Decision>,
+    topic?: string,
+  ) => Promise<RestReply>
+}
+
+interface Call extends Served {
+  readonly request: RestRequest
+  /** Of /contexts/{context}/ before the path. */
+  readonly context: string | undefined
+  readonly values: readonly string[]
+}
+
+type Route = (call: Call) => RestReply | Promise<RestReply>
+
+/** Characters of the schemas in one answer, which is made in one piece. */
+const MOST_LISTED_LENGTH = 64 * 1024 * 1024
+
+const find = router<Route>({
+  'GET /': () => json({}),
+  'POST /': () => json({}),
+  'GET /schemas': listSchemas,
+  'GET /schemas/types': () => json(TYPES),
+  'GET /schemas/ids/{id}': schemaOfId,
+  'GET /schemas/ids/{id}/schema': async (call) => ({ body: await textOf(call, withId(call)[0]!) }),
+  'GET /schemas/ids/{id}/subjects': (call) =>
+    page(call, [...new Set(usesOfId(call).map(({ subject }) => subject))]),
+  'GET /schemas/ids/{id}/versions': (call) => page(call, usesOfId(call)),
+  'GET /schemas/guids/{guid}': schemaOfGuid,
+  'GET /schemas/guids/{guid}/ids': idsOfGuid,
+  'GET /subjects': listSubjects,
+  'POST /subjects/{subject}': lookUp,
+  'DELETE /subjects/{subject}': removeSubject,
+  'GET /subjects/{subject}/metadata': latestWithMetadata,
+  'GET /subjects/{subject}/versions': listVersions,
+  'POST /subjects/{subject}/versions': register,
+  'GET /subjects/{subject}/versions/{version}': (call) => shown(call, versionOf(call)),
+  'DELETE /subjects/{subject}/versions/{version}': removeVersion,
+  'GET /subjects/{subject}/versions/{version}/schema': async (call) => ({
+    body: await textOf(call, versionOf(call)),
+  }),
+  'GET /subjects/{subject}/versions/{version}/referencedby': referrers,
+  'POST /compatibility/subjects/{subject}/versions': testCompatibility,
+  'POST /compatibility/subjects/{subject}/versions/{version}': testCompatibility,
+  'GET /config': getConfig,
+  'PUT /config': putConfig,
+  'DELETE /config': removeConfig,
+  'GET /config/{subject}': getConfig,
+  'PUT /config/{subject}': putConfig,
+  'DELETE /config/{subject}': removeConfig,
+  'GET /mode': getMode,
+  'PUT /mode': putMode,
+  'DELETE /mode': removeMode,
+  'GET /mode/{subject}': getMode,
+  'PUT /mode/{subject}': putMode,
+  'DELETE /mode/{subject}': removeMode,
+  'GET /contexts': listContexts,
+  'DELETE /contexts/{context}': removeContext,
+  'GET /v1/metadata/id': ({ about }) => {
+    const { clusterId, groupId } = about()
+    const clusters = { 'kafka-cluster': clusterId, 'schema-registry-cluster': groupId }
+    return json({ scope: { path: [], clusters }, id: '' })
+  },
+  'GET /v1/metadata/version': ({ about }) => json({ version: about().version, commitId: '' }),
+})
+
+/** Throws or rejects with RestError. */
+export function answer(served: Served, request: RestRequest): RestReply | Promise<RestReply> {
+  const { method, path } = request
+  const isInContext = path[0] === 'contexts' && path.length > 2
+  const { target, values } = find({ method, path: isInContext ? path.slice(2) : path })
+  const context = isInContext ? contextNamed(path[1]!) : undefined
+  return target({ ...served, request, context, values })
+}
+
+function listSchemas(call: Call): RestReply {
+  const { catalog, request, context } = call
+  const prefix = qualified(request.query.get('subjectPrefix') ?? '', context)
+  const ruleType = request.query.get('ruleType') ?? ''
+  const aliases = flagOf(request, 'aliases') ? catalog.aliases(prefix) : undefined
+  const found = catalog
+    .subjects()
+    .filter((subject) => hasPrefix(subject, prefix) || aliases?.has(subject) === true)
+    .map((subject) => catalog.versions(subject, flagOf(request, 'deleted')))
+    .flatMap((versions) => (flagOf(request, 'latestOnly') ? versions.slice(-1) : versions))
+    .filter(({ ruleSet }) => ruleType === '' || rulesOf(ruleSet).some((r) => r.type === ruleType))
+  const listed = pageOf(call, found)
+  if (listed.reduce((sum, { schema }) => sum + schema.length, 0) > MOST_LISTED_LENGTH) {
+    throw new RestError(422, 'These schemas are over 64 MB: ask for fewer, with offset and limit.')
+  }
+  return json(listed.map((one) => ({ ...fieldsOf(one), aliases: aliases?.get(one.subject) })))
+}
+
+async function schemaOfId(call: Call): Promise<RestReply> {
+  const one = withId(call)[0]!
+  const wantsMax = flagOf(call.request, 'fetchMaxId')
+  const maxId = wantsMax ? call.catalog.maxId(contextOf(one.subject)) : undefined
+  return json({ ...(await entityOf(call, one)), id: undefined, maxId })
+}
+
+/** The versions with the id of the path, the one that the request means first. `subject=` chooses
+ * the context: its own, else one in which that subject has the id. */
+function withId(call: Call): Version[] {
+  const { catalog, request, values } = call
+  const id = /^-?\d{1,10}$/.test(values[0]!) ? Number(values[0]) : Number.NaN
+  const { context, name } = split(aliased(call, request.query.get('subject') ?? ''))
+  const searched = name !== '' && context === DEFAULT_CONTEXT ? catalog.contexts() : [context]
+  for (const each of name === '' ? [] : searched) {
+    const all = catalog.withId(each, id)
+    const own = all.findLast(({ subject }) => subject === joined(each, name))
+    if (own !== undefined) return [own, ...all.filter((one) => one !== own)]
+  }
+  const all = catalog.withId(context, id)
+  if (all.length > 0) return all
+  const forgotten = catalog.forgotten(idKey(context, id))
+  if (forgotten === undefined) throw noSchema(values[0])
+  return [{ ...forgotten, deleted: true }]
+}
+
+function usesOfId(call: Call): Pick<Version, 'subject' | 'version'>[] {
+  return withId(call)
+    .filter(({ deleted }) => !deleted || flagOf(call.request, 'deleted'))
+    .map(({ subject, version }) => ({ subject, version }))
+}
+
+async function schemaOfGuid(call: Call): Promise<RestReply> {
+  const guid = asUuid(call.values[0]!)
+  const one = call.catalog.withGuid(guid)[0] ?? call.catalog.forgotten(guid)
+  if (one === undefined) throw noSchema(guid)
+  // A GUID is of no context, so its references have to name theirs.
+  const references = unlessEmpty(one.references.map((each) => targetOf(one.subject, each)))
+  const placeless = { subject: undefined, version: undefined, id: undefined }
+  return json({ ...(await entityOf(call, one)), ...placeless, references })
+}
+
+function idsOfGuid({ catalog, values }: Call): RestReply {
+  const all = catalog.withGuid(asUuid(values[0]!))
+  const ids = new Map(all.map(({ subject, id }) => [contextOf(subject), id]))
+  return json(Array.from(ids, ([context, id]) => ({ context, id })))
+}
+
+function listSubjects(call: Call): RestReply {
+  const { catalog, request, context } = call
+  const given = request.query.get('subjectPrefix') ?? (context === undefined ? ANY_CONTEXT : '')
+  const prefix = qualified(given, context)
+  const isWanted = deletionFilter(request)
+  const found = catalog.subjects().filter((subject) => {
+    return hasPrefix(subject, prefix) && isWanted(catalog.version(subject, LATEST) === undefined)
+  })
+  return page(call, found)
+}
+
+function listVersions(call: Call): RestReply {
+  const { catalog, request } = call
+  const subject = subjectOf(call)
+  const asNegative = flagOf(request, 'deletedAsNegative')
+  const isWanted = asNegative ? () => true : deletionFilter(request)
+  const all = catalog.versions(subject, isWanted(true))
+  if (all.length === 0) throw noSubject(subject)
+  const numbers = all
+    .filter(({ deleted }) => isWanted(deleted))
+    .map(({ version, deleted }) => (deleted && asNegative ? -version : version))
+  return page(call, numbers)
+}
+
+function deletionFilter(request: RestRequest): (isDeleted: boolean) => boolean {
+  if (flagOf(request, 'deletedOnly')) return (isDeleted) => isDeleted
+  const withDeleted = flagOf(request, 'deleted')
+  return (isDeleted) => withDeleted || !isDeleted
+}
+
+async function lookUp(call: Call): Promise<RestReply> {
+  const offer = offerOf(call)
+  const withDeleted = flagOf(call.request, 'deleted')
+  const subjects = namesakes(call, offer.subject, withDeleted)
+  if (subjects.length === 0) throw noSubject(offer.subject)
+  for (const subject of offer.content.schema.trim() === '' ? [] : subjects) {
+    const found = await call.registration.lookUp({ ...offer, subject }, withDeleted)
+    if (found !== undefined) return shown(call, found)
+  }
+  throw noSchema()
+}
+
+function latestWithMetadata(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  const subject = subjectOf(call)
+  const all = catalog.versions(subject, flagOf(request, 'deleted'))
+  if (all.length === 0) throw noSubject(subject)
+  const values = request.query.getAll('value')
+  const keys = request.query.getAll('key').slice(0, values.length)
+  const found = all.findLast(({ metadata }) => {
+    const properties = metadata?.properties
+    return properties !== undefined && keys.every((key, i) => properties[key] === values[i])
+  })
+  if (found === undefined) throw noSchema()
+  return shown(call, found)
+}
+
+async function register(call: Call): Promise<RestReply> {
+  const { catalog, registration, request } = call
+  const offer = offerOf(call)
+  const { subject } = offer
+  checkSubject(subject, 'schemas')
+  const reply = async (one: Version): Promise<RestReply> => {
+    const { id, subject: _, ...fields } = await entityOf(call, one)
+    return json({ id, ...fields })
+  }
+  // This registry may not have read a reference yet: the leader decides what is invalid.
+  const known = await registration.existing(offer).catch((error: unknown) => {
+    if (isInvalidSchema(error)) return undefined
+    throw error
+  })
+  if (known !== undefined) return reply(known)
+  // Overriding the compatibility level needs the same permission as changing it.
+  const isForced = flagOf(request, 'force') && (await call.mayChangeEverything(request))
+  const decide = async (): Promise<Decision> => {
+    const { version, id, content, changes } = await registration.register(offer, isForced)
+    const stored = (): Version => {
+      const one = catalog.version(subject, version)
+      if (one?.id === id && isSameContent(one, content)) return one
+      throw refusal('storeFailed', 'Another registry has written at the same time: try again.')
+    }
+    return { changes, reply: () => reply(stored()) }
+  }
+  const topic = /^(.+)-(?:key|value)$/.exec(split(subject).name)?.[1]
+  return call.write(isForced ? request : withoutForce(request), decide, topic)
+}
+
+/** The leader cannot check this permission: a client certificate is not forwarded to it. */
+function withoutForce(request: RestRequest): RestRequest {
+  if (!request.query.has('force')) return request
+  const query = new URLSearchParams(request.query)
+  query.delete('force')
+  return { ...request, query, target: `${request.target.split('?')[0]}?${query.toString()}` }
+}
+
+function referrers(call: Call): RestReply {
+  const ids = call.catalog
+    .referrers(versionOf(call, true))
+    .filter(({ deleted }) => !deleted || flagOf(call.request, 'deleted'))
+    .map(({ id }) => id)
+  return page(
+    call,
+    [...new Set(ids)].sort((one, other) => one - other),
+  )
+}
+
+function removeVersion(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  const number = numberOf(call.values[1]!)
+  return call.write(request, () => {
+    const isPermanent = flagOf(request, 'permanent')
+    const { versions, changes } = deleteVersion(catalog, subjectOf(call), number, isPermanent)
+    return { changes, reply: () => json(versions[0]) }
+  })
+}
+
+function removeSubject(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  return call.write(request, () => {
+    const isPermanent = flagOf(request, 'permanent')
+    const { versions, changes } = deleteSubject(catalog, subjectOf(call), isPermanent)
+    return { changes, reply: () => json(versions) }
+  })
+}
+
+async function testCompatibility(call: Call): Promise<RestReply> {
+  const { catalog, registration, request, values } = call
+  const offer = offerOf(call)
+  const number = values[1] === undefined ? undefined : numberOf(values[1])
+  let earlier = catalog.versions(offer.subject)
+  if (number === LATEST) earlier = earlier.slice(-1)
+  else if (number !== undefined) {
+    earlier = earlier.filter(({ version }) => version === number)
+    if (earlier.length === 0) throw noVersion(number)
+  }
+  const isVerbose = flagOf(request, 'verbose')
+  const messages = await registration.test(offer, earlier).catch((error: unknown) => {
+    if (isVerbose && isInvalidSchema(error)) return [error.message]
+    throw error
+  })
+  return json({ is_compatible: messages.length === 0, ...(isVerbose && { messages }) })
+}
+
+function getConfig(call: Call): RestReply {
+  const { catalog, request } = call
+  const scope = scopeOf(call)
+  const config = catalog.config(scope)
+  if (isTop(scope) || flagOf(request, 'defaultToGlobal')) return json(config)
+  const own = catalog.ownConfig(scope)
+  if (own !== undefined) return json({ ...own, compatibilityLevel: config.compatibilityLevel })
+  throw refusal('noSubjectConfig', `The subject '${scope}' has no config of its own.`)
+}
+
+function putConfig(call: Call): Promise<RestReply> {
+  const scope = scopeOf(call)
+  checkSubject(scope, 'settings')
+  const body = jsonBodyOf(call.request)
+  return call.write(call.request, () => {
+    const config = changedConfig(call.catalog, scope, body)
+    const { compatibilityLevel: compatibility, ...others } = config
+    const changes = [{ kind: 'CONFIG', scope, config } as const]
+    return { changes, reply: () => json({ ...others, compatibility }) }
+  })
+}
+
+function removeConfig(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  const scope = scopeOf(call)
+  return call.write(request, () => {
+    const own = catalog.ownConfig(scope)
+    if (own === undefined && !isTop(scope)) throw noSubject(scope)
+    refuseReadOnly(catalog, scope)
+    const { compatibilityLevel } = catalog.config(scope)
+    const changes = [{ kind: 'CONFIG', scope, config: undefined } as const]
+    return { changes, reply: () => json({ ...own, compatibilityLevel }) }
+  })
+}
+
+function getMode(call: Call): RestReply {
+  const { catalog, request } = call
+  const scope = scopeOf(call)
+  const inherits = isTop(scope) || flagOf(request, 'defaultToGlobal')
+  const mode = inherits ? catalog.mode(scope) : catalog.ownMode(scope)
+  if (mode !== undefined) return json({ mode })
+  throw refusal('noSubjectMode', `The subject '${scope}' has no mode of its own.`)
+}
+
+function putMode(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  const scope = scopeOf(call)
+  checkSubject(scope, 'settings')
+  const body = jsonBodyOf(request)
+  const mode = body['mode'] === null ? undefined : readMode(body['mode'] ?? '', 'mode')
+  return call.write(request, () => {
+    const begins = mode === 'IMPORT' && catalog.mode(scope) !== 'IMPORT'
+    const cleared = begins && !flagOf(request, 'force') ? clearForImport(catalog, scope) : []
+    return { changes: [...cleared, { kind: 'MODE', scope, mode }], reply: () => json({ mode }) }
+  })
+}
+
+function removeMode(call: Call): Promise<RestReply> {
+  const { catalog, request } = call
+  const scope = scopeOf(call)
+  return call.write(request, () => {
+    const isRecursive = flagOf(request, 'recursive')
+    const mode = isTop(scope) ? catalog.mode(scope) : catalog.ownMode(scope)
+    if (mode === undefined && !isRecursive) throw noSubject(scope)
+    const changes = catalog
+      .scopesWithMode()
+      .filter((each) => each === scope || (isRecursive && isInScope(each, scope)))
+      .map((each) => ({ kind: 'MODE', scope: each, mode: undefined }) as const)
+    return { changes, reply: () => json({ mode }) }
+  })
+}
+
+function listContexts(call: Call): RestReply {
+  const prefix = call.request.query.get('contextPrefix') ?? ''
+  const found = call.catalog.contexts().filter((context) => context.startsWith(prefix))
+  return page(call, found)
+}
+
+function removeContext({ catalog, request, values, write }: Call): Promise<RestReply> {
+  return write(request, () => ({
+    changes: deleteContext(catalog, contextNamed(values[0]!)),
+    reply: () => ({ status: 204, body: '' }),
+  }))
+}
+
+function scopeOf({ values, context }: Call): string {
+  return qualified(values[0] ?? '', context)
+}
+
+/** Such a scope always has a config and a mode. */
+function isTop(scope: string): boolean {
+  return scope === '' || scope === joined(GLOBAL_CONTEXT, '')
+}
+
+function subjectOf(call: Call): string {
+  return aliased(call, call.values[0]!)
+}
+
+function aliased({ catalog, context }: Call, text: string): string {
+  const subject = qualified(text, context)
+  const alias = split(subject).name === '' ? undefined : catalog.ownConfig(subject)?.alias
+  return alias === undefined ? subject : qualified(alias, contextOf(subject))
+}
+
+/** A subject that names no context is also looked for in the others. */
+function namesakes({ catalog }: Call, subject: string, withDeleted: boolean): string[] {
+  const { context, name } = split(subject)
+  return (context === DEFAULT_CONTEXT ? catalog.contexts() : [context])
+    .map((each) => joined(each, name))
+    .filter((each) => catalog.version(each, LATEST, withDeleted) !== undefined)
+}
+
+function offerOf(call: Call): Offer {
+  return readOffer(subjectOf(call), jsonBodyOf(call.request), flagOf(call.request, 'normalize'))
+}
+
+function versionOf(call: Call, withDeleted = flagOf(call.request, 'deleted')): Version {
+  const number = numberOf(call.values[1]!)
+  const subject = subjectOf(call)
+  const subjects = namesakes(call, subject, withDeleted)
+  for (const each of subjects) {
+    const found =
+      call.catalog.version(each, number) ?? call.catalog.version(each, number, withDeleted)
+    if (found !== undefined) return found
+  }
+  throw subjects.length === 0 ? noSubject(subject) : noVersion(number)
+}
+
+function numberOf(text: string): number {
+  if (text.toLowerCase() === 'latest' || text === '-1') return LATEST
+  if (/^\d{1,10}$/.test(text) && Number(text) > 0 && Number(text) < 2 ** 31) return Number(text)
+  const allowed = 'a number from 1 to 2147483647, or latest'
+  throw refusal('invalidVersion', `The version is '${text}': allowed is ${allowed}.`)
+}
+
+async function shown(call: Call, one: Version): Promise<RestReply> {
+  return json(await entityOf(call, one))
+}
+
+async function entityOf(call: Call, one: Version): Promise<ReturnType<typeof fieldsOf>> {
+  const isQualified = call.request.query.get('referenceFormat') === 'qualified'
+  const references = one.references.map((each) =>
+    isQualified ? targetOf(one.subject, each) : each,
+  )
+  return fieldsOf({ ...one, references, schema: await textOf(call, one) })
+}
+
+function fieldsOf(one: Version) {
+  const { subject, version, id, guid, schemaType, metadata, ruleSet, schema, ts, deleted } = one
+  const references = unlessEmpty(one.references)
+  return {
+    subject,
+    version,
+    id,
+    guid,
+    schemaType,
+    references,
+    metadata,
+    ruleSet,
+    schema,
+    ts,
+    deleted,
+  }
+}
+
+function textOf({ texts, request }: Call, one: Version): string | Promise<string> {
+  const format = request.query.get('format')?.trim().toLowerCase() ?? ''
+  return format === '' ? one.schema : texts.spelled(one.subject, one, format)
+}
+
+function page(call: Call, all: readonly unknown[]): RestReply {
+  return json(pageOf(call, all))
+}
+
+function pageOf<Item>({ request }: Call, all: readonly Item[]): Item[] {
+  const [offset = 0, limit = 0] = ['offset', 'limit'].map((name) => {
+    const text = request.query.get(name) ?? '0'
+    if (/^-?\d{1,10}$/.test(text)) return Math.max(Number(text), 0)
+    throw new RestError(400, `${name} has to be a whole number.`)
+  })
+  return all.slice(offset, limit === 0 ? undefined : offset + limit)
+}

@@ -1,0 +1,191 @@
+// Between the catalog and the examiner: resolves references, and remembers how texts are spelled,
+// so that a schema which clients ask for again and again is parsed once.
+import { createHash } from 'node:crypto'
+import { RestError } from '../../net/rest/exchange.ts'
+import { type Catalog, LATEST, targetOf, type Version, versionKey } from './catalog.ts'
+import type { Level } from './config.ts'
+import type { Content, Reference } from './content.ts'
+import type { Examiner, Job } from './examination.ts'
+import type { ResolvedReference, SchemaSource, SchemaType } from './formats/format.ts'
+import { CODES, refusal } from './refusals.ts'
+
+export const TYPES: readonly SchemaType[] = ['JSON', 'PROTOBUF', 'AVRO']
+/** Direct and indirect ones of one schema. */
+const MOST_REFERENCES = 1000
+const MOST_TOTAL_LENGTH = 4 * 1024 * 1024
+/** Characters of all remembered spellings; an entry counts as at least ENTRY_LENGTH. */
+const MOST_REMEMBERED = 8 * 1024 * 1024
+const ENTRY_LENGTH = 1024
+/** Earlier versions in one job: other jobs have their turn between two. */
+const COMPARED_AT_ONCE = 16
+
+type Spelling = readonly [text: string, notAsNew?: string]
+
+export class SchemaTexts {
+  readonly #catalog: Catalog
+  readonly #examiner: Examiner
+  /** By a digest of the job, the oldest first. */
+  readonly #spellings = new Map<string, Spelling>()
+  #remembered = 0
+  readonly #ofVersions = new WeakMap<Version, Map<string, string>>()
+
+  constructor(catalog: Catalog, examiner: Examiner) {
+    this.#catalog = catalog
+    this.#examiner = examiner
+  }
+
+  /** With the latest version's number where a reference has -1. Throws RestError. */
+  pinned(subject: string, content: Content): Content {
+    const references = content.references.map((reference) => {
+      if (reference.version !== LATEST) return reference
+      return { ...reference, version: this.#target(subject, reference, false).version }
+    })
+    return { ...content, references }
+  }
+
+  /** The text in a form of `Job`. Rejects with RestError. */
+  async spelled(subject: string, content: Content, form: string, isNew = false): Promise<string> {
+    const source = this.#sourceOf(subject, content, isNew)
+    const key = keyOf(source, form)
+    let spelling = this.#spellings.get(key)
+    if (spelling === undefined) {
+      spelling = (await this.#examined({ kind: 'spell', source, form })) as Spelling
+      this.#remember(key, spelling)
+      // Such a text may be stored next, and is its own canonical form.
+      const isStorable = form === 'canonical' || form === 'normalized'
+      if (isStorable) this.#remember(keyOf({ ...source, text: spelling[0] }, 'canonical'), spelling)
+    }
+    const [text, notAsNew] = spelling
+    if (isNew && notAsNew !== undefined) throw unparsed(source.type, notAsNew)
+    return text
+  }
+
+  /** Another registry may have stored a text in its own spelling. One that cannot be parsed stays
+   * as it is. */
+  async spelledVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
+    const forms = this.#ofVersions.get(one) ?? new Map<string, string>()
+    this.#ofVersions.set(one, forms)
+    if (!forms.has(form)) {
+      const text = await this.spelled(one.subject, one, form).catch((error: unknown) => {
+        if (isInvalidSchema(error)) return one.schema
+        throw error
+      })
+      // Keeps one copy of equal texts.
+      forms.set(form, text === one.schema ? one.schema : text)
+    }
+    return forms.get(form)!
+  }
+
+  /** Why `content` may not follow `earlier`, the oldest first; empty if it may. */
+  async objections(
+    subject: string,
+    content: Content,
+    earlier: readonly Version[],
+    { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
+  ): Promise<readonly string[]> {
+    if (level === 'NONE') return []
+    const compared = earlier.slice(level.endsWith('TRANSITIVE') ? 0 : -1).reverse()
+    const alien = compared.find(({ schemaType }) => schemaType !== content.schemaType)
+    if (alien !== undefined) {
+      return [
+        `The new schema is ${content.schemaType}, version ${alien.version} is ${alien.schemaType}.`,
+      ]
+    }
+    const job = {
+      kind: 'compare',
+      source: this.#sourceOf(subject, content, false),
+      isBackward: !level.startsWith('FORWARD'),
+      isForward: !level.startsWith('BACKWARD'),
+      isLenient,
+    } as const
+    while (compared.length > 0) {
+      const some = compared.splice(0, COMPARED_AT_ONCE).map((one) => {
+        return { version: one.version, source: this.#sourceOf(one.subject, one, false) }
+      })
+      const reasons = await this.#examined({ ...job, earlier: some })
+      if (reasons.length > 0) return reasons
+    }
+    return []
+  }
+
+  async #examined(job: Job): Promise<readonly string[]> {
+    const outcome = await this.#examiner.examine(job)
+    if ('texts' in outcome) return outcome.texts
+    throw unparsed(job.source.type, outcome.invalid + typeAdvice(job.source))
+  }
+
+  /** A new schema may not refer to a soft-deleted version. */
+  #sourceOf(subject: string, content: Content, isNew: boolean): SchemaSource {
+    const type = TYPES.find((one) => one === content.schemaType)
+    if (type === undefined) {
+      throw invalid(`its type is ${content.schemaType.slice(0, 100)}, not ${TYPES.join(', ')}`)
+    }
+    const references: ResolvedReference[] = []
+    const names = new Set<string>()
+    let length = content.schema.length
+    const visit = (parent: string, reference: Reference, withDeleted: boolean): void => {
+      if (names.has(reference.name)) return
+      names.add(reference.name)
+      const target = this.#target(parent, reference, withDeleted)
+      length += target.schema.length
+      if (names.size > MOST_REFERENCES) throw invalid(`it has over ${MOST_REFERENCES} references`)
+      if (length > MOST_TOTAL_LENGTH) throw invalid('with its references it is over 4 MB')
+      if (target.schemaType !== type) {
+        throw invalid(`it is ${type}, and its reference ${reference.name} is ${target.schemaType}`)
+      }
+      for (const inner of target.references) visit(target.subject, inner, true)
+      references.push({ name: reference.name, text: target.schema })
+    }
+    for (const reference of content.references) visit(subject, reference, !isNew)
+    return { type, text: content.schema, references }
+  }
+
+  #target(parent: string, reference: Reference, withDeleted: boolean): Version {
+    const target = targetOf(parent, reference)
+    const { subject, version, name } = target
+    const found =
+      this.#catalog.version(subject, version, withDeleted) ??
+      (withDeleted ? this.#catalog.forgotten(versionKey(target)) : undefined)
+    if (found !== undefined) return found
+    throw invalid(`its reference ${name} is version ${version} of '${subject}', which is not there`)
+  }
+
+  #remember(key: string, spelling: Spelling): void {
+    if (this.#spellings.has(key)) return
+    this.#spellings.set(key, spelling)
+    this.#remembered += Math.max(spelling[0].length, ENTRY_LENGTH)
+    for (const [oldest, [{ length }]] of this.#spellings) {
+      if (this.#remembered <= MOST_REMEMBERED) break
+      this.#spellings.delete(oldest)
+      this.#remembered -= Math.max(length, ENTRY_LENGTH)
+    }
+  }
+}
+
+export function isInvalidSchema(error: unknown): error is RestError {
+  return error instanceof RestError && error.errorCode === CODES.invalidSchema
+}
+
+function keyOf({ type, text, references = [] }: SchemaSource, form: string): string {
+  const hash = createHash('sha256')
+  const parts = [type, form, text, ...references.flatMap((one) => [one.name, one.text])]
+  for (const part of parts) hash.update(`${part.length} `).update(part)
+  return hash.digest('base64')
+}
+
+/** A request without schemaType means Avro. */
+function typeAdvice({ type, text }: SchemaSource): string {
+  if (type !== 'AVRO') return ''
+  if (/\bsyntax ?= ?["']proto|\bmessage \w{1,200} ?\{/.test(text))
+    return ' It may need "schemaType": "PROTOBUF".'
+  const isJsonSchema = !text.includes('"record"') && /"(\$schema|properties|object)"/.test(text)
+  return isJsonSchema ? ' It may need "schemaType": "JSON".' : ''
+}
+
+function unparsed(type: SchemaType, why: string): RestError {
+  return refusal('invalidSchema', `Invalid schema of type ${type}: ${why}`)
+}
+
+function invalid(why: string): RestError {
+  return refusal('invalidSchema', `Invalid schema: ${why}.`)
+}

@@ -1,0 +1,252 @@
+// The topic `_schemas`: follows it into the catalog for as long as the registry runs, and appends
+// to it. It is created by the first write, when the cluster has all its brokers. Who may write is
+// not decided here.
+import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
+import { createTopics } from '../../client/admin.ts'
+import { Backoff } from '../../client/backoff.ts'
+import { Client, type ClientOptions, type TopicMetadata } from '../../client/client.ts'
+import { decodedParts, EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { asError, KafkaError } from '../../client/errors.ts'
+import { fetchBatches } from '../../client/fetch-batches.ts'
+import { produce } from '../../client/produce.ts'
+import type { Logger } from '../../../base/logger.ts'
+import type { Catalog } from './catalog.ts'
+import { type Change, changeOf, recordOf } from './changes.ts'
+import { Conditions } from './conditions.ts'
+import { messageOf, refusal } from './refusals.ts'
+
+export interface TopicOptions {
+  readonly topic: string
+  /** Of a new topic; fewer where there are fewer brokers. */
+  readonly replicationFactor: number
+  readonly log: Logger
+}
+
+/** What the records are read into. */
+type Target = Pick<Catalog, 'apply' | 'forget'>
+
+const RETRY_MS = 100
+/** While the topic is missing or the cluster is away. A request ends the wait. */
+const LONGEST_RETRY_MS = 2000
+const MIB = 1024 * 1024
+const LIMITS = { maxWaitMs: 5000, maxBytes: MIB, partitionMaxBytes: MIB, committed: false }
+/** Records between two turns of the others in this process. */
+const SLICE = 200
+const TOPIC_RESOURCE = 2
+
+export class SchemasTopic {
+  readonly #options: TopicOptions
+  readonly #catalog: Target
+  /** A Fetch that waits holds up what is behind it, so it has a connection of its own. */
+  readonly #reader: Client
+  readonly #client: Client
+  readonly #conditions: Conditions
+  readonly #codecs = new Codecs()
+  /** How far the catalog has read. Replaced when reading begins anew. */
+  #place: { readonly topicId: string | undefined; offset: number } = {
+    topicId: undefined,
+    offset: 0,
+  }
+  #checkedId: string | undefined
+  #wishes = 0
+  #problem = 'the topic is still being read'
+  #isClosed = false
+
+  constructor(catalog: Target, client: ClientOptions, options: TopicOptions) {
+    this.#options = options
+    this.#catalog = catalog
+    this.#reader = new Client(client)
+    this.#client = new Client(client)
+    this.#conditions = new Conditions(client.clock)
+    // Ends with close(), and never rejects.
+    void this.#follow()
+  }
+
+  /** Resolves when the catalog has everything that is committed now. */
+  async catchUp(deadline: number): Promise<void> {
+    const found = await this.#found(this.#client)
+    if (found === undefined) return
+    const ends = await listOffsets(this.#client, this.#options.topic, [0], LATEST)
+    await this.#reached(found.topicId, ends.get(0)!, deadline)
+  }
+
+  /** Creates the topic where it is missing. True: it did. */
+  async ensure(deadline: number): Promise<boolean> {
+    if ((await this.#found(this.#client)) !== undefined) return false
+    const { topic: name, log } = this.#options
+    const { brokers } = await this.#client.metadata([])
+    const replicationFactor = Math.min(this.#options.replicationFactor, brokers.length)
+    // A record has the schema as a string of JSON, with each quote escaped.
+    const configs = [
+      { name: 'cleanup.policy', value: 'compact' },
+      { name: 'max.message.bytes', value: `${4 * MIB}` },
+    ]
+    const wanted = { name, numPartitions: 1, replicationFactor, configs }
+    const { errorCode } = (await createTopics(this.#client, [wanted]))[0]!
+    if (errorCode === errors.NONE)
+      log.info('Created the topic of schemas', { topic: name, replicationFactor })
+    else if (errorCode !== errors.TOPIC_ALREADY_EXISTS)
+      throw new KafkaError(errorCode, `create ${name}`)
+    while ((await this.#found(this.#client)) === undefined) {
+      if (this.#client.clock.monotonic() > deadline)
+        throw refusal('timedOut', `${name} is not there yet.`)
+      await this.#client.sleep(RETRY_MS)
+    }
+    return true
+  }
+
+  /** Resolves when all replicas in sync have the changes, and the catalog. */
+  async append(changes: readonly Change[], deadline: number): Promise<void> {
+    const { topic } = this.#options
+    const { topicId } = await this.#client.topic(topic)
+    const records = changes.map((change) => ({ ...recordOf(change), partition: 0 }))
+    const { baseOffset, count } = (await produce(this.#client, topic, records)).at(-1)!
+    await this.#reached(topicId, baseOffset + count, deadline)
+  }
+
+  async clusterId(): Promise<string> {
+    return (await this.#client.metadata([])).clusterId ?? ''
+  }
+
+  /** Empties the catalog, and reads whatever topic there is from its beginning. */
+  rewind(topicId?: string): void {
+    this.#catalog.forget()
+    this.#place = { topicId, offset: 0 }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#conditions.changed()
+    await Promise.all([this.#reader.close(), this.#client.close()])
+  }
+
+  async #reached(topicId: string, offset: number, deadline: number): Promise<void> {
+    const isThere = (): boolean => this.#place.topicId === topicId && this.#place.offset >= offset
+    this.#wishes++
+    this.#conditions.changed()
+    await this.#conditions.until(() => isThere() || this.#isClosed, deadline)
+    if (isThere()) return
+    throw refusal('timedOut', `${this.#options.topic} was not read in time: ${this.#problem}.`)
+  }
+
+  /** undefined: there is no such topic. Rejects for one that would lose schemas. */
+  async #found(client: Client): Promise<TopicMetadata | undefined> {
+    const { topic } = this.#options
+    client.forget(topic)
+    const found = await client.topic(topic).catch((error: unknown) => {
+      const { errorCode } = error as Partial<KafkaError>
+      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
+      throw error
+    })
+    if (found === undefined) return undefined
+    if (found.topicId === this.#checkedId) return found
+    if (found.partitions.length !== 1) {
+      throw refusal(
+        'storeFailed',
+        `${topic} has ${found.partitions.length} partitions, and needs one.`,
+      )
+    }
+    const resource = {
+      resourceType: TOPIC_RESOURCE,
+      resourceName: topic,
+      configurationKeys: ['cleanup.policy'],
+    }
+    const { results } = await client.send(DescribeConfigs, { resources: [resource] })
+    // Without the right to see it there is no value.
+    const policy = results[0]?.configs[0]?.value ?? 'compact'
+    if (policy !== 'compact') {
+      const why = `${topic} has cleanup.policy=${policy}, by which schemas would expire`
+      throw refusal('storeFailed', `${why}: set it to compact.`)
+    }
+    this.#checkedId = found.topicId
+    return found
+  }
+
+  async #follow(): Promise<void> {
+    const { clock } = this.#reader
+    const { log, topic } = this.#options
+    // Used for its report only: a request can end the pauses below.
+    const backoff = new Backoff(this.#reader, (error) => {
+      log.warn('The registry cannot read new schemas, retrying', { topic, why: messageOf(error) })
+    })
+    let retryMs = RETRY_MS
+    while (!this.#isClosed) {
+      const wishes = this.#wishes
+      try {
+        // A broker may not know the topic yet, so the catalog stays until there is another one.
+        const found = await this.#found(this.#reader)
+        if (found !== undefined) {
+          while (await this.#read(found)) {
+            retryMs = RETRY_MS
+            backoff.succeeded()
+          }
+        }
+      } catch (error) {
+        this.#problem = messageOf(error).replace(/\.$/, '')
+        // The store logs failures during the start.
+        const isRunning = this.#checkedId !== undefined && !this.#isClosed
+        if (isRunning) backoff.failed(asError(error))
+      }
+      const isWanted = (): boolean => this.#isClosed || this.#wishes !== wishes
+      await this.#conditions.until(isWanted, clock.monotonic() + retryMs)
+      retryMs = this.#wishes === wishes ? Math.min(2 * retryMs, LONGEST_RETRY_MS) : RETRY_MS
+    }
+  }
+
+  /** One Fetch. False: the topic has to be looked up again. */
+  async #read(topic: TopicMetadata): Promise<boolean> {
+    if (this.#place.topicId !== topic.topicId) this.#beginAnew(topic)
+    const place = this.#place
+    const from = {
+      leader: topic.partitions[0]!.leaderId,
+      topic,
+      wanted: new Map([[0, place.offset]]),
+    }
+    const { errorCode, bytes } = (await fetchBatches(this.#reader, from, LIMITS))[0] ?? {
+      errorCode: errors.NONE,
+      bytes: new Uint8Array(0),
+    }
+    if (place !== this.#place) return false
+    if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
+      const start = (await listOffsets(this.#reader, topic.name!, [0], EARLIEST)).get(0)!
+      if (start > place.offset) place.offset = start
+      else this.#beginAnew(topic)
+    } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `fetch ${topic.name}`)
+    let count = 0
+    for (const { records, batch, goesOn } of decodedParts(bytes, this.#codecs)) {
+      for (const record of records) {
+        if (++count % SLICE === 0) await this.#reader.pause()
+        if (place !== this.#place) return false
+        if (record.offset >= place.offset) this.#apply(record)
+      }
+      if (!goesOn) place.offset = Math.max(place.offset, batch.nextOffset)
+    }
+    this.#conditions.changed()
+    return true
+  }
+
+  #beginAnew({ name, topicId }: TopicMetadata): void {
+    if (this.#place.offset > 0) {
+      this.#options.log.warn('The topic of schemas has lost records: reading it anew', {
+        topic: name,
+      })
+    }
+    this.rewind(topicId)
+    this.#conditions.changed()
+  }
+
+  #apply({ key, value, offset, timestamp }: DecodedRecord): void {
+    let why: string
+    try {
+      const change = changeOf(key, value)
+      if (change === undefined || this.#catalog.apply(change, timestamp)) return
+      why = 'its id or its version is that of another schema'
+    } catch (error) {
+      why = messageOf(error)
+    }
+    const { log, topic } = this.#options
+    log.warn('Skipped a record of the topic of schemas', { topic, offset, why })
+  }
+}

@@ -1,0 +1,362 @@
+// A client of any registry with Confluent's REST interface. It fetches a schema with everything
+// that it refers to, and keeps what it has parsed.
+import type { Clock } from '../../../../base/clock.ts'
+import type { Network } from '../../../net/network.ts'
+import type { ClientTls } from '../../../net/tls-network.ts'
+import { callRest } from '../../../net/rest/call.ts'
+import type { ResolvedReference, Schema, SchemaType } from '../formats/format.ts'
+import {
+  InvalidSchema,
+  MAX_REFERENCES,
+  MAX_TOTAL_LENGTH,
+  parseSchema,
+  SCHEMA_TYPES,
+} from '../formats/format.ts'
+import { parseProto } from '../formats/protobuf/syntax.ts'
+import { wellKnownFile } from '../formats/protobuf/well-known.ts'
+import { shortened } from '../formats/refusal.ts'
+import type { SchemaKey } from './wire.ts'
+
+export interface RegistryOptions {
+  /** `https://user:password@host:8081/path`. Several, with commas between, are tried in turn. */
+  readonly url: string
+  readonly network: Network
+  readonly clock: Clock
+  /** For Basic, in place of the one in the URL. */
+  readonly login?: { readonly username: string; readonly password: string } | undefined
+  /** For https. Default: the authorities that Node trusts. */
+  readonly tls?: ClientTls | undefined
+  readonly timeoutMs?: number
+}
+
+export interface SchemaReference {
+  readonly name: string
+  readonly subject: string
+  readonly version: number
+}
+
+export interface SchemaToRegister {
+  readonly type: SchemaType
+  readonly text: string
+  /** Default for Protobuf: for each import the latest version of the subject with its path. */
+  readonly references?: readonly SchemaReference[] | undefined
+}
+
+export interface RegisteredSchema {
+  /** 0 where a registry answers a GUID without its id. */
+  readonly id: number
+  readonly schema: Schema
+}
+
+export class RegistryError extends Error {
+  override readonly name = 'RegistryError'
+  /** Of HTTP; 0 if there was no answer. */
+  readonly status: number
+  /** Confluent's, such as 40403. */
+  readonly code: number | undefined
+
+  constructor(message: string, status: number, code?: number) {
+    super(message)
+    this.status = status
+    this.code = code
+  }
+}
+
+export const MAX_CACHED_SCHEMAS = 1000
+/** Characters of the cached schemas with their references. */
+export const MAX_CACHED_LENGTH = 16 * 1024 * 1024
+/** So long a failure is given again without asking: a topic has many records with the same id. */
+export const FAILURE_KEPT_MS = 5000
+const TIMEOUT_MS = 10_000
+/** A registry waits up to 20 s for Kafka before it responds to a registration. */
+const REGISTER_TIMEOUT_MS = 25_000
+const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
+
+interface Entry {
+  readonly pending: Promise<RegisteredSchema>
+  found?: RegisteredSchema
+  failure?: { readonly error: unknown; readonly until: number }
+  length: number
+}
+
+interface Answer {
+  readonly id?: unknown
+  readonly version?: unknown
+  readonly schema: string
+  readonly schemaType?: unknown
+  readonly references?: readonly SchemaReference[] | null
+}
+
+export class RegistryClient {
+  readonly #options: RegistryOptions
+  /** The one that answered last comes first. */
+  readonly #urls: URL[]
+  /** The least recently used comes first. */
+  readonly #cache = new Map<SchemaKey, Entry>()
+  #cachedLength = 0
+
+  /** Throws RegistryError for what is no URL. Nothing is asked yet. */
+  constructor(options: RegistryOptions) {
+    this.#options = options
+    this.#urls = options.url.split(/,\s*(?=https?:)/).map(parseUrl)
+  }
+
+  /** Rejects with RegistryError or InvalidSchema, as all methods do. */
+  schema(key: SchemaKey): Promise<RegisteredSchema> {
+    const known = this.#entry(key)
+    if (known !== undefined) return known.pending
+    const path =
+      typeof key === 'number' ? `/schemas/ids/${key}` : `/schemas/guids/${encodeURIComponent(key)}`
+    const entry: Entry = {
+      length: 0,
+      pending: this.#answer('GET', path)
+        .then((answer) => this.#parsed(answer))
+        .then(
+          ({ id, schema, length }) => {
+            if (this.#cache.get(key) === entry) this.#cachedLength += entry.length = length
+            this.#evict()
+            return (entry.found = { id: typeof key === 'number' ? key : id, schema })
+          },
+          (error: unknown) => {
+            entry.failure = { error, until: this.#options.clock.monotonic() + FAILURE_KEPT_MS }
+            throw error
+          },
+        ),
+    }
+    this.#cache.set(key, entry)
+    this.#evict()
+    return entry.pending
+  }
+
+  /** Without asking. Throws what the last question threw, while that is kept. */
+  known(key: SchemaKey): RegisteredSchema | undefined {
+    const entry = this.#entry(key)
+    if (entry?.failure !== undefined) throw entry.failure.error
+    return entry?.found
+  }
+
+  async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
+    const { id, schema } = await this.#parsed(
+      await this.#answer('GET', `${pathOf(subject)}/versions/${version}`),
+    )
+    return { id, schema }
+  }
+
+  async latestVersion(subject: string): Promise<number> {
+    return Number((await this.#answer('GET', `${pathOf(subject)}/versions/latest`)).version)
+  }
+
+  async subjects(): Promise<string[]> {
+    return (await this.#list('/subjects')).map(String)
+  }
+
+  async versions(subject: string): Promise<number[]> {
+    return (await this.#list(`${pathOf(subject)}/versions`)).map(Number)
+  }
+
+  /** The version that a schema has in a subject; undefined where it is not in it. */
+  async versionIn(subject: string, id: number): Promise<number | undefined> {
+    const places = (await this.#list(`/schemas/ids/${id}/versions`)) as (SchemaReference | null)[]
+    return places.findLast((place) => place?.subject === subject)?.version
+  }
+
+  /** A known schema keeps its id. With `isLookUp` an unknown one is not registered: status 404. */
+  async register(
+    subject: string,
+    given: SchemaToRegister,
+    { isLookUp = false } = {},
+  ): Promise<RegisteredSchema> {
+    const { type, text, references = await this.importsOf(given) } = given
+    const body = { schema: text, ...(type !== 'AVRO' && { schemaType: type }), references }
+    const answer = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
+    const id = (answer as Answer | null)?.id
+    if (typeof id !== 'number') throw this.#strange()
+    return this.schema(id)
+  }
+
+  /** Returns `known`, and a reference for each other Protobuf import that has a subject of its path. */
+  async importsOf(
+    { type, text }: SchemaToRegister,
+    known: readonly SchemaReference[] = [],
+  ): Promise<SchemaReference[]> {
+    const references = [...known]
+    for (const { path } of type === 'PROTOBUF' ? parseProto(text).imports : []) {
+      if (wellKnownFile(path) !== undefined || known.some(({ name }) => name === path)) continue
+      try {
+        references.push({ name: path, subject: path, version: await this.latestVersion(path) })
+      } catch (error) {
+        // The registry says what is missing, if the schema needs it.
+        if (!(error instanceof RegistryError) || error.status !== 404) throw error
+      }
+    }
+    return references
+  }
+
+  #entry(key: SchemaKey): Entry | undefined {
+    const entry = this.#cache.get(key)
+    if (entry === undefined) return undefined
+    this.#cache.delete(key)
+    if (entry.failure !== undefined && entry.failure.until <= this.#options.clock.monotonic())
+      return undefined
+    this.#cache.set(key, entry)
+    return entry
+  }
+
+  #evict(): void {
+    for (const [key, { length }] of this.#cache) {
+      if (this.#cache.size <= MAX_CACHED_SCHEMAS && this.#cachedLength <= MAX_CACHED_LENGTH) return
+      this.#cache.delete(key)
+      this.#cachedLength -= length
+    }
+  }
+
+  async #parsed(answer: Answer): Promise<RegisteredSchema & { length: number }> {
+    const type = SCHEMA_TYPES.find((each) => each === (answer.schemaType ?? 'AVRO'))
+    if (type === undefined)
+      throw new InvalidSchema('The schema is neither Avro, Protobuf nor JSON Schema.')
+    const references: ResolvedReference[] = []
+    const seen = new Set<string>()
+    let length = answer.schema.length
+    const follow = async (from: Answer): Promise<void> => {
+      for (const { name, subject, version } of from.references ?? []) {
+        if (seen.has(name)) continue
+        if (seen.add(name).size > MAX_REFERENCES || length > MAX_TOTAL_LENGTH) {
+          throw new InvalidSchema('The schema refers to too much.')
+        }
+        // A schema may refer to a version that was deleted softly since.
+        const path = `${pathOf(subject)}/versions/${encodeURIComponent(version)}?deleted=true`
+        const referred = await this.#answer('GET', path)
+        length += referred.schema.length
+        await follow(referred)
+        references.push({ name, text: referred.schema })
+      }
+    }
+    await follow(answer)
+    const id = typeof answer.id === 'number' ? answer.id : 0
+    return { id, length, schema: parseSchema({ type, text: answer.schema, references }) }
+  }
+
+  async #answer(method: string, path: string): Promise<Answer> {
+    const answer = (await this.#call(method, path)) as Partial<Answer> | null
+    const references: unknown = answer?.references ?? []
+    const isReference = (each: Partial<SchemaReference> | null) =>
+      typeof each?.name === 'string' && typeof each.subject === 'string'
+    if (
+      typeof answer?.schema !== 'string' ||
+      !Array.isArray(references) ||
+      !references.every(isReference)
+    ) {
+      throw this.#strange()
+    }
+    return answer as Answer
+  }
+
+  async #list(path: string): Promise<unknown[]> {
+    const list = await this.#call('GET', path)
+    if (!Array.isArray(list)) throw this.#strange()
+    return list as unknown[]
+  }
+
+  async #call(method: string, path: string, body?: object): Promise<unknown> {
+    let failure: RegistryError | undefined
+    for (const url of this.#urls.slice()) {
+      try {
+        const answer = await this.#callOne(url, method, path, body)
+        this.#urls.unshift(...this.#urls.splice(this.#urls.indexOf(url), 1))
+        return answer
+      } catch (error) {
+        failure = error as RegistryError
+        if (failure.status !== 0 && failure.status < 500) break
+      }
+    }
+    throw failure!
+  }
+
+  async #callOne(
+    url: URL,
+    method: string,
+    path: string,
+    body: object | undefined,
+  ): Promise<unknown> {
+    const {
+      tls = { checksHost: true, trusted: undefined },
+      timeoutMs = method === 'POST' ? REGISTER_TIMEOUT_MS : TIMEOUT_MS,
+      login,
+    } = this.#options
+    const isSecure = url.protocol === 'https:'
+    const user = login ? `${login.username}:${login.password}` : loginOf(url)
+    const reply = await callRest(this.#options, {
+      to: {
+        host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
+        port: Number(url.port || (isSecure ? 443 : 80)),
+      },
+      tls: isSecure ? tls : undefined,
+      method,
+      target: url.pathname.replace(/\/$/, '') + path,
+      headers: {
+        host: url.host,
+        accept: `${MEDIA_TYPE}, application/json`,
+        ...(body && { 'content-type': MEDIA_TYPE }),
+        ...(user !== undefined && {
+          authorization: `Basic ${Buffer.from(user).toString('base64')}`,
+        }),
+      },
+      body: body && JSON.stringify(body),
+      timeoutMs,
+    }).catch((error: Error) => {
+      const why = error.message.includes('wrong version number')
+        ? 'it does not speak TLS, so its URL may begin with http://.'
+        : error.message
+      throw new RegistryError(`The schema registry at ${url.origin} does not answer: ${why}`, 0)
+    })
+    const json = parsedOrNull(reply.body) as { message?: unknown; error_code?: unknown } | null
+    if (reply.status >= 200 && reply.status < 300) return json
+    const said =
+      typeof json?.message === 'string' ? json.message.slice(0, 2000) : shortened(reply.body)
+    const hint =
+      reply.status === 401 && user === undefined ? ' Put USER:PASSWORD@ into its URL.' : ''
+    throw new RegistryError(
+      `The schema registry at ${url.origin} answers ${reply.status}: ${said.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
+      reply.status,
+      typeof json?.error_code === 'number' ? json.error_code : undefined,
+    )
+  }
+
+  #strange(): RegistryError {
+    return new RegistryError(
+      `${this.#urls[0]!.origin} does not answer as a schema registry does.`,
+      502,
+    )
+  }
+}
+
+function parseUrl(text: string): URL {
+  const whole = text.includes('://') ? text.trim() : `http://${text.trim()}`
+  if (/^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole)
+  // The text is not shown: it may hold a password.
+  throw new RegistryError(
+    'The address of a schema registry is a URL such as http://localhost:8081.',
+    400,
+  )
+}
+
+function loginOf({ username, password }: URL): string | undefined {
+  if (username === '') return undefined
+  const plain = (part: string) =>
+    part.replaceAll(/(%[\da-f]{2})+/gi, (escapes) =>
+      Buffer.from(escapes.replaceAll('%', ''), 'hex').toString(),
+    )
+  return `${plain(username)}:${plain(password)}`
+}
+
+function pathOf(subject: string): string {
+  return `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`
+}
+
+function parsedOrNull(body: string): unknown {
+  try {
+    return JSON.parse(body) as unknown
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,27 @@
+// Changes of the config of a subject or a context, and the mode that forbids changes.
+import type { JsonObject } from '../../net/rest/exchange.ts'
+import type { Catalog } from './catalog.ts'
+import { type Config, readConfig } from './config.ts'
+import { checkContractSize, checkRuleSet } from './contracts.ts'
+import { refusal } from './refusals.ts'
+
+/** Throws RestError. */
+export function refuseReadOnly(catalog: Catalog, scope: string): void {
+  const mode = catalog.mode(scope)
+  if (mode !== 'READONLY' && mode !== 'READONLY_OVERRIDE') return
+  const what = scope === '' ? 'The registry' : `The subject '${scope}'`
+  throw refusal('notPermitted', `${what} is in the mode ${mode}.`)
+}
+
+/** Fields that the request lacks stay; null removes one. Throws RestError. */
+export function changedConfig(catalog: Catalog, scope: string, body: JsonObject): Config {
+  const { compatibility, ...others } = body
+  checkContractSize(body['defaultMetadata'], body['defaultRuleSet'])
+  checkContractSize(body['overrideMetadata'], body['overrideRuleSet'])
+  const level = compatibility === undefined ? {} : { compatibilityLevel: compatibility }
+  const config = readConfig({ ...catalog.ownConfig(scope), ...others, ...level })
+  checkRuleSet(config.defaultRuleSet)
+  checkRuleSet(config.overrideRuleSet)
+  refuseReadOnly(catalog, scope)
+  return config
+}

@@ -1,0 +1,13 @@
+// The handle of a schema registry that runs inside a broker's process, for `samsa start` and the
+// test fixture.
+import type { Socket, SocketEvents } from '../../net/network.ts'
+
+export interface StartedRegistry {
+  readonly url: string
+  readonly port: number
+  /** Takes a connection that came to the port of another registry. */
+  accept(socket: Socket): SocketEvents
+  /** Called when the topics have been deleted. */
+  reset(): void
+  stop(): Promise<void>
+}

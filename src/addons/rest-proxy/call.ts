@@ -1,0 +1,81 @@
+// What a route of the proxy is given, and what both versions of the interface look up in Kafka.
+import { errors } from '../../../protocol/errors.ts'
+import type { Client, TopicMetadata } from '../../client/client.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { KafkaError } from '../../client/errors.ts'
+import { RestError, type RestRequest, type ServedReply } from '../../net/rest/exchange.ts'
+import type { Instances } from './instances.ts'
+import type { Session } from './sessions.ts'
+
+export const V2_TYPE = 'application/vnd.kafka.v2+json'
+/** Also of one record in a stream. */
+export const MOST_BODY_BYTES = 8 * 1024 * 1024
+export const NO_CONTENT: ServedReply = { status: 204, body: '' }
+
+export interface Call {
+  readonly request: RestRequest<unknown>
+  readonly session: Session
+  /** Has the rights of the caller. */
+  readonly client: Client
+  readonly instances: Instances
+  /** The proxy's URL as the caller knows it. */
+  readonly base: string
+}
+
+/** `values` stand for the names in braces. Rejects with RestError or what a client rejects with. */
+export type Route<Context = Call> = (
+  call: Context,
+  ...values: string[]
+) => ServedReply | Promise<ServedReply>
+
+export type Routes<Context = Call> = Readonly<Record<string, Route<Context>>>
+
+export type PartitionMetadata = TopicMetadata['partitions'][number]
+
+/** As it is now, with its partitions in order; undefined where there is none. */
+export async function findTopic(client: Client, name: string): Promise<TopicMetadata | undefined> {
+  if (!isTopicName(name)) return undefined
+  const topic = (await client.metadata([name])).topics[0]
+  if (topic === undefined || topic.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
+  if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `topic ${name}`)
+  const partitions = topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex)
+  return { ...topic, partitions }
+}
+
+export function isTopicName(name: string): boolean {
+  return /^[\w.-]{1,249}$/.test(name) && name !== '.' && name !== '..'
+}
+
+/** `code` refuses a topic that is not there. */
+export async function needTopic(
+  client: Client,
+  name: string,
+  code: number,
+): Promise<TopicMetadata> {
+  return (await findTopic(client, name)) ?? refuse(code, `There is no topic ${name}.`)
+}
+
+export function needPartition(topic: TopicMetadata, id: string, code: number): PartitionMetadata {
+  const found = topic.partitions.find(({ partitionIndex }) => `${partitionIndex}` === id)
+  return found ?? refuse(code, `The topic ${topic.name} has no partition ${id}.`)
+}
+
+/** The first offset of a partition, and the one behind its last. */
+export async function offsetRange(
+  client: Client,
+  topic: string,
+  partition: number,
+): Promise<[number, number]> {
+  const ask = async (place: number): Promise<number> =>
+    (await listOffsets(client, topic, [partition], place)).get(partition)!
+  return [await ask(EARLIEST), await ask(LATEST)]
+}
+
+export function refuse(code: number, message: string): never {
+  throw new RestError(code, message)
+}
+
+/** Orders texts by their characters, whatever the language of the machine. */
+export function byText<Item>(textOf: (item: Item) => string): (a: Item, b: Item) => number {
+  return (a, b) => Number(textOf(a) > textOf(b)) - Number(textOf(a) < textOf(b))
+}

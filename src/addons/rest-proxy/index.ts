@@ -1,0 +1,19 @@
+// Built as dist/rest-proxy.cjs, which only a program with a REST proxy loads.
+import { type RestGuard, RestPort, type RestPortOptions } from '../../net/rest/port.ts'
+import { MOST_BODY_BYTES, V2_TYPE } from './call.ts'
+import type { ProxyUser } from './sessions.ts'
+import { isRecordStream } from './v3/records.ts'
+
+export { RestProxy } from './proxy.ts'
+
+export type ProxyGuard = RestGuard<ProxyUser>
+
+export type ProxyPortOptions = Omit<RestPortOptions<ProxyUser>, 'mediaType' | 'mostBodyBytes'> & {
+  readonly guard: ProxyGuard
+}
+
+/** Rejects with Node's own `code` (EADDRINUSE, ...). */
+export function openProxyPort(options: ProxyPortOptions): Promise<RestPort<ProxyUser>> {
+  const own = { mediaType: V2_TYPE, mostBodyBytes: MOST_BODY_BYTES, isStream: isRecordStream }
+  return RestPort.open({ ...options, ...own })
+}

@@ -1,0 +1,298 @@
+// One consumer instance: a consumer whose calls come over HTTP and are served one after the other.
+// Its positions move only past records that are in a reply, so that no commit skips any.
+import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
+import type { Codecs } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
+import { type ConsumedRecord, LATEST, listOffsets } from '../../client/consume.ts'
+import { Consumer } from '../../client/consumer.ts'
+import { asError } from '../../client/errors.ts'
+import type { Polled } from '../../client/fetcher.ts'
+import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
+import { schemaHeader } from '../registry/serde/wire.ts'
+import { RestError } from '../../net/rest/exchange.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { refuse } from './call.ts'
+import { type Format, hasSchema, plainJson } from './payloads.ts'
+import type { Schemas } from './schemas.ts'
+
+export interface InstanceSettings {
+  readonly group: string
+  readonly format: Exclude<Format, 'STRING'>
+  readonly reset: 'earliest' | 'latest' | 'none'
+  readonly commitsItself: boolean
+  readonly fetchMinBytes: number
+  /** consumer.request.timeout.ms */
+  readonly waitMs: number | undefined
+}
+
+export interface Reading {
+  readonly timeoutMs: number
+  readonly maxBytes: number | undefined
+  /** The caller has gone. */
+  readonly gone: AbortSignal | undefined
+}
+
+export const MOST_WAITING_CALLS = 16
+/** Of each broker, in the memory of one instance. */
+const FETCH_BYTES = 1024 * 1024
+const MOST_POLLED_BYTES = 4 * 1024 * 1024
+const MOST_POLLED_RECORDS = 10_000
+/** Decoded records can be much longer than their bytes. */
+const MOST_REPLY_LENGTH = 8 * 1024 * 1024
+const RECORDS_PER_TURN = 500
+const AUTO_COMMIT_MS = 5000
+const METADATA_MS = 10_000
+/** For the last commit and for leaving the group. */
+const CLOSE_MS = 5000
+const WRONG_STATE = 40903
+
+type Subscription =
+  | { readonly kind: 'none' | 'assigned' }
+  | { readonly kind: 'names'; readonly topics: readonly string[] }
+  | { readonly kind: 'pattern'; readonly fits: (name: string) => boolean; isTooCostly: boolean }
+
+/** Methods throw or reject with RestError and with what a consumer does. */
+export class Instance {
+  readonly name: string
+  readonly settings: InstanceSettings
+  readonly consumer: Consumer
+  readonly #client: Client
+  readonly #schemas: Schemas
+  #subscription: Subscription = { kind: 'none' }
+  #calls: Promise<unknown> = Promise.resolve()
+  #waiting = 0
+  #usedAt: number
+  /** Of the poll under way. */
+  #interruption: AbortController | undefined
+  #isClosed = false
+
+  constructor(
+    name: string,
+    settings: InstanceSettings,
+    {
+      client,
+      schemas,
+      codecs,
+      log,
+    }: { client: Client; schemas: Schemas; codecs: Codecs; log: Logger },
+  ) {
+    const { group: groupId, reset, commitsItself, fetchMinBytes } = settings
+    this.name = name
+    this.settings = settings
+    this.#client = client
+    this.#schemas = schemas
+    this.#usedAt = client.clock.monotonic()
+    const warn = (message: string) => (error: Error) =>
+      log.warn(message, { group: groupId, instance: name, error: error.message })
+    this.consumer = new Consumer({
+      trouble: warn('A REST consumer cannot read from Kafka, retrying'),
+      uncommitted: warn('A REST consumer could not commit its offsets'),
+      client,
+      codecs,
+      groupId,
+      fetchMinBytes,
+      fetchMaxBytes: FETCH_BYTES,
+      metadataMaxAgeMs: METADATA_MS,
+      createsTopics: true,
+      reset: () => (reset === 'none' ? undefined : reset),
+      autoCommitIntervalMs: commitsItself ? AUTO_COMMIT_MS : undefined,
+    })
+  }
+
+  /** Every use of the instance goes through here. */
+  inTurn<Result>(call: () => Result | Promise<Result>): Promise<Result> {
+    if (this.#waiting >= MOST_WAITING_CALLS) {
+      refuse(429, `${MOST_WAITING_CALLS} requests wait for the instance ${this.name}.`)
+    }
+    this.#waiting++
+    const result = this.#calls.then(() =>
+      this.#isClosed ? refuse(40403, `The instance ${this.name} was deleted.`) : call(),
+    )
+    const done = (): void => {
+      this.#waiting--
+      this.#usedAt = this.#client.clock.monotonic()
+    }
+    this.#calls = result.then(done, done)
+    return result
+  }
+
+  /** Infinity during a call. */
+  idleSince(): number {
+    return this.#waiting > 0 ? Infinity : this.#usedAt
+  }
+
+  async subscribe(topics: readonly string[]): Promise<void> {
+    if (topics.length === 0) return this.unsubscribe()
+    this.#mayBecome('names')
+    this.consumer.subscribe(topics)
+    this.#subscription = { kind: 'names', topics }
+  }
+
+  subscribeToPattern(source: string): void {
+    this.#mayBecome('pattern')
+    const pattern = compiled(source)
+    const fits = (name: string): boolean => {
+      try {
+        return !subscription.isTooCostly && pattern.matches(name)
+      } catch (error) {
+        if (!(error instanceof MatchTooCostly)) throw error
+        subscription.isTooCostly = true
+        return false
+      }
+    }
+    const subscription = { kind: 'pattern' as const, fits, isTooCostly: false }
+    this.consumer.subscribe((name, isInternal) => !isInternal && fits(name))
+    this.#subscription = subscription
+  }
+
+  async subscribed(): Promise<readonly string[]> {
+    const subscription = this.#subscription
+    if (subscription.kind === 'names') return subscription.topics
+    if (subscription.kind !== 'pattern') return []
+    const { topics } = await this.#client.metadata(null)
+    return topics
+      .flatMap(({ name, isInternal }) => (isInternal ? [] : [name!]))
+      .filter(subscription.fits)
+  }
+
+  unsubscribe(): Promise<void> {
+    this.#subscription = { kind: 'none' }
+    return this.consumer.unsubscribe()
+  }
+
+  async assign(partitions: readonly TopicPartition[]): Promise<void> {
+    if (partitions.length === 0) return this.unsubscribe()
+    this.#mayBecome('assigned')
+    this.consumer.assign([...new Map(partitions.map((one) => [nameOf(one), one])).values()])
+    this.#subscription = { kind: 'assigned' }
+  }
+
+  /** Moves all positions or none. A time behind the last record means the end. */
+  async seek(
+    wishes: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
+  ): Promise<void> {
+    const assigned = new Set(this.consumer.assignment().map(nameOf))
+    const other = wishes.map(nameOf).find((name) => !assigned.has(name))
+    if (other !== undefined) {
+      const hint = 'A subscription gets its partitions during a request for records.'
+      refuse(WRONG_STATE, `${other} is not assigned to this instance. ${hint}`)
+    }
+    const offsets: (number | undefined)[] = []
+    // The end is looked up now: records that are sent after this request are to be read.
+    for (const { topic, partition, to } of wishes) {
+      const ends =
+        to === 'latest' ? await listOffsets(this.#client, topic, [partition], LATEST) : null
+      offsets.push(ends?.get(partition))
+    }
+    wishes.forEach((wish, i) => this.consumer.seek(wish, offsets[i] ?? wish.to))
+  }
+
+  /** A JSON array. */
+  async read({ timeoutMs, maxBytes = Infinity, gone }: Reading): Promise<string> {
+    const subscription = this.#subscription
+    if (subscription.kind === 'none') {
+      refuse(WRONG_STATE, 'The instance has neither a subscription nor assignments.')
+    }
+    if (subscription.kind === 'pattern' && subscription.isTooCostly) {
+      refuse(WRONG_STATE, 'The topic_pattern needs too many steps: subscribe with a simpler one.')
+    }
+    const interruption = (this.#interruption = new AbortController())
+    const { signal } = interruption
+    if (gone?.aborted === true) interruption.abort()
+    gone?.addEventListener('abort', () => interruption.abort())
+    const { clock } = this.#client
+    const deadline = clock.monotonic() + timeoutMs
+    const limits = { maxBytes: Math.min(maxBytes, MOST_POLLED_BYTES), signal }
+    for (;;) {
+      const polled = await this.consumer.poll({
+        ...limits,
+        maxRecords: MOST_POLLED_RECORDS,
+        timeoutMs: Math.max(deadline - clock.monotonic(), 0),
+      })
+      const texts = await this.#deliver(polled, signal)
+      const isOver = signal.aborted || clock.monotonic() >= deadline
+      if (texts.length > 0 || isOver) return `[${texts.join(',')}]`
+    }
+  }
+
+  /** Never rejects. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#interruption?.abort()
+    const { clock } = this.#client
+    await new Promise<void>((resolve) => {
+      const alarm = clock.at(clock.monotonic() + CLOSE_MS, resolve)
+      const done = (): void => {
+        alarm.cancel()
+        resolve()
+      }
+      // A call under way may still have to take back records, before the last commit.
+      this.#calls.then(() => this.consumer.close()).then(done, done)
+    })
+    await this.#client.close()
+  }
+
+  /** Puts back what is not in the result. A record that cannot be decoded stops its partition, and
+   * is refused when there is nothing else to return. */
+  async #deliver(polled: readonly Polled[], signal: AbortSignal): Promise<string[]> {
+    const texts: string[] = []
+    let length = 0
+    let refusal: Error | undefined
+    for (const part of polled) {
+      for (const record of part.records) {
+        const text =
+          length < MOST_REPLY_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined
+        if (typeof text !== 'string') {
+          refusal ??= text
+          this.consumer.seek(part, record.offset)
+          break
+        }
+        length += text.length
+        if (texts.push(text) % RECORDS_PER_TURN === 0) await this.#client.pause()
+      }
+    }
+    if (signal.aborted) {
+      for (const part of polled) {
+        if (part.records.length > 0) this.consumer.seek(part, part.records[0]!.offset)
+      }
+      return []
+    }
+    if (refusal !== undefined && texts.length === 0) throw refusal
+    return texts
+  }
+
+  async #textOf(part: TopicPartition, record: ConsumedRecord): Promise<string> {
+    const { format } = this.settings
+    const { offset } = record
+    const decoded = async (of: 'key' | 'value'): Promise<string> => {
+      const bytes = record[of]
+      try {
+        if (bytes === null) return 'null'
+        if (!hasSchema(format)) return plainJson(format, bytes)
+        return await this.#schemas.decode(format, bytes, schemaHeader(record.headers, of))
+      } catch (error) {
+        const what = `The ${of} at offset ${offset} of ${nameOf(part)} cannot be read as ${format}`
+        const why = asError(error).message.replace(/\.$/, '')
+        throw new RestError(40801, `${what}: ${why}. A position of ${offset + 1} skips it.`)
+      }
+    }
+    const content = `"key":${await decoded('key')},"value":${await decoded('value')}`
+    const place = `"partition":${part.partition},"offset":${offset}`
+    return `{"topic":${JSON.stringify(part.topic)},${content},${place}}`
+  }
+
+  #mayBecome(kind: Subscription['kind']): void {
+    if (this.#subscription.kind === 'none' || this.#subscription.kind === kind) return
+    const rule = 'An instance has topics, a pattern or assignments, never two of them'
+    refuse(WRONG_STATE, `${rule}: delete its subscription first.`)
+  }
+}
+
+function compiled(source: string): JavaPattern {
+  try {
+    return new JavaPattern(source)
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error
+    return refuse(400, `topic_pattern is no regular expression: ${error.message}.`)
+  }
+}

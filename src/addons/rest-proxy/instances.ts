@@ -1,0 +1,99 @@
+// The consumer instances of a proxy, each known only to the user who has made it.
+import type { Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { refuse } from './call.ts'
+import { Instance, type InstanceSettings } from './instance.ts'
+import type { Session } from './sessions.ts'
+
+export const MOST_INSTANCES = 500
+const INSTANCE_TIMEOUT_MS = 300_000
+
+interface Surroundings {
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Logger
+  readonly instanceTimeoutMs?: number | undefined
+}
+
+export class Instances {
+  readonly #around: Surroundings
+  readonly #codecs = new Codecs()
+  readonly #byKey = new Map<string, Instance>()
+  /** They still have their connections, and count. */
+  readonly #closing = new Set<Promise<void>>()
+
+  constructor(around: Surroundings) {
+    this.#around = around
+  }
+
+  /** Returns its name. Throws RestError. */
+  create(session: Session, wanted: string | undefined, settings: InstanceSettings): string {
+    const name = wanted ?? `rest-consumer-${this.#uuid()}`
+    const key = keyOf(session, settings.group, name)
+    if (this.#byKey.has(key)) {
+      refuse(40902, `The group ${settings.group} has an instance ${name} already.`)
+    }
+    if (this.#byKey.size + this.#closing.size >= MOST_INSTANCES) {
+      refuse(429, `The proxy has ${MOST_INSTANCES} consumer instances: delete those that are done.`)
+    }
+    const parts = {
+      client: session.newClient(name),
+      schemas: session.schemas,
+      log: this.#around.log,
+    }
+    this.#byKey.set(key, new Instance(name, settings, { ...parts, codecs: this.#codecs }))
+    return name
+  }
+
+  /** Throws RestError. */
+  find(session: Session, group: string, name: string): Instance {
+    const seconds = this.#timeoutMs() / 1000
+    return (
+      this.#byKey.get(keyOf(session, group, name)) ??
+      refuse(40403, `The group ${group} has no instance ${name}. One ends after ${seconds} s idle.`)
+    )
+  }
+
+  /** Throws RestError. */
+  delete(session: Session, group: string, name: string): Promise<void> {
+    return this.#end(keyOf(session, group, name), this.find(session, group, name))
+  }
+
+  endForgotten(): void {
+    const { clock, log } = this.#around
+    for (const [key, instance] of this.#byKey) {
+      if (instance.idleSince() > clock.monotonic() - this.#timeoutMs()) continue
+      const facts = { group: instance.settings.group, instance: instance.name }
+      log.info('The REST proxy ends a consumer instance that is not used any more', facts)
+      // It never rejects, and `close` waits for it.
+      void this.#end(key, instance)
+    }
+  }
+
+  async close(): Promise<void> {
+    const ending = Array.from(this.#byKey, ([key, instance]) => this.#end(key, instance))
+    await Promise.all([...ending, ...this.#closing])
+  }
+
+  #end(key: string, instance: Instance): Promise<void> {
+    this.#byKey.delete(key)
+    const closing = instance.close().finally(() => this.#closing.delete(closing))
+    this.#closing.add(closing)
+    return closing
+  }
+
+  #timeoutMs(): number {
+    return this.#around.instanceTimeoutMs ?? INSTANCE_TIMEOUT_MS
+  }
+
+  #uuid(): string {
+    const digits = Buffer.from(this.#around.random.bytes(16)).toString('hex')
+    return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  }
+}
+
+function keyOf({ user }: Session, group: string, name: string): string {
+  return JSON.stringify([user, group, name])
+}

@@ -1,0 +1,103 @@
+// A REST proxy for Kafka with the interface of Confluent's, versions 2 and 3. It finds the route of
+// a request and the session of its user, and ends what users have left behind. Knows nothing of
+// ports and logins.
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import type { RestRequest, ServedReply } from '../../net/rest/exchange.ts'
+import { router } from '../../net/rest/routes.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { refuse, type Route, V2_TYPE } from './call.ts'
+import { Instances } from './instances.ts'
+import { inV3, refusalOf } from './refusals.ts'
+import type { ProtobufJson } from './schemas.ts'
+import { type ProxyUser, Sessions } from './sessions.ts'
+import { CONSUMER_ROUTES } from './v2/consumers.ts'
+import { TOPIC_ROUTES as V2_TOPIC_ROUTES } from './v2/topics.ts'
+import { ACL_ROUTES } from './v3/acls.ts'
+import { CLUSTER_ROUTES, listClusters } from './v3/clusters.ts'
+import { CONFIG_ROUTES } from './v3/configs.ts'
+import { GROUP_ROUTES } from './v3/groups.ts'
+import { recordRoutes } from './v3/records.ts'
+import { inCluster } from './v3/resources.ts'
+import { TOPIC_ROUTES } from './v3/topics.ts'
+
+export interface ProxyOptions {
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Logger
+  /** consumer.instance.timeout.ms. Default 300,000. */
+  readonly instanceTimeoutMs?: number | undefined
+  /** Stands before the paths in links. Default: the host that the request names. */
+  readonly advertised?: string | undefined
+  /** How consumers receive Protobuf records. Default: `declared`. */
+  readonly protobufJson?: ProtobufJson | undefined
+}
+
+/** Between two looks for idle sessions and consumer instances. */
+const SWEEP_MS = 5000
+
+export class RestProxy {
+  readonly #options: ProxyOptions
+  readonly #sessions: Sessions
+  readonly #instances: Instances
+  readonly #route = router<Route>({
+    ...V2_TOPIC_ROUTES,
+    ...CONSUMER_ROUTES,
+    'GET /v3/clusters': listClusters,
+    ...inCluster({
+      ...CLUSTER_ROUTES,
+      ...CONFIG_ROUTES,
+      ...TOPIC_ROUTES,
+      ...ACL_ROUTES,
+      ...GROUP_ROUTES,
+      ...recordRoutes(),
+    }),
+  })
+  #sweep: Alarm
+  #isClosed = false
+
+  constructor(options: ProxyOptions) {
+    this.#options = options
+    this.#sessions = new Sessions(options.clock, options.protobufJson)
+    this.#instances = new Instances(options)
+    this.#sweep = this.#sweepLater()
+  }
+
+  /** Rejects with RestError. */
+  async serve(request: RestRequest<ProxyUser>, scheme: 'http' | 'https'): Promise<ServedReply> {
+    if (this.#isClosed) refuse(503, 'The proxy is stopping.')
+    const { target, values } = this.#route(request)
+    const isV3 = request.path[0] === 'v3'
+    const base = this.#options.advertised ?? `${scheme}://${request.headers.host ?? 'localhost'}`
+    const session = this.#sessions.of(request.user)
+    const release = session.hold()
+    try {
+      const call = { request, session, client: session.client, instances: this.#instances, base }
+      const reply = await target(call, ...values)
+      const isPlain = isV3 || request.headers.accept === 'application/json'
+      return { type: isPlain ? 'application/json' : V2_TYPE, ...reply }
+    } catch (error) {
+      const refusal = refusalOf(error)
+      if (refusal === undefined) throw error
+      throw isV3 ? inV3(refusal) : refusal
+    } finally {
+      release()
+    }
+  }
+
+  /** Consumer instances commit and leave their groups. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#sweep.cancel()
+    await Promise.all([this.#instances.close(), this.#sessions.close()])
+  }
+
+  #sweepLater(): Alarm {
+    const { clock } = this.#options
+    return clock.at(clock.monotonic() + SWEEP_MS, () => {
+      this.#instances.endForgotten()
+      this.#sessions.endIdle()
+      this.#sweep = this.#sweepLater()
+    })
+  }
+}

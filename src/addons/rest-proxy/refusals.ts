@@ -1,0 +1,62 @@
+// What Kafka, the way to it and the schema registry can answer, under the codes of Confluent's
+// proxy.
+import { errors } from '../../../protocol/errors.ts'
+import { ClientError, KafkaError, NoOffset } from '../../client/errors.ts'
+import { PeerError } from '../../net/peer.ts'
+import { RestError } from '../../net/rest/exchange.ts'
+
+export const NOT_AUTHORIZED = 40301
+export const KAFKA_FAILED = 50002
+export const TRY_AGAIN = 50003
+
+/** Of the request itself. Confluent's proxy answers some of these with 500. */
+const BAD_REQUESTS: readonly number[] = [
+  errors.INVALID_CONFIG,
+  errors.INVALID_GROUP_ID,
+  errors.INVALID_PARTITIONS,
+  errors.INVALID_REPLICA_ASSIGNMENT,
+  errors.INVALID_REPLICATION_FACTOR,
+  errors.INVALID_REQUEST,
+  errors.INVALID_TOPIC_EXCEPTION,
+  errors.POLICY_VIOLATION,
+  errors.SECURITY_DISABLED,
+  errors.TOPIC_ALREADY_EXISTS,
+  errors.UNSUPPORTED_VERSION,
+]
+
+/** undefined: the error is a fault of the proxy. */
+export function refusalOf(error: unknown): RestError | undefined {
+  if (error instanceof RestError) return error
+  if (error instanceof KafkaError) return new RestError(codeOf(error), error.message)
+  if (error instanceof NoOffset) {
+    return new RestError(KAFKA_FAILED, `auto.offset.reset is none, and there is ${error.message}.`)
+  }
+  if (!(error instanceof ClientError || error instanceof PeerError)) return undefined
+  if (error.code === 'LOGIN_REFUSED') return new RestError(40101, `${error.message}.`)
+  if (error.code === 'UNSUPPORTED_VERSION') return new RestError(40002, `${error.message}.`)
+  if (error.code === 'BAD_BATCH') return new RestError(KAFKA_FAILED, `${error.message}.`)
+  return new RestError(50302, `Kafka is not reached: ${error.message}.`)
+}
+
+/** Throws RestError, in the broker's words where it has some. */
+export function check(
+  { errorCode, errorMessage }: { errorCode: number; errorMessage?: string | null },
+  what: string,
+): void {
+  if (errorCode === errors.NONE) return
+  const error = new KafkaError(errorCode, what)
+  throw new RestError(codeOf(error), errorMessage || error.message)
+}
+
+/** Version 3 has no digits behind 422. */
+export function inV3({ status, errorCode, message }: RestError): RestError {
+  return new RestError(status === 422 ? status : errorCode, message)
+}
+
+function codeOf({ code, errorCode, isRetriable }: KafkaError): number {
+  if (code.endsWith('_AUTHORIZATION_FAILED')) return NOT_AUTHORIZED
+  if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return 40403
+  if (errorCode === errors.BROKER_NOT_AVAILABLE) return 50302
+  if (BAD_REQUESTS.includes(errorCode)) return 40002
+  return isRetriable ? TRY_AGAIN : KAFKA_FAILED
+}

@@ -1,0 +1,120 @@
+// The connections that the proxy has to Kafka for each of its users. The proxy decides nothing
+// about rights: it asks as that user, and the brokers decide.
+import type { Clock } from '../../../base/clock.ts'
+import { Client, type ClientOptions } from '../../client/client.ts'
+import type { RegistryOptions } from '../registry/serde/registry-client.ts'
+import { refuse } from './call.ts'
+import { type ProtobufJson, Schemas } from './schemas.ts'
+import { Budget, Sender } from './sender.ts'
+
+/** The ways to the cluster and to the registry, with the rights of one user. */
+export interface Access {
+  readonly kafka: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap'>
+  readonly registry: Omit<RegistryOptions, 'clock'> | undefined
+}
+
+export interface ProxyUser {
+  /** Owns consumer instances. */
+  readonly name: string
+  /** Callers with the same key share a session: it differs wherever `access` does. */
+  readonly key: string
+  access(): Access
+}
+
+export const MOST_SESSIONS = 256
+/** A session without requests is closed after so long. */
+const SESSION_IDLE_MS = 300_000
+const CLIENT_ID = 'samsa-rest-proxy'
+
+export class Session {
+  readonly user: string
+  readonly client: Client
+  readonly sender: Sender
+  readonly schemas: Schemas
+  readonly budget: Budget
+  readonly #kafka: Access['kafka']
+  #clusterId: string | undefined
+  #holds = 0
+  #usedAt = 0
+
+  constructor(user: ProxyUser, clock: Clock, budget: Budget, protobufJson: ProtobufJson) {
+    const { kafka, registry } = user.access()
+    this.user = user.name
+    this.#kafka = kafka
+    this.budget = budget
+    this.client = new Client({ ...kafka, clock, clientId: CLIENT_ID })
+    this.sender = new Sender(this.client, budget)
+    this.schemas = new Schemas(clock, registry, protobufJson)
+  }
+
+  /** Outlives the session; the caller closes it. */
+  newClient(clientId: string): Client {
+    return new Client({ ...this.#kafka, clock: this.client.clock, clientId })
+  }
+
+  async isOfCluster(id: string): Promise<boolean> {
+    if (id !== this.#clusterId) this.#clusterId = (await this.client.metadata([])).clusterId ?? ''
+    return id === this.#clusterId
+  }
+
+  /** Keeps the session open until the returned function is called. */
+  hold(): () => void {
+    this.#holds++
+    return () => {
+      this.#holds--
+      this.#usedAt = this.client.clock.monotonic()
+    }
+  }
+
+  /** Infinity while it is held. */
+  idleSince(): number {
+    return this.#holds > 0 ? Infinity : this.#usedAt
+  }
+
+  close(): Promise<void> {
+    this.sender.close()
+    return this.client.close()
+  }
+}
+
+export class Sessions {
+  readonly #clock: Clock
+  readonly #protobufJson: ProtobufJson
+  readonly #budget = new Budget()
+  /** The least recently used first. */
+  readonly #byKey = new Map<string, Session>()
+
+  constructor(clock: Clock, protobufJson: ProtobufJson = 'declared') {
+    this.#protobufJson = protobufJson
+    this.#clock = clock
+  }
+
+  /** The caller holds it at once. Throws RestError. */
+  of(user: ProxyUser): Session {
+    let session = this.#byKey.get(user.key)
+    this.#byKey.delete(user.key)
+    if (session === undefined && this.#byKey.size >= MOST_SESSIONS) {
+      const idle = [...this.#byKey].find(([, one]) => one.idleSince() < Infinity)
+      this.#end(idle?.[0] ?? refuse(429, `${MOST_SESSIONS} users are being served: try again.`))
+    }
+    session ??= new Session(user, this.#clock, this.#budget, this.#protobufJson)
+    this.#byKey.set(user.key, session)
+    return session
+  }
+
+  endIdle(): void {
+    const limit = this.#clock.monotonic() - SESSION_IDLE_MS
+    for (const [key, session] of this.#byKey) if (session.idleSince() <= limit) this.#end(key)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#byKey.values(), (session) => session.close()))
+    this.#byKey.clear()
+  }
+
+  #end(key: string): void {
+    // It never rejects, and nothing waits for the connections to close.
+    void this.#byKey.get(key)!.close()
+    this.#byKey.delete(key)
+  }
+}

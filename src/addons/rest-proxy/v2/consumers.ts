@@ -1,0 +1,192 @@
+// Version 2: the requests to consumer instances.
+import type { TopicPartition } from '../../../client/topic-partition.ts'
+import { HALF_CLOSED } from '../../../net/http-messages.ts'
+import { json, RestError, type RestRequest, type ServedReply } from '../../../net/rest/exchange.ts'
+import { type Call, isTopicName, NO_CONTENT, refuse, type Route, type Routes } from '../call.ts'
+import { Fields } from '../fields.ts'
+import type { Instance, InstanceSettings } from '../instance.ts'
+import { hasSchema, timeIn } from '../payloads.ts'
+import { formatsIn, mediaTypeOf, V2_FORMATS } from './media-types.ts'
+
+type Asked = RestRequest<unknown>
+
+const WAIT_MS = 1000
+export const MOST_WAIT_MS = 60_000
+const MOST_NAME_LENGTH = 1000
+/** Topics or partitions in one request. */
+const MOST_LISTED = 10_000
+const MOST_FETCH_MIN_BYTES = 10_000_000
+const MOST_OFFSET = Number.MAX_SAFE_INTEGER - 1
+const AT = '/consumers/{group}/instances/{name}'
+
+export const CONSUMER_ROUTES: Routes = {
+  'POST /consumers/{group}': create,
+  [`DELETE ${AT}`]: async ({ instances, session }, group, name) => {
+    await instances.delete(session, group, name)
+    return NO_CONTENT
+  },
+  [`POST ${AT}/subscription`]: changing(subscribe),
+  [`GET ${AT}/subscription`]: asking(async (instance) =>
+    json({ topics: await instance.subscribed() }),
+  ),
+  [`DELETE ${AT}/subscription`]: asking((instance) =>
+    instance.unsubscribe().then(() => NO_CONTENT),
+  ),
+  [`POST ${AT}/assignments`]: changing((instance, body) => instance.assign(partitionsIn(body))),
+  [`GET ${AT}/assignments`]: asking(({ consumer }) =>
+    json({
+      partitions: consumer.assignment().map(({ topic, partition }) => ({ topic, partition })),
+    }),
+  ),
+  [`POST ${AT}/positions`]: changing(seek),
+  [`POST ${AT}/positions/beginning`]: seeking('earliest'),
+  [`POST ${AT}/positions/end`]: seeking('latest'),
+  [`POST ${AT}/offsets`]: asking(commit),
+  [`GET ${AT}/offsets`]: asking(committed),
+  [`GET ${AT}/records`]: asking(read),
+}
+
+function asking(
+  serve: (instance: Instance, request: Asked) => ServedReply | Promise<ServedReply>,
+): Route {
+  return ({ instances, session, request }, group, name) => {
+    const instance = instances.find(session, group, name)
+    return instance.inTurn(() => serve(instance, request))
+  }
+}
+
+function changing(change: (instance: Instance, body: Fields) => Promise<void>): Route {
+  return asking((instance, { body }) => change(instance, Fields.of(body)).then(() => NO_CONTENT))
+}
+
+/** Without partitions: all that the instance has. */
+function seeking(to: 'earliest' | 'latest'): Route {
+  return changing((instance, body) => {
+    const named = partitionsIn(body)
+    const partitions = named.length > 0 ? named : instance.consumer.assignment()
+    return instance.seek(partitions.map((one) => ({ ...one, to })))
+  })
+}
+
+function create({ request, instances, session, base }: Call, group: string): ServedReply {
+  const body = Fields.ofAny(request.body) ?? Fields.of(Buffer.from('{}'))
+  const settings = settingsIn(body, group)
+  const wanted = body.text('id') ?? body.text('name')
+  if (wanted === '' || Math.max(group.length, wanted?.length ?? 0) > MOST_NAME_LENGTH) {
+    refuse(42204, `The names of group and instance have 1 to ${MOST_NAME_LENGTH} characters.`)
+  }
+  // Half of a surrogate pair has no escape in a URL.
+  const named = wanted && Buffer.from(wanted).toString()
+  if (hasSchema(settings.format)) session.schemas.needRegistry()
+  const name = instances.create(session, named, settings)
+  const path = `consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(name)}`
+  return json({ instance_id: name, base_uri: `${base}/${path}` })
+}
+
+function settingsIn(body: Fields, group: string): InstanceSettings {
+  const [reset, commits] = ['auto.offset.reset', 'auto.commit.enable']
+  const [least, wait] = ['fetch.min.bytes', 'consumer.request.timeout.ms']
+  try {
+    body.only('name', 'id', 'format', reset, commits, least, wait)
+    return {
+      group,
+      format: body.word('format', V2_FORMATS) ?? 'BINARY',
+      reset: body.word(reset, ['earliest', 'latest', 'none']) ?? 'latest',
+      commitsItself: body.flag(commits) ?? true,
+      fetchMinBytes: Math.max(body.integer(least, -1, MOST_FETCH_MIN_BYTES) ?? 1, 1),
+      waitMs: body.integer(wait),
+    }
+  } catch (error) {
+    throw error instanceof RestError ? new RestError(42204, error.message) : error
+  }
+}
+
+async function subscribe(instance: Instance, body: Fields): Promise<void> {
+  const topics = body.list('topics', topicIn)
+  const pattern = body.text('topic_pattern')
+  if (topics !== undefined && pattern !== undefined) {
+    refuse(40903, 'A subscription has topics or a topic_pattern, not both.')
+  }
+  if (pattern !== undefined) instance.subscribeToPattern(pattern)
+  else await instance.subscribe(few([...new Set(topics ?? body.missing('topics'))]))
+}
+
+function seek(instance: Instance, body: Fields): Promise<void> {
+  body.only('offsets', 'timestamps')
+  const offsets = (body.objects('offsets') ?? []).map((one) => {
+    return { ...partitionIn(one), to: one.needInteger('offset', 0, MOST_OFFSET) }
+  })
+  const times = (body.objects('timestamps') ?? []).map((one) => {
+    const timestamp = timeIn(one, 'timestamp') ?? one.missing('timestamp')
+    return { ...partitionIn(one), to: { timestamp } }
+  })
+  return instance.seek(few([...offsets, ...times]))
+}
+
+/** The request names the last record that is done; Kafka stores the offset behind it. Without
+ * offsets the positions are committed. */
+async function commit({ consumer }: Instance, request: Asked): Promise<ServedReply> {
+  const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
+  const offsets = given?.map((one) => ({
+    ...partitionIn(one),
+    offset: one.needInteger('offset', 0, MOST_OFFSET) + 1,
+    metadata: one.text('metadata') ?? '',
+  }))
+  await consumer.commit(offsets && few(offsets))
+  return json([])
+}
+
+async function committed({ consumer }: Instance, request: Asked): Promise<ServedReply> {
+  const body = Fields.ofAny(request.body)
+  // Many HTTP libraries cannot send a body with GET.
+  const partitions = body === undefined ? consumer.assignment() : partitionsIn(body)
+  const found = partitions.length === 0 ? [] : await consumer.committed(partitions)
+  const offsets = found.map(({ topic, partition, offset, metadata = '' }) => {
+    return { topic, partition, offset, metadata }
+  })
+  return json({ offsets })
+}
+
+async function read(instance: Instance, request: Asked): Promise<ServedReply> {
+  const { format, waitMs } = instance.settings
+  const type = mediaTypeOf(format)
+  const accepted = formatsIn(request.headers.accept)
+  if (accepted.length > 0 && !accepted.includes(format)) {
+    refuse(40601, `The instance was made for another format: ask with Accept: ${type}.`)
+  }
+  // Its reply has no body, so the records would be lost.
+  if (request.method === 'HEAD') return { type, body: '' }
+  const asked = positiveIn(request, 'timeout') ?? waitMs ?? WAIT_MS
+  const timeoutMs = Math.min(asked, waitMs ?? Infinity, MOST_WAIT_MS)
+  const maxBytes = positiveIn(request, 'max_bytes')
+  const gone = request.gone?.()
+  const body = await instance.read({ timeoutMs, maxBytes, gone })
+  if (gone?.aborted === true && body === '[]') {
+    refuse(400, HALF_CLOSED)
+  }
+  return { type, body }
+}
+
+function positiveIn({ query }: Asked, name: string): number | undefined {
+  const text = query.get(name) ?? '0'
+  if (!/^-?\d+$/.test(text)) refuse(400, `${name} is '${text}': allowed is a whole number.`)
+  return Number(text) > 0 ? Number(text) : undefined
+}
+
+function partitionsIn(body: Fields): TopicPartition[] {
+  return few(body.needObjects('partitions')).map(partitionIn)
+}
+
+function partitionIn(fields: Fields): TopicPartition {
+  return { topic: topicIn(fields, 'topic'), partition: fields.needInteger('partition') }
+}
+
+function topicIn(fields: Fields, name: string): string {
+  const topic = fields.needText(name)
+  return isTopicName(topic) ? topic : fields.wrong(name, 'no topic can have this name')
+}
+
+function few<Item>(items: Item[]): Item[] {
+  if (items.length <= MOST_LISTED) return items
+  return refuse(413, `A request names at most ${MOST_LISTED} topics or partitions.`)
+}

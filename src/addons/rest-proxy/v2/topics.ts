@@ -1,0 +1,141 @@
+// Version 2: brokers, topics and partitions, and records that are sent to them.
+import type { ProducerRecord } from '../../../client/producer.ts'
+import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
+import type { Call, PartitionMetadata, Routes } from '../call.ts'
+import { needPartition, needTopic, offsetRange, refuse } from '../call.ts'
+import { configsOf } from '../configs.ts'
+import { Fields } from '../fields.ts'
+import { hasSchema, plainBytes } from '../payloads.ts'
+import { KAFKA_FAILED, NOT_AUTHORIZED, TRY_AGAIN } from '../refusals.ts'
+import type { Sent } from '../sender.ts'
+import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
+
+export const MOST_RECORDS = 50_000
+const RECORDS_PER_TURN = 500
+const NO_TOPIC = 40401
+const NO_PARTITION = 40402
+
+export const TOPIC_ROUTES: Routes = {
+  'GET /': () => json({}),
+  'POST /': () => json({}),
+  'GET /brokers': async ({ client }) => {
+    const { brokers } = await client.metadata([])
+    return json({ brokers: brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b) })
+  },
+  'GET /topics': async ({ client }) => {
+    const { topics } = await client.metadata(null)
+    return json(topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name!])).toSorted())
+  },
+  'GET /topics/{topic}': async ({ client }, name) => {
+    const { partitions } = await needTopic(client, name, NO_TOPIC)
+    const [configs] = await configsOf(client, [{ kind: 'topic', name }])
+    return json({
+      name,
+      configs: Object.fromEntries(configs!.map((config) => [config.name, config.value])),
+      partitions: partitions.map(shown),
+    })
+  },
+  'GET /topics/{topic}/partitions': async ({ client }, name) =>
+    json((await needTopic(client, name, NO_TOPIC)).partitions.map(shown)),
+  'GET /topics/{topic}/partitions/{id}': async ({ client }, name, id) =>
+    json(shown(needPartition(await needTopic(client, name, NO_TOPIC), id, NO_PARTITION))),
+  'GET /topics/{topic}/partitions/{id}/offsets': async ({ client }, name, id) => {
+    needPartition(await needTopic(client, name, NO_TOPIC), id, NO_PARTITION)
+    const [first, end] = await offsetRange(client, name, Number(id))
+    return json({ beginning_offset: first, end_offset: end })
+  },
+  'POST /topics/{topic}': (call, name) => produce(call, name),
+  'POST /topics/{topic}/partitions/{id}': (call, name, id) => produce(call, name, id),
+}
+
+function shown({ partitionIndex, leaderId, replicaNodes, isrNodes }: PartitionMetadata): object {
+  const replicas = replicaNodes.map((broker) => {
+    return { broker, leader: broker === leaderId, in_sync: isrNodes.includes(broker) }
+  })
+  return { partition: partitionIndex, leader: leaderId, replicas }
+}
+
+/** A request with one record that cannot be encoded writes none. */
+async function produce(call: Call, topic: string, id?: string): Promise<ServedReply> {
+  const { request, session, client } = call
+  const format = formatOf(request.headers['content-type'])
+  const body = Fields.of(request.body)
+  body.only('records', 'key_schema', 'key_schema_id', 'value_schema', 'value_schema_id')
+  const given = body.needObjects('records')
+  if (given.length === 0) refuse(422, 'records is empty.')
+  if (given.length > MOST_RECORDS) refuse(413, `A request has at most ${MOST_RECORDS} records.`)
+  await session.sender.prepare(topic, NO_TOPIC)
+  if (id !== undefined && !/^\d{1,9}$/.test(id)) refuse(NO_PARTITION, `${id} is no partition.`)
+  if (
+    id !== undefined &&
+    Number(id) >= (await client.topicInService(topic, true)).partitions.length
+  ) {
+    needPartition(await needTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
+  }
+  const keys = await encoderOf(call, body, { topic, format, of: 'key' })
+  const values = await encoderOf(call, body, { topic, format, of: 'value' })
+  const timestamp = client.clock.now()
+  const records: ProducerRecord[] = []
+  for (const record of given) {
+    record.only('key', 'value', 'partition')
+    const partition = record.integer('partition') ?? (id === undefined ? null : Number(id))
+    const content = { key: keys.bytes(record, 'key'), value: values.bytes(record, 'value') }
+    const count = records.push({ ...content, partition, timestamp })
+    if (count % RECORDS_PER_TURN === 0) await client.pause()
+  }
+  const offsets = (await session.sender.send(topic, records)).map(offsetOf)
+  const isForbidden = offsets.some(({ error_code: code }) => code === NOT_AUTHORIZED)
+  return {
+    status: isForbidden ? 403 : 200,
+    ...json({ offsets, key_schema_id: keys.id, value_schema_id: values.id }),
+  }
+}
+
+function formatOf(type: string | undefined): V2Format {
+  if (type === undefined) return 'BINARY'
+  const types = V2_FORMATS.map(mediaTypeOf).join(', ')
+  return formatsIn(type)[0] ?? refuse(415, `Content-Type has to be one of ${types}.`)
+}
+
+interface Encoder {
+  /** Of the schema. */
+  readonly id: number | null
+  bytes(record: Fields, name: string): Buffer | null
+}
+
+async function encoderOf(
+  { session }: Call,
+  body: Fields,
+  { topic, format, of }: { topic: string; format: V2Format; of: 'key' | 'value' },
+): Promise<Encoder> {
+  if (!hasSchema(format)) {
+    return { id: null, bytes: (record, name) => plainBytes(format, record, name) }
+  }
+  const id = body.integer(`${of}_schema_id`)
+  const text = body.longText(`${of}_schema`)
+  if (id === undefined && text === undefined) {
+    const why = `A record has a ${of}, which needs ${of}_schema or ${of}_schema_id.`
+    const code = of === 'key' ? 42201 : 42202
+    return { id: null, bytes: (record, name) => (record.has(name) ? refuse(code, why) : null) }
+  }
+  const wish = id === undefined ? { given: { format, text: text! } } : { id }
+  const chosen = await session.schemas.choose({ topic, of, ...wish })
+  if (chosen.format === format) return chosen
+  return refuse(42205, `The schema ${chosen.id} is ${chosen.format}, not ${format}.`)
+}
+
+interface Offset {
+  readonly partition: number | null
+  readonly offset: number | null
+  readonly error_code: number | null
+  readonly error: string | null
+}
+
+/** A record has one of three codes. */
+function offsetOf(sent: Sent): Offset {
+  if (!(sent instanceof RestError)) return { ...sent, error_code: null, error: null }
+  const { errorCode, message } = sent
+  const other = [TRY_AGAIN, 40403, 50302].includes(errorCode) ? TRY_AGAIN : KAFKA_FAILED
+  const code = errorCode === NOT_AUTHORIZED ? errorCode : other
+  return { partition: null, offset: null, error_code: code, error: message }
+}

@@ -1,0 +1,121 @@
+// Version 3: ACLs. A filter is a query, and so is the URL of one ACL.
+import { DescribeAcls } from '../../../../protocol/api/29-describe-acls.ts'
+import { CreateAcls } from '../../../../protocol/api/30-create-acls.ts'
+import { DeleteAcls } from '../../../../protocol/api/31-delete-acls.ts'
+import {
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSIONS,
+  RESOURCE_TYPES,
+} from '../../../../protocol/acls.ts'
+import { json } from '../../../net/rest/exchange.ts'
+import { byText, NO_CONTENT, refuse } from '../call.ts'
+import { Fields } from '../fields.ts'
+import { check } from '../refusals.ts'
+import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
+
+/** As Kafka's requests have it. */
+interface Acl {
+  readonly resourceType: number
+  readonly resourceName: string
+  readonly patternType: number
+  readonly principal: string
+  readonly host: string
+  readonly operation: number
+  readonly permissionType: number
+}
+
+/** The index of ANY in each list of words; UNKNOWN stands before it. */
+const ANY = 1
+
+export const ACL_ROUTES: ClusterRoutes = {
+  'GET /acls': async (call) => {
+    const reply = await call.client.send(DescribeAcls, filterIn(call, ANY))
+    check(reply, 'ACLs')
+    const found = reply.resources.flatMap((resource) =>
+      resource.acls.map((acl) => ({ ...resource, ...acl })),
+    )
+    return listOf(call, 'Acl', shown(call.cluster, found))
+  },
+  'POST /acls': async (call) => {
+    const acl = aclIn(Fields.of(call.request.body))
+    await create(call, [acl])
+    return { status: 201, body: '', location: urlOf(call.cluster, acl) }
+  },
+  'POST /acls:batch': async (call) => {
+    await create(call, Fields.of(call.request.body).needObjects('data').map(aclIn))
+    return NO_CONTENT
+  },
+  'DELETE /acls': async (call) => {
+    const { filterResults } = await call.client.send(DeleteAcls, { filters: [filterIn(call)] })
+    const result = filterResults[0]!
+    for (const outcome of [result, ...result.matchingAcls]) check(outcome, 'ACLs')
+    return json({ data: shown(call.cluster, result.matchingAcls) })
+  },
+}
+
+async function create({ client }: ClusterCall, acls: readonly Acl[]): Promise<void> {
+  const creations = acls.map((acl) => ({ ...acl, resourcePatternType: acl.patternType }))
+  const { results } = await client.send(CreateAcls, { creations })
+  for (const result of results) check(result, 'ACLs')
+}
+
+function aclIn(fields: Fields): Acl {
+  const code = (name: string, words: readonly string[]): number => {
+    const allowed = words.slice(ANY + 1).filter((word) => word !== 'MATCH')
+    return words.indexOf(fields.word(name, allowed) ?? fields.missing(name))
+  }
+  return {
+    resourceType: code('resource_type', RESOURCE_TYPES),
+    resourceName: fields.needText('resource_name'),
+    patternType: code('pattern_type', PATTERN_TYPES),
+    principal: fields.needText('principal'),
+    host: fields.needText('host'),
+    operation: code('operation', OPERATIONS),
+    permissionType: code('permission', PERMISSIONS),
+  }
+}
+
+/** Without `usual` the query has to name all four words: a deletion is never wider by a slip. */
+function filterIn({ request: { query } }: ClusterCall, usual?: number) {
+  const code = (name: string, words: readonly string[]): number => {
+    const word = query.get(name)?.toUpperCase()
+    const index = word === undefined ? (usual ?? -1) : words.indexOf(word)
+    if (index >= ANY) return index
+    return refuse(400, `${name} has to be one of ${words.slice(ANY).join(', ')}.`)
+  }
+  return {
+    resourceTypeFilter: code('resource_type', RESOURCE_TYPES),
+    resourceNameFilter: query.get('resource_name') || null,
+    patternTypeFilter: code('pattern_type', PATTERN_TYPES),
+    principalFilter: query.get('principal') || null,
+    hostFilter: query.get('host') || null,
+    operation: code('operation', OPERATIONS),
+    permissionType: code('permission', PERMISSIONS),
+  }
+}
+
+function shown(cluster: Cluster, acls: readonly Acl[]): object[] {
+  return acls
+    .map((acl) => {
+      const metadata = { self: urlOf(cluster, acl) }
+      return { kind: 'KafkaAcl', metadata, cluster_id: cluster.id, ...wordsOf(acl) }
+    })
+    .toSorted(byText(({ metadata }) => metadata.self))
+}
+
+function urlOf(cluster: Cluster, acl: Acl): string {
+  return `${cluster.url('acls')}?${new URLSearchParams(wordsOf(acl)).toString()}`
+}
+
+function wordsOf(acl: Acl): Record<string, string> {
+  return {
+    resource_type: RESOURCE_TYPES[acl.resourceType] ?? 'UNKNOWN',
+    resource_name: acl.resourceName,
+    pattern_type: PATTERN_TYPES[acl.patternType] ?? 'UNKNOWN',
+    principal: acl.principal,
+    host: acl.host,
+    operation: OPERATIONS[acl.operation] ?? 'UNKNOWN',
+    permission: PERMISSIONS[acl.permissionType] ?? 'UNKNOWN',
+  }
+}

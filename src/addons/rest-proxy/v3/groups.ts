@@ -1,0 +1,223 @@
+// Version 3: consumer groups, their members and assignments, and how far they are behind.
+import { errors } from '../../../../protocol/errors.ts'
+import { listGroups } from '../../../client/admin.ts'
+import { LAST_STABLE } from '../../../client/consume.ts'
+import type { DescribedGroup, DescribedMember } from '../../../client/describe-groups.ts'
+import {
+  describeConsumerGroup,
+  describeGroups,
+  groupTypeOf,
+} from '../../../client/describe-groups.ts'
+import { hasCode } from '../../../client/errors.ts'
+import { committedOffsets } from '../../../client/group-offsets.ts'
+import { topicOffsets } from '../../../client/topic-offsets.ts'
+import { nameOf, type TopicPartition } from '../../../client/topic-partition.ts'
+import { json, type ServedReply } from '../../../net/rest/exchange.ts'
+import { byText, refuse } from '../call.ts'
+import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
+
+type Group = DescribedGroup & { readonly coordinator: number }
+
+interface Lag extends TopicPartition {
+  readonly current: number
+  readonly end: number
+  readonly lag: number
+  readonly owner: DescribedMember | undefined
+}
+
+const GROUPS = 'consumer-groups'
+const GROUP = `/${GROUPS}/{group}`
+const MEMBER = `${GROUP}/consumers/{member}`
+
+export const GROUP_ROUTES: ClusterRoutes = {
+  [`GET /${GROUPS}`]: async (call) => {
+    const groups = (await allGroups(call)).map((group) => groupOf(call.cluster, group))
+    return listOf(call, 'ConsumerGroup', groups)
+  },
+  [`GET ${GROUP}`]: async (call, id) => json(groupOf(call.cluster, await needGroup(call, id))),
+  [`GET ${GROUP}/consumers`]: async (call, id) => {
+    const members = (await needGroup(call, id)).members.toSorted(byText((one) => one.memberId))
+    const shown = members.map((member) => memberOf(call.cluster, id, member))
+    return listOf(call, 'Consumer', shown)
+  },
+  [`GET ${MEMBER}`]: async (call, id, memberId) =>
+    json(memberOf(call.cluster, id, await needMember(call, id, memberId))),
+  [`GET ${MEMBER}/assignments`]: async (call, id, memberId) => {
+    const assigned = assignedTo(await needMember(call, id, memberId))
+    const shown = assigned.map((one) => assignmentOf(call.cluster, id, memberId, one))
+    return listOf(call, 'ConsumerAssignment', shown)
+  },
+  [`GET ${MEMBER}/assignments/{topic}/partitions/{id}`]: async (call, id, memberId, ...place) => {
+    const found = among(assignedTo(await needMember(call, id, memberId)), place)
+    if (found === undefined) refuse(404, `${place.join('-')} is not assigned to ${memberId}.`)
+    return json(assignmentOf(call.cluster, id, memberId, found))
+  },
+  [`GET ${GROUP}/lags`]: async (call, id) => {
+    const shown = (await lagsOf(call, id)).map((lag) => lagOf(call.cluster, id, lag))
+    return listOf(call, 'ConsumerLag', shown)
+  },
+  [`GET ${GROUP}/lags/{topic}/partitions/{id}`]: async (call, id, ...place) => {
+    const found = among(await lagsOf(call, id), place)
+    if (found === undefined) refuse(404, `The group ${id} has no offset in ${place.join('-')}.`)
+    return json(lagOf(call.cluster, id, found))
+  },
+  [`GET ${GROUP}/lag-summary`]: lagSummary,
+}
+
+/** Without share groups, streams groups and those of other programs, such as Connect's. */
+async function allGroups({ client }: ClusterCall): Promise<Group[]> {
+  const listed = (await listGroups(client)).filter(isOfConsumers)
+  const groups: Group[] = []
+  for (const node of new Set(listed.map((one) => one.node))) {
+    for (const type of ['classic', 'consumer'] as const) {
+      const ids = listed
+        .filter((one) => one.node === node && groupTypeOf(one.groupType) === type)
+        .map(({ groupId }) => groupId)
+      const described = ids.length === 0 ? [] : await describeGroups(client, type, ids, node)
+      for (const group of described) {
+        if (group.errorCode === errors.NONE) groups.push({ ...group, coordinator: node })
+      }
+    }
+  }
+  return groups.toSorted(byText(({ groupId }) => groupId))
+}
+
+function isOfConsumers({ protocolType }: { readonly protocolType: string }): boolean {
+  return protocolType === '' || protocolType === 'consumer'
+}
+
+async function needGroup({ client }: ClusterCall, id: string): Promise<Group> {
+  const group = await describeConsumerGroup(client, id).catch((error: unknown) => {
+    if (!hasCode(error, errors.GROUP_ID_NOT_FOUND)) throw error
+  })
+  if (group && group.state !== 'Dead' && isOfConsumers(group)) return group
+  return refuse(404, `There is no consumer group ${id}.`)
+}
+
+async function needMember(call: ClusterCall, id: string, member: string): Promise<DescribedMember> {
+  const found = (await needGroup(call, id)).members.find(({ memberId }) => memberId === member)
+  return found ?? refuse(404, `The group ${id} has no consumer ${member}.`)
+}
+
+function assignedTo({ assigned }: DescribedMember): TopicPartition[] {
+  return assigned.flatMap(({ topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  )
+}
+
+function among<Item extends TopicPartition>(
+  items: readonly Item[],
+  [topic, id]: readonly string[],
+): Item | undefined {
+  return items.find((item) => item.topic === topic && `${item.partition}` === id)
+}
+
+/** The largest first. The end is that for readers of committed records. Never empty. */
+async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
+  const { client } = call
+  const { members } = await needGroup(call, id)
+  const owners = new Map(
+    members.flatMap((member) => assignedTo(member).map((one) => [nameOf(one), member] as const)),
+  )
+  const committed = await committedOffsets(client, id)
+  const { topics } = await client.metadata([...committed.keys()])
+  const ends = await topicOffsets(client, topics, LAST_STABLE)
+  const lags = [...committed].flatMap(([topic, offsets]) =>
+    [...offsets].flatMap(([partition, current]) => {
+      const end = ends.get(topic)?.get(partition)
+      if (end === undefined || current < 0) return []
+      const owner = owners.get(nameOf({ topic, partition }))
+      return [{ topic, partition, current, end, lag: Math.max(end - current, 0), owner }]
+    }),
+  )
+  if (lags.length === 0) refuse(404, `The group ${id} has committed no offsets.`)
+  const byTopic = byText(({ topic }: Lag) => topic)
+  return lags.toSorted((a, b) => b.lag - a.lag || byTopic(a, b) || a.partition - b.partition)
+}
+
+async function lagSummary(call: ClusterCall, id: string): Promise<ServedReply> {
+  const { cluster } = call
+  const lags = await lagsOf(call, id)
+  const { topic, partition, lag, owner } = lags[0]!
+  const name = `/consumer-group=${id}/lag-summary`
+  return json({
+    ...cluster.resource('ConsumerGroupLagSummary', [GROUPS, id, 'lag-summary'], name),
+    consumer_group_id: id,
+    max_lag_consumer_id: owner?.memberId ?? '',
+    max_lag_instance_id: owner?.instanceId ?? null,
+    max_lag_client_id: owner?.clientId ?? '',
+    max_lag_topic_name: topic,
+    max_lag_partition_id: partition,
+    max_lag: lag,
+    total_lag: lags.reduce((sum, one) => sum + one.lag, 0),
+    max_lag_consumer: cluster.related(GROUPS, id, 'consumers', owner?.memberId ?? ''),
+    max_lag_partition: cluster.related('topics', topic, 'partitions', partition),
+  })
+}
+
+function groupOf(cluster: Cluster, group: Group): object {
+  const { groupId: id, type, state, protocolType, assignor, members, coordinator } = group
+  return {
+    ...cluster.resource('ConsumerGroup', [GROUPS, id], `/consumer-group=${id}`),
+    consumer_group_id: id,
+    is_simple: type === 'classic' && protocolType === '',
+    partition_assignor: assignor,
+    state: state.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toUpperCase(),
+    type: type.toUpperCase(),
+    is_mixed_consumer_group: type === 'consumer' && members.some((one) => one.isUpgraded !== true),
+    coordinator: cluster.related('brokers', coordinator),
+    consumers: cluster.related(GROUPS, id, 'consumers'),
+    lag_summary: cluster.related(GROUPS, id, 'lag-summary'),
+  }
+}
+
+function memberOf(cluster: Cluster, id: string, member: DescribedMember): object {
+  const { memberId, instanceId, clientId } = member
+  const path = [GROUPS, id, 'consumers', memberId]
+  return {
+    ...cluster.resource('Consumer', path, `/consumer-group=${id}/consumer=${memberId}`),
+    consumer_group_id: id,
+    consumer_id: memberId,
+    instance_id: instanceId,
+    client_id: clientId,
+    assignments: cluster.related(...path, 'assignments'),
+  }
+}
+
+function assignmentOf(
+  cluster: Cluster,
+  id: string,
+  memberId: string,
+  { topic, partition }: TopicPartition,
+): object {
+  const place = [topic, 'partitions', partition]
+  const path = [GROUPS, id, 'consumers', memberId, 'assignments', ...place]
+  const name = `/consumer-group=${id}/consumer=${memberId}/assignment=${topic}`
+  return {
+    ...cluster.resource('ConsumerAssignment', path, `${name}/partition=${partition}`),
+    consumer_group_id: id,
+    consumer_id: memberId,
+    topic_name: topic,
+    partition_id: partition,
+    partition: cluster.related('topics', ...place),
+    lag: cluster.related(GROUPS, id, 'lags', ...place),
+  }
+}
+
+function lagOf(cluster: Cluster, id: string, found: Lag): object {
+  const { topic, partition, current, end, lag, owner } = found
+  const path = [GROUPS, id, 'lags', topic, 'partitions', partition]
+  const name = `/consumer-group=${id}/lag=${topic}/partition=${partition}`
+  return {
+    ...cluster.resource('ConsumerLag', path, name),
+    consumer_group_id: id,
+    topic_name: topic,
+    partition_id: partition,
+    consumer_id: owner?.memberId ?? '',
+    instance_id: owner?.instanceId ?? null,
+    client_id: owner?.clientId ?? '',
+    current_offset: current,
+    log_end_offset: end,
+    lag,
+  }
+}

@@ -1,0 +1,196 @@
+// Version 3: records, as a batch or as a stream of objects on one request. Each record has an
+// answer of its own, in their order, so the status of the request says nothing about them.
+import type { IncomingMessage } from 'node:http'
+import { isoTime } from '../../../../base/clock.ts'
+import { json, RestError, type ServedReply } from '../../../net/rest/exchange.ts'
+import { MOST_BODY_BYTES, refuse } from '../call.ts'
+import { Fields } from '../fields.ts'
+import { FORMATS, hasSchema, plainBytes, SCHEMA_FORMATS, timeIn } from '../payloads.ts'
+import { inV3, refusalOf } from '../refusals.ts'
+import { STRATEGIES } from '../schemas.ts'
+import { ObjectSplitter } from './object-splitter.ts'
+import type { ClusterCall, ClusterRoutes } from './resources.ts'
+
+export const MOST_STREAMS = 512
+export const MOST_BATCH_ENTRIES = 1000
+const RECORDS_PER_TURN = 500
+const RECORD_FIELDS = ['partition_id', 'headers', 'key', 'value', 'timestamp']
+const SCHEMA_FIELDS = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema']
+
+/** The place of a record and what became of its key and value, or why it has none. */
+type Answer = object | RestError
+
+export function isRecordStream({ method, url = '' }: IncomingMessage): boolean {
+  return (
+    method === 'POST' && /^\/+v3\/+clusters\/+[^/?]+\/+topics\/+[^/?]+\/+records\/*(\?|$)/.test(url)
+  )
+}
+
+export function recordRoutes(): ClusterRoutes {
+  const streams = { count: 0 }
+  return {
+    'POST /topics/{topic}/records': async (call, topic) => {
+      if (streams.count >= MOST_STREAMS) refuse(429, `${MOST_STREAMS} streams are open: try again.`)
+      const more = answersTo(call, topic, streams)
+      const first = await more.next()
+      if (first.done === true) refuse(422, 'The request needs a record as its body.')
+      return { body: first.value, more }
+    },
+    'POST /topics/{topic}/records:batch': batch,
+  }
+}
+
+/** The next chunk is read when the records of the one before are answered: a fast client waits for
+ * Kafka, and its records gather meanwhile. */
+async function* answersTo(
+  call: ClusterCall,
+  topic: string,
+  streams: { count: number },
+): AsyncGenerator<string, void> {
+  const { request, session } = call
+  const splitter = new ObjectSplitter()
+  const release = session.hold()
+  let takenBytes = 0
+  streams.count++
+  try {
+    for await (const chunk of request.chunks ?? [request.body]) {
+      const objects = splitter.take(chunk)
+      const reads = objects.map((bytes) => () => Fields.of(bytes).only(...RECORD_FIELDS))
+      if (reads.length > 0) yield (await produceAll(call, topic, reads)).map(lineOf).join('')
+      if (splitter.isLost) refuse(400, 'Each record is a JSON object, with nothing between them.')
+      if (splitter.heldBytes > MOST_BODY_BYTES) {
+        refuse(413, `A record is over ${MOST_BODY_BYTES} bytes.`)
+      }
+      session.budget.take(splitter.heldBytes - takenBytes)
+      takenBytes = splitter.heldBytes
+    }
+    if (takenBytes > 0) refuse(400, 'The body ends within a record.')
+  } catch (error) {
+    if (!(error instanceof RestError)) throw error
+    yield lineOf(error)
+  } finally {
+    streams.count--
+    session.budget.give(takenBytes)
+    release()
+  }
+}
+
+function lineOf(answer: Answer): string {
+  const shown = answer instanceof RestError ? failureOf(answer) : { error_code: 200, ...answer }
+  return `${JSON.stringify(shown)}\r\n`
+}
+
+function failureOf(error: RestError): object {
+  return { error_code: inV3(error).errorCode, message: error.message }
+}
+
+async function batch(call: ClusterCall, topic: string): Promise<ServedReply> {
+  const entries = Fields.of(call.request.body).needObjects('entries')
+  const ids = entries.map((entry) => entry.needText('id'))
+  if (ids.length === 0 || ids.length > MOST_BATCH_ENTRIES) {
+    refuse(422, `A batch has 1 to ${MOST_BATCH_ENTRIES} entries.`)
+  }
+  if (new Set(ids).size < ids.length) refuse(422, 'Two entries have the same id.')
+  const reads = entries.map((entry) => () => entry.only('id', ...RECORD_FIELDS))
+  const successes: object[] = []
+  const failures: object[] = []
+  for (const [i, answer] of (await produceAll(call, topic, reads)).entries()) {
+    if (answer instanceof RestError) failures.push({ id: ids[i], ...failureOf(answer) })
+    else successes.push({ id: ids[i], ...answer })
+  }
+  return { status: 207, ...json({ successes, failures }) }
+}
+
+/** Hands the records over one after the other, and waits for them together. */
+async function produceAll(
+  call: ClusterCall,
+  topic: string,
+  reads: readonly (() => Fields)[],
+): Promise<Answer[]> {
+  const refusal = await call.session.sender.prepare(topic, 40403).catch(asAnswer)
+  if (refusal instanceof RestError) return reads.map(() => refusal)
+  const answers: Promise<Answer>[] = []
+  for (const read of reads) {
+    try {
+      answers.push((await handOver(call, topic, read())).answer)
+    } catch (error) {
+      answers.push(Promise.resolve(asAnswer(error)))
+    }
+    if (answers.length % RECORDS_PER_TURN === 0) await call.client.pause()
+  }
+  return Promise.all(answers)
+}
+
+function asAnswer(error: unknown): RestError {
+  const refusal = refusalOf(error)
+  if (refusal === undefined) throw error
+  return refusal
+}
+
+async function handOver(
+  call: ClusterCall,
+  topic: string,
+  fields: Fields,
+): Promise<{ answer: Promise<Answer> }> {
+  const partition = fields.integer('partition_id', -(2 ** 31)) ?? null
+  if (partition !== null && partition < 0) refuse(40402, `There is no partition ${partition}.`)
+  const timestamp = timeIn(fields, 'timestamp') ?? call.client.clock.now()
+  const headers = (fields.objects('headers') ?? []).map((header) => ({
+    key: header.only('name', 'value').needText('name'),
+    value: plainBytes('BINARY', header, 'value'),
+  }))
+  const key = await encoded(call, topic, 'key', fields)
+  const value = await encoded(call, topic, 'value', fields)
+  const record = { partition, timestamp, headers, key: key.bytes, value: value.bytes }
+  const answer = call.session.sender.send(topic, [record]).then(([sent]): Answer => {
+    if (sent instanceof RestError) return sent
+    return {
+      cluster_id: call.cluster.id,
+      topic_name: topic,
+      partition_id: sent!.partition,
+      offset: sent!.offset,
+      timestamp: isoTime(timestamp).replace('.000Z', 'Z'),
+      key: key.shown,
+      value: value.shown,
+    }
+  })
+  return { answer }
+}
+
+/** Without a type it has a schema: the latest of its subject, unless it names another. */
+async function encoded(
+  { session }: ClusterCall,
+  topic: string,
+  of: 'key' | 'value',
+  record: Fields,
+): Promise<{ bytes: Buffer | null; shown?: object }> {
+  const fields = record.object(of)?.only('type', 'data', ...SCHEMA_FIELDS)
+  if (fields === undefined) return { bytes: null }
+  const type = fields.word('type', FORMATS)
+  const given = (...names: string[]): string[] => names.filter((name) => fields.has(name))
+  if (type !== undefined && !hasSchema(type)) {
+    const [needless] = given(...SCHEMA_FIELDS)
+    if (needless !== undefined) refuse(400, `A ${of} of the type ${type} has no ${needless}.`)
+    const bytes = plainBytes(type, fields, 'data')
+    return { bytes, shown: { type, size: bytes?.length ?? 0 } }
+  }
+  for (const rivals of [given(...SCHEMA_FIELDS.slice(0, 2)), given(...SCHEMA_FIELDS.slice(2))]) {
+    if (rivals.length > 1) refuse(400, `A ${of} has only one of ${rivals.join(' and ')}.`)
+  }
+  const text = fields.longText('schema')
+  if (text !== undefined && type === undefined) refuse(400, `A ${of} with a schema needs its type.`)
+  const chosen = await session.schemas.choose({
+    topic,
+    of,
+    subject: fields.text('subject'),
+    strategy: fields.word('subject_name_strategy', STRATEGIES),
+    id: fields.integer('schema_id'),
+    version: fields.integer('schema_version', 1),
+    given: text === undefined ? undefined : { format: fields.word('type', SCHEMA_FORMATS)!, text },
+  })
+  const { format, subject, id, version } = chosen
+  if (format !== (type ?? format)) refuse(400, `The schema ${id} is ${format}, not ${type}.`)
+  const bytes = chosen.bytes(fields, 'data')
+  const size = bytes?.length ?? 0
+  return { bytes, shown: { type: format, subject, schema_id: id, schema_version: version, size } }
+}

@@ -1,0 +1,56 @@
+// The form that version 3 gives everything in a cluster: a kind, its own URL and name, and links.
+import { json, type ServedReply } from '../../../net/rest/exchange.ts'
+import { type Call, refuse, type Route, type Routes } from '../call.ts'
+
+export interface ClusterCall extends Call {
+  readonly cluster: Cluster
+}
+
+export type ClusterRoutes = Routes<ClusterCall>
+
+/** Segments below the URL of the cluster. */
+export type Path = readonly (string | number)[]
+
+export class Cluster {
+  readonly id: string
+  readonly #url: string
+
+  constructor(base: string, id: string) {
+    this.id = id
+    this.#url = `${base}/v3/clusters/${encodeURIComponent(id)}`
+  }
+
+  url(...path: Path): string {
+    return [this.#url, ...path.map((segment) => encodeURIComponent(segment))].join('/')
+  }
+
+  related(...path: Path): { readonly related: string } {
+    return { related: this.url(...path) }
+  }
+
+  /** `name` continues the resource name of the cluster: `/topic=orders`. */
+  resource(kind: string, path: Path, name: string): object {
+    const metadata = { self: this.url(...path), resource_name: `crn:///kafka=${this.id}${name}` }
+    return { kind: `Kafka${kind}`, metadata, cluster_id: this.id }
+  }
+}
+
+/** A list of resources of that kind, at the URL of the request. */
+export function listOf({ base, request }: Call, kind: string, items: object[]): ServedReply {
+  const metadata = { self: base + request.target, next: null }
+  return json({ kind: `Kafka${kind}List`, metadata, data: items })
+}
+
+/** Puts the routes below /v3/clusters/ID. */
+export function inCluster(routes: ClusterRoutes): Routes {
+  const placed = Object.entries(routes).map(([route, serve]): [string, Route] => [
+    route.replace(' ', ' /v3/clusters/{cluster}'),
+    async (call, id, ...values) => {
+      if (!(await call.session.isOfCluster(id))) {
+        refuse(404, `There is no cluster ${id}: /v3/clusters names the one that is here.`)
+      }
+      return serve({ ...call, cluster: new Cluster(call.base, id) }, ...values)
+    },
+  ])
+  return Object.fromEntries(placed)
+}

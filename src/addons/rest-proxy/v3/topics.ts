@@ -1,0 +1,239 @@
+// Version 3: topics, their partitions, replicas and reassignments.
+import { Metadata } from '../../../../protocol/api/03-metadata.ts'
+import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
+import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
+import { OPERATIONS } from '../../../../protocol/acls.ts'
+import { deleteTopics, growTopics } from '../../../client/admin.ts'
+import type { Client, TopicMetadata } from '../../../client/client.ts'
+import { flagOf, json, type ServedReply } from '../../../net/rest/exchange.ts'
+import { byText, findTopic, isTopicName, needPartition, needTopic } from '../call.ts'
+import { NO_CONTENT, offsetRange, type PartitionMetadata, refuse } from '../call.ts'
+import { Fields } from '../fields.ts'
+import { check } from '../refusals.ts'
+import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
+
+const NO_TOPIC = 40403
+/** So long a change of a topic is waited for to reach the broker that is asked. */
+const SPREAD_MS = 2000
+const LOOK_AGAIN_MS = 10
+const PARTITION = '/topics/{topic}/partitions/{id}'
+
+export const TOPIC_ROUTES: ClusterRoutes = {
+  'GET /topics': async (call) => {
+    const topics = await described(call, null, 'includeAuthorizedOperations')
+    const shown = topics
+      .filter(({ isInternal }) => !isInternal)
+      .toSorted(byText(({ name }) => name!))
+    return listOf(
+      call,
+      'Topic',
+      shown.map((topic) => topicOf(call.cluster, topic)),
+    )
+  },
+  'POST /topics': create,
+  'GET /topics/{topic}': async (call, name) => {
+    if (!isTopicName(name)) refuse(NO_TOPIC, `There is no topic ${name}.`)
+    const [topic] = await described(call, [{ name }], 'include_authorized_operations')
+    check(topic!, `topic ${name}`)
+    return json(topicOf(call.cluster, topic!))
+  },
+  'PATCH /topics/{topic}': async ({ request, client, cluster }, name) => {
+    const count = Fields.of(request.body).needInteger('partitions_count')
+    await needTopic(client, name, NO_TOPIC)
+    check((await growTopics(client, [name], count))[0]!, `topic ${name}`)
+    await spread(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
+    return json(topicOf(cluster, await needTopic(client, name, NO_TOPIC)))
+  },
+  'DELETE /topics/{topic}': async ({ client }, name) => {
+    if (!isTopicName(name)) refuse(NO_TOPIC, `There is no topic ${name}.`)
+    check((await deleteTopics(client, [name]))[0]!, `topic ${name}`)
+    await spread(client, name, (topic) => topic === undefined)
+    return NO_CONTENT
+  },
+  'GET /topics/-/partitions/-/reassignment': async (call) =>
+    listOf(call, 'Reassignment', await reassignments(call, () => true)),
+  'GET /topics/{topic}/partitions/-/reassignment': async (call, name) =>
+    listOf(call, 'Reassignment', await reassignments(call, (topic) => topic === name)),
+  [`GET ${PARTITION}/reassignment`]: async (call, name, id) => {
+    const [found] = await reassignments(call, (topic, index) => topic === name && `${index}` === id)
+    return json(found ?? refuse(404, `${name}-${id} is not being reassigned.`))
+  },
+  'GET /topics/{topic}/partitions': async (call, name) => {
+    const { partitions } = await needTopic(call.client, name, NO_TOPIC)
+    const shown = partitions.map((partition) => partitionOf(call.cluster, name, partition))
+    return listOf(call, 'Partition', shown)
+  },
+  [`GET ${PARTITION}`]: async (call, name, id) =>
+    json(partitionOf(call.cluster, name, await partitionNamed(call, name, id))),
+  [`GET ${PARTITION}/offset`]: async (call, name, id) => {
+    const type = call.request.query.get('offset_type') ?? 'earliest_and_latest'
+    if (type !== 'earliest_and_latest') refuse(400, 'The only offset_type is earliest_and_latest.')
+    const { partitionIndex } = await partitionNamed(call, name, id)
+    const [first, end] = await offsetRange(call.client, name, partitionIndex)
+    const at = { topic: name, partition: partitionIndex, path: ['offset'], name: '/offset' }
+    const resource = ofPartition(call.cluster, 'PartitionWithOffsets', at)
+    return json({ ...resource, earliest_offset: first, latest_offset: end })
+  },
+  [`GET ${PARTITION}/replicas`]: async (call, name, id) => {
+    const partition = await partitionNamed(call, name, id)
+    const shown = partition.replicaNodes.map((one) => replicaOf(call.cluster, name, partition, one))
+    return listOf(call, 'Replica', shown)
+  },
+  [`GET ${PARTITION}/replicas/{broker}`]: async (call, name, id, broker) => {
+    const partition = await partitionNamed(call, name, id)
+    const found = partition.replicaNodes.find((one) => `${one}` === broker)
+    if (found === undefined) refuse(404, `The broker ${broker} has no replica of ${name}-${id}.`)
+    return json(replicaOf(call.cluster, name, partition, found))
+  },
+}
+
+async function described(
+  { client, request }: ClusterCall,
+  topics: { name: string }[] | null,
+  flag: string,
+): Promise<readonly TopicMetadata[]> {
+  const includeTopicAuthorizedOperations = flagOf(request, flag)
+  const draft = { topics, allowAutoTopicCreation: false, includeTopicAuthorizedOperations }
+  return (await client.send(Metadata, draft)).topics
+}
+
+async function create({ request, client, cluster }: ClusterCall): Promise<ServedReply> {
+  const body = Fields.of(request.body)
+  const counts = ['partitions_count', 'replication_factor', 'replicas_assignments']
+  body.only('topic_name', ...counts, 'configs', 'validate_only')
+  const name = body.needText('topic_name')
+  if (!isTopicName(name)) refuse(422, 'topic_name has 1 to 249 letters, digits, ".", "_" and "-".')
+  const assignments = assignmentsIn(body.object('replicas_assignments'))
+  const isPlaced = assignments.length > 0
+  const wanted = {
+    name,
+    numPartitions: isPlaced ? -1 : (body.integer('partitions_count', -1) ?? -1),
+    replicationFactor: isPlaced ? -1 : (body.integer('replication_factor', -1, 32_767) ?? -1),
+    assignments,
+    configs: (body.objects('configs') ?? []).map((config) => {
+      return { name: config.needText('name'), value: config.text('value') ?? null }
+    }),
+  }
+  const validateOnly = body.flag('validate_only') ?? false
+  const draft = { topics: [wanted], timeoutMs: client.requestTimeoutMs, validateOnly }
+  const made = (await client.send(CreateTopics, draft, { to: 'controller' })).topics[0]!
+  check(made, `topic ${name}`)
+  if (!validateOnly) await spread(client, name, (topic) => topic !== undefined)
+  const shown = {
+    ...topicOf(cluster, { name, isInternal: false, partitions: [], topicAuthorizedOperations: 0 }),
+    replication_factor: made.replicationFactor,
+    partitions_count: made.numPartitions,
+  }
+  return { status: validateOnly ? 200 : 201, location: cluster.url('topics', name), ...json(shown) }
+}
+
+function assignmentsIn(
+  fields: Fields | undefined,
+): { partitionIndex: number; brokerIds: number[] }[] {
+  return (fields?.names() ?? []).map((id) => {
+    if (!/^\d{1,9}$/.test(id)) refuse(400, `${fields!.pathOf(id)} names no partition.`)
+    const brokerIds = fields!.list(id, (items, i) => items.needInteger(i)) ?? []
+    return { partitionIndex: Number(id), brokerIds }
+  })
+}
+
+/** The next request of the caller is to see what this one has done. */
+async function spread(
+  client: Client,
+  name: string,
+  isSeen: (topic: TopicMetadata | undefined) => boolean,
+): Promise<void> {
+  const deadline = client.clock.monotonic() + SPREAD_MS
+  // The change is made, also where the user may not look at it.
+  const look = (): Promise<boolean> => findTopic(client, name).then(isSeen, () => true)
+  while (!(await look()) && client.clock.monotonic() < deadline) await client.sleep(LOOK_AGAIN_MS)
+}
+
+async function partitionNamed(
+  { client }: ClusterCall,
+  name: string,
+  id: string,
+): Promise<PartitionMetadata> {
+  return needPartition(await needTopic(client, name, NO_TOPIC), id, 404)
+}
+
+async function reassignments(
+  { client, cluster }: ClusterCall,
+  isWanted: (topic: string, partition: number) => boolean,
+): Promise<object[]> {
+  const draft = { timeoutMs: client.requestTimeoutMs, topics: null }
+  const reply = await client.send(ListPartitionReassignments, draft, { to: 'controller' })
+  check(reply, 'reassignments')
+  const last = { path: ['reassignment'], name: '/reassignment' }
+  return reply.topics.toSorted(byText(({ name }) => name)).flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ partitionIndex }) => isWanted(topic, partitionIndex))
+      .map(({ partitionIndex: partition, addingReplicas, removingReplicas }) => ({
+        ...ofPartition(cluster, 'Reassignment', { topic, partition, ...last }),
+        adding_replicas: addingReplicas,
+        removing_replicas: removingReplicas,
+        replicas: cluster.related('topics', topic, 'partitions', partition, 'replicas'),
+      })),
+  )
+}
+
+function topicOf(
+  cluster: Cluster,
+  topic: Pick<TopicMetadata, 'name' | 'isInternal' | 'partitions' | 'topicAuthorizedOperations'>,
+): object {
+  const { isInternal, partitions, topicAuthorizedOperations: bits } = topic
+  const path = ['topics', topic.name!]
+  return {
+    ...cluster.resource('Topic', path, `/topic=${topic.name}`),
+    topic_name: topic.name,
+    is_internal: isInternal,
+    replication_factor: partitions[0]?.replicaNodes.length ?? 0,
+    partitions_count: partitions.length,
+    partitions: cluster.related(...path, 'partitions'),
+    configs: cluster.related(...path, 'configs'),
+    partition_reassignments: cluster.related(...path, 'partitions', '-', 'reassignment'),
+    authorized_operations: OPERATIONS.filter((_, bit) => (bits & (1 << bit)) !== 0),
+  }
+}
+
+/** `path` and `name` continue those of the partition. */
+function ofPartition(
+  cluster: Cluster,
+  kind: string,
+  at: { topic: string; partition: number; path: (string | number)[]; name: string },
+): object {
+  const { topic, partition } = at
+  const path = ['topics', topic, 'partitions', partition, ...at.path]
+  return {
+    ...cluster.resource(kind, path, `/topic=${topic}/partition=${partition}${at.name}`),
+    topic_name: topic,
+    partition_id: partition,
+  }
+}
+
+function partitionOf(cluster: Cluster, topic: string, found: PartitionMetadata): object {
+  const { partitionIndex: partition, leaderId } = found
+  const path = ['topics', topic, 'partitions', partition]
+  return {
+    ...ofPartition(cluster, 'Partition', { topic, partition, path: [], name: '' }),
+    ...(leaderId >= 0 && { leader: cluster.related(...path, 'replicas', leaderId) }),
+    replicas: cluster.related(...path, 'replicas'),
+    reassignment: cluster.related(...path, 'reassignment'),
+  }
+}
+
+export function replicaOf(
+  cluster: Cluster,
+  topic: string,
+  { partitionIndex: partition, leaderId, isrNodes }: PartitionMetadata,
+  broker: number,
+): object {
+  const at = { topic, partition, path: ['replicas', broker], name: `/replica=${broker}` }
+  return {
+    ...ofPartition(cluster, 'Replica', at),
+    broker_id: broker,
+    is_leader: broker === leaderId,
+    is_in_sync: isrNodes.includes(broker),
+    broker: cluster.related('brokers', broker),
+  }
+}

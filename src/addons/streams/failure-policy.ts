@@ -1,0 +1,85 @@
+// Applies `unreadableRecords` and `failedRecords`: throws, skips, or builds the dead letter.
+import { isError } from '../../../base/built-in-types.ts'
+import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
+import type { HeldResult } from './processor.ts'
+import type { Headers } from './record.ts'
+import type { RawRecord } from './record-queue.ts'
+
+/** Reaction to a record that cannot be read or processed: stop the application, drop the record, or
+ * send it to a dead letter topic. */
+export type ErrorPolicy = 'fail' | 'skip' | { readonly deadLetterTopic: string }
+
+/** Stands in for the input record when a punctuator fails, with the values of Kafka Streams. */
+interface NoRecord extends Omit<RawRecord, 'topic'> {
+  readonly topic: null
+}
+
+/** The input that was being processed when something failed. */
+export type Origin = RawRecord | NoRecord
+
+export interface DeadLetter extends Pick<RawRecord, 'key' | 'value' | 'timestamp' | 'headers'> {
+  readonly topic: string
+  readonly partition: null
+}
+
+/** These errors are not about one record, so no policy applies to them. */
+const FATAL: readonly StreamsErrorCode[] = ['INVALID_TOPOLOGY', 'BUFFER_FULL', 'STATE', 'CLOSED']
+
+export function isFatal(error: unknown): boolean {
+  return error instanceof StreamsError && FATAL.includes(error.code)
+}
+
+export function punctuatorOrigin(timestamp: number): Origin {
+  return { topic: null, partition: -1, offset: -1, timestamp, key: null, value: null, headers: [] }
+}
+
+export function unreadableError(raw: RawRecord, cause: unknown): StreamsError {
+  const what = `${placeOf(raw)} cannot be read: ${messageOf(cause)}`
+  return new StreamsError('UNREADABLE_RECORD', what, cause)
+}
+
+/** `raw` is null for a punctuator. */
+export function processingError(task: string, raw: RawRecord | null, cause: unknown): StreamsError {
+  const what =
+    raw === null
+      ? `a punctuator of task ${task}, or an operator after it, failed`
+      : `${placeOf(raw)} could not be processed`
+  return new StreamsError('PROCESSING_FAILED', `${what}: ${messageOf(cause)}`, cause)
+}
+
+/** The input as received, with the headers of Kafka Streams' dead letter queues (KIP-1034). If a
+ * held result failed, the input only released it, and two more headers identify that result. */
+export function deadLetter(
+  topic: string,
+  origin: Origin,
+  error: StreamsError,
+  held?: HeldResult,
+): DeadLetter {
+  const { key, value, timestamp } = origin
+  const cause = isError(error.cause) ? error.cause : error
+  const texts = {
+    exception: cause.name,
+    message: cause.message,
+    stacktrace: cause.stack ?? '',
+    topic: origin.topic,
+    partition: String(origin.partition),
+    offset: String(origin.offset),
+  }
+  const added: Headers = Object.entries(texts).map(([name, text]) => ({
+    key: `__streams.errors.${name}`,
+    value: text === null ? null : Buffer.from(text),
+  }))
+  const headers = [...origin.headers, ...added, ...(held === undefined ? [] : headersOf(held))]
+  return { topic, partition: null, key, value, timestamp, headers }
+}
+
+function headersOf({ serializeKey, timestamp }: HeldResult): Headers {
+  return [
+    { key: '__samsa.errors.result.key', value: serializeKey() },
+    { key: '__samsa.errors.result.timestamp', value: Buffer.from(String(timestamp)) },
+  ]
+}
+
+function placeOf({ topic, partition, offset }: RawRecord): string {
+  return `the record at offset ${offset} of ${topic}-${partition}`
+}

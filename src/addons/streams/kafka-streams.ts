@@ -1,0 +1,642 @@
+// KafkaStreams: runs a topology on a cluster. Instances with the same application id form a
+// consumer group and share the partitions. One loop polls the consumer and has the worker process
+// what came.
+import { isError } from '../../../base/built-in-types.ts'
+import { type Alarm, type Clock, staysAwake, systemClock } from '../../../base/clock.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import {
+  Client,
+  Consumer,
+  hasCode,
+  isPassing,
+  KafkaError,
+  OF_A_REBALANCE,
+  Producer,
+} from '../../client/index.ts'
+import { tcpNetwork } from '../../net/tcp-network.ts'
+import { invalid, kindOf, requirePolicies } from './arguments.ts'
+import { StreamsError } from './errors.ts'
+import type { ErrorPolicy } from './failure-policy.ts'
+import type { DropReason } from './processor.ts'
+import {
+  DelayedWarnings,
+  isCoordinatorPending,
+  isLeaderPending,
+} from './runtime/delayed-warnings.ts'
+import { needsAssignment, persist } from './runtime/failures.ts'
+import { dismiss, type Group, groupOf } from './runtime/group.ts'
+import { adviseLogin, wayTo } from './runtime/login.ts'
+import { atLeastOnce, exactlyOnce } from './runtime/outlets.ts'
+import { Names } from './runtime/plan.ts'
+import { Planner } from './runtime/planner.ts'
+import { preparation, type Prepare } from './runtime/preparation.ts'
+import { extentOf, Replicas } from './runtime/replicas.ts'
+import { follow, type GlobalUpdates } from './runtime/restore.ts'
+import { Standbys } from './runtime/standbys.ts'
+import { StateDirectory } from './runtime/state-directory.ts'
+import { TopicWatch } from './runtime/topic-watch.ts'
+import { subscriptionOf } from './runtime/topics.ts'
+import { Worker } from './runtime/worker.ts'
+import type { Serde } from './serdes.ts'
+import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
+import { mergedKeyValueReader, mergedSessionReader, mergedWindowReader } from './state/readers.ts'
+import type { ReadOnlySessionStore } from './state/session-store.ts'
+import type { StateStore } from './state/state-store.ts'
+import type { ReadOnlyWindowStore } from './state/window-store.ts'
+import { Topology } from './topology.ts'
+import { notNegative } from './windows.ts'
+
+/** Options of KafkaStreams. */
+export interface KafkaStreamsOptions {
+  /** Name of the consumer group and prefix of the application's internal topics. */
+  readonly applicationId: string
+  /** One or several brokers as 'host:port', separated by commas. */
+  readonly bootstrapServers: string
+  /** How to log in, in the properties of Java's clients: { 'security.protocol': 'SASL_SSL', ... }. */
+  readonly security?: Readonly<Record<string, string>>
+  /** Reaction to records that a serde cannot read. Default: 'fail'. */
+  readonly unreadableRecords?: ErrorPolicy
+  /** Reaction to records for which your code throws. Default: 'fail'. */
+  readonly failedRecords?: ErrorPolicy
+  /** 'exactly_once_v2' writes results, changelogs and offsets in one transaction: after a crash
+   * nothing is counted twice. Default: 'at_least_once', as in Kafka Streams. */
+  readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
+  /** A directory for the stores, which may then be larger than memory. A restart goes on from what
+   * is there. Default: none; stores are in memory, and are read from their changelogs. */
+  readonly stateDir?: string
+  /** Other instances that keep a copy of each store, to take over at once. Default: 0. */
+  readonly standbyReplicas?: number
+  /** 'streams' lets the broker hand out the tasks. It takes no patterns, and standbys and the
+   * session timeout are then settings of the group. Default: 'classic'. */
+  readonly groupProtocol?: 'classic' | 'streams'
+  /** Time after which the group drops an instance that does not answer. Default: 30,000. */
+  readonly sessionTimeoutMs?: number
+  /** Time within which new partitions, and new topics of a pattern, are found. Default: 300,000. */
+  readonly metadataMaxAgeMs?: number
+  /** Time that close() waits for the cluster. Then the batch under way is given up, as in a crash.
+   * Default: 30,000. */
+  readonly closeTimeoutMs?: number
+  /** Called when the application stopped after an error. Default: the error is thrown and ends the
+   * process. */
+  readonly failed?: (error: unknown) => void
+  /** Receives a message for each failure that is retried. Errors of topics and coordinators that
+   * are being created are reported only if they last for ten seconds. Default: none. */
+  readonly warn?: (message: string) => void
+  readonly clock?: Clock
+}
+
+const OPTION_NAMES: Readonly<Record<keyof KafkaStreamsOptions, true>> = {
+  applicationId: true,
+  bootstrapServers: true,
+  security: true,
+  unreadableRecords: true,
+  failedRecords: true,
+  processingGuarantee: true,
+  stateDir: true,
+  standbyReplicas: true,
+  groupProtocol: true,
+  sessionTimeoutMs: true,
+  metadataMaxAgeMs: true,
+  closeTimeoutMs: true,
+  failed: true,
+  warn: true,
+  clock: true,
+}
+
+/** States of Kafka Streams. */
+export type KafkaStreamsState =
+  | 'CREATED'
+  | 'REBALANCING'
+  | 'RUNNING'
+  | 'PENDING_SHUTDOWN'
+  | 'NOT_RUNNING'
+  | 'ERROR'
+
+/** Also how soon the others learn that an instance has come. */
+const HEARTBEAT_MS = 500
+const RETRY_MS = 500
+/** How long a start tries what a cluster refuses. */
+const START_MS = 30_000
+const CLOSE_MS = 30_000
+const REBALANCE_TIMEOUT_MS = 60_000
+/** The default of socket.connection.setup.timeout.ms in Java's clients. */
+const SETUP_MS = 10_000
+const METADATA_MAX_AGE_MS = 300_000
+/** An idle application notices within this time that its topics are deleted. */
+const WATCH_MS = 5000
+/** The longest wait for records: processed ones are deleted also while none come. */
+const POLL_MS = 30_000
+/** Of one batch. Its results wait in memory until Kafka has them. */
+const POLL_BYTES = 1024 * 1024
+
+interface Prepared {
+  readonly names: Names
+  readonly planner: Planner
+  readonly replicas: Replicas
+  readonly watch: TopicWatch
+}
+
+interface Running {
+  readonly consumer: Consumer
+  readonly producer: Producer
+  readonly worker: Worker
+  readonly standbys: Standbys
+  readonly group: Group
+  readonly watch: TopicWatch
+}
+
+/** One running instance of a streams application. */
+export class KafkaStreams {
+  readonly #topology: Topology
+  readonly #options: KafkaStreamsOptions
+  readonly #clock: Clock
+  readonly #codecs = new Codecs()
+  readonly #stopped = new AbortController()
+  readonly #globalStores = new Map<string, StateStore>()
+  readonly #delayedWarnings: DelayedWarnings
+  #state: KafkaStreamsState = 'CREATED'
+  /** The state has been RUNNING. */
+  #hasRun = false
+  /** How often a producer has recovered from an error. */
+  #recoveries = 0
+  #client: Client | null = null
+  #directory: StateDirectory | null = null
+  #replicas: Replicas | null = null
+  #running: Running | null = null
+  /** Ends the poll under way. */
+  #interrupt = new AbortController()
+  /** Resolves when the loop has ended. */
+  #loop: Promise<void> = Promise.resolve()
+  #closing: Promise<void> | null = null
+  /** The next check of the watched topics; null during one. */
+  #watching: Alarm | null = null
+  /** Resolves start(). */
+  #started: (() => void) | null = null
+
+  constructor(topology: Topology, options: KafkaStreamsOptions) {
+    checkOptions(topology, options)
+    this.#topology = topology
+    this.#options = options
+    this.#clock = options.clock ?? systemClock()
+    this.#delayedWarnings = new DelayedWarnings(this.#clock, (message) => this.#warn(message, null))
+    for (const name of Object.keys(options)) {
+      if (Object.hasOwn(OPTION_NAMES, name)) continue
+      this.#warn(`there is no option ${name}: it has no effect`, null)
+    }
+    for (const policy of new Set([options.failedRecords, options.unreadableRecords])) {
+      if (typeof policy !== 'object' || policy === null) continue
+      const topic = policy.deadLetterTopic
+      if (!topology.sources().some((source) => topology.reads(source, topic))) continue
+      const loop = 'a record that keeps failing is processed for ever'
+      this.#warn(`the dead letter topic ${topic} is also a source topic: ${loop}`, null)
+    }
+  }
+
+  get state(): KafkaStreamsState {
+    return this.#state
+  }
+
+  /** Joins the group. Resolves when this instance has restored its tasks, or was closed before.
+   * Rejects with StreamsError if the topology does not fit the cluster, for instance because a
+   * topic is missing. */
+  async start(): Promise<void> {
+    if (this.#state !== 'CREATED') {
+      throw new StreamsError('CLOSED', 'an application starts once: make a new KafkaStreams')
+    }
+    this.#state = 'REBALANCING'
+    try {
+      await new Promise<void>((resolve, reject) => {
+        this.#started = resolve
+        staysAwake(() => this.#open()).catch(reject)
+      })
+    } catch (error) {
+      const wasClosed = this.#stopped.signal.aborted
+      await this.close()
+      if (!wasClosed) throw error
+    }
+  }
+
+  /** Finishes and commits the current batch, then leaves the group. Takes `closeTimeoutMs` at
+   * most. */
+  close(): Promise<void> {
+    return (this.#closing ??= staysAwake(() => this.#close()))
+  }
+
+  async #close(): Promise<void> {
+    const hasFailed = this.#state === 'ERROR'
+    this.#state = 'PENDING_SHUTDOWN'
+    this.#stopped.abort()
+    this.#interrupt.abort()
+    this.#watching?.cancel()
+    try {
+      await this.#leaveInTime()
+    } finally {
+      await this.#cut()
+      this.#delayedWarnings.cancel()
+      this.#replicas?.close()
+      this.#directory?.close()
+      this.#running = null
+      this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
+      this.#started?.()
+    }
+  }
+
+  #leaveInTime(): Promise<void> {
+    const timeoutMs = this.#options.closeTimeoutMs ?? CLOSE_MS
+    const leave = async () => {
+      await this.#loop
+      // The next instance to start here goes on from it.
+      this.#replicas?.save()
+      await this.#running?.consumer.close()
+    }
+    return new Promise((resolve, reject) => {
+      const alarm = this.#clock.at(this.#clock.monotonic() + timeoutMs, () => {
+        resolve()
+        this.#warn(
+          `closing took ${timeoutMs} ms (closeTimeoutMs): uncommitted work is given up`,
+          null,
+        )
+      })
+      leave()
+        .finally(() => alarm.cancel())
+        .then(resolve, reject)
+    })
+  }
+
+  /** Ends all connections. Whatever waits for the cluster rejects. */
+  async #cut(): Promise<void> {
+    const closed = this.#client?.close()
+    const { producer, worker, consumer, standbys } = this.#running ?? {}
+    producer?.close()
+    await Promise.all([closed, worker?.close(), consumer?.close(), standbys?.close()])
+  }
+
+  /** Read access to the keys of a store that this instance processes. */
+  getKeyValueStore<K, V>(
+    name: string,
+    key: Serde<K>,
+    value: Serde<V>,
+  ): ReadOnlyKeyValueStore<K, V> {
+    return mergedKeyValueReader(this.#partsOf(name), { key, value })
+  }
+
+  /** Read access to the windows of a store that this instance processes. */
+  getWindowStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlyWindowStore<K, V> {
+    return mergedWindowReader(this.#partsOf(name), { key, value })
+  }
+
+  /** Read access to the sessions of a store that this instance processes. */
+  getSessionStore<K, V>(name: string, key: Serde<K>, value: Serde<V>): ReadOnlySessionStore<K, V> {
+    return mergedSessionReader(this.#partsOf(name), { key, value })
+  }
+
+  /** The partitions of a store for one reader, which keeps those that it saw last after `close`. */
+  #partsOf(name: string): () => StateStore[] {
+    const global = this.#topology.globalTables.map(({ store }) => store)
+    const known = [...this.#topology.stores(), ...global].map((store) => store.name)
+    if (!known.includes(name)) {
+      const has = `the topology has ${known.join(', ') || 'none'}`
+      throw invalid(`there is no store named ${kindOf(name)}: ${has}`)
+    }
+    let parts = this.#stores(name)
+    return () => (this.#stopped.signal.aborted ? parts : (parts = this.#stores(name)))
+  }
+
+  #stores(name: string): StateStore[] {
+    const tasks = this.#running?.worker.tasks() ?? []
+    const stores = [...tasks.map(({ task }) => task.stores.get(name)), this.#globalStores.get(name)]
+    return stores.filter((store) => store !== undefined)
+  }
+
+  /** The tasks of this instance, as '<sub-topology>_<partition>'. A standby's `lag` is the number
+   * of offsets of its changelogs that it has still to read, or null while that is not known. */
+  tasks(): { active: string[]; standby: { id: string; lag: number | null }[] } {
+    const { worker, standbys } = this.#running ?? {}
+    return { active: worker?.owned() ?? [], standby: standbys?.lags() ?? [] }
+  }
+
+  /** Number of dropped records by reason, in the current tasks of this instance. */
+  dropped(): Partial<Record<DropReason, number>> {
+    const sums: Partial<Record<DropReason, number>> = {}
+    for (const { task } of this.#running?.worker.tasks() ?? []) {
+      for (const [reason, count] of Object.entries(task.dropped) as [DropReason, number][]) {
+        sums[reason] = (sums[reason] ?? 0) + count
+      }
+    }
+    return sums
+  }
+
+  async #open(): Promise<void> {
+    const { applicationId, bootstrapServers, security } = this.#options
+    const [clock, topology] = [this.#clock, this.#topology]
+    const bootstrap = bootstrapServers.split(',').map((each) => addressOf(each.trim()))
+    const network = await wayTo(tcpNetwork(), security, clock)
+    this.#stopped.signal.throwIfAborted()
+    const client = new Client({
+      network,
+      clock,
+      bootstrap,
+      clientId: applicationId,
+      setupTimeoutMs: SETUP_MS,
+    })
+    this.#client = client
+    const names = new Names(topology, applicationId)
+    const warn = this.#warn.bind(this)
+    const planning = () => Planner.open({ client, topology, names, warn }).catch(adviseLogin)
+    const planner = await this.#soon(planning)
+    const watched = [
+      ...planner.plan().internalTopics.map(({ name }) => name),
+      ...topology.globalTables.flatMap(({ source }) => source.topics),
+    ]
+    const watch = await this.#soon(() => TopicWatch.open(client, watched))
+    const replicas = await this.#openState(client)
+    await this.#followGlobalTables(client, replicas)
+    this.#stopped.signal.throwIfAborted()
+    const running = this.#assemble(client, { names, planner, replicas, watch })
+    this.#running = running
+    const topics = new Set([...planner.plan().tasks.values()].flatMap((task) => task.topics))
+    const wanted = topology.hasPatterns() ? subscriptionOf(topology, names) : [...topics]
+    running.consumer.subscribe(wanted, {
+      revoked: () => {
+        running.worker.suspend()
+        if (this.#state === 'RUNNING') this.#state = 'REBALANCING'
+      },
+      // The tasks are opened before the consumer fetches: they know where to go on.
+      assigned: () => {
+        const { memberId } = running.consumer.committer()
+        this.#directory?.noteMember({ protocol: running.group.protocol.name, memberId })
+        this.#interrupt.abort()
+      },
+    })
+    this.#loop = staysAwake(() => this.#run(running))
+    if (watched.length > 0) this.#watchLater()
+  }
+
+  #watchLater(): void {
+    if (this.#stopped.signal.aborted) return
+    const at = this.#clock.monotonic() + Math.min(WATCH_MS, this.#metadataMaxAgeMs())
+    this.#watching = this.#clock.at(at, () => this.#watchNow())
+  }
+
+  #watchNow(): void {
+    if (this.#watching === null || this.#running === null) return
+    this.#watching.cancel()
+    this.#watching = null
+    this.#running.watch.check().then(
+      () => this.#watchLater(),
+      // Reading and producing tell of a cluster that does not answer.
+      (error: unknown) =>
+        error instanceof StreamsError ? this.#giveUp(error) : this.#watchLater(),
+    )
+  }
+
+  /** Stops without the batch under way, which may never be delivered. The group is still left. */
+  #giveUp(error: StreamsError): void {
+    this.#fail(error)
+    this.#running?.producer.close()
+    void this.#running?.worker.close()
+  }
+
+  async #openState(client: Client): Promise<Replicas> {
+    const { stateDir, applicationId } = this.#options
+    const [clock, warn] = [this.#clock, this.#warn.bind(this)]
+    if (stateDir !== undefined) {
+      const directory = await StateDirectory.open(nodeFileSystem(), stateDir, applicationId)
+      if (this.#stopped.signal.aborted) directory.close()
+      this.#stopped.signal.throwIfAborted()
+      this.#directory = directory
+      await dismiss(client, applicationId, directory.lastMember()).catch((error: unknown) =>
+        warn('the group waits for the session of the last instance that ran here', error),
+      )
+    }
+    this.#stopped.signal.throwIfAborted()
+    return (this.#replicas = new Replicas({ directory: this.#directory, clock, warn }))
+  }
+
+  #assemble(client: Client, { names, planner, replicas, watch }: Prepared): Running {
+    const { applicationId } = this.#options
+    const [topology, codecs, warn] = [this.#topology, this.#codecs, this.#warn.bind(this)]
+    const metadataMaxAgeMs = this.#metadataMaxAgeMs()
+    const owned = () => worker.owned()
+    const instance = { topology, names, planner, replicas, owned, warn }
+    const group = groupOf(this.#options, { ...instance, delayedWarnings: this.#delayedWarnings })
+    const fail = this.#fail.bind(this)
+    const standbys = new Standbys({ client, codecs, names, replicas, warn, fail })
+    const consumer: Consumer = new Consumer({
+      client,
+      groupId: applicationId,
+      codecs,
+      protocol: group.protocol,
+      heartbeatIntervalMs: HEARTBEAT_MS,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      // Restoring a store takes as long as it takes.
+      maxPollIntervalMs: Infinity,
+      metadataMaxAgeMs,
+      onlyCommitted: true,
+      // `reset` of a source is for a new application: later it would skip records that are there.
+      reset: () => 'earliest',
+      trouble: (error) => this.#warn('reading is tried again', error),
+    })
+    const producing = { client, metadataMaxAgeMs, trouble: this.#troubled.bind(this) }
+    const producer = new Producer({ ...producing, client: client.fork() })
+    const worker: Worker = new Worker({
+      topology,
+      planner,
+      names,
+      client,
+      consumer,
+      codecs,
+      replicas,
+      standbys,
+      watch,
+      standbyTasks: group.standbyTasks,
+      clock: this.#clock,
+      globalStores: this.#globalStores,
+      unreadable: this.#options.unreadableRecords ?? 'fail',
+      failed: this.#options.failedRecords ?? 'fail',
+      openOutlet:
+        this.#options.processingGuarantee === 'exactly_once_v2'
+          ? exactlyOnce(producing, consumer, applicationId)
+          : atLeastOnce(producer, consumer),
+      prepare: this.#prepare(),
+      persist: this.#persist.bind(this),
+      warn,
+    })
+    return { consumer, producer, worker, standbys, group, watch }
+  }
+
+  /** Until the application stops. Never rejects. */
+  async #run(running: Running): Promise<void> {
+    const { signal } = this.#stopped
+    while (!signal.aborted) {
+      try {
+        await this.#round(running)
+      } catch (error) {
+        if (signal.aborted) return
+        if (needsAssignment(error)) {
+          running.consumer.rejoin()
+          this.#warn('the group is joined again', error)
+          if (!hasCode(error, ...OF_A_REBALANCE)) await this.#pause()
+        } else if (isPassing(error)) {
+          this.#warn('processing is tried again', error)
+          await this.#pause()
+        } else this.#fail(error)
+      }
+    }
+  }
+
+  async #round({ consumer, worker }: Running): Promise<void> {
+    const { signal } = (this.#interrupt = new AbortController())
+    if ((await worker.open()) && this.#state === 'REBALANCING') {
+      this.#state = 'RUNNING'
+      this.#hasRun = true
+      this.#started?.()
+    }
+    const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
+    const polled = await consumer.poll({ timeoutMs, maxBytes: POLL_BYTES, signal })
+    if (!this.#stopped.signal.aborted) await worker.work(polled)
+  }
+
+  /** A producer tries again whatever the reason, but a login that is refused stays refused. */
+  #troubled(error: Error | null): void {
+    if (error instanceof StreamsError) return this.#giveUp(error)
+    if (error === null) this.#recoveries++
+    if (error === null || this.#stopped.signal.aborted) return
+    if (error instanceof KafkaError || isPassing(error)) {
+      const recoveries = this.#recoveries
+      if (isLeaderPending(error)) {
+        const message = `producing is tried again: ${error.message}`
+        this.#delayedWarnings.add(message, () => this.#recoveries > recoveries)
+      } else this.#warn('producing is tried again', error)
+      this.#watchNow()
+      return
+    }
+    this.#fail(error)
+    void this.#cut()
+  }
+
+  /** A cluster that has just started refuses for a moment what it will do in the next. */
+  #soon<T>(work: () => Promise<T>): Promise<T> {
+    const deadline = this.#clock.monotonic() + START_MS
+    return persist(work, async (error) => {
+      if (this.#stopped.signal.aborted || this.#clock.monotonic() > deadline) throw error
+      this.#warn('starting is tried again', error)
+      await this.#pause()
+    })
+  }
+
+  #metadataMaxAgeMs(): number {
+    return this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS
+  }
+
+  /** Tries again as long as it is the cluster that cannot be reached. */
+  #persist<T>(what: string, work: () => Promise<T>): Promise<T> {
+    return persist(work, async (error) => {
+      if (this.#stopped.signal.aborted) throw error
+      this.#warn(`${what} is tried again`, error)
+      await this.#pause()
+    })
+  }
+
+  #prepare(): Prepare {
+    return preparation(async (error) => {
+      if (this.#stopped.signal.aborted) throw error
+      this.#warn('a serde tries again', error)
+      await this.#pause()
+    })
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#clock.at(this.#clock.monotonic() + RETRY_MS, resolve))
+  }
+
+  async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {
+    for (const { source, store: builder } of this.#topology.globalTables) {
+      const extent = await this.#soon(() => extentOf(client, source.topics[0]!, null))
+      const replica = replicas.take(builder.name, null, extent)
+      const store = replica.build(builder)
+      this.#globalStores.set(store.name, store)
+      const updates: GlobalUpdates = {
+        codecs: this.#codecs,
+        signal: this.#stopped.signal,
+        metadataMaxAgeMs: this.#metadataMaxAgeMs(),
+        kept: { store, replica },
+        prepare: this.#prepare(),
+        fail: (error) => this.#fail(error),
+        warn: (error) => this.#warn(`reading ${source.topics[0]} is tried again`, error),
+      }
+      // A connection answers in order: fetches that wait for records would hold up the rest.
+      const own = client.fork()
+      await this.#soon(() => follow(own, source.topics[0]!, updates))
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#stopped.signal.aborted) return
+    this.#state = 'ERROR'
+    // Programs of earlier releases find the name of Kafka's error code there.
+    if (error instanceof KafkaError) Object.assign(error, { type: error.code })
+    const { failed } = this.#options
+    void this.close().then(() => {
+      if (failed === undefined) throw error
+      failed(error)
+    })
+  }
+
+  #warn(message: string, error: unknown): void {
+    const why = isError(error) ? `: ${error.message}` : ''
+    if (!this.#hasRun && (isLeaderPending(error) || isCoordinatorPending(error))) {
+      this.#delayedWarnings.add(message + why, () => this.#hasRun)
+    } else this.#options.warn?.(message + why)
+  }
+}
+
+/** Refuses what plain JavaScript lets through, and what would do nothing without a word. */
+function checkOptions(topology: Topology, options: KafkaStreamsOptions): void {
+  if (!(topology instanceof Topology)) {
+    throw invalid(`KafkaStreams takes what builder.build() returns, not ${kindOf(topology)}`)
+  }
+  for (const name of ['applicationId', 'bootstrapServers'] as const) {
+    const value: unknown = options?.[name]
+    if (typeof value === 'string' && value !== '') continue
+    throw invalid(`KafkaStreams needs the option ${name} as text, not ${kindOf(value)}`)
+  }
+  const { security = {} }: { readonly security?: unknown } = options
+  if (typeof security !== 'object' || security === null) {
+    throw invalid(`security has the properties of a Java client, and is not ${kindOf(security)}`)
+  }
+  const { closeTimeoutMs = 0 }: { readonly closeTimeoutMs?: unknown } = options
+  if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs >= 0)) {
+    throw invalid(`closeTimeoutMs is a number of milliseconds, not ${kindOf(closeTimeoutMs)}`)
+  }
+  requirePolicies(options)
+  checkStateOptions(topology, options)
+  const guarantee = options.processingGuarantee ?? 'at_least_once'
+  if (!['at_least_once', 'exactly_once_v2'].includes(guarantee)) {
+    const allowed = "'at_least_once' or 'exactly_once_v2'"
+    throw invalid(`processingGuarantee is ${allowed}, not ${kindOf(guarantee)}`)
+  }
+}
+
+function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): void {
+  const { stateDir = '.', standbyReplicas = 0, groupProtocol = 'classic' } = options
+  if (typeof stateDir !== 'string' || stateDir === '') {
+    throw invalid(`stateDir is the path of a directory, not ${kindOf(stateDir)}`)
+  }
+  notNegative('standbyReplicas', standbyReplicas)
+  if (groupProtocol === 'classic') return
+  if (groupProtocol !== 'streams') {
+    throw invalid(`groupProtocol is 'classic' or 'streams', not ${kindOf(groupProtocol)}`)
+  }
+  if (topology.hasPatterns()) throw invalid("groupProtocol 'streams' takes no patterns of topics")
+  if (standbyReplicas === 0) return
+  const setting = "the group's setting streams.num.standby.replicas"
+  throw invalid(`with groupProtocol 'streams', ${setting} takes the place of standbyReplicas`)
+}
+
+function addressOf(text: string): { host: string; port: number } {
+  const found = /^(?:\w+:\/\/)?\[?([^\]]+?)\]?:(\d+)$/.exec(text)
+  if (found !== null) return { host: found[1]!, port: Number(found[2]) }
+  throw new StreamsError('INVALID_TOPOLOGY', `bootstrapServers: '${text}' is not host:port`)
+}

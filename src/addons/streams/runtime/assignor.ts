@@ -1,0 +1,151 @@
+// Which member of the group runs which task. All partitions of a task go to one member, every
+// member gets nearly as many tasks as the others, and keeps those it has: moving one means reading
+// its state anew. A task without a member goes to one that has a copy of its state, if it can.
+import { maxOf, pushAll } from '../../../../base/arrays.ts'
+import type { Assignor } from '../../../client/index.ts'
+import type { Plan } from './plan.ts'
+
+export interface Member {
+  readonly id: string
+  /** Tasks that it runs. */
+  readonly has: readonly string[]
+  /** Tasks of whose state it has a copy, as a standby or on its disk. */
+  readonly warm?: readonly string[]
+  /** How many copies of each state it wants in the group. With none it keeps none itself. */
+  readonly standbys?: number
+}
+
+/** The copies of state that an instance has, and is to have. */
+export interface Copies {
+  readonly standbys: number
+  warm(): readonly string[]
+  assigned(standbyTasks: readonly string[]): void
+}
+
+const WARM = 'warm '
+const STANDBYS = 'standbys '
+
+/** Tasks by member. Each sub-topology is shared evenly for itself: some are more work than others.
+ * */
+export function assignTasks(
+  tasks: readonly string[],
+  members: readonly Member[],
+): Map<string, string[]> {
+  const given = new Map(members.map(({ id }) => [id, [] as string[]]))
+  const parts = new Map<string, string[]>()
+  for (const task of tasks) {
+    const part = task.slice(0, task.indexOf('_'))
+    parts.set(part, [...(parts.get(part) ?? []), task])
+  }
+  for (const part of parts.values()) {
+    const load = (id: string) => given.get(id)!.length
+    const orphans = part.filter((task) => !members.some(({ has }) => has.includes(task)))
+    const claims = ({ has, warm = [] }: Member) =>
+      has.filter((task) => part.includes(task)).length +
+      warm.filter((task) => orphans.includes(task)).length
+    const order = members.toSorted(
+      (a, b) => load(a.id) - load(b.id) || claims(b) - claims(a) || (a.id < b.id ? -1 : 1),
+    )
+    for (const [id, mine] of share(part, order)) pushAll(given.get(id)!, mine)
+  }
+  return given
+}
+
+/** Shares the tasks of one sub-topology. Who comes first gets one more where they do not come out
+ * even. */
+function share(tasks: readonly string[], order: readonly Member[]): Map<string, string[]> {
+  const least = Math.floor(tasks.length / order.length)
+  const withMore = tasks.length % order.length
+  const left = new Set(tasks)
+  const shares = new Map(order.map(({ id }) => [id, [] as string[]]))
+  const choices = [({ has }: Member) => has, ({ warm = [] }: Member) => warm, () => tasks]
+  for (const choice of choices) {
+    for (const [index, member] of order.entries()) {
+      const mine = shares.get(member.id)!
+      for (const task of choice(member)) {
+        if (mine.length < least + (index < withMore ? 1 : 0) && left.delete(task)) mine.push(task)
+      }
+    }
+  }
+  return shares
+}
+
+/** By member: the tasks whose state it keeps ready. `tasks` are those with stores. */
+export function assignStandbys(
+  tasks: readonly string[],
+  members: readonly Member[],
+  active: ReadonlyMap<string, readonly string[]>,
+): Map<string, string[]> {
+  const willing = members.filter(({ standbys = 0 }) => standbys > 0)
+  const copies = maxOf(
+    willing.map(({ standbys }) => standbys!),
+    0,
+  )
+  const given = new Map(willing.map(({ id }) => [id, [] as string[]]))
+  const most = Math.ceil((tasks.length * copies) / willing.length)
+  for (const task of tasks) {
+    const load = ({ id }: Member) => given.get(id)!.length
+    const keeps = (member: Member) =>
+      Number(load(member) < most && [...member.has, ...(member.warm ?? [])].includes(task))
+    const others = willing.filter(({ id }) => !active.get(id)!.includes(task))
+    others.sort((a, b) => keeps(b) - keeps(a) || load(a) - load(b) || (a.id < b.id ? -1 : 1))
+    for (const { id } of others.slice(0, copies)) given.get(id)!.push(task)
+  }
+  return given
+}
+
+/** `plan` is asked by the member that assigns; `owned` names the tasks that run here. Name, version
+ * and bytes are those of all releases, whose instances share a group during an upgrade: a member
+ * tells the leader a list of words, and earlier releases pass over those that name no task. */
+export function taskAssignor(
+  plan: () => Promise<Plan>,
+  owned: () => readonly string[],
+  copies?: Copies,
+): Assignor {
+  let standbys = new Map<string, string[]>()
+  return {
+    name: 'samsa-streams',
+    version: 1,
+    userData() {
+      const warm = copies?.warm().map((task) => WARM + task) ?? []
+      const wish = copies?.standbys ? [STANDBYS + String(copies.standbys)] : []
+      return Buffer.from(JSON.stringify([...owned(), ...warm, ...wish]))
+    },
+    userDataFor: (memberId) =>
+      Buffer.from(standbys.has(memberId) ? JSON.stringify(standbys.get(memberId)) : ''),
+    assigned: (userData) => copies?.assigned(wordsOf(userData)),
+    async assign(members) {
+      const { tasks } = await plan()
+      const all = members.map(({ memberId, userData }) => memberOf(memberId, wordsOf(userData)))
+      const active = assignTasks([...tasks.keys()], all)
+      const stateful = [...tasks].filter(([, task]) => task.part.stores.length > 0)
+      standbys = assignStandbys(
+        stateful.map(([id]) => id),
+        all,
+        active,
+      )
+      return new Map(
+        Array.from(active, ([memberId, mine]) => {
+          const assignment = new Map<string, number[]>()
+          for (const { topics, partition } of mine.map((id) => tasks.get(id)!)) {
+            for (const topic of topics) {
+              assignment.set(topic, [...(assignment.get(topic) ?? []), partition])
+            }
+          }
+          return [memberId, assignment]
+        }),
+      )
+    },
+  }
+}
+
+function memberOf(id: string, words: readonly string[]): Member {
+  const after = (start: string) =>
+    words.filter((word) => word.startsWith(start)).map((word) => word.slice(start.length))
+  return { id, has: words, warm: after(WARM), standbys: Number(after(STANDBYS)[0] ?? 0) }
+}
+
+function wordsOf(data: Uint8Array | null): string[] {
+  if (data === null || data.length === 0) return []
+  return JSON.parse(Buffer.from(data).toString()) as string[]
+}

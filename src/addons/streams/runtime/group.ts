@@ -1,0 +1,129 @@
+// How an instance takes part in its group. In the classic protocol one member hands out the tasks,
+// in the streams protocol (KIP-1071) the broker does, to which each member describes the topology.
+import { systemRandom } from '../../../../base/random.ts'
+import { randomUuid } from '../../../../base/uuid.ts'
+import { StreamsGroupHeartbeat } from '../../../../protocol/api/88-streams-group-heartbeat.ts'
+import {
+  type Client,
+  coordinatorOf,
+  type GroupProtocol,
+  type StreamsTask,
+  type StreamsTopology,
+} from '../../../client/index.ts'
+import { leaveGroup } from '../../../client/group-member.ts'
+import { LEAVING } from '../../../client/member-epochs.ts'
+import type { Topology } from '../topology.ts'
+import { taskAssignor } from './assignor.ts'
+import type { DelayedWarnings } from './delayed-warnings.ts'
+import type { Names, Plan } from './plan.ts'
+import type { Planner } from './planner.ts'
+import type { Replicas } from './replicas.ts'
+import type { Membership } from './state-directory.ts'
+
+export interface Group {
+  readonly protocol: GroupProtocol
+  /** Of the last join. */
+  readonly standbyTasks: () => readonly string[]
+}
+
+export interface GroupOptions {
+  readonly groupProtocol?: 'classic' | 'streams'
+  readonly sessionTimeoutMs?: number
+  readonly standbyReplicas?: number
+}
+
+interface Instance {
+  readonly topology: Topology
+  readonly names: Names
+  readonly planner: Planner
+  readonly replicas: Replicas
+  readonly owned: () => readonly string[]
+  readonly warn: (message: string, error: unknown) => void
+  readonly delayedWarnings: DelayedWarnings
+}
+
+const SESSION_TIMEOUT_MS = 30_000
+
+export function groupOf(options: GroupOptions, instance: Instance): Group {
+  const { groupProtocol, sessionTimeoutMs = SESSION_TIMEOUT_MS, standbyReplicas = 0 } = options
+  const { planner, replicas, owned, warn } = instance
+  let standbys: readonly string[] = []
+  const standbyTasks = () => standbys
+  if (groupProtocol === 'streams') {
+    const idOf = ({ subtopologyId, partition }: StreamsTask) => `${subtopologyId}_${partition}`
+    const protocol: GroupProtocol = {
+      name: 'streams',
+      memberId: randomUuid(systemRandom()),
+      processId: randomUuid(systemRandom()),
+      topology: described(instance, planner.plan()),
+      async topicsOf(tasks) {
+        const plan = await planner.refresh()
+        return tasks.map((task) => plan.tasks.get(idOf(task))?.topics ?? [])
+      },
+      standby: (tasks) => (standbys = tasks.map(idOf)),
+      status(detail) {
+        const message = `the group says: ${detail}`
+        // This instance has created them, but the coordinator may not know that yet.
+        if (!detail.startsWith('Internal topics are missing')) return warn(message, null)
+        instance.delayedWarnings.add(message, () => owned().length > 0)
+      },
+    }
+    return { protocol, standbyTasks }
+  }
+  const assignor = taskAssignor(() => planner.refresh(), owned, {
+    standbys: standbyReplicas,
+    warm: () =>
+      [...planner.plan().tasks.values()]
+        .filter((task) => replicas.has(task) && !owned().includes(task.id))
+        .map(({ id }) => id),
+    assigned: (tasks) => (standbys = tasks),
+  })
+  return { protocol: { name: 'classic', assignor, sessionTimeoutMs }, standbyTasks }
+}
+
+function described({ topology, names }: Instance, plan: Plan): StreamsTopology {
+  const internal = (name: string, hasCount: boolean) => {
+    const { partitions, configs } = plan.internalTopics.find((topic) => topic.name === name)!
+    const topicConfigs = Object.entries(configs).map(([key, value]) => ({ key, value }))
+    return { name, partitions: hasCount ? partitions : 0, replicationFactor: 0, topicConfigs }
+  }
+  const isOwn = (topic: unknown): topic is string => topology.repartitionTopics.has(topic as string)
+  const subtopologies = topology.subTopologies().map(({ id, nodes, stores, topics }) => {
+    const [given, own] = [topics.filter((topic) => !isOwn(topic)), topics.filter(isOwn)]
+    const written = nodes.map((node) => node.kind === 'sink' && node.topic).filter(isOwn)
+    const copartitionGroups = topology.copartitions.flatMap(({ sources }) => {
+      const joined = nodes.flatMap((node) =>
+        node.kind === 'source' && sources.has(node.name) ? node.topics : [],
+      )
+      const among = (all: string[]) => all.flatMap((topic, i) => (joined.includes(topic) ? i : []))
+      const group = { sourceTopics: among(given), repartitionSourceTopics: among(own) }
+      return joined.length === 0 ? [] : { ...group, sourceTopicRegex: [] }
+    })
+    return {
+      subtopologyId: `${id}`,
+      sourceTopics: given,
+      sourceTopicRegex: [],
+      stateChangelogTopics: stores.map(({ name }) => internal(names.changelog(name), false)),
+      repartitionSinkTopics: [...new Set(written)].map((topic) => names.topic(topic)),
+      repartitionSourceTopics: own.map((topic) => internal(names.topic(topic), true)),
+      copartitionGroups,
+    }
+  })
+  return { epoch: 0, subtopologies }
+}
+
+/** Takes a member that has crashed out of the group, which would wait for the end of its session.
+ * One that has left is not known there, and that is no failure. */
+export async function dismiss(
+  client: Client,
+  groupId: string,
+  member: Membership | null,
+): Promise<void> {
+  if (member === null) return
+  const { protocol, memberId } = member
+  const to = await coordinatorOf(client, groupId)
+  if (protocol === 'streams') {
+    const draft = { groupId, memberId, memberEpoch: LEAVING, endpointInformationEpoch: 0 }
+    await client.send(StreamsGroupHeartbeat, draft, { to })
+  } else await leaveGroup(client, to, { groupId, memberId })
+}

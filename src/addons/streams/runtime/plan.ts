@@ -1,0 +1,198 @@
+// What a topology is on a cluster: the real names of its topics, their partitions, and the tasks
+// that follow from them. Pure; runtime/topics.ts asks the cluster and makes what is missing.
+import { maxOf } from '../../../../base/arrays.ts'
+import { StreamsError } from '../errors.ts'
+import type { SourceNode, SubTopology, Topology, TopologyNode } from '../topology.ts'
+
+export interface InternalTopic {
+  readonly name: string
+  readonly partitions: number
+  readonly configs: Readonly<Record<string, string>>
+}
+
+export interface PlannedTask {
+  /** '<sub-topology>_<partition>' */
+  readonly id: string
+  readonly part: SubTopology
+  readonly partition: number
+  /** The real names of the topics that have this partition. */
+  readonly topics: readonly string[]
+}
+
+export interface Plan {
+  readonly tasks: ReadonlyMap<string, PlannedTask>
+  readonly internalTopics: readonly InternalTopic[]
+}
+
+const DAY_MS = 86_400_000
+const CREATE_TIME = { 'message.timestamp.type': 'CreateTime' }
+const REPARTITION_CONFIGS = {
+  ...CREATE_TIME,
+  'cleanup.policy': 'delete',
+  'segment.bytes': String(50 * 1024 * 1024),
+  // Records are deleted when they were processed, not when they are old.
+  'retention.ms': '-1',
+}
+
+export class Names {
+  readonly #topology: Topology
+  readonly #applicationId: string
+
+  constructor(topology: Topology, applicationId: string) {
+    this.#topology = topology
+    this.#applicationId = applicationId
+  }
+
+  /** The topic on the cluster for one that the topology names. */
+  topic(name: string): string {
+    const isOwn = this.#topology.repartitionTopics.has(name)
+    return isOwn ? `${this.#applicationId}-${name}` : name
+  }
+
+  /** The name that the topology uses for a topic on the cluster. */
+  inTopology(topic: string): string {
+    const name = topic.slice(this.#applicationId.length + 1)
+    return name !== topic && this.topic(name) === topic ? name : topic
+  }
+
+  /** Whether the application makes this topic for itself. */
+  isOwn(topic: string): boolean {
+    if (this.inTopology(topic) !== topic) return true
+    return this.#topology.stores().some(({ name }) => this.changelog(name) === topic)
+  }
+
+  /** Whether a source reads this topic of the cluster, by its name or by a pattern. */
+  isRead(source: SourceNode, topic: string): boolean {
+    if (source.topics.some((name) => this.topic(name) === topic)) return true
+    return this.#topology.reads(source, topic) && !this.isOwn(topic)
+  }
+
+  changelog(store: string): string {
+    return `${this.#applicationId}-${store}-changelog`
+  }
+}
+
+/** `counts`: the partitions of the topics that the user made. With patterns it has the application's
+ * own topics too, which keep their partitions when a topic that matches is deleted. */
+export function planOf(
+  topology: Topology,
+  names: Names,
+  counts: ReadonlyMap<string, number>,
+): Plan {
+  const parts = topology.subTopologies()
+  const topicsOf: TopicsOf = (nodes) => {
+    const sources = nodes.filter((node) => node.kind === 'source')
+    const found = sources.flatMap((source) => [
+      ...source.topics.map((name) => names.topic(name)),
+      ...[...counts.keys()].filter((topic) => names.isRead(source, topic)).sort(),
+    ])
+    return [...new Set(found)]
+  }
+  const partitions = partitionCounts({ topology, names, parts, topicsOf }, counts)
+  const tasks = new Map<string, PlannedTask>()
+  const internalTopics: InternalTopic[] = []
+  for (const name of topology.repartitionTopics.keys()) {
+    const topic = names.topic(name)
+    internalTopics.push({
+      name: topic,
+      partitions: partitions.get(topic)!,
+      configs: REPARTITION_CONFIGS,
+    })
+  }
+  for (const part of parts) {
+    const all = topicsOf(part.nodes)
+    const count = maxOf(
+      all.map((topic) => partitions.get(topic)!),
+      0,
+    )
+    for (let partition = 0; partition < count; partition++) {
+      const topics = all.filter((topic) => partition < partitions.get(topic)!)
+      const id = `${part.id}_${partition}`
+      tasks.set(id, { id, part, partition, topics })
+    }
+    for (const store of part.stores) {
+      const name = names.changelog(store.name)
+      const configs = changelogConfigs(store.retentionMs)
+      internalTopics.push({ name, partitions: Math.max(count, counts.get(name) ?? 0), configs })
+    }
+  }
+  const empty = internalTopics.find((topic) => topic.partitions === 0)
+  if (empty === undefined) return { tasks, internalTopics }
+  const what = `no topic matches the pattern, and ${empty.name} needs its number of partitions`
+  throw new StreamsError('MISSING_TOPIC', `${what}; create one before the application starts`)
+}
+
+/** The topics on the cluster that the sources among these nodes read. */
+type TopicsOf = (nodes: readonly TopologyNode[]) => string[]
+
+interface Layout {
+  readonly topology: Topology
+  readonly names: Names
+  readonly parts: readonly SubTopology[]
+  readonly topicsOf: TopicsOf
+}
+
+function changelogConfigs(retentionMs: number | null): Record<string, string> {
+  if (retentionMs === null) return { ...CREATE_TIME, 'cleanup.policy': 'compact' }
+  const kept = String(retentionMs + DAY_MS)
+  return { ...CREATE_TIME, 'cleanup.policy': 'compact,delete', 'retention.ms': kept }
+}
+
+/** A repartition topic has as many partitions as the user said, as what it is joined with, or as
+ * what is written to it has. */
+function partitionCounts(
+  { topology, names, parts, topicsOf }: Layout,
+  known: ReadonlyMap<string, number>,
+): Map<string, number> {
+  const counts = new Map(known)
+  /** The topics that follow others, and the topics that their writer reads. */
+  const free = new Map<string, string[]>()
+  for (const [name, wanted] of topology.repartitionTopics) {
+    const topic = names.topic(name)
+    counts.set(topic, wanted ?? known.get(topic) ?? 0)
+    const isSink = (node: TopologyNode) => node.kind === 'sink' && node.topic === name
+    if (wanted === null)
+      free.set(topic, topicsOf(parts.find(({ nodes }) => nodes.some(isSink))!.nodes))
+  }
+  const groups = topology.copartitions.map(({ by, sources }) => ({
+    by,
+    topics: topicsOf([...sources].map((source) => topology.node(source)!)),
+  }))
+  for (let isChanged = true; isChanged;) {
+    isChanged = false
+    for (const topic of free.keys()) {
+      const joined = joinedWith(topic, groups)
+      const fixed = joined.filter((other) => !free.has(other))
+      const models =
+        fixed.length > 0 ? fixed : joined.flatMap((other) => [other, ...free.get(other)!])
+      const count = maxOf(models.map((model) => counts.get(model)!))
+      if (count <= counts.get(topic)!) continue
+      counts.set(topic, count)
+      isChanged = true
+    }
+  }
+  for (const { by, topics } of groups) checkEqual(by, topics, counts)
+  return counts
+}
+
+/** The topic and all that it is joined with, also by way of others. */
+function joinedWith(topic: string, groups: readonly { topics: readonly string[] }[]): string[] {
+  const found = new Set([topic])
+  for (const each of found) {
+    for (const { topics } of groups)
+      if (topics.includes(each)) for (const one of topics) found.add(one)
+  }
+  return [...found]
+}
+
+function checkEqual(
+  by: string,
+  topics: readonly string[],
+  counts: ReadonlyMap<string, number>,
+): void {
+  if (new Set(topics.map((topic) => counts.get(topic))).size <= 1) return
+  const found = topics.map((topic) => `${topic} has ${counts.get(topic)}`).join(', ')
+  const hint = 'send one side through repartition({ partitions }) first'
+  const what = `${by} needs topics with equally many partitions: ${found}; ${hint}`
+  throw new StreamsError('NOT_COPARTITIONED', what)
+}

@@ -1,0 +1,71 @@
+// The plan of a running application, which follows the topics of the user when they get more
+// partitions. What the application has made for itself keeps its partitions: keys would not find
+// their state any more.
+import type { Client } from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
+import type { Topology } from '../topology.ts'
+import { raiseRetention } from './changelog-retention.ts'
+import { type Names, type Plan, planOf } from './plan.ts'
+import { countPartitions, createInternalTopics, partitionAdvice } from './topics.ts'
+
+export interface PlannerOptions {
+  readonly client: Client
+  readonly topology: Topology
+  readonly names: Names
+  readonly warn: (message: string, error: unknown) => void
+}
+
+export class Planner {
+  readonly #options: PlannerOptions
+  #counts: ReadonlyMap<string, number>
+  #plan: Plan
+
+  private constructor(options: PlannerOptions, counts: ReadonlyMap<string, number>) {
+    const { topology, names } = options
+    this.#options = options
+    this.#counts = counts
+    this.#plan = planOf(topology, names, counts)
+  }
+
+  /** Makes the topics of the application. Rejects with StreamsError, KafkaError, PeerError. */
+  static async open(options: PlannerOptions): Promise<Planner> {
+    const { client, topology, names } = options
+    const planner = new Planner(options, await countPartitions(client, topology, names))
+    const existing = await createInternalTopics(client, planner.#plan.internalTopics, topology)
+    await raiseRetention(client, existing, options.warn)
+    return planner
+  }
+
+  plan(): Plan {
+    return this.#plan
+  }
+
+  /** The plan for the partitions that there are now. Rejects with StreamsError when they do not fit
+   * the topics of the application. */
+  async refresh(): Promise<Plan> {
+    const { client, topology, names } = this.#options
+    const counts = await countPartitions(client, topology, names)
+    const changed = [...counts].filter(([topic, count]) => count !== this.#counts.get(topic))
+    if (changed.length === 0 && counts.size === this.#counts.size) return this.#plan
+    const plan = planOf(topology, names, counts)
+    const made = new Map(this.#plan.internalTopics.map((each) => [each.name, each.partitions]))
+    const misfit = plan.internalTopics.find(({ name, partitions }) => partitions !== made.get(name))
+    if (misfit !== undefined) {
+      const sources = changed
+        .filter(([topic]) => !names.isOwn(topic))
+        .map(([topic, count]) => {
+          const before = this.#counts.get(topic)
+          return `${topic} has ${count} partitions, ${before ? `it had ${before}` : 'and is new'}`
+        })
+      const what = `${sources.join('; ')}: ${misfit.name} keeps ${made.get(misfit.name)}`
+      const hint = partitionAdvice(topology, made.get(misfit.name)!)
+      throw new StreamsError(
+        'NOT_COPARTITIONED',
+        `${what}, and keys would miss their state; ${hint}`,
+      )
+    }
+    this.#counts = counts
+    this.#plan = plan
+    return plan
+  }
+}

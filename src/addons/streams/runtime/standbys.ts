@@ -1,0 +1,134 @@
+// Standby replicas: follows the changelogs of tasks that other instances run, so that this one can
+// take them over without reading their state. It runs beside the worker, on a consumer of its own.
+import type { Codecs } from '../../../../protocol/records/index.ts'
+import { type Client, Consumer, isPassing, type Polled } from '../../../client/index.ts'
+import type { StoreBuilder } from '../state/state-store.ts'
+import type { Names, PlannedTask } from './plan.ts'
+import { extentOf, type Replicas } from './replicas.ts'
+import { apply, type Changelog, type Kept } from './restore.ts'
+
+export interface StandbysOptions {
+  readonly client: Client
+  readonly codecs: Codecs
+  readonly names: Names
+  readonly replicas: Replicas
+  readonly warn: (message: string, error: unknown) => void
+  readonly fail: (error: unknown) => void
+}
+
+interface Followed extends Changelog {
+  readonly task: string
+  readonly builder: StoreBuilder
+  /** Null until the changelog was looked at. */
+  kept: Kept | null
+  /** Of the changelog, when it was last heard of; and how far it is read. */
+  end: number
+  next: number
+}
+
+const POLL_MS = 30_000
+const POLL_BYTES = 1024 * 1024
+const RETRY_MS = 500
+
+export class Standbys {
+  readonly #options: StandbysOptions
+  #followed: readonly Followed[] = []
+  /** Made for the first standby. */
+  #consumer: Consumer | null = null
+  /** Ends the poll under way. */
+  #interrupt = new AbortController()
+  #isClosed = false
+
+  constructor(options: StandbysOptions) {
+    this.#options = options
+  }
+
+  /** Replaces the tasks. The entries of others are not touched any more when it returns. */
+  follow(tasks: readonly PlannedTask[]): void {
+    const { client, codecs, names, warn } = this.#options
+    this.#followed = tasks.flatMap(({ id, part, partition }) =>
+      part.stores.map((builder) => {
+        const topic = names.changelog(builder.name)
+        const fresh = { task: id, topic, partition, builder, kept: null, end: 0, next: 0 }
+        return this.#find(fresh) ?? fresh
+      }),
+    )
+    this.#interrupt.abort()
+    if (this.#consumer !== null || this.#followed.length === 0 || this.#isClosed) return
+    const trouble = (error: Error) => warn('reading for a standby is tried again', error)
+    const reset = () => 'earliest' as const
+    this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset, trouble })
+    void this.#run(this.#consumer)
+  }
+
+  lags(): { id: string; lag: number | null }[] {
+    return Array.from(new Set(this.#followed.map(({ task }) => task)), (id) => {
+      const own = this.#followed.filter(({ task }) => task === id)
+      if (own.some(({ kept }) => kept === null)) return { id, lag: null }
+      return { id, lag: own.reduce((sum, { end, next }) => sum + Math.max(0, end - next), 0) }
+    })
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#followed = []
+    await this.#consumer?.close()
+  }
+
+  #find({ topic, partition }: Changelog): Followed | undefined {
+    return this.#followed.find((one) => one.topic === topic && one.partition === partition)
+  }
+
+  /** Never rejects. */
+  async #run(consumer: Consumer): Promise<void> {
+    const { client, warn, fail } = this.#options
+    while (!this.#isClosed) {
+      try {
+        const { signal } = (this.#interrupt = new AbortController())
+        await this.#begin(consumer)
+        const polled = await consumer.poll({ timeoutMs: POLL_MS, maxBytes: POLL_BYTES, signal })
+        for (const one of polled) await this.#receive(one)
+      } catch (error) {
+        if (this.#isClosed) return
+        if (!isPassing(error)) return fail(error)
+        warn('reading for a standby is tried again', error)
+        await client.sleep(RETRY_MS).catch(() => undefined)
+      }
+    }
+  }
+
+  /** Opens the stores that are new, and has the consumer read all from where they are. */
+  async #begin(consumer: Consumer): Promise<void> {
+    const { client, replicas } = this.#options
+    const assign = () => {
+      const read = this.#followed.filter(({ kept }) => kept?.replica.isReusable === true)
+      consumer.assign(read.map(({ topic, partition }) => ({ topic, partition })))
+    }
+    assign()
+    for (const one of this.#followed.filter(({ kept }) => kept === null)) {
+      const { topic, partition, builder } = one
+      const extent = await extentOf(client, topic, partition)
+      if (!this.#followed.includes(one)) continue
+      replicas.requireKind(builder, partition, extent)
+      const replica = replicas.take(builder.name, partition, extent)
+      one.kept = { replica, store: replica.build(builder) }
+      one.end = extent.ends.get(partition)!
+      one.next = Math.min(one.end, replica.offsets.get(partition) ?? extent.starts.get(partition)!)
+      assign()
+      if (replica.isReusable) consumer.seek({ topic, partition }, one.next)
+    }
+  }
+
+  async #receive(polled: Polled): Promise<void> {
+    const one = this.#find(polled)
+    if (one === undefined || one.kept === null) return
+    if (polled.fromOffset !== one.next) {
+      // The changelog was cut or made anew: `begin` finds out whether the entries still fit.
+      one.kept = null
+      return
+    }
+    one.next = polled.nextOffset
+    one.end = polled.highWatermark
+    await apply(one.kept, polled.records, one.partition, one.next)
+  }
+}

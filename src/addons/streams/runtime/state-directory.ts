@@ -1,0 +1,111 @@
+// The directory of one instance: '<stateDir>/<application id>/<number>', the first that no running
+// instance has. It holds a directory for each partition of a store, and the file `member`.
+// Beside the entries of a store, the file `kind` says what has written its changelog.
+import type { DirectoryLock, FileSystem } from '../../../../storage/fs/fs.ts'
+import { join } from '../../../../storage/fs/path.ts'
+import { readFile, removeFile, writeFile } from '../../../../storage/fs/whole-file.ts'
+import { StreamsError } from '../errors.ts'
+import { CHECKPOINT } from '../state/disk/disk-entries.ts'
+
+/** Who an instance is in its group. */
+export interface Membership {
+  readonly protocol: string
+  readonly memberId: string
+}
+
+const MEMBER = 'member'
+const KIND = 'kind'
+const MOST_INSTANCES = 256
+
+export class StateDirectory {
+  readonly fs: FileSystem
+  readonly #path: string
+  #lock: DirectoryLock | null
+  #member = ''
+
+  private constructor(fs: FileSystem, path: string, lock: DirectoryLock) {
+    this.fs = fs
+    this.#path = path
+    this.#lock = lock
+  }
+
+  /** Rejects with StreamsError. */
+  static async open(fs: FileSystem, root: string, applicationId: string): Promise<StateDirectory> {
+    try {
+      for (let number = 0; number < MOST_INSTANCES; number++) {
+        const path = join(join(root, encodeURIComponent(applicationId)), `${number}`)
+        fs.mkdir(path)
+        const lock = await fs.lock(path)
+        if (lock !== undefined) return new StateDirectory(fs, path, lock)
+      }
+      throw new Error(`${MOST_INSTANCES} instances use it`)
+    } catch (error) {
+      throw unusable(root, error)
+    }
+  }
+
+  pathOf(store: string): string {
+    return join(this.#path, store)
+  }
+
+  has(store: string): boolean {
+    return this.fs.stat(join(this.pathOf(store), CHECKPOINT)) !== undefined
+  }
+
+  stores(): string[] {
+    const isStore = (name: string) => this.fs.stat(this.pathOf(name))?.kind === 'directory'
+    return this.fs
+      .readdir(this.#path)
+      .filter((name) => /-(\d+|global)$/.test(name) && isStore(name))
+  }
+
+  /** Of the store that was opened last on the changelog with this id. */
+  kindOf(store: string, topicId: string): string | undefined {
+    const bytes = this.#guarded(() => readFile(this.fs, join(this.pathOf(store), KIND)))
+    const found = /^(\S+) (\S+)\n$/.exec(bytes?.toString() ?? '')
+    return found?.[1] === topicId ? found[2] : undefined
+  }
+
+  noteKind(store: string, topicId: string, kind: string): void {
+    this.#guarded(() => {
+      this.fs.mkdir(this.pathOf(store))
+      writeFile(this.fs, join(this.pathOf(store), KIND), Buffer.from(`${topicId} ${kind}\n`))
+    })
+  }
+
+  forgetKind(store: string): void {
+    this.#guarded(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
+  }
+
+  /** Of the instance that had this directory before. It does not run any more: it had the lock. */
+  lastMember(): Membership | null {
+    const text = this.#guarded(() => readFile(this.fs, join(this.#path, MEMBER)))?.toString() ?? ''
+    const found = /^(\w+) (.+)\n$/.exec(text)
+    return found && { protocol: found[1]!, memberId: found[2]! }
+  }
+
+  noteMember({ protocol, memberId }: Membership): void {
+    const text = `${protocol} ${memberId}\n`
+    if (text === this.#member || this.#lock === null) return
+    this.#guarded(() => writeFile(this.fs, join(this.#path, MEMBER), Buffer.from(text)))
+    this.#member = text
+  }
+
+  close(): void {
+    this.#lock?.release()
+    this.#lock = null
+  }
+
+  #guarded<T>(work: () => T): T {
+    try {
+      return work()
+    } catch (error) {
+      throw unusable(this.#path, error)
+    }
+  }
+}
+
+function unusable(path: string, error: unknown): StreamsError {
+  const what = `stateDir ${path} cannot be used: ${(error as Error).message}`
+  return new StreamsError('STATE', what, error)
+}

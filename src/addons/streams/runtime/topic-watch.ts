@@ -1,0 +1,63 @@
+// Notices that a topic on which the state of an application rests was deleted, or made anew, while
+// the application runs: changelogs, repartition topics and those of global tables. It knows a topic
+// by its id. Stores that outlived such a topic would give results that no record explains.
+import { errors } from '../../../../protocol/errors.ts'
+import { type Client, KafkaError } from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
+
+/** One of several brokers may not have heard of a new topic yet, so others are asked too. */
+const LOOKS = 3
+const LOOK_AGAIN_MS = 500
+
+export class TopicWatch {
+  readonly #client: Client
+  /** By name, as they were at the start. */
+  readonly #ids: ReadonlyMap<string, string>
+
+  private constructor(client: Client, ids: ReadonlyMap<string, string>) {
+    this.#client = client
+    this.#ids = ids
+  }
+
+  /** Rejects with KafkaError, PeerError, ClientError. */
+  static async open(client: Client, topics: readonly string[]): Promise<TopicWatch> {
+    const ids = new Map<string, string>()
+    for (const topic of topics) ids.set(topic, (await client.topic(topic)).topicId)
+    return new TopicWatch(client, ids)
+  }
+
+  has(topic: string): boolean {
+    return this.#ids.has(topic)
+  }
+
+  /** `mayCreate` of the records for a watched topic. A broker would make it with its own number of
+   * partitions and without compaction, so the producer waits or fails instead. */
+  readonly refuseCreation = async (topic: string): Promise<never> => {
+    await this.check()
+    throw new KafkaError(errors.LEADER_NOT_AVAILABLE, `topic ${topic}`)
+  }
+
+  /** Rejects with StreamsError when a topic is gone; with PeerError or ClientError when the cluster
+   * does not say. */
+  async check(): Promise<void> {
+    if (this.#ids.size === 0) return
+    for (let look = 1; ; look++) {
+      const { brokers, topics } = await this.#client.metadata([...this.#ids.keys()])
+      const gone = topics.filter(({ name, errorCode, topicId }) =>
+        errorCode === errors.NONE
+          ? topicId !== this.#ids.get(name!)
+          : errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION,
+      )
+      if (gone.length === 0) return
+      if (brokers.length === 1 || look === LOOKS) throw deleted(gone.map(({ name }) => name!))
+      this.#client.askAnother()
+      await this.#client.sleep(LOOK_AGAIN_MS)
+    }
+  }
+}
+
+function deleted(topics: readonly string[]): StreamsError {
+  const what = `topics were deleted under the application: ${topics.join(', ')}`
+  const hint = 'its state is outdated, and a new start goes on with what the cluster has'
+  return new StreamsError('MISSING_TOPIC', `${what}; ${hint}`)
+}

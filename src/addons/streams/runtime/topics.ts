@@ -1,0 +1,112 @@
+// The topics of an application on the cluster: how many partitions those of the user have, and
+// those that the application makes for itself.
+import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { createTopics } from '../../../client/admin.ts'
+import { type Client, KafkaError } from '../../../client/index.ts'
+import { StreamsError } from '../errors.ts'
+import type { Topology } from '../topology.ts'
+import type { InternalTopic, Names } from './plan.ts'
+
+/** Partitions by topic, of all that the topology reads and did not make. With patterns, those
+ * that it has made are there too. */
+export async function countPartitions(
+  client: Client,
+  topology: Topology,
+  names: Names,
+): Promise<Map<string, number>> {
+  const read = topology.whole().topics.filter((topic) => !topology.repartitionTopics.has(topic))
+  const global = topology.globalTables.flatMap(({ source }) => source.topics)
+  const { topics } = await client.metadata([...read, ...global])
+  const counts = new Map<string, number>()
+  const missing: string[] = []
+  for (const { name, errorCode, partitions } of topics) {
+    if (errorCode === errors.NONE) counts.set(name!, partitions.length)
+    else if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) missing.push(name!)
+    else throw new KafkaError(errorCode, `topic ${name}`)
+  }
+  if (missing.length === 0) {
+    if (!topology.hasPatterns()) return counts
+    const isWanted = subscriptionOf(topology, names)
+    for (const { name, isInternal, partitions } of (await client.metadata(null)).topics) {
+      const isKnown = isWanted(name!, isInternal) || names.isOwn(name!)
+      if (isKnown && partitions.length > 0) counts.set(name!, partitions.length)
+    }
+    return counts
+  }
+  const what = `the topology reads topics that do not exist: ${missing.join(', ')}`
+  throw new StreamsError('MISSING_TOPIC', `${what}; create them before the application starts`)
+}
+
+/** A test for the topics that the application reads. Patterns leave out those of Kafka itself. */
+export function subscriptionOf(
+  topology: Topology,
+  names: Names,
+): (topic: string, isInternal: boolean) => boolean {
+  const sources = topology.sources()
+  return (topic, isInternal) =>
+    sources.some((source) =>
+      isInternal ? source.topics.includes(topic) : names.isRead(source, topic),
+    )
+}
+
+/** Creates the missing topics, and returns those that existed. Rejects with StreamsError, before it
+ * creates any, if a topic has another number of partitions than planned. */
+export async function createInternalTopics(
+  client: Client,
+  topics: readonly InternalTopic[],
+  topology: Topology,
+): Promise<InternalTopic[]> {
+  if (topics.length === 0) return []
+  const requireCount = ({ name, partitions }: InternalTopic, found: number): void => {
+    if (found === partitions) return
+    const what = `${name} has ${found} partitions, the topology needs ${partitions}`
+    throw new StreamsError('NOT_COPARTITIONED', `${what}; ${partitionAdvice(topology, found)}`)
+  }
+  const { topics: listed } = await client.metadata(topics.map(({ name }) => name))
+  const counts = new Map(listed.map(({ name, partitions }) => [name, partitions.length]))
+  const existing = topics.filter(({ name }) => (counts.get(name) ?? 0) > 0)
+  for (const topic of existing) requireCount(topic, counts.get(topic.name)!)
+  const draft = topics.map(({ name, partitions, configs }) => ({
+    name,
+    numPartitions: partitions,
+    configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
+  }))
+  for (const { name, errorCode, errorMessage } of await createTopics(client, draft)) {
+    if (errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
+    throw new KafkaError(errorCode, `create topic ${name} ${errorMessage ?? ''}`)
+  }
+  // Another instance may have created a topic in the meantime.
+  for (const topic of topics)
+    requireCount(topic, (await client.topic(topic.name)).partitions.length)
+  return existing
+}
+
+/** What to do when internal topics have `partitions` partitions and the topology needs another
+ * number. Deleting them would lose the state, because the input is not read again. */
+export function partitionAdvice(topology: Topology, partitions: number): string {
+  const stores = topology.stores().map(({ name }) => name)
+  const names =
+    stores.length === 0
+      ? ''
+      : `, and name the stores so that they keep their present names (${stores.join(', ')})`
+  return (
+    `to keep the state, add repartition({ partitions: ${partitions} }) after the source${names}. ` +
+    'Or use a new applicationId, which starts without state and reads the input again'
+  )
+}
+
+/** Deletes what was processed. It is tried again with the next round, so a refusal is no failure.
+ * */
+export async function purge(
+  client: Client,
+  topic: string,
+  partition: number,
+  before: number,
+): Promise<void> {
+  const found = await client.topic(topic)
+  const to = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? 'any'
+  const partitions = [{ partitionIndex: partition, offset: before }]
+  const draft = { topics: [{ name: topic, partitions }], timeoutMs: client.requestTimeoutMs }
+  await client.send(DeleteRecords, draft, { to })
+}

@@ -1,0 +1,258 @@
+// Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
+// A null key or value is null on the wire too and never reaches a serde.
+import { isBytes } from '../../../base/built-in-types.ts'
+import { invalid, isPromise } from './arguments.ts'
+import type { Change, Windowed } from './record.ts'
+
+export interface Serde<T> {
+  serialize(value: T): Uint8Array
+  /** Throws if the bytes are not a valid value. */
+  deserialize(bytes: Uint8Array): T
+  /**
+   * For a serde that has to fetch something, such as a schema, before it can read these bytes. The
+   * runtime waits for the promise, and calls again after a rejection.
+   */
+  prepare?(bytes: Uint8Array): Promise<unknown> | undefined
+}
+
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+const string: Serde<string> = {
+  serialize: (value) => Buffer.from(value, 'utf8'),
+  deserialize: (bytes) => utf8.decode(bytes),
+}
+
+const bytes: Serde<Uint8Array> = {
+  serialize: (value) => value,
+  deserialize: (value) => value,
+}
+
+function fixed(
+  name: string,
+  size: number,
+  write: (to: Buffer, value: number) => void,
+  read: (from: Buffer) => number,
+): Serde<number> {
+  return {
+    serialize(value) {
+      const to = Buffer.allocUnsafe(size)
+      write(to, value)
+      return to
+    },
+    deserialize(from) {
+      if (from.length !== size) {
+        throw new RangeError(`${name} has ${size} bytes, the record has ${from.length}`)
+      }
+      return read(asBuffer(from))
+    },
+  }
+}
+
+/** Java's Long: 64 bits. Throws for numbers that JavaScript cannot represent exactly. */
+const long = fixed(
+  'a long',
+  8,
+  (to, value) => to.writeBigInt64BE(BigInt(safe(value))),
+  (from) => safe(Number(from.readBigInt64BE())),
+)
+const integer = fixed(
+  'an integer',
+  4,
+  (to, value) => to.writeInt32BE(value),
+  (from) => from.readInt32BE(),
+)
+const double = fixed(
+  'a double',
+  8,
+  (to, value) => to.writeDoubleBE(value),
+  (from) => from.readDoubleBE(),
+)
+
+/** Cannot be called. TypeScript resolves a call last if one of its overloads is generic and returns
+ * a function. So in `mapValues(mapper, Serdes.json())` the serde gets its type from the mapper, and
+ * does not turn the result into `unknown`. */
+function json<T>(first: never, second: Serde<T>): () => T
+/** JSON. `check` receives each parsed value. It may throw, or return another value. */
+function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
+function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
+  return {
+    serialize(value) {
+      const text = JSON.stringify(value) as string | undefined
+      if (text === undefined) throw new TypeError(`${typeof value} has no form in JSON`)
+      return Buffer.from(text, 'utf8')
+    },
+    deserialize(from) {
+      const value: unknown = JSON.parse(utf8.decode(from))
+      return check === undefined ? (value as T) : check(value)
+    },
+  }
+}
+
+/** Keys of a table with time windows: the key, then the start of the window. */
+function timeWindowed<K>(key: Serde<K>, sizeMs: number): Serde<Windowed<K>> {
+  return {
+    ...preparedAs(key),
+    serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.start),
+    deserialize(from) {
+      const [rest, start] = splitTime(from)
+      return { key: key.deserialize(rest), window: { start, end: start + sizeMs } }
+    },
+  }
+}
+
+/** Keys of a table with session windows: the key, then end and start of the session. */
+function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
+  return {
+    ...preparedAs(key),
+    serialize: ({ key: of, window }) => withTimes(key.serialize(of), window.end, window.start),
+    deserialize(from) {
+      const [withEnd, start] = splitTime(from)
+      const [rest, end] = splitTime(withEnd)
+      return { key: key.deserialize(rest), window: { start, end } }
+    },
+  }
+}
+
+/** The times stand behind the key, and a schema is named before it. */
+function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
+  return key.prepare === undefined ? {} : { prepare: (from) => key.prepare!(from) }
+}
+
+/** For a serde whose bytes contain those of others: lets each prepare for its part. */
+export function preparedInParts(
+  serdes: readonly Pick<Serde<unknown>, 'prepare'>[],
+  partsOf: (bytes: Uint8Array) => Iterable<[Pick<Serde<unknown>, 'prepare'>, Uint8Array | null]>,
+): Pick<Serde<unknown>, 'prepare'> {
+  if (serdes.every((serde) => serde.prepare === undefined)) return {}
+  return {
+    prepare(bytes) {
+      const pending = [...partsOf(bytes)].flatMap(
+        ([serde, part]) => (part && serde.prepare?.(part)) ?? [],
+      )
+      return pending.length === 0 ? undefined : Promise.all(pending)
+    },
+  }
+}
+
+/** Fields of any length in a row, each behind its length; -1 is null. */
+export function packed(fields: readonly (Uint8Array | null)[]): Buffer {
+  const to = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), 0))
+  let at = 0
+  for (const field of fields) {
+    at = to.writeInt32BE(field?.length ?? -1, at)
+    if (field !== null) to.set(field, at)
+    at += field?.length ?? 0
+  }
+  return to
+}
+
+export function unpacked(bytes: Uint8Array): (Uint8Array | null)[] {
+  const from = asBuffer(bytes)
+  const fields: (Uint8Array | null)[] = []
+  for (let at = 0; at < from.length;) {
+    const length = from.readInt32BE(at)
+    at += 4
+    fields.push(length < 0 ? null : from.subarray(at, (at += length)))
+  }
+  return fields
+}
+
+/** Serdes for common types. Any object with `serialize` and `deserialize` is a serde too. */
+export const Serdes = {
+  string,
+  bytes,
+  long,
+  integer,
+  double,
+  json,
+  timeWindowed,
+  sessionWindowed,
+} as const
+
+/** As `serialize`, for a serde of the user: one that asks a registry for schemas may return a
+ * promise. */
+export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
+  const bytes: unknown = serde.serialize(value)
+  if (isBytes(bytes)) return bytes
+  throw refused('serialize', isPromise(bytes) ? 'a promise' : typeof bytes)
+}
+
+export function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
+  const value = serde.deserialize(bytes)
+  if (isPromise(value)) throw refused('deserialize', 'a promise')
+  return value
+}
+
+function refused(method: string, result: string): Error {
+  return invalid(`${method} of a serde returned ${result}: serdes are synchronous and make bytes`)
+}
+
+/** Changes on their way through a repartition topic, in the format of Kafka Streams since 3.5. */
+export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
+  const [OLD, NEW, BOTH] = [0, 1, 2]
+  const prepare = (from: Uint8Array) => {
+    const [length, at] = from.at(-1) === BOTH ? readVarint(from) : [0, 0]
+    return Promise.all([of.prepare!(from.subarray(at)), of.prepare!(from.subarray(at + length))])
+  }
+  return {
+    ...(of.prepare !== undefined && { prepare }),
+    serialize({ newValue, oldValue }) {
+      const fresh = newValue === null ? null : of.serialize(newValue)
+      const old = oldValue === null ? null : of.serialize(oldValue)
+      if (fresh === null) return Buffer.concat([old!, Buffer.of(OLD)])
+      if (old === null) return Buffer.concat([fresh, Buffer.of(NEW)])
+      return Buffer.concat([varint(fresh.length), fresh, old, Buffer.of(BOTH)])
+    },
+    deserialize(from) {
+      const kind = from.at(-1)
+      const body = from.subarray(0, -1)
+      if (kind === OLD) return { newValue: null, oldValue: of.deserialize(body) }
+      if (kind === NEW) return { newValue: of.deserialize(body), oldValue: null }
+      if (kind !== BOTH) throw new RangeError(`there is no change of kind ${kind}`)
+      const [length, at] = readVarint(body)
+      const fresh = of.deserialize(body.subarray(at, at + length))
+      return { newValue: fresh, oldValue: of.deserialize(body.subarray(at + length)) }
+    },
+  }
+}
+
+/** `key` followed by each time as 64 bits. */
+export function withTimes(key: Uint8Array, ...times: readonly number[]): Buffer {
+  const to = Buffer.allocUnsafe(key.length + 8 * times.length)
+  to.set(key)
+  for (const [i, time] of times.entries()) to.writeBigInt64BE(BigInt(time), key.length + 8 * i)
+  return to
+}
+
+/** The last 64 bits as a time, and what stands before them. */
+export function splitTime(from: Uint8Array): [Uint8Array, number] {
+  const at = from.length - 8
+  if (at < 0) throw new RangeError('a windowed key ends with the time of its window')
+  return [from.subarray(0, at), Number(asBuffer(from).readBigInt64BE(at))]
+}
+
+function safe(value: number): number {
+  if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is no exact integer`)
+  return value
+}
+
+/** Zigzag, as every variable integer in Kafka. */
+function varint(value: number): Buffer {
+  const to: number[] = []
+  let rest = value * 2
+  for (; rest >= 128; rest = Math.floor(rest / 128)) to.push((rest % 128) | 128)
+  return Buffer.from([...to, rest])
+}
+
+function readVarint(from: Uint8Array): [value: number, next: number] {
+  let value = 0
+  for (let at = 0; at < Math.min(5, from.length); at++) {
+    value += (from[at]! & 127) * 2 ** (7 * at)
+    if (from[at]! < 128) return [value / 2, at + 1]
+  }
+  throw new RangeError('a change begins with the length of its new value')
+}
+
+function asBuffer(from: Uint8Array): Buffer {
+  return Buffer.from(from.buffer, from.byteOffset, from.byteLength)
+}

@@ -1,0 +1,149 @@
+// A page: entries in the order of their keys, read with one call and searched where they are.
+//
+//   entry    int32 key length, int32 value length (-1: deleted), float64 timestamp, key, value
+//   end      int32 position of each entry, int32 number of entries, CRC-32C of all before it
+import { crc32c } from '../../../../../protocol/records/crc32c.ts'
+import { numberEntry } from '../entries.ts'
+import type { Stored } from '../state-store.ts'
+
+/** Hides the entries of its key in older runs. Known by its identity. */
+export const DELETED: Stored = numberEntry(0)
+
+const HEAD_BYTES = 16
+
+export class PageWriter {
+  #bytes = Buffer.allocUnsafe(8192)
+  #length = 0
+  #positions: number[] = []
+
+  get length(): number {
+    return this.#length
+  }
+
+  add(key: string, stored: Stored): void {
+    const { value, timestamp } = stored
+    const at = this.#length
+    this.#grow(HEAD_BYTES + key.length + value.length)
+    this.#positions.push(at)
+    this.#bytes.writeInt32BE(key.length, at)
+    this.#bytes.writeInt32BE(stored === DELETED ? -1 : value.length, at + 4)
+    this.#bytes.writeDoubleBE(timestamp, at + 8)
+    this.#bytes.write(key, at + HEAD_BYTES, 'latin1')
+    this.#bytes.set(value, at + HEAD_BYTES + key.length)
+  }
+
+  /** Returns the page, valid until the next call of `add`, and begins another. */
+  take(): Buffer {
+    let at = this.#length
+    this.#grow(4 * this.#positions.length + 8)
+    for (const position of this.#positions) at = this.#bytes.writeInt32BE(position, at)
+    at = this.#bytes.writeInt32BE(this.#positions.length, at)
+    at = this.#bytes.writeInt32BE(crc32c(this.#bytes, 0, at) | 0, at)
+    this.#length = 0
+    this.#positions = []
+    return this.#bytes.subarray(0, at)
+  }
+
+  #grow(more: number): void {
+    if (this.#length + more > this.#bytes.length) {
+      const larger = Buffer.allocUnsafe(2 * (this.#length + more))
+      this.#bytes.copy(larger, 0, 0, this.#length)
+      this.#bytes = larger
+    }
+    this.#length += more
+  }
+}
+
+export class Page {
+  readonly count: number
+  readonly #bytes: Buffer
+  readonly #positionsAt: number
+
+  /** Throws RangeError for bytes that are no page. */
+  constructor(bytes: Buffer) {
+    const end = bytes.length - 4
+    if (end < 4 || bytes.readInt32BE(end) !== (crc32c(bytes, 0, end) | 0)) {
+      throw new RangeError('a page has the wrong checksum')
+    }
+    this.#bytes = bytes
+    this.count = bytes.readInt32BE(end - 4)
+    this.#positionsAt = end - 4 - 4 * this.count
+  }
+
+  get length(): number {
+    return this.#bytes.length
+  }
+
+  /** The index of the first entry whose key is not below this one; `count` if there is none. */
+  search(key: string): number {
+    let [low, high] = [0, this.count]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#isBelow(middle, key)) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  key(index: number): string {
+    const at = this.#position(index)
+    const start = at + HEAD_BYTES
+    return this.#bytes.toString('latin1', start, start + this.#bytes.readInt32BE(at))
+  }
+
+  /** The value is a view of the page. */
+  stored(index: number): Stored {
+    const at = this.#position(index)
+    const length = this.#bytes.readInt32BE(at + 4)
+    if (length < 0) return DELETED
+    const start = at + HEAD_BYTES + this.#bytes.readInt32BE(at)
+    const value = this.#bytes.subarray(start, start + length)
+    return { value, timestamp: this.#bytes.readDoubleBE(at + 8) }
+  }
+
+  #position(index: number): number {
+    return this.#bytes.readInt32BE(this.#positionsAt + 4 * index)
+  }
+
+  #isBelow(index: number, key: string): boolean {
+    const at = this.#position(index)
+    const length = this.#bytes.readInt32BE(at)
+    for (let i = 0; i < length && i < key.length; i++) {
+      const difference = this.#bytes[at + HEAD_BYTES + i]! - key.charCodeAt(i)
+      if (difference !== 0) return difference < 0
+    }
+    return length < key.length
+  }
+}
+
+/** The pages that were used lately, of all stores of an instance. */
+export class PageCache {
+  readonly #mostBytes: number
+  /** When the young half is full it becomes the old one. Pages that are used move back. */
+  #young = new Map<number, Page>()
+  #old = new Map<number, Page>()
+  #youngBytes = 0
+  #nextAddress = 0
+
+  constructor(mostBytes: number) {
+    this.#mostBytes = mostBytes
+  }
+
+  /** Returns the first of so many addresses that no other file has. */
+  reserve(bytes: number): number {
+    return (this.#nextAddress += bytes) - bytes
+  }
+
+  get(address: number, read: () => Page): Page {
+    const known = this.#young.get(address)
+    if (known !== undefined) return known
+    const page = this.#old.get(address) ?? read()
+    if ((this.#youngBytes += page.length) > this.#mostBytes / 2) {
+      this.#old = this.#young
+      this.#young = new Map()
+      this.#youngBytes = page.length
+    }
+    this.#young.set(address, page)
+    return page
+  }
+}

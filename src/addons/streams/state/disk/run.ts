@@ -1,0 +1,201 @@
+// A run: a file of entries in the order of their keys, written once. It is a row of sections, and a
+// last page that names them. A section has blocks of entries, an index that names its blocks, and a
+// Bloom filter of its keys; each of these is a page. A page is named by an entry with its last key,
+// its position in place of the timestamp, and its length as the value.
+import type { FileHandle } from '../../../../../storage/fs/fs.ts'
+import { keyHash } from '../key-hash.ts'
+import type { Stored } from '../state-store.ts'
+import { Page, type PageCache, PageWriter } from './page.ts'
+
+export interface RunFacts {
+  readonly bytes: number
+  /** The position of the last page. */
+  readonly top: number
+}
+
+/** The two hashes of a key, from which its bits in a filter follow. */
+export type Hashes = readonly [number, number]
+
+const BLOCK_BYTES = 4096
+const SECTION_BYTES = 256 * 1024
+/** One of 120 absent keys passes such a filter. */
+const FILTER_BITS_PER_KEY = 10
+const FILTER_PROBES = 7
+
+export function hashesOf(key: string): Hashes {
+  return [keyHash(key, 0), keyHash(key, 1)]
+}
+
+function bitOf(hashes: Hashes, probe: number, filter: Uint8Array): number {
+  return (hashes[0] + probe * hashes[1]) % (8 * filter.length)
+}
+
+export class RunWriter {
+  readonly #file: FileHandle
+  readonly #block = new PageWriter()
+  readonly #index = new PageWriter()
+  readonly #top = new PageWriter()
+  /** Of the section under way. */
+  #pages: Buffer[] = []
+  #hashes: Hashes[] = []
+  #written = 0
+  #position = 0
+  #lastKey = ''
+
+  constructor(file: FileHandle) {
+    this.#file = file
+  }
+
+  /** Keys come in their order. */
+  add(key: string, stored: Stored): void {
+    this.#block.add(key, stored)
+    this.#hashes.push(hashesOf(key))
+    this.#lastKey = key
+    if (this.#block.length < BLOCK_BYTES) return
+    this.#endBlock()
+    if (this.#position - this.#written >= SECTION_BYTES) this.#endSection()
+  }
+
+  /** Writes the rest. The caller syncs the file. */
+  finish(): RunFacts {
+    if (this.#block.length > 0) this.#endBlock()
+    if (this.#index.length > 0) this.#endSection()
+    const top = this.#position
+    this.#append(this.#top.take())
+    this.#write()
+    return { bytes: this.#position, top }
+  }
+
+  #endBlock(): void {
+    const timestamp = this.#position
+    this.#index.add(this.#lastKey, {
+      timestamp,
+      value: lengthsOf(this.#append(this.#block.take())),
+    })
+  }
+
+  #endSection(): void {
+    const filter = new Uint8Array(Math.ceil((this.#hashes.length * FILTER_BITS_PER_KEY) / 8))
+    for (const hashes of this.#hashes) {
+      for (let probe = 0; probe < FILTER_PROBES; probe++) {
+        const bit = bitOf(hashes, probe, filter)
+        filter[bit >>> 3]! |= 1 << (bit & 7)
+      }
+    }
+    this.#hashes = []
+    this.#block.add('', { timestamp: 0, value: filter })
+    const timestamp = this.#position
+    const value = lengthsOf(this.#append(this.#index.take()), this.#append(this.#block.take()))
+    this.#top.add(this.#lastKey, { timestamp, value })
+    this.#write()
+  }
+
+  #append(page: Buffer): number {
+    this.#pages.push(Buffer.from(page))
+    this.#position += page.length
+    return page.length
+  }
+
+  #write(): void {
+    const bytes = Buffer.concat(this.#pages)
+    this.#file.write(bytes, 0, bytes.length, this.#written)
+    this.#pages = []
+    this.#written = this.#position
+  }
+}
+
+function lengthsOf(...lengths: readonly number[]): Buffer {
+  const bytes = Buffer.allocUnsafe(4 * lengths.length)
+  for (const [i, length] of lengths.entries()) bytes.writeInt32BE(length, 4 * i)
+  return bytes
+}
+
+function lengthIn({ value }: Stored, index: number): number {
+  const at = 4 * index
+  return (value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!
+}
+
+/** Its methods throw what the file does, and RangeError for damage. */
+export class Run {
+  readonly file: FileHandle
+  readonly facts: RunFacts
+  readonly #cache: PageCache
+  readonly #address: number
+  readonly #top: Page
+
+  constructor(file: FileHandle, facts: RunFacts, cache: PageCache) {
+    this.file = file
+    this.facts = facts
+    this.#cache = cache
+    this.#address = cache.reserve(facts.bytes)
+    this.#top = this.#read(facts.top, facts.bytes - facts.top)
+  }
+
+  /** May be DELETED. */
+  get(key: string, hashes: Hashes): Stored | null {
+    const at = this.#top.search(key)
+    if (at === this.#top.count) return null
+    const section = this.#top.stored(at)
+    const indexBytes = lengthIn(section, 0)
+    const filter = this.#cached(section.timestamp + indexBytes, lengthIn(section, 1)).stored(
+      0,
+    ).value
+    for (let probe = 0; probe < FILTER_PROBES; probe++) {
+      const bit = bitOf(hashes, probe, filter)
+      if ((filter[bit >>> 3]! & (1 << (bit & 7))) === 0) return null
+    }
+    const index = this.#cached(section.timestamp, indexBytes)
+    const named = index.stored(index.search(key))
+    const block = this.#cached(named.timestamp, lengthIn(named, 0))
+    const found = block.search(key)
+    return block.key(found) === key ? block.stored(found) : null
+  }
+
+  /** From this key to the end. Only the way to the first entry is cached: a long iteration must not
+   * displace the pages of others. */
+  *from(key: string): IterableIterator<[string, Stored]> {
+    let isFirst = true
+    const pageOf = (named: Stored) =>
+      isFirst
+        ? this.#cached(named.timestamp, lengthIn(named, 0))
+        : this.#read(named.timestamp, lengthIn(named, 0))
+    for (let s = this.#top.search(key); s < this.#top.count; s++) {
+      const index = pageOf(this.#top.stored(s))
+      for (let b = index.search(key); b < index.count; b++) {
+        const block = pageOf(index.stored(b))
+        isFirst = false
+        for (let e = block.search(key); e < block.count; e++) yield [block.key(e), block.stored(e)]
+      }
+    }
+  }
+
+  #cached(position: number, length: number): Page {
+    return this.#cache.get(this.#address + position, () => this.#read(position, length))
+  }
+
+  #read(position: number, length: number): Page {
+    const bytes = Buffer.allocUnsafeSlow(length)
+    for (let done = 0; done < length;) {
+      const read = this.file.read(bytes, done, length - done, position + done)
+      if (read === 0) throw new RangeError('a file is too short')
+      done += read
+    }
+    return new Page(bytes)
+  }
+}
+
+/** Several iterations as one, in the order of the keys. Of equal keys the first iteration's counts.
+ * */
+export function* merged(
+  all: readonly Iterator<[string, Stored]>[],
+): IterableIterator<[string, Stored]> {
+  const next = (one: Iterator<[string, Stored]>) => one.next().value as [string, Stored] | undefined
+  const heads = all.map(next)
+  for (;;) {
+    let first: [string, Stored] | undefined
+    for (const head of heads) if (head !== undefined && (!first || head[0] < first[0])) first = head
+    if (first === undefined) return
+    yield first
+    for (let i = 0; i < heads.length; i++) if (heads[i]?.[0] === first[0]) heads[i] = next(all[i]!)
+  }
+}

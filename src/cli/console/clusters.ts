@@ -1,0 +1,140 @@
+// The clusters that `samsa console` shows, and their schema registries. Only its command line names
+// them: a web page chooses among these names and can never point the console at another address.
+import { parseProperties } from '../../config/properties.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
+import { type CommandContext, readText } from '../context.ts'
+
+export interface ClusterWishes {
+  readonly 'bootstrap-server': string | undefined
+  readonly 'command-config': string | undefined
+  readonly cluster: readonly string[]
+  readonly 'schema-registry': readonly string[]
+  readonly 'read-only': boolean
+  readonly logs: readonly string[]
+}
+
+export interface NamedCluster {
+  /** Empty where --cluster is not used. */
+  readonly name: string
+  /** As --bootstrap-server takes them. */
+  readonly servers: string | undefined
+  /** The properties of a Java client. */
+  readonly file: string | undefined
+  /** The URL of its schema registry. */
+  readonly registry: string | undefined
+  /** Of the file; empty without one. */
+  readonly properties: ReadonlyMap<string, string>
+  readonly isReadOnly: boolean
+  readonly dataDirectories: readonly string[]
+}
+
+/** Of the cluster of --bootstrap-server beside others. */
+const UNNAMED = 'default'
+/** It stands in paths as it is. */
+const NAME = /^\w[\w.-]{0,63}$/
+const READ_ONLY = 'samsa.console.read.only'
+const OF_REGISTRY = 'schema.registry.'
+const USER = 'basic.auth.user.info'
+
+/** Throws StartFailure. */
+export function clustersOf(context: CommandContext, wishes: ClusterWishes): NamedCluster[] {
+  const { 'bootstrap-server': servers, 'command-config': file, cluster, logs } = wishes
+  const named = cluster.map((word) => namedBy(context, word))
+  const hasOwn = named.length === 0 || servers !== undefined
+  if (!hasOwn && (file !== undefined || logs.length > 0)) {
+    throw usageFailure(
+      '--command-config and --logs belong to --bootstrap-server. ' +
+        'Another cluster logs in with --cluster NAME=FILE.',
+    )
+  }
+  const name = named.length === 0 ? '' : UNNAMED
+  const own = { ...settingsIn(context, file), name, servers, file, dataDirectories: logs }
+  const all = hasOwn ? [own, ...named] : named
+  const twice = all.find((one, at) => all.findIndex((other) => other.name === one.name) < at)
+  if (twice !== undefined) throw usageFailure(`Two clusters are called ${twice.name}.`)
+  const registries = registriesOf(wishes['schema-registry'], all)
+  return all.map((one) => ({
+    ...one,
+    registry: registries.get(one.name) ?? one.registry,
+    isReadOnly: one.isReadOnly || wishes['read-only'],
+  }))
+}
+
+/** By the name of the cluster. No sentence shows a URL: it may hold a password. */
+function registriesOf(words: readonly string[], all: readonly NamedCluster[]): Map<string, string> {
+  const found = new Map<string, string>()
+  for (const word of words) {
+    const [, given, url = ''] = /^(?:([\w.-]+)=)?(.*)$/s.exec(word)!
+    // The same id means another schema in another registry: none is guessed.
+    const name = given ?? (all.length === 1 ? all[0]!.name : undefined)
+    if (name === undefined) {
+      throw usageFailure('With several clusters --schema-registry is NAME=URL.')
+    }
+    if (!all.some((one) => one.name === name)) {
+      throw usageFailure(`--schema-registry names the cluster ${name}, and no --cluster does.`)
+    }
+    if (found.has(name)) throw usageFailure('A cluster has one --schema-registry.')
+    found.set(name, url)
+  }
+  return found
+}
+
+function namedBy(context: CommandContext, word: string): NamedCluster {
+  const [, name = '', place = ''] = /^([^=]*)=(.+)$/.exec(word) ?? []
+  if (!NAME.test(name)) {
+    throw usageFailure(
+      `--cluster is '${word}': allowed is NAME=HOST:PORT or NAME=FILE, ` +
+        "with a name of letters, digits, '.', '_' and '-'.",
+    )
+  }
+  const file = /:\d+$/.test(place) ? undefined : place
+  const { servers, ...settings } = settingsIn(context, file)
+  if (file !== undefined && servers === undefined) {
+    throw usageFailure(`${file} has no bootstrap.servers, which the cluster ${name} needs.`)
+  }
+  return { ...settings, name, servers: servers ?? place, file, dataDirectories: [] }
+}
+
+function settingsIn(context: CommandContext, file: string | undefined) {
+  const lines = file === undefined ? [] : parseProperties(readText(context, file))
+  const properties = new Map(lines.map(({ name, value }) => [name, value.trim()]))
+  const readOnly = properties.get(READ_ONLY)?.toLowerCase() ?? 'false'
+  if (readOnly !== 'true' && readOnly !== 'false') {
+    throw usageFailure(`${READ_ONLY} in ${file} is '${readOnly}': allowed is true or false.`)
+  }
+  return {
+    servers: properties.get('bootstrap.servers'),
+    registry: properties.get('schema.registry.url'),
+    properties,
+    isReadOnly: readOnly === 'true',
+  }
+}
+
+/** How the file says to log in at the registry and to trust it, in the keys of Confluent's
+ * serializers. Rejects with StartFailure. */
+export async function registryOf(
+  context: CommandContext,
+  { registry: url, properties, file }: NamedCluster,
+): Promise<RegistryOptions | undefined> {
+  if (url === undefined) return undefined
+  const user = properties.get(`${OF_REGISTRY}${USER}`) ?? properties.get(USER)
+  const [, username, password = ''] = /^([^:]+):(.*)$/s.exec(user ?? '') ?? []
+  const login = username === undefined ? undefined : { username, password }
+  const options = { url, login, network: await context.network(), clock: context.clock }
+  const stores = [...properties]
+    .filter(([name]) => name.startsWith(`${OF_REGISTRY}ssl.`))
+    .map(([name, value]) => [name.slice(OF_REGISTRY.length), value] as const)
+  if (stores.length === 0) return options
+  const [{ clientSecurity }, { storeReader }] = await Promise.all([
+    import('../../security/client-security.ts'),
+    import('../../security/configured-stores.ts'),
+  ])
+  try {
+    const settings = new Map([...stores, ['security.protocol', 'SSL']])
+    return { ...options, tls: (await clientSecurity(settings, storeReader(context.fs))).tls?.() }
+  } catch (error) {
+    const { name, message } = error as Error
+    throw name === 'StoreError' ? usageFailure(`${file}, for the registry: ${message}`) : error
+  }
+}

@@ -1,0 +1,197 @@
+// `samsa console`: the console for any cluster, in a process of its own. `samsa start` and `samsa
+// cluster start` run it too, at the first visit, and hand over the connections that they accept
+// (door.ts).
+import { withCommandConfig } from '../shared/command-config.ts'
+import type { Server } from 'node:http'
+import type { Socket } from 'node:net'
+import path from 'node:path'
+import process from 'node:process'
+import { usageFailure } from '../../config/start-failure.ts'
+import { httpServer } from '../../net/http-server.ts'
+import { ASKS_FOR_TOKEN, bringsToken } from '../../net/token.ts'
+import {
+  type ConsoleOptions,
+  ConsoleServer,
+  problemWith,
+  searchHere,
+  searchInThread,
+} from '../../addons/console/index.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { Asker, type AskNodes } from '../process/asking.ts'
+import { builtFiles } from '../shared/built-files.ts'
+import { portNumber } from '../shared/configuration.ts'
+import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import {
+  CONNECTION,
+  HANDED_SOCKETS,
+  type HandedSocket,
+  type IdleConsole,
+  PAGE_TOKEN,
+} from './process.ts'
+import { clustersOf, type NamedCluster, registryOf } from './clusters.ts'
+import { listenNear } from './port.ts'
+import type { CommandContext } from '../context.ts'
+import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
+import type { Address } from '../../net/network.ts'
+import { version } from '../version.ts'
+
+export const consoleDeclaration = {
+  name: 'console',
+  summary: 'Shows the topics, records and groups of any Kafka cluster in the browser.',
+  operands: [],
+  options: {
+    ...CONNECTION_OPTIONS,
+    port: {
+      type: 'string',
+      short: 'p',
+      value: 'N',
+      doc: 'Port of the page; 8092 or the next free.',
+    },
+    cluster: {
+      type: 'string',
+      multiple: true,
+      value: 'NAME=PLACE',
+      doc: 'One of several clusters: HOST:PORT, or a file with the properties of a Java client.',
+    },
+    'schema-registry': {
+      type: 'string',
+      multiple: true,
+      value: 'URL',
+      doc: 'Reads and writes records with its schemas; NAME=URL for one of several clusters.',
+    },
+    'read-only': { type: 'boolean', doc: 'Refuses everything that would change the cluster.' },
+    logs: {
+      type: 'string',
+      multiple: true,
+      value: 'DIR',
+      doc: 'Data directory of a broker on this machine, to see its segments.',
+    },
+  },
+  examples: [
+    'samsa console',
+    'samsa console -b kafka.example.org:9092 --read-only',
+    'samsa console --cluster dev=localhost:9092 --cluster prod=prod.properties',
+  ],
+} as const satisfies CommandDeclaration
+
+export async function runConsole(
+  context: CommandContext,
+  words: readonly string[],
+): Promise<number> {
+  const { options } = parseArguments(consoleDeclaration, words)
+  const port = options.port === undefined ? undefined : portNumber('--port', options.port)
+  const isHanded = context.environment[HANDED_SOCKETS] !== undefined
+  const clusters = clustersOf(context, options)
+  // A wrong address is said here, and not by a page that stays empty. Of several clusters one may
+  // be down: its page says so.
+  if (!isHanded && clusters.length === 1) {
+    const { file, servers } = clusters[0]!
+    await withClient(withCommandConfig(context, file), servers, () => Promise.resolve())
+  }
+  const askNodes = isHanded ? askParent() : undefined
+  const shown = new Map<string, ConsoleOptions>()
+  for (const cluster of clusters) {
+    const own = await optionsOf(context, cluster, clusters.length === 1)
+    shown.set(cluster.name, { ...own, askNodes })
+  }
+  const console = new ConsoleServer(shown, path.join(builtFiles(), 'pages/console'))
+  const token = isHanded ? context.environment[PAGE_TOKEN] : undefined
+  const server = httpServer(context, (request, response) => {
+    if (token === undefined || bringsToken(request, token)) void console.serve(request, response)
+    else
+      response.writeHead(401, ASKS_FOR_TOKEN).end('The broker printed the password at its start.')
+  })
+  if (isHanded) await serveHanded(server)
+  else {
+    const address = await listenNear(server, '127.0.0.1', port)
+    context.out(`console  http://localhost:${address}\n`)
+    await context.stopSignal()
+  }
+  server.close()
+  server.closeAllConnections()
+  await console.close()
+  return 0
+}
+
+async function optionsOf(
+  context: CommandContext,
+  cluster: NamedCluster,
+  isAlone: boolean,
+): Promise<ConsoleOptions> {
+  const { clock, random, fs } = context
+  const { servers, file, isReadOnly, dataDirectories } = cluster
+  const registry = await registryOf(context, cluster)
+  const problem = registry && problemWith(registry)
+  if (problem !== undefined) throw usageFailure(problem)
+  const bootstrap = bootstrapOf(servers)
+  const network = await withCommandConfig(context, file).network()
+  const program = path.join(builtFiles(), 'console.cjs')
+  return {
+    bootstrap,
+    network,
+    clock,
+    random,
+    fs,
+    // A thread cannot be given the connections of this one, which know how to log in.
+    startSearch:
+      file === undefined
+        ? searchInThread(
+            { program, bootstrap, registry: registry?.url },
+            isAlone ? clock : undefined,
+          )
+        : searchHere({ network, clock, bootstrap }, registry),
+    registry,
+    version: version(),
+    firstRecord: firstRecord(context.program, bootstrap, file),
+    isReadOnly,
+    dataDirectories,
+  }
+}
+
+function firstRecord(program: string, bootstrap: readonly Address[], login?: string): string {
+  const { host, port } = bootstrap[0]!
+  const address = `${bracketed(host)}:${port}`
+  const at = address === DEFAULT_ADDRESS ? '' : ` -b ${shellWord(address)}`
+  const as = login === undefined ? '' : ` --command-config ${shellWord(login)}`
+  return `${produceHello(program)}${at}${as}`
+}
+
+/** The broker, or the launcher of several, that started this process. */
+function askParent(): AskNodes {
+  const asker = new Asker((message) => process.send?.(message))
+  process.on('message', (message) => asker.heard(message))
+  return async (question) => ((await asker.ask(question)) as Awaited<ReturnType<AskNodes>>) ?? []
+}
+
+/** So long after the last connection was closed the process is not needed any more. */
+const IDLE_MS = 10 * 60_000
+
+/** Settles when the process that accepts the connections does not need this one any more. */
+function serveHanded(server: Server): Promise<void> {
+  let taken = 0
+  let open = 0
+  let idle: NodeJS.Timeout | undefined
+  const tell = (): void => {
+    const message: IdleConsole = { taken }
+    process.send?.(message)
+  }
+  process.on('message', (message: HandedSocket | object, socket: Socket | undefined) => {
+    if (message !== CONNECTION) return
+    taken++
+    open++
+    clearTimeout(idle)
+    const closed = (): void => {
+      if (--open === 0) idle = setTimeout(tell, IDLE_MS).unref()
+    }
+    // The browser was faster, and is gone.
+    if (socket === undefined) return closed()
+    socket.once('close', closed)
+    server.emit('connection', socket)
+    socket.resume()
+  })
+  return new Promise((resolve) => {
+    process.once('disconnect', resolve)
+    // Ctrl-C reaches the whole terminal; the broker, which stops, ends this process.
+    process.on('SIGINT', () => undefined)
+  })
+}

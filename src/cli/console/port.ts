@@ -1,0 +1,36 @@
+// The port of the console: the one that is asked for, or the first free one from a known one on.
+import type { Server } from 'node:net'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+
+/** Beside Kafka's 9092. */
+export const CONSOLE_PORT = 8092
+const MOST_TRIES = 100
+
+/** Listens and says where; undefined: wherever is room. Rejects with StartFailure. */
+export async function listenNear(
+  server: Server,
+  host: string,
+  port: number | undefined,
+): Promise<number> {
+  for (let tries = 0; ; tries++) {
+    const wanted = port ?? CONSOLE_PORT + tries
+    try {
+      return await listen(server, host, wanted)
+    } catch (error) {
+      const { code } = error as { readonly code?: string }
+      if (port === undefined && code === 'EADDRINUSE' && tries < MOST_TRIES) continue
+      const why = code === 'EADDRINUSE' ? 'another program has it' : String(code ?? error)
+      throw new StartFailure(`The console's port ${wanted} cannot be used: ${why}.`, EXIT_FAILURE)
+    }
+  }
+}
+
+function listen(server: Server, host: string, port: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
+      server.off('error', reject)
+      resolve((server.address() as { readonly port: number }).port)
+    })
+  })
+}

@@ -1,0 +1,196 @@
+// `samsa consume TOPIC`: records as lines. From the beginning it ends at the end; otherwise, or
+// with --follow, it goes on until it is stopped. No group is joined and nothing is committed.
+import { withCommandConfig } from '../shared/command-config.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { type Client, consume as read } from '../../client/index.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
+import type { CommandContext } from '../context.ts'
+import { READING_OPTIONS, recordReader, type ShownRecord } from '../shared/record-schemas.ts'
+
+export const consumeDeclaration = {
+  name: 'consume',
+  summary: 'Prints the records of a topic, one a line.',
+  operands: ['TOPIC'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    'from-beginning': { type: 'boolean', doc: 'Starts with the oldest record, not with the next.' },
+    follow: { type: 'boolean', short: 'f', doc: 'Goes on at the end, until Ctrl-C.' },
+    wait: { type: 'boolean', doc: 'Waits for a topic that is not there yet.' },
+    json: { type: 'boolean', doc: 'Prints partition, offset, time, key and headers as JSON.' },
+    'key-separator': {
+      type: 'string',
+      short: 'k',
+      value: 'TEXT',
+      doc: 'Prints the key and this before the value.',
+    },
+    committed: { type: 'boolean', doc: 'Leaves out open and aborted transactions.' },
+    partition: { type: 'string', value: 'N', doc: 'Reads this partition only.' },
+    max: { type: 'string', short: 'n', value: 'N', doc: 'Ends after so many records.' },
+    ...READING_OPTIONS,
+  },
+  examples: [
+    'samsa consume greetings --from-beginning',
+    'samsa consume orders --follow --json',
+    'samsa consume orders --schema-registry http://localhost:8081',
+  ],
+} as const satisfies CommandDeclaration
+
+type Options = Arguments<typeof consumeDeclaration>['options']
+
+export async function consume(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(consumeDeclaration, words)
+  const topic = operands[0]!
+  const follow = options.follow || !options['from-beginning']
+  const partitions = numberOf('--partition', options.partition)
+  let left = numberOf('--max', options.max) ?? Infinity
+  const print = options.json ? jsonLine : textLine(options)
+  const reader = await recordReader(
+    context,
+    options,
+    options.json || options['key-separator'] !== undefined,
+  )
+  const stopping = new AbortController()
+  void context.stopSignal().then(() => stopping.abort())
+  const { signal } = stopping
+  let isSilent = true
+  const printRecords = async (client: Client, from: 'earliest' | 'latest'): Promise<void> => {
+    if (partitions !== undefined) await checkPartition(client, topic, partitions)
+    if (from === 'latest') explainSilence(context, topic, () => isSilent)
+    const batches = read(client, topic, {
+      codecs: new Codecs(),
+      from,
+      follow,
+      ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
+      signal,
+      committed: options.committed,
+      metadataMaxAgeMs: METADATA_MAX_AGE_MS,
+      ...(partitions === undefined ? {} : { partitions: [partitions] }),
+    })
+    for await (const records of batches) {
+      isSilent = false
+      const shown = await reader.read(records.slice(0, left))
+      context.out(Buffer.concat(shown.map(print)))
+      left -= shown.length
+      if (left === 0 || signal.aborted) break
+      await context.flushed()
+    }
+  }
+  const connected = withCommandConfig(context, options['command-config'])
+  return withClient(connected, options['bootstrap-server'], async (client) => {
+    for (let wasDeleted = false; ; wasDeleted = true) {
+      try {
+        const hasWaited = options.wait && (await waitFor(context, client, topic, signal))
+        if (signal.aborted) return 0
+        // All records of a topic that had to be waited for are new.
+        const isNew = hasWaited || wasDeleted
+        await printRecords(client, options['from-beginning'] || isNew ? 'earliest' : 'latest')
+        return reader.finish()
+      } catch (error) {
+        const failure = unknownTopic(error, topic, options.wait ? '' : ', --wait waits for it')
+        if (failure === error || !options.wait || !follow) throw failure
+        client.forget(topic)
+        await client.sleep(LOOK_AGAIN_MS)
+      } finally {
+        isSilent = false
+      }
+    }
+  })
+}
+
+/** A user who adds partitions expects their records soon. */
+const METADATA_MAX_AGE_MS = 5000
+const SILENCE_MS = 1000
+
+/** Tells a user who sees no output that the existing records are skipped. */
+function explainSilence(context: CommandContext, topic: string, isSilent: () => boolean): void {
+  context.clock.at(context.clock.monotonic() + SILENCE_MS, () => {
+    if (!isSilent()) return
+    context.error(
+      `Waiting for new records in ${topic}. Use --from-beginning to read the existing ones.\n`,
+    )
+  })
+}
+
+/** `error` is null when the outage is over. */
+function reportOutage(context: CommandContext, topic: string, error: Error | null): void {
+  context.error(
+    error === null
+      ? `Reading ${topic} again.\n`
+      : `Cannot read ${topic}: ${error.message}. Retrying until Ctrl-C.\n`,
+  )
+}
+
+async function checkPartition(client: Client, topic: string, partition: number): Promise<void> {
+  const count = (await client.topic(topic)).partitions.length
+  if (partition < count) return
+  const there = count === 1 ? 'its only one is 0' : `they are 0 to ${count - 1}`
+  throw usageFailure(`${topic} has no partition ${partition}: ${there}.`)
+}
+
+const LOOK_AGAIN_MS = 200
+
+/** Settles when the topic is there or nobody wants it any more; true when it was not there at
+ * first. */
+async function waitFor(
+  context: CommandContext,
+  client: Client,
+  topic: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  for (let looks = 0; ; looks++) {
+    try {
+      await client.topic(topic)
+      return looks > 0
+    } catch (error) {
+      if (signal.aborted || unknownTopic(error, topic) === error) throw error
+    }
+    if (looks === 0) context.error(`Waiting for topic ${topic}\n`)
+    await client.sleep(LOOK_AGAIN_MS)
+    if (signal.aborted) return true
+  }
+}
+
+const NEWLINE = Buffer.from('\n')
+const EMPTY = Buffer.alloc(0)
+
+function textLine(options: Options): (record: ShownRecord) => Uint8Array {
+  const separator = options['key-separator']
+  const between = separator === undefined ? undefined : Buffer.from(separator)
+  const bytesOf = (record: ShownRecord, of: 'key' | 'value') => {
+    const decoded = record.decoded?.[of]
+    return decoded === undefined ? (record[of] ?? EMPTY) : Buffer.from(decoded.json)
+  }
+  return (record) => {
+    const line = [bytesOf(record, 'value'), NEWLINE]
+    return Buffer.concat(between === undefined ? line : [bytesOf(record, 'key'), between, ...line])
+  }
+}
+
+/** Decoded JSON goes in as text, which keeps the digits of its numbers. */
+function jsonLine(record: ShownRecord): Uint8Array {
+  const { partition, offset, timestamp, headers, decoded } = record
+  const part = (of: 'key' | 'value') => decoded?.[of]?.json ?? JSON.stringify(textOf(record[of]))
+  const before = JSON.stringify({ partition, offset, timestamp }).slice(0, -1)
+  const behind = JSON.stringify({
+    headers: headers.map((header) => [header.key, textOf(header.value)]),
+    keySchema: decoded?.key?.schema,
+    valueSchema: decoded?.value?.schema,
+  }).slice(1)
+  return Buffer.from(`${before},"key":${part('key')},"value":${part('value')},${behind}\n`)
+}
+
+/** Text where the bytes are UTF-8, otherwise { base64 }. */
+function textOf(bytes: Uint8Array | null): string | { base64: string } | null {
+  if (bytes === null) return null
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const text = buffer.toString('utf8')
+  return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
+}
+
+function numberOf(option: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  throw usageFailure(`${option} is '${text}': allowed is a whole number from 0.`)
+}

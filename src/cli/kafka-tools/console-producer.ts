@@ -1,0 +1,140 @@
+// kafka-console-producer: lines of standard input as records, with Apache Kafka's options.
+import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
+import { type OutgoingRecord, produce } from '../../client/index.ts'
+import type { CommandContext } from '../context.ts'
+import { Lines } from '../shared/lines.ts'
+import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
+import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
+import {
+  clientProperties,
+  maxBlockMs,
+  propertiesIn,
+  serversOf,
+  withToolClient,
+} from './tool-client.ts'
+
+export const consoleProducerTool = {
+  name: 'kafka-console-producer',
+  summary: 'Sends each line of standard input as a record.',
+  options: {
+    'bootstrap-server': ['value', 'Required: a broker, HOST:PORT.'],
+    'broker-list': ['value', 'The same, by its old name.'],
+    topic: ['value', 'Required: where the records go.'],
+    'reader-property': [
+      'value',
+      'parse.key=true, key.separator=TEXT, parse.headers=true, headers.delimiter=TEXT, ' +
+        'headers.separator=TEXT, headers.key.separator=TEXT, null.marker=TEXT, ignore.error=true.',
+    ],
+    property: ['value', 'The same, by its old name.'],
+    'reader-config': ['value', 'A file with such properties.'],
+    'line-reader': ['value', 'LineMessageReader, the only one here.'],
+    'compression-codec': ['optional', 'none, gzip, snappy, lz4 or zstd; gzip without a value.'],
+    'request-required-acks': ['value', 'all, -1, 1 or 0.'],
+    'max-block-ms': ['value', 'Wait this many milliseconds for a broker (default: 60000)'],
+    'command-property': ['value', 'acks=..., compression.type=...'],
+    'producer-property': ['value', 'The same, by its old name.'],
+    'command-config': ['value', 'A file with such properties, and with how to log in.'],
+  },
+  ignored: {
+    'batch-size': 'value',
+    'max-memory-bytes': 'value',
+    'max-partition-memory-bytes': 'value',
+    'message-send-max-retries': 'value',
+    'metadata-expiry-ms': 'value',
+    'producer.config': 'value',
+    'request-timeout-ms': 'value',
+    'retry-backoff-ms': 'value',
+    'socket-buffer-size': 'value',
+    sync: 'flag',
+    timeout: 'value',
+  },
+} as const satisfies ToolDeclaration
+
+/** Options of old and their successors. */
+const DEPRECATED = {
+  'producer-property': 'command-property',
+  'producer.config': 'command-config',
+  property: 'reader-property',
+} as const
+
+export async function consoleProducer(
+  context: CommandContext,
+  options: ToolOptions,
+): Promise<number> {
+  const named = options.one('topic')
+  if (named === undefined) throw new ToolFailure('Missing required argument "[topic]"')
+  const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
+  for (const [old, successor] of Object.entries(DEPRECATED)) {
+    if (!options.has(old)) continue
+    context.out(
+      `Warning: --${old} is deprecated and will be removed in a future version. Use ` +
+        `--${successor} instead.\n`,
+    )
+  }
+  const given = options.pairs('property', 'reader-property')
+  const topic = given.get('topic') ?? named
+  const read = readerOf(
+    options,
+    new Map([...propertiesIn(context, options, 'reader-config'), ...given]),
+  )
+  const settings = clientProperties(context, options, 'producer')
+  const sending = {
+    acks: acksOf(options.one('request-required-acks') ?? settings.get('acks')?.trim() ?? '-1'),
+    compression: compressionOf(options, settings),
+    codecs: new Codecs(),
+  }
+  const clientId = settings.get('client.id') ?? 'console-producer'
+  const timeoutMs = options.number('max-block-ms') ?? maxBlockMs(settings)
+  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
+    const lines = new Lines()
+    let count = 0
+    const send = async (texts: readonly Uint8Array[]): Promise<void> => {
+      const records: OutgoingRecord[] = []
+      // What stands before a line that cannot be read is sent, as by Apache's.
+      let failure: unknown
+      for (const text of texts.flatMap(splitAtReturns)) {
+        try {
+          records.push(read(text, ++count))
+        } catch (error) {
+          failure = error
+          break
+        }
+      }
+      if (records.length > 0) await produce(client, topic, records, sending)
+      if (failure !== undefined) throw failure
+    }
+    const prompt = (): void => {
+      if (context.isInteractive) context.out('>')
+    }
+    prompt()
+    for await (const chunk of context.input()) {
+      await send(lines.take(chunk))
+      prompt()
+    }
+    await send(lines.end())
+    return 0
+  })
+}
+
+function readerOf(options: ToolOptions, properties: ReadonlyMap<string, string>): LineReader {
+  const name = options.one('line-reader')
+  if (name === undefined || /(^|[.$])LineMessageReader$/.test(name)) return lineReader(properties)
+  throw new ToolFailure(`${name} is not known here: allowed is LineMessageReader`)
+}
+
+function acksOf(text: string): -1 | 0 | 1 {
+  if (text === 'all' || text === '-1') return -1
+  if (text === '0' || text === '1') return text === '0' ? 0 : 1
+  throw new ToolFailure(`Invalid value ${text} for configuration acks`)
+}
+
+function compressionOf(
+  options: ToolOptions,
+  settings: ReadonlyMap<string, string>,
+): CompressionType {
+  const usual = options.has('compression-codec') ? 'gzip' : 'none'
+  const text = options.one('compression-codec') ?? settings.get('compression.type')?.trim() ?? usual
+  const known: readonly string[] = COMPRESSION_TYPES
+  if (known.includes(text)) return text as CompressionType
+  throw new ToolFailure(`Unknown compression name: ${text}`)
+}

@@ -1,0 +1,245 @@
+// kafka-features: the feature levels of a cluster, shown, raised and lowered; and which levels
+// belong to a release.
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { METADATA_VERSION } from '../../broker/controller/features.ts'
+import {
+  FEATURE_LEVELS,
+  levelAtStart,
+  levelOfRelease,
+  nameOfLevel,
+  NEWEST_KNOWN_LEVEL,
+  NEWEST_RELEASED_LEVEL,
+} from '../../broker/controller/releases.ts'
+import type { Client } from '../../client/index.ts'
+import type { CommandContext } from '../context.ts'
+import {
+  featureDependencies,
+  levelOf,
+  unknownRelease,
+  versionMapping,
+} from '../storage/feature-levels.ts'
+import {
+  actionOf,
+  commandLineError,
+  type ToolDeclaration,
+  type ToolOptions,
+  ToolRefusal,
+} from './options.ts'
+import { withToolClient } from './tool-client.ts'
+
+export const featuresTool = {
+  name: 'kafka-features',
+  summary:
+    'describe, upgrade, downgrade or disable the features of a cluster; version-mapping and ' +
+    'feature-dependencies say which levels belong together.',
+  actions: {
+    describe: ['node-id'],
+    upgrade: ['metadata', 'release-version', 'feature', 'dry-run'],
+    downgrade: ['metadata', 'release-version', 'feature', 'unsafe', 'dry-run'],
+    disable: ['feature', 'unsafe', 'dry-run'],
+    'version-mapping': ['release-version'],
+    'feature-dependencies': ['feature'],
+  },
+  options: {
+    'bootstrap-server': ['value', 'A broker, HOST:PORT.'],
+    'bootstrap-controller': ['value', 'Or a controller.'],
+    'node-id': ['value', 'describe: the node to ask.'],
+    'release-version': ['value', 'All levels of a release, such as 4.4.'],
+    feature: ['value', 'FEATURE=LEVEL, several times for several; disable: FEATURE.'],
+    metadata: ['value', 'The level of metadata.version by its name, such as 3.9-IV0.'],
+    'dry-run': ['flag', 'Says whether it would succeed, and changes nothing.'],
+    unsafe: ['flag', 'Also where metadata may be lost.'],
+  },
+} as const satisfies ToolDeclaration
+
+const UPGRADE = 1
+const SAFE_DOWNGRADE = 2
+const UNSAFE_DOWNGRADE = 3
+
+export async function features(context: CommandContext, options: ToolOptions): Promise<number> {
+  const action = actionOf(featuresTool, options)
+  if (action === 'version-mapping') {
+    const release = options.all('release-version').at(-1) ?? nameOfLevel(NEWEST_RELEASED_LEVEL)!
+    context.out(versionMapping(release, levelOfOption(release)))
+    return 0
+  }
+  if (action === 'feature-dependencies') {
+    printDependencies(context, options)
+    return 0
+  }
+  return withToolClient(context, serversOf(options), async (client) => {
+    if (action === 'describe') context.out(await describe(client, options))
+    else await update(context, client, { action, options })
+    return 0
+  })
+}
+
+function serversOf(options: ToolOptions): string {
+  const [servers] = options.all('bootstrap-server')
+  const [controllers] = options.all('bootstrap-controller')
+  if (servers !== undefined && controllers !== undefined) {
+    throw commandLineError(
+      'argument --bootstrap-controller: not allowed with argument --bootstrap-server',
+    )
+  }
+  const named = servers ?? controllers
+  if (named !== undefined) return named
+  throw commandLineError('You must specify either --bootstrap-controller or --bootstrap-server.')
+}
+
+function levelOfOption(release: string): number {
+  const level = levelOfRelease(release)
+  if (level === undefined) throw new ToolRefusal(unknownRelease(release, NEWEST_KNOWN_LEVEL))
+  return level
+}
+
+function printDependencies(context: CommandContext, options: ToolOptions): void {
+  const texts = options.all('feature')
+  if (texts.length === 0) throw commandLineError('argument --feature is required')
+  for (const text of texts) {
+    const [feature, level] = nameAndLevel(text)
+    const found = featureDependencies(feature, level)
+    if (found === undefined) throw new ToolRefusal(noSuchLevel(feature, level))
+    context.out(found)
+  }
+}
+
+function noSuchLevel(feature: string, level: number): string {
+  if (feature === METADATA_VERSION) return `Unknown metadata.version ${level}`
+  if (!FEATURE_LEVELS.has(feature)) return `Unknown feature: ${feature}`
+  return `No feature:${feature} with feature level ${level}`
+}
+
+function nameAndLevel(text: string): readonly [feature: string, level: number] {
+  const equals = text.indexOf('=')
+  const wrong = `Can't parse feature=level string ${text}: `
+  if (equals < 0) throw new ToolRefusal(`${wrong}equals sign not found.`)
+  const digits = text.slice(equals + 1).trim()
+  const level = levelOf(digits)
+  if (level === undefined) throw new ToolRefusal(`${wrong}unable to parse ${digits} as a short.`)
+  return [text.slice(0, equals).trim(), level]
+}
+
+async function describe(client: Client, options: ToolOptions): Promise<string> {
+  const nodeId = nodeIdOf(options)
+  if (nodeId !== undefined) {
+    const { brokers } = await client.metadata([])
+    const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
+    if (!isKnown) throw new ToolRefusal(`There is no broker ${nodeId}.`)
+  }
+  const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
+  const reply = await client.send(ApiVersions, software, nodeId === undefined ? {} : { to: nodeId })
+  const finalized = new Map(
+    reply.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
+  )
+  const epoch = reply.finalizedFeaturesEpoch < 0 ? '-' : `${reply.finalizedFeaturesEpoch}`
+  return reply.supportedFeatures
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+    .map(({ name, minVersion, maxVersion }) => {
+      const shown = (level: number): string => levelText(name, level).padEnd(15)
+      return (
+        `Feature: ${name.padEnd(40)}  SupportedMinVersion: ${shown(minVersion)}  ` +
+        `SupportedMaxVersion: ${shown(maxVersion)}  ` +
+        `FinalizedVersionLevel: ${shown(finalized.get(name) ?? 0)}  Epoch: ${epoch}\n`
+      )
+    })
+    .join('')
+}
+
+function nodeIdOf(options: ToolOptions): number | undefined {
+  const text = options.all('node-id').at(-1)
+  if (text === undefined) return undefined
+  const nodeId = /^[+-]?\d{1,10}$/.test(text) ? Number(text) : NaN
+  if (!(Math.abs(nodeId) < 2 ** 31)) {
+    throw commandLineError(
+      `argument --node-id: could not convert '${text}' to Integer (For input string: "${text}")`,
+    )
+  }
+  if (nodeId < 0) throw new ToolRefusal(`Invalid node id ${nodeId}: must be non-negative.`)
+  return nodeId
+}
+
+function levelText(feature: string, level: number): string {
+  if (feature !== METADATA_VERSION) return `${level}`
+  return nameOfLevel(level) ?? `UNKNOWN ${level}`
+}
+
+interface Update {
+  readonly action: 'upgrade' | 'downgrade' | 'disable'
+  readonly options: ToolOptions
+}
+
+async function update(context: CommandContext, client: Client, asked: Update): Promise<void> {
+  const { action, options } = asked
+  const levels = levelsOf(context, asked)
+  if (levels.size === 0) {
+    throw new ToolRefusal(`You must specify at least one feature to ${action}`)
+  }
+  const validateOnly = options.has('dry-run')
+  const lower = options.has('unsafe') ? UNSAFE_DOWNGRADE : SAFE_DOWNGRADE
+  const upgradeType = action === 'upgrade' ? UPGRADE : lower
+  const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({
+    feature,
+    maxVersionLevel,
+    upgradeType,
+  }))
+  const reply = await client.send(UpdateFeatures, { featureUpdates, validateOnly })
+  const isDone = reply.errorCode === errors.NONE
+  const done = action === 'disable' ? 'disabled' : `${action}d`
+  for (const [feature, level] of [...levels].sort(([one], [other]) => (one < other ? -1 : 1))) {
+    const to = action === 'disable' ? '' : ` to ${level}`
+    if (isDone) context.out(`${feature} ${validateOnly ? 'can be' : 'was'} ${done}${to}.\n`)
+    else {
+      const why = reply.errorMessage ?? errorName(reply.errorCode)
+      context.out(`${validateOnly ? 'Can' : 'Could'} not ${action} ${feature}${to}. ${why}\n`)
+    }
+  }
+  if (isDone) return
+  throw new ToolRefusal(`${levels.size} out of ${levels.size} operation(s) failed.`)
+}
+
+/** The level that each feature is to have. */
+function levelsOf(context: CommandContext, { action, options }: Update): Map<string, number> {
+  const levels = new Map<string, number>()
+  const add = (feature: string, level: number): void => {
+    refuseLevel(action, level)
+    if (levels.has(feature)) {
+      throw new ToolRefusal(`Feature ${feature} was specified more than once.`)
+    }
+    levels.set(feature, level)
+  }
+  const release = options.all('release-version').at(-1)
+  const metadata = options.all('metadata').at(-1)
+  if (release !== undefined) {
+    if (metadata !== undefined || options.has('feature')) {
+      throw new ToolRefusal('Can not specify `release-version` with other feature flags.')
+    }
+    const metadataVersion = levelOfOption(release)
+    add(METADATA_VERSION, metadataVersion)
+    for (const feature of FEATURE_LEVELS.keys()) {
+      const level = levelAtStart(feature, metadataVersion)
+      if (level > 0 || action !== 'upgrade') add(feature, level)
+    }
+  }
+  if (metadata !== undefined) {
+    context.out(' `metadata` flag is deprecated and may be removed in a future release.\n')
+    add(METADATA_VERSION, levelOfOption(metadata))
+  }
+  for (const text of options.all('feature')) {
+    if (action === 'disable') add(text, 0)
+    else add(...nameAndLevel(text))
+  }
+  return levels
+}
+
+/** What Java's client refuses before it asks a broker. */
+function refuseLevel(action: Update['action'], level: number): void {
+  if (level < 0) throw new ToolRefusal('Cannot specify a negative version level.')
+  if (level > 0 || action !== 'upgrade') return
+  throw new ToolRefusal(
+    'The upgradeType flag should be set to SAFE_DOWNGRADE or UNSAFE_DOWNGRADE when the provided ' +
+      'maxVersionLevel:0 is < 1.',
+  )
+}

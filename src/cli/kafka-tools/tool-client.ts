@@ -1,0 +1,116 @@
+// What Apache's tools have in common: the broker to ask, one action, and how failures are told.
+import type { Client } from '../../client/index.ts'
+import { parseProperties } from '../../config/properties.ts'
+import { withClient } from '../shared/connection.ts'
+import { type CommandContext, readText } from '../context.ts'
+import { ToolFailure, type ToolOptions } from './options.ts'
+
+/** Throws ToolFailure with `sentence` when none is named. `--broker-list` is the name of old. */
+export function serversOf(options: ToolOptions, sentence: string): string {
+  const servers = options.one('bootstrap-server') ?? options.one('broker-list')
+  if (servers === undefined) throw new ToolFailure(sentence)
+  return servers
+}
+
+/** Throws ToolFailure with `sentence` unless exactly one is given. */
+export function onlyAction<Name extends string>(
+  options: ToolOptions,
+  names: readonly Name[],
+  sentence: string,
+): Name {
+  const [name, ...others] = names.filter((each) => options.has(each))
+  if (name === undefined || others.length > 0) throw new ToolFailure(sentence)
+  return name
+}
+
+interface ToolConnection {
+  readonly servers: string
+  /** By which quotas and lists of members know the tool. */
+  readonly clientId?: string
+  /** How long to wait for the first broker. Default: default.api.timeout.ms. */
+  readonly timeoutMs?: number
+  /** Ends that wait early. */
+  readonly signal?: AbortSignal
+}
+
+/** The default of default.api.timeout.ms and of max.block.ms in Java's clients. */
+const DEFAULT_TIMEOUT_MS = 60_000
+const GROUP_TOOL_TIMEOUT_MS = 30_000
+
+/** Like withClient, but waits for a broker that is still starting, as Apache's tools do. */
+export async function withToolClient<Result>(
+  context: CommandContext,
+  to: string | ToolConnection,
+  use: (client: Client) => Promise<Result>,
+): Promise<Result> {
+  const connection: ToolConnection = typeof to === 'string' ? { servers: to } : to
+  const { clientId, signal, timeoutMs = apiTimeoutMs(context) } = connection
+  const servers = connection.servers.replace(/\b[A-Z_]+:\/\//g, '')
+  const limit = timeoutMs === Infinity ? '' : ` up to ${Math.ceil(timeoutMs / 1000)} s`
+  const onWaiting = ({ message }: Error): void => {
+    context.error(`Waiting${limit} for a broker at ${servers} - ${message}\n`)
+  }
+  return withClient(context, servers, use, { clientId, wait: { timeoutMs, signal, onWaiting } })
+}
+
+/** Returns default.api.timeout.ms of --command-config. Throws ToolFailure if it is invalid. */
+export function apiTimeoutMs(context: CommandContext, defaultMs = DEFAULT_TIMEOUT_MS): number {
+  return millisecondsOf(context.clientProperties, 'default.api.timeout.ms') ?? defaultMs
+}
+
+/** Returns a producer's max.block.ms. Throws ToolFailure if it is invalid. */
+export function maxBlockMs(properties: ReadonlyMap<string, string>): number {
+  return millisecondsOf(properties, 'max.block.ms') ?? DEFAULT_TIMEOUT_MS
+}
+
+/** Returns --timeout of the tools for consumer, share and streams groups. */
+export function groupToolTimeoutMs(options: ToolOptions): number {
+  return options.number('timeout') ?? GROUP_TOOL_TIMEOUT_MS
+}
+
+function millisecondsOf(
+  properties: ReadonlyMap<string, string> | undefined,
+  key: string,
+): number | undefined {
+  const text = properties?.get(key)?.trim()
+  if (text === undefined) return undefined
+  if (/^\d+$/.test(text)) return Number(text)
+  throw new ToolFailure(`Invalid value ${text} for configuration ${key}: expected milliseconds`)
+}
+
+/** The properties in the files that these options name. Throws StartFailure. */
+export function propertiesIn(
+  context: CommandContext,
+  options: ToolOptions,
+  ...names: readonly string[]
+): Map<string, string> {
+  const texts = names.flatMap((name) => options.all(name)).map((path) => readText(context, path))
+  return new Map(texts.flatMap(parseProperties).map(({ name, value }) => [name, value]))
+}
+
+/** The settings of a console tool's or a load's client: those of its file, and over them those of
+ * its command line. Throws StartFailure. */
+export function clientProperties(
+  context: CommandContext,
+  options: ToolOptions,
+  role: 'consumer' | 'producer',
+): Map<string, string> {
+  return new Map([
+    ...propertiesIn(context, options, `${role}.config`, 'command-config'),
+    ...options.pairs(`${role}-property`, 'command-property'),
+  ])
+}
+
+/** Throws ToolFailure for the first one that is missing. */
+export function requireOptions(options: ToolOptions, names: readonly string[]): void {
+  const missing = names.find((name) => !options.has(name))
+  if (missing !== undefined) throw new ToolFailure(`Missing required argument "[${missing}]"`)
+}
+
+/** Throws ToolFailure when `used` is given together with one of the others. */
+export function refuseBeside(options: ToolOptions, used: string, others: readonly string[]): void {
+  if (!options.has(used)) return
+  const wrong = others.find((name) => options.has(name))
+  if (wrong === undefined) return
+  throw new ToolFailure(`Option "[${used}]" can't be used with option "[${wrong}]"`)
+}

@@ -1,0 +1,186 @@
+// `samsa kafka TOOL`: behind bin/kafka-topics.sh and its like, for scripts and health checks
+// written for Apache Kafka.
+import { ownValue } from '../../../base/own-value.ts'
+import { nameAndVersion } from '../version.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import type { CommandContext } from '../context.ts'
+import { asTyped, moreBrokers } from '../shared/hints.ts'
+import {
+  parseToolOptions,
+  type ToolDeclaration,
+  ToolFailure,
+  toolHelp,
+  type ToolOptions,
+  ToolRefusal,
+} from './options.ts'
+
+interface Tool {
+  readonly declaration: ToolDeclaration
+  readonly run: (context: CommandContext, options: ToolOptions) => Promise<number>
+  /** The client's properties on the command line, where they are not given one by one. */
+  readonly propertiesOf?: (options: ToolOptions) => ReadonlyMap<string, string>
+}
+
+const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
+  topics: async () => {
+    const { topics, topicsTool } = await import('./topics.ts')
+    return { declaration: topicsTool, run: topics }
+  },
+  'console-producer': async () => {
+    const { consoleProducer, consoleProducerTool } = await import('./console-producer.ts')
+    return { declaration: consoleProducerTool, run: consoleProducer }
+  },
+  'console-consumer': async () => {
+    const { consoleConsumer, consoleConsumerTool } = await import('./console-consumer.ts')
+    return { declaration: consoleConsumerTool, run: consoleConsumer }
+  },
+  'consumer-groups': async () => {
+    const { consumerGroups, consumerGroupsTool } = await import('./consumer-groups.ts')
+    return { declaration: consumerGroupsTool, run: consumerGroups }
+  },
+  'share-groups': async () => {
+    const { shareGroups, shareGroupsTool } = await import('./share-groups.ts')
+    return { declaration: shareGroupsTool, run: shareGroups }
+  },
+  'streams-groups': async () => {
+    const { streamsGroups, streamsGroupsTool } = await import('./streams-groups.ts')
+    return { declaration: streamsGroupsTool, run: streamsGroups }
+  },
+  groups: async () => {
+    const { groups, groupsTool } = await import('./groups.ts')
+    return { declaration: groupsTool, run: groups }
+  },
+  configs: async () => {
+    const { configs, configsTool } = await import('./configs.ts')
+    return { declaration: configsTool, run: configs }
+  },
+  'client-metrics': async () => {
+    const { clientMetrics, clientMetricsTool } = await import('./client-metrics.ts')
+    return { declaration: clientMetricsTool, run: clientMetrics }
+  },
+  'get-offsets': async () => {
+    const { getOffsets, getOffsetsTool } = await import('./get-offsets.ts')
+    return { declaration: getOffsetsTool, run: getOffsets }
+  },
+  'log-dirs': async () => {
+    const { logDirs, logDirsTool } = await import('./log-dirs.ts')
+    return { declaration: logDirsTool, run: logDirs }
+  },
+  'delete-records': async () => {
+    const { deleteRecords, deleteRecordsTool } = await import('./delete-records.ts')
+    return { declaration: deleteRecordsTool, run: deleteRecords }
+  },
+  acls: async () => {
+    const { acls, aclsTool } = await import('./acls.ts')
+    return { declaration: aclsTool, run: acls }
+  },
+  'delegation-tokens': async () => {
+    const { delegationTokens, delegationTokensTool } = await import('./delegation-tokens.ts')
+    return { declaration: delegationTokensTool, run: delegationTokens }
+  },
+  'leader-election': async () => {
+    const { leaderElection, leaderElectionTool } = await import('./leader-election.ts')
+    return { declaration: leaderElectionTool, run: leaderElection }
+  },
+  'reassign-partitions': async () => {
+    const { reassignPartitions, reassignPartitionsTool } = await import('./reassign-partitions.ts')
+    return { declaration: reassignPartitionsTool, run: reassignPartitions }
+  },
+  'metadata-quorum': async () => {
+    const { metadataQuorum, metadataQuorumTool } = await import('./metadata-quorum.ts')
+    return { declaration: metadataQuorumTool, run: metadataQuorum }
+  },
+  cluster: async () => {
+    const { clusterTool, describedCluster } = await import('./cluster.ts')
+    return { declaration: clusterTool, run: describedCluster }
+  },
+  features: async () => {
+    const { features, featuresTool } = await import('./features.ts')
+    return { declaration: featuresTool, run: features }
+  },
+  'producer-perf-test': async () => {
+    const tool = await import('./producer-performance.ts')
+    const { producerPerformanceTool: declaration, producerPerformance: run } = tool
+    return { declaration, run, propertiesOf: tool.loadProperties }
+  },
+  'consumer-perf-test': async () => {
+    const tool = await import('./consumer-performance.ts')
+    return { declaration: tool.consumerPerformanceTool, run: tool.consumerPerformance }
+  },
+  'broker-api-versions': async () => {
+    const { brokerApiVersions, brokerApiVersionsTool } = await import('./broker-api-versions.ts')
+    return { declaration: brokerApiVersionsTool, run: brokerApiVersions }
+  },
+}
+
+/** How the scripts are told to log in; which of them a script has differs. */
+const CONFIG_OPTIONS = [
+  'command-config',
+  'producer.config',
+  'consumer.config',
+  'admin.config',
+  'config',
+]
+
+const PROPERTY_OPTIONS = ['consumer-property', 'producer-property', 'command-property']
+
+const INSTEAD_OF_ZOOKEEPER =
+  'ZooKeeper is gone since Apache Kafka 4: name a broker, --bootstrap-server localhost:9092.\n'
+
+/** Settles with the exit code. */
+export async function apacheTool(
+  context: CommandContext,
+  [typed = '', ...words]: readonly string[],
+): Promise<number> {
+  // Commands are pasted with the name of the script.
+  const name = typed.replace(/^kafka-/, '').replace(/\.sh$/, '')
+  const load = ownValue(TOOLS, name)
+  if (load === undefined) {
+    const isAsked = typed === '' || typed === '--help'
+    if (!isAsked) context.error(`samsa: There is no tool '${typed}' here.\n`)
+    context.out(
+      "Usage: samsa kafka TOOL [OPTIONS], as Apache Kafka's script kafka-TOOL.sh\n\nTools:\n" +
+        Object.keys(TOOLS)
+          .map((tool) => `  ${tool}\n`)
+          .join(''),
+    )
+    return isAsked ? 0 : 2
+  }
+  const { declaration, run, propertiesOf } = await load()
+  try {
+    const options = parseToolOptions(declaration, words)
+    if (options.has('version')) {
+      context.out(`${nameAndVersion()}\n`)
+      return 0
+    }
+    const hasActions = declaration.actions !== undefined
+    if (hasActions && options.has('help')) {
+      context.out(toolHelp(declaration))
+      return 0
+    }
+    if (options.has('help') || (words.length === 0 && !hasActions)) {
+      context.error(toolHelp(declaration))
+      return 1
+    }
+    // --config has another meaning where it is a setting of a topic.
+    const config = CONFIG_OPTIONS.filter(
+      (option) => option === 'command-config' || option in (declaration.ignored ?? {}),
+    )
+      .map((option) => options.all(option).at(-1))
+      .find((path) => path !== undefined)
+    const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
+    return await run(withCommandConfig(context, config, given), options)
+  } catch (error) {
+    if (error instanceof ToolRefusal) {
+      context.error(`${error.message}\n`)
+      return 1
+    }
+    if (!(error instanceof ToolFailure)) throw error
+    if (error.isOutput) context.out(`${error.message}\n`)
+    else context.error(`${error.message}\n${declaration.name}.sh --help lists the options.\n`)
+    if (error.message.startsWith('zookeeper ')) context.error(INSTEAD_OF_ZOOKEEPER)
+    const hint = moreBrokers(error.message)
+    if (hint !== undefined) context.error(`${asTyped(hint, context.program)}\n`)
+    return 1
+  }
+}

@@ -1,0 +1,60 @@
+// The file in which `samsa learn` keeps a learner's progress. A browser keeps its storage by port,
+// and the port changes whenever 8092 is taken.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import path from 'node:path'
+import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
+import { NO_BOOKMARKS, readBookmarks } from '../../addons/lab/bookmarks.ts'
+import { endResponse, readBody } from '../../net/http-messages.ts'
+import type { CommandContext } from '../context.ts'
+
+const MOST_BOOKMARK_BYTES = 64 * 1024
+/** A foreign site that points its own name at this machine sends another Host. */
+const THIS_MACHINE = /^(localhost|127\.0\.0\.1)(:\d+)?$/
+
+/** undefined for a user without a home. */
+export function bookmarksFile({ environment }: CommandContext): string | undefined {
+  const { XDG_STATE_HOME, LOCALAPPDATA, HOME } = environment
+  const folder = XDG_STATE_HOME || LOCALAPPDATA || (HOME && path.join(HOME, '.local/state'))
+  return folder ? path.join(folder, 'samsa/lab.json') : undefined
+}
+
+/** After any answer but 200 and 204 the page relies on the browser's storage. */
+export function serveBookmarks(
+  { fs }: CommandContext,
+  file: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
+  const onDisk = (work: () => void): void => {
+    try {
+      work()
+    } catch (error) {
+      if (!codeOf(error)) throw error
+      response.writeHead(507).end()
+    }
+  }
+  if (!THIS_MACHINE.test(request.headers.host ?? '')) return void response.writeHead(403).end()
+  if (request.method !== 'PUT') {
+    return onDisk(() => {
+      const kept = readBookmarks(readFile(fs, file)?.toString() ?? '') ?? NO_BOOKMARKS
+      response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
+      response.end(JSON.stringify(kept))
+    })
+  }
+  const save = (body: Buffer | undefined): void => {
+    if (body === undefined) {
+      response.writeHead(413, { 'content-length': 0 }).flushHeaders()
+      return endResponse(response, '')
+    }
+    const bookmarks = readBookmarks(body.toString())
+    if (bookmarks === undefined) return void response.writeHead(400).end()
+    onDisk(() => {
+      makeDirectory(fs, path.dirname(file))
+      exchangeFile(fs, file, JSON.stringify(bookmarks))
+      response.writeHead(204).end()
+    })
+  }
+  void readBody(request, response, MOST_BOOKMARK_BYTES).then(save, () => response.destroy())
+}

@@ -1,0 +1,121 @@
+// `samsa learn`: the lab, a page in which a cluster runs. This process only hands out its
+// files and a teacher's lessons, or writes them into a folder for another web server.
+import { ownValue } from '../../../base/own-value.ts'
+import { spawn } from 'node:child_process'
+import path from 'node:path'
+import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type LibraryFile, readLibrary } from '../../addons/lab/library.ts'
+import { httpServer } from '../../net/http-server.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { builtFiles } from '../shared/built-files.ts'
+import { portNumber } from '../shared/configuration.ts'
+import { listenNear } from '../console/port.ts'
+import { type CommandContext, readText } from '../context.ts'
+import { browserOpener } from '../platform/spawn.ts'
+import { asTyped } from '../shared/hints.ts'
+import { bookmarksFile, serveBookmarks } from './bookmarks.ts'
+import { withOwnFiles } from './library.ts'
+
+export const learnDeclaration = {
+  name: 'learn',
+  summary: 'Opens the lab: lessons on Kafka with a cluster that runs in the browser.',
+  operands: ['[LESSON.md...]'],
+  options: {
+    port: {
+      type: 'string',
+      short: 'p',
+      value: 'N',
+      doc: 'Port of the page; 8092 or the next free.',
+    },
+    'no-open': { type: 'boolean', doc: 'Prints the address and leaves the browser alone.' },
+    site: {
+      type: 'string',
+      value: 'FOLDER',
+      doc: 'Writes the lab there, for any web server, and ends.',
+    },
+  },
+  examples: ['samsa learn', 'samsa learn my-lesson.md', 'samsa learn --site public/lab'],
+} as const satisfies CommandDeclaration
+
+const TYPES: Readonly<Record<string, string>> = {
+  'index.html': 'text/html; charset=utf-8',
+  'page.js': 'text/javascript; charset=utf-8',
+  'worker.js': 'text/javascript; charset=utf-8',
+  'page.css': 'text/css; charset=utf-8',
+  'lessons.json': 'application/json',
+}
+
+export async function learn(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(learnDeclaration, words)
+  const port = options.port === undefined ? undefined : portNumber('--port', options.port)
+  const built = JSON.parse(readText(context, builtFile('lessons.json'))) as LibraryFile
+  const library = withOwnFiles(context, built, operands)
+  if (options.site !== undefined) return writeSite(context, options.site, library)
+  const bookmarks = bookmarksFile(context)
+  // Commands in the lessons call this program as it was called.
+  const files = library.files.map(({ name, text }) => {
+    return { name, text: asTyped(text, context.program) }
+  })
+  const served = { ...library, files, keepsBookmarks: bookmarks !== undefined }
+  const server = httpServer(context, (request, response) => {
+    const file = (request.url ?? '/').replace(/^\/|\?.*$/g, '') || 'index.html'
+    if (file === 'bookmarks.json' && bookmarks !== undefined) {
+      return serveBookmarks(context, bookmarks, request, response)
+    }
+    const type = ownValue(TYPES, file)
+    const content = type === undefined ? undefined : contentOf(context, file, served)
+    if (type === undefined || content === undefined) response.writeHead(404).end()
+    else response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content)
+  })
+  const address = `http://localhost:${await listenNear(server, '127.0.0.1', port)}`
+  context.out(`lab  ${address}\n`)
+  if (!options['no-open'] && context.isInteractive === true) openBrowser(address)
+  await context.stopSignal()
+  server.close()
+  server.closeAllConnections()
+  return 0
+}
+
+function writeSite(context: CommandContext, folder: string, library: LibraryFile): number {
+  try {
+    makeDirectory(context.fs, path.resolve(folder))
+    for (const file of Object.keys(TYPES)) {
+      const content = contentOf(context, file, library)
+      if (content === undefined) throw usageFailure(`${builtFile(file)} is missing.`)
+      writeFile(context.fs, path.resolve(folder, file), content)
+    }
+  } catch (error) {
+    if (error instanceof StartFailure || !codeOf(error)) throw error
+    throw new StartFailure(`Cannot write the lab into ${folder}: ${codeOf(error)}.`, EXIT_FAILURE)
+  }
+  const { lessons } = readLibrary(library)
+  const first = encodeURIComponent(lessons[0]?.name ?? '')
+  context.out(
+    `${folder}: the lab with ${lessons.length} lessons\n` +
+      'Put the folder on a web server; a browser cannot run it from the disk.\n' +
+      `  a lesson  index.html?lesson=${first}\n` +
+      `  to print  index.html?lesson=${first}&handout\n` +
+      `  to embed  <iframe src="index.html?lesson=${first}&embed"\n` +
+      '              width="100%" height="600" allow="fullscreen"></iframe>\n',
+  )
+  return 0
+}
+
+function contentOf({ fs }: CommandContext, file: string, library: LibraryFile): Buffer | undefined {
+  if (file === 'lessons.json') return Buffer.from(JSON.stringify(library))
+  return readFile(fs, builtFile(file))
+}
+
+function builtFile(name: string): string {
+  return path.join(builtFiles(), 'pages/lab', name)
+}
+
+/** The address is printed as well, so it does no harm where there is no browser. */
+function openBrowser(address: string): void {
+  spawn(browserOpener(process.platform), [address], { stdio: 'ignore', detached: true })
+    .on('error', () => undefined)
+    .unref()
+}

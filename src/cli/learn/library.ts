@@ -1,0 +1,71 @@
+// The lessons of `samsa learn`: a teacher's files in front of those that came with the package.
+import path from 'node:path'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import {
+  isTranslation,
+  type LibraryFile,
+  type NamedText,
+  readLibrary,
+} from '../../addons/lab/library.ts'
+import { translate } from '../../addons/lab/translation.ts'
+import { type CommandContext, readText } from '../context.ts'
+
+interface OwnFile extends NamedText {
+  readonly path: string
+}
+
+/** Throws StartFailure for a file that cannot be read. Warns of steps that stay untranslated. */
+export function withOwnFiles(
+  context: CommandContext,
+  built: LibraryFile,
+  paths: readonly string[],
+): LibraryFile {
+  const read = (file: string): OwnFile => {
+    return { path: file, name: path.parse(file).name, text: readText(context, file) }
+  }
+  const named = [...new Set(paths.map((file) => path.normalize(file)))].map(read)
+  const books = named.filter(({ text }) => text.startsWith('language: '))
+  const lessons = named.filter((file) => !books.includes(file))
+  const beside = lessons
+    .flatMap((file) => filesBeside(context, file))
+    .filter((file) => named.every((one) => one.path !== file))
+    .map(read)
+    .filter((file) => isTranslation(file, lessons))
+  const own = [...lessons, ...beside]
+  const files = [...own, ...built.files]
+  const languages = [...books, ...(built.languages ?? [])]
+  const library = readLibrary({ ...built, files, languages })
+  for (const file of [...own, ...books]) {
+    const why = library.problems.find((problem) => problem.file === file)?.why
+    const kind = books.includes(file) ? 'phrase book' : 'lesson'
+    if (why) throw new StartFailure(`${file.path} is no ${kind}. ${why}`, EXIT_FAILURE)
+  }
+  for (const file of own.filter((one) => isTranslation(one, files))) {
+    const lesson = library.lessons.find(({ name }) => name === path.parse(file.name).name)
+    for (const part of lesson === undefined ? [] : translate(lesson, file.text).missing) {
+      context.error(`${file.path} lacks ${part}\n`)
+    }
+  }
+  return { ...built, files: files.map(withoutPath), languages: languages.map(withoutPath) }
+}
+
+/** mine.de.md and mine.fr.md for mine.md. */
+function filesBeside({ fs }: CommandContext, file: OwnFile): string[] {
+  const folder = path.dirname(file.path)
+  try {
+    return fs
+      .readdir(folder)
+      .filter((name) => name.startsWith(`${file.name}.`))
+      .filter((name) => /^\.[a-z]{2,3}(-[A-Z]{2})?\.md$/.test(name.slice(file.name.length)))
+      .map((name) => path.join(folder, name))
+  } catch (error) {
+    // A folder may hand out a file without listing its others.
+    if (!codeOf(error)) throw error
+    return []
+  }
+}
+
+function withoutPath({ name, text }: NamedText): NamedText {
+  return { name, text }
+}

@@ -1,0 +1,127 @@
+// The records of Samsa's own topics in words: what a commit, a group, a transaction or a record of
+// the metadata log says. Other topics hold what their producers put in.
+import { ownValue } from '../../../base/own-value.ts'
+import type { DecodedRecord } from '../../../protocol/records/index.ts'
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from '../../../protocol/state/blobs.ts'
+import * as control from '../../../protocol/state/control.ts'
+import {
+  type CoordinatorRecords,
+  decodeRecord,
+} from '../../../protocol/state/coordinator-record.ts'
+import { decodeMetadata } from '../../../protocol/state/metadata-record.ts'
+import {
+  groupRecords,
+  metadataRecords,
+  shareRecords,
+  txnRecords,
+} from '../../../protocol/state/index.ts'
+import { CONTROL_TYPES } from '../../../protocol/records/control.ts'
+import { decode } from '../../../protocol/schema/codec.ts'
+import type { Message } from '../../../protocol/schema/message.ts'
+import { decodeForward } from '../../../protocol/state/prefixed.ts'
+import { int16At, int32At } from '../../../protocol/records/int.ts'
+import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+
+/** What a record says, by the name of its type. */
+export interface Said {
+  readonly name: string
+  /** Of the schema; undefined where there is none. */
+  readonly version?: number
+  readonly key?: unknown
+  /** null: a tombstone. */
+  readonly value: unknown
+}
+
+const TABLES: Readonly<Record<string, CoordinatorRecords>> = {
+  __consumer_offsets: groupRecords,
+  __transaction_state: txnRecords,
+  __share_group_state: shareRecords,
+}
+
+export const METADATA_TOPIC = '__cluster_metadata'
+
+/** undefined: the topic's records have no meaning of ours. Bytes that should have one and do not
+ * are said to be so. */
+export function said(topic: string | undefined, record: DecodedRecord): Said | undefined {
+  if (topic === undefined) return undefined
+  const table = ownValue(TABLES, topic)
+  if (table === undefined && topic !== METADATA_TOPIC) return undefined
+  try {
+    return table === undefined ? metadata(record) : coordinator(table, record)
+  } catch (error) {
+    if (!(error instanceof MalformedFrame)) throw error
+    return { name: 'unreadable', value: error.message }
+  }
+}
+
+/** The record of a control batch. */
+export function saidByControl({ key, value }: DecodedRecord): Said {
+  const type = key === null || key.length < 4 ? -1 : int16At(key, 2)
+  const bytes = value ?? new Uint8Array(0)
+  if (type === CONTROL_TYPES.abort || type === CONTROL_TYPES.commit) {
+    const name = type === CONTROL_TYPES.abort ? 'abort' : 'commit'
+    const coordinatorEpoch = bytes.length < 6 ? undefined : int32At(bytes, 2)
+    return { name, value: { coordinatorEpoch } }
+  }
+  const known = CONTROL_MESSAGES.get(type)
+  if (known === undefined) return { name: `control type ${type}`, value: bytes }
+  try {
+    return { name: known.name, value: decode(known, 0, bytes) }
+  } catch (error) {
+    if (!(error instanceof MalformedFrame)) throw error
+    return { name: 'unreadable', value: error.message }
+  }
+}
+
+const CONTROL_MESSAGES: ReadonlyMap<number, Message> = new Map<number, Message>([
+  [CONTROL_TYPES.leaderChange, control.LeaderChangeMessage],
+  [CONTROL_TYPES.snapshotHeader, control.SnapshotHeaderRecord],
+  [CONTROL_TYPES.snapshotFooter, control.SnapshotFooterRecord],
+  [CONTROL_TYPES.kraftVersion, control.KRaftVersionRecord],
+  [CONTROL_TYPES.kraftVoters, control.VotersRecord],
+])
+
+function metadata({ value }: DecodedRecord): Said {
+  if (value === null) return { name: 'no value', value: null }
+  return decodeMetadata(metadataRecords, value)
+}
+
+function coordinator(table: CoordinatorRecords, { key, value }: DecodedRecord): Said {
+  if (key === null) return { name: 'no key', value }
+  const decoded = decodeRecord(table, key, value)
+  if (!('key' in decoded)) return { name: `unknown type ${decoded.type}`, value }
+  const { name, version } = decoded
+  const content = name === 'GroupMetadata' ? withMembers(decoded.value) : decoded.value
+  return { name, version, key: decoded.key, value: content }
+}
+
+interface Member {
+  readonly subscription: Uint8Array
+  readonly assignment: Uint8Array
+}
+
+/** What the members of a classic consumer group said and were given, decoded too. */
+function withMembers(value: unknown): unknown {
+  const group = value as { protocolType: string; members: readonly Member[] } | null
+  if (group === null || group.protocolType !== 'consumer') return group
+  return {
+    ...group,
+    members: group.members.map((member) => ({
+      ...member,
+      subscription: opened(ConsumerProtocolSubscription, member.subscription),
+      assignment: opened(ConsumerProtocolAssignment, member.assignment),
+    })),
+  }
+}
+
+function opened(message: Message, bytes: Uint8Array): unknown {
+  try {
+    return bytes.length === 0 ? null : decodeForward(message, bytes)
+  } catch (error) {
+    if (!(error instanceof MalformedFrame)) throw error
+    return bytes
+  }
+}

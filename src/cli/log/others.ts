@@ -1,0 +1,97 @@
+// What `samsa log dump` prints of files that hold no batches: producer snapshots, transaction
+// indexes, checkpoints and the other text files.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { nameOf } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { Finding } from '../../../storage/inspect/finding.ts'
+import { readSnapshot } from '../../../storage/inspect/snapshot-check.ts'
+import { linesOf } from '../../../storage/inspect/text-files.ts'
+import type { ProducerEntry } from '../../../storage/producers/producers.ts'
+import { SNAPSHOT_SUFFIX } from '../../../storage/segment/segment-file.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { LogRequest } from './command.ts'
+import { indexKindOf, printIndexFile } from './indexes.ts'
+import { type LinePrinter, json, right } from './print.ts'
+import { timeOf } from './time.ts'
+
+/** Text files of a log directory are small; whatever is not is none. */
+const MOST_TEXT_BYTES = 16 * 1024 * 1024
+
+export async function dumpOther(
+  request: LogRequest,
+  printer: LinePrinter,
+  path: string,
+): Promise<number> {
+  const { context, options } = request
+  if (indexKindOf(path) !== undefined) return printIndexFile(request, printer, path)
+  const bytes = contentOf(context.fs, path)
+  const isSnapshot = nameOf(path).endsWith(SNAPSHOT_SUFFIX)
+  const code = isSnapshot
+    ? printSnapshot(bytes, printer, options.json)
+    : printText(bytes, printer, options.json)
+  await printer.flush(true)
+  return code
+}
+
+function contentOf(fs: FileSystem, path: string): Buffer {
+  if ((fs.stat(path)?.size ?? 0) > MOST_TEXT_BYTES) {
+    throw usageFailure(`${path} is too large for a file of a log directory.`)
+  }
+  const bytes = readFile(fs, path)
+  if (bytes === undefined) throw usageFailure(`There is no ${path}.`)
+  return bytes
+}
+
+function printSnapshot(bytes: Buffer, printer: LinePrinter, isJson: boolean): number {
+  const faults: Omit<Finding, 'file'>[] = []
+  const entries = readSnapshot(bytes, (fault) => faults.push(fault))
+  for (const { position, what } of faults) {
+    if (isJson) printer.line(json({ kind: 'damage', position, what }))
+    else printer.line(`DAMAGE at byte ${position}: ${what}`)
+  }
+  if (entries === undefined) return 1
+  if (!isJson) printer.plain(SNAPSHOT_HEADINGS)
+  for (const entry of entries) printer.line(isJson ? producerJson(entry) : producerLine(entry))
+  return 0
+}
+
+const SNAPSHOT_HEADINGS =
+  '  producer/epoch  last sequence  last offset  last timestamp            coordinator epoch' +
+  '  open transaction'
+
+function producerLine(entry: ProducerEntry): string {
+  const batch = entry.batches.at(-1)
+  return [
+    right(`${entry.producerId}/${entry.epoch}`, 16),
+    right(batch?.lastSequence ?? 'none', 13),
+    right(batch?.lastOffset ?? 'none', 11),
+    timeOf(entry.lastTimestamp),
+    right(entry.coordinatorEpoch, 17),
+    entry.currentTxnFirstOffset === undefined ? '' : `from ${entry.currentTxnFirstOffset}`,
+  ]
+    .join('  ')
+    .trimEnd()
+}
+
+function producerJson(entry: ProducerEntry): string {
+  const batch = entry.batches.at(-1)
+  return json({
+    kind: 'producer',
+    producerId: entry.producerId,
+    epoch: entry.epoch,
+    lastSequence: batch?.lastSequence ?? -1,
+    lastOffset: batch?.lastOffset ?? -1,
+    offsetDelta: batch?.offsetDelta ?? 0,
+    timestamp: entry.lastTimestamp,
+    coordinatorEpoch: entry.coordinatorEpoch,
+    currentTxnFirstOffset: entry.currentTxnFirstOffset ?? -1,
+  })
+}
+
+/** As it stands there, each line with the byte at which it begins. */
+function printText(bytes: Buffer, printer: LinePrinter, isJson: boolean): number {
+  for (const { text, position } of linesOf(bytes)) {
+    printer.line(isJson ? json({ kind: 'line', position, text }) : `${right(position, 8)}  ${text}`)
+  }
+  return 0
+}

@@ -1,0 +1,119 @@
+// What a path on the command line of `samsa log` names: a data directory, a partition's directory
+// or one of their files.
+import { join, nameOf, parentOf, withoutTrailingSeparators } from '../../../storage/fs/path.ts'
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
+import { isRefusal } from '../../../storage/inspect/finding.ts'
+import { isDataDirectory } from '../../../storage/inspect/verify.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+
+export interface Place {
+  readonly kind: 'data directory' | 'partition' | 'file'
+  readonly path: string
+  /** The data directory, as far as the path tells. */
+  readonly dataDirectory: string
+  /** Names of the partitions that are wanted; of a data directory only. */
+  readonly partitions: readonly string[]
+  /** Not all partitions of the data directory are wanted. */
+  readonly isChosen: boolean
+}
+
+export interface Choice {
+  readonly topic: string | undefined
+  readonly partition: number | undefined
+}
+
+/** Throws StartFailure. */
+export function placeOf(fs: FileSystem, given: string, choice: Choice): Place {
+  const path = withoutTrailingSeparators(given)
+  const isChosen = choice.topic !== undefined || choice.partition !== undefined
+  try {
+    const found = fs.stat(path)
+    if (found === undefined) throw usageFailure(`There is no ${path}.`)
+    if (found.kind === 'directory') refuseWithoutLogs(fs, path)
+    const isData = found.kind === 'directory' && isDataDirectory(fs, path)
+    if (isChosen && !isData) {
+      throw usageFailure(`--topic and --partition choose from a data directory; ${path} is none.`)
+    }
+    if (!isData) return partOf(path, found.kind === 'directory' ? 'partition' : 'file')
+    const partitions = partitionsOf(fs, path, choice)
+    if (isChosen && partitions.length === 0) {
+      throw usageFailure(`${path} has no partition ${describe(choice)}.`)
+    }
+    return { kind: 'data directory', path, dataDirectory: path, partitions, isChosen }
+  } catch (error) {
+    const code = codeOf(error)
+    if (!isRefusal(code)) throw error
+    throw usageFailure(`Cannot read ${path}: ${code === 'EACCES' ? 'no permission' : code}.`)
+  }
+}
+
+/** Such a folder would count as sound. Names tell little: `disk-1` is one of a partition too. */
+function refuseWithoutLogs(fs: FileSystem, path: string): void {
+  const names = fs.readdir(path)
+  if (names.includes(META_PROPERTIES)) return
+  const inside = names
+    .map((name) => join(path, name))
+    .filter((each) => hasMetaProperties(fs, each))
+    .toSorted()
+  if (inside.length > 0) {
+    throw usageFailure(`${path} has no logs itself: name one of ${inside.join(', ')}.`)
+  }
+  const isPartition = topicOf(path) !== undefined || names.some((name) => OF_A_LOG.test(name))
+  if (isPartition || isDataDirectory(fs, path)) return
+  throw usageFailure(`${path} is neither a data directory nor a partition: it has no logs.`)
+}
+
+const OF_A_LOG = /^\d{20}[.-]|^partition\.metadata$/
+
+function hasMetaProperties(fs: FileSystem, path: string): boolean {
+  try {
+    return fs.stat(path)?.kind === 'directory' && fs.readdir(path).includes(META_PROPERTIES)
+  } catch (error) {
+    if (!isRefusal(codeOf(error))) throw error
+    return false
+  }
+}
+
+/** Of the partitions that are wanted; none where a file is named. */
+export function directoriesOf({ kind, path, partitions }: Place): string[] {
+  return kind === 'partition' ? [path] : partitions.map((name) => join(path, name))
+}
+
+/** The topic whose records a file or directory holds; undefined when the path does not say. */
+export function topicOf(directory: string): string | undefined {
+  return parsePartitionDirectory(nameOf(directory))?.topic
+}
+
+function partOf(path: string, kind: 'partition' | 'file'): Place {
+  const parent = parentOf(path)
+  const isInPartition = kind === 'file' && topicOf(parent) !== undefined
+  const dataDirectory = isInPartition ? parentOf(parent) : parent
+  return { kind, path, dataDirectory, partitions: [], isChosen: false }
+}
+
+/** By topic, then by number. */
+function partitionsOf(fs: FileSystem, path: string, { topic, partition }: Choice): string[] {
+  return fs
+    .readdir(path)
+    .flatMap((name) => {
+      const parsed = parsePartitionDirectory(name)
+      return parsed?.state === 'live' ? [{ name, ...parsed }] : []
+    })
+    .filter((one) => topic === undefined || one.topic === topic)
+    .filter((one) => partition === undefined || one.partition === partition)
+    .filter(({ name }) => fs.stat(join(path, name))?.kind === 'directory')
+    .sort((a, b) => compare(a.topic, b.topic) || a.partition - b.partition)
+    .map(({ name }) => name)
+}
+
+function describe({ topic, partition }: Choice): string {
+  const number = partition === undefined ? '' : `${partition} `
+  return topic === undefined ? String(partition) : `${number}of topic ${topic}`
+}
+
+function compare(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b)
+}

@@ -1,0 +1,152 @@
+// `samsa log repair`: says where a damaged log would be cut and what would be lost with that; with
+// --cut it cuts. The log itself does the cutting, as at a start with samsa.log.repair=true, of the
+// damaged partitions alone.
+import {
+  HIGH_WATERMARK_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  readOffsetCheckpoint,
+  RECOVERY_POINT_CHECKPOINT,
+  writeOffsetCheckpoint,
+} from '../../../storage/directory/checkpoint.ts'
+import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
+import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
+import type { DirectoryLock } from '../../../storage/fs/fs.ts'
+import { join, nameOf } from '../../../storage/fs/path.ts'
+import { type Loss, planCut } from '../../../storage/inspect/cut-plan.ts'
+import { Log } from '../../../storage/log/log.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { TailCache } from '../../../storage/segment/tail-cache.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { METADATA_DIRECTORY } from '../../broker/controller/format.ts'
+import { shellWord } from '../shared/hints.ts'
+import { directoriesOf } from './place.ts'
+import { grouped, json, LinePrinter, plural } from './print.ts'
+import type { LogRequest } from './command.ts'
+
+/** Settles with 0 when every log is whole now; with 1 when one is damaged still. */
+export async function repair(request: LogRequest): Promise<number> {
+  const { context, place, options } = request
+  const directories = directoriesOf(place).filter((path) => nameOf(path) !== METADATA_DIRECTORY)
+  if (directories.length === 0) {
+    throw usageFailure('samsa log repair cuts the logs of topics: name the directory of one.')
+  }
+  const lock = options.cut ? await locked(request) : undefined
+  try {
+    const printer = new LinePrinter(context)
+    let damaged = 0
+    for (const directory of directories) {
+      const syncedEnd = checkpointed(request, RECOVERY_POINT_CHECKPOINT, directory) ?? 0
+      const loss = planCut(context.fs, directory, syncedEnd)
+      if (loss === undefined) continue
+      damaged++
+      if (options.cut) cut(request, directory)
+      const row = { partition: nameOf(directory), ...loss, cut: options.cut }
+      printer.line(options.json ? json(row) : `${nameOf(directory)}: ${inWords(loss, options.cut)}`)
+      await printer.flush()
+    }
+    if (!options.json) printer.plain(conclusion(request, damaged))
+    await printer.flush(true)
+    return damaged === 0 || options.cut ? 0 : 1
+  } finally {
+    lock?.release()
+  }
+}
+
+async function locked({ context, place }: LogRequest): Promise<DirectoryLock> {
+  const lock = await context.fs.lock(place.dataDirectory)
+  if (lock !== undefined) return lock
+  throw new StartFailure(`A broker has ${place.dataDirectory} open: stop it first.`)
+}
+
+function inWords(loss: Loss, isCut: boolean): string {
+  const { file, position, why, endOffset, lostBytes, lostEnd, readableRecords } = loss
+  const [is, goes] = isCut ? ['was', 'were'] : ['would be', 'would be']
+  const first = lostEnd > endOffset ? `offset ${endOffset}` : 'no known offset'
+  const offsets = lostEnd > endOffset + 1 ? `offsets ${endOffset} to ${lostEnd - 1}` : first
+  const readable =
+    readableRecords === 0 ? 'none of it readable' : `${plural(readableRecords, 'record')} readable`
+  return (
+    `${why} at byte ${position} of ${nameOf(file)}\n` +
+    `  The log ${is} cut at offset ${endOffset}: ${grouped(lostBytes)} bytes behind that byte ` +
+    `${goes} lost, ${offsets}, ${readable}.`
+  )
+}
+
+function conclusion({ context, place, options }: LogRequest, damaged: number): string {
+  if (damaged === 0) return `${place.path}: no log is damaged, nothing was changed`
+  if (options.cut) return `\n${plural(damaged, 'log')} cut; the next start serves what is left.`
+  return `\nNothing was changed. Keep a copy, and cut with: ${context.program} log repair ${shellWord(place.path)} --cut`
+}
+
+function cut(request: LogRequest, directory: string): void {
+  const { context, place } = request
+  const { fs, clock, random } = context
+  const topicId = readPartitionMetadata(fs, directory)
+  try {
+    const log = Log.open({
+      fs,
+      directory,
+      clock,
+      random,
+      tail: new TailCache(TAIL_BYTES),
+      limits: LIMITS,
+      producerIdExpirationMs: Infinity,
+      cleanShutdown: false,
+      repair: true,
+      recoveryPoint: checkpointed(request, RECOVERY_POINT_CHECKPOINT, directory) ?? 0,
+      logStartOffset: checkpointed(request, LOG_START_OFFSET_CHECKPOINT, directory) ?? 0,
+      report: () => undefined,
+      ...(typeof topicId === 'string' ? { topicId } : {}),
+    })
+    log.close()
+    // A clean stop has promised more than there is now.
+    for (const name of [HIGH_WATERMARK_CHECKPOINT, RECOVERY_POINT_CHECKPOINT]) {
+      const path = join(place.dataDirectory, name)
+      const rows = readOffsetCheckpoint(fs, path)
+      if (rows === 'garbled') continue
+      const isOurs = isOf(directory)
+      writeOffsetCheckpoint(
+        fs,
+        path,
+        rows.map((row) =>
+          isOurs(row) ? { ...row, offset: Math.min(row.offset, log.logEndOffset) } : row,
+        ),
+      )
+    }
+  } catch (error) {
+    if (!(error instanceof LogFailure)) throw error
+    throw new StartFailure(`${nameOf(directory)} cannot be repaired: ${error.message}.`)
+  }
+}
+
+const TAIL_BYTES = 8 * 1024 * 1024
+
+/** Nothing is appended: of these only the distance of index entries matters. */
+const LIMITS = {
+  segmentBytes: 2 ** 31 - 1,
+  segmentMs: Infinity,
+  segmentJitterMs: 0,
+  segmentIndexBytes: 10 * 1024 * 1024,
+  indexIntervalBytes: 4096,
+  flushMessages: Infinity,
+  flushMs: Infinity,
+  fileDeleteDelayMs: 0,
+  preallocate: false,
+  deletes: true,
+  retentionBytes: Infinity,
+  retentionMs: Infinity,
+}
+
+function checkpointed(
+  { context, place }: LogRequest,
+  name: string,
+  directory: string,
+): number | undefined {
+  const rows = readOffsetCheckpoint(context.fs, join(place.dataDirectory, name))
+  return rows === 'garbled' ? undefined : rows.find(isOf(directory))?.offset
+}
+
+function isOf(directory: string): (row: { topic: string; partition: number }) => boolean {
+  const found = parsePartitionDirectory(nameOf(directory))
+  return ({ topic, partition }) => topic === found?.topic && partition === found.partition
+}

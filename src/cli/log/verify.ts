@@ -1,0 +1,143 @@
+// `samsa log verify`: what storage/inspect/verify.ts finds, in the order of files and bytes, and
+// what to do about it. Says one line when all is well.
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
+import type {
+  Finding,
+  PartitionOptions,
+  PartitionVerdict,
+  Remedy,
+} from '../../../storage/inspect/verify.ts'
+import { checkDataDirectory, checkPartition } from '../../../storage/inspect/verify.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { CLEAN_SHUTDOWN } from '../../../storage/directory/identity.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { LogRequest } from './command.ts'
+import { LinePrinter, grouped, json, plural, size } from './print.ts'
+
+const MOST_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+
+export async function verify(request: LogRequest): Promise<number> {
+  const { context, options } = request
+  if (request.place.kind === 'file') {
+    throw usageFailure(
+      'samsa log verify checks the files of a partition against each other: name its directory.',
+    )
+  }
+  const began = context.clock.monotonic()
+  const printer = new LinePrinter(context)
+  const sum = new Sum()
+  for (const part of partsOf(request)) {
+    if (part.verdict !== undefined) sum.partition(part.verdict)
+    for (const finding of part.findings) {
+      sum.finding(finding)
+      if (options.json) printer.line(json(finding))
+      else if (finding.severity !== 'note' || options.notes) printFinding(printer, request, finding)
+    }
+    await printer.flush()
+  }
+  const tookMs = context.clock.monotonic() - began
+  if (options.json) printer.line(json(sum.object(tookMs)))
+  else for (const line of sum.lines(request.place.path, tookMs, options.notes)) printer.plain(line)
+  await printer.flush(true)
+  return sum.isSound ? 0 : 1
+}
+
+interface Found {
+  readonly findings: readonly Finding[]
+  /** Of a partition. */
+  readonly verdict?: PartitionVerdict
+}
+
+function* partsOf(request: LogRequest): Generator<Found> {
+  const { context, place, options, isLive } = request
+  const deep = { codecs: new Codecs(), maxDecompressedBytes: MOST_DECOMPRESSED_BYTES }
+  const checks: PartitionOptions = { isLive, ...(options.deep ? { deep } : {}) }
+  if (place.kind === 'partition') {
+    const isClean = context.fs.stat(join(place.dataDirectory, CLEAN_SHUTDOWN)) !== undefined
+    const verdict = checkPartition(context.fs, place.path, { ...checks, isClean })
+    yield { findings: verdict.findings, verdict }
+    return
+  }
+  const wanted = new Set(place.partitions)
+  const isWanted = (topic: string, partition: number) => wanted.has(`${topic}-${partition}`)
+  const chosen = place.isChosen ? { isWanted } : {}
+  for (const part of checkDataDirectory(context.fs, place.path, { ...checks, ...chosen })) {
+    if (part.kind === 'directory') yield { findings: part.findings }
+    else yield { findings: part.verdict.findings, verdict: part.verdict }
+  }
+}
+
+function printFinding(printer: LinePrinter, { place }: LogRequest, finding: Finding): void {
+  const { file, position, severity, what } = finding
+  const prefix = join(place.path, '')
+  const name = file.startsWith(prefix) ? file.slice(prefix.length) : file
+  // Byte 0 may also stand for the file as a whole.
+  const isByte = position > 0 || (severity === 'error' && name.includes('.'))
+  const byte = isByte ? `, byte ${position}` : ''
+  printer.line(`${severity.padEnd(7)}  ${name}${byte}\n         ${what}`)
+}
+
+/** Counts, and what is to be done. */
+class Sum {
+  readonly #counts = { error: 0, warning: 0, note: 0 }
+  readonly #remedies = new Set<Remedy>()
+  readonly #totals = { partitions: 0, segments: 0, batches: 0, records: 0, bytes: 0 }
+  #damaged = 0
+
+  get isSound(): boolean {
+    return this.#counts.error + this.#counts.warning === 0
+  }
+
+  finding({ severity, remedy }: Finding): void {
+    this.#counts[severity]++
+    if (severity !== 'note') this.#remedies.add(remedy)
+  }
+
+  partition(verdict: PartitionVerdict): void {
+    this.#totals.partitions++
+    if (verdict.findings.some(({ severity }) => severity !== 'note')) this.#damaged++
+    for (const field of ['segments', 'batches', 'records', 'bytes'] as const) {
+      this.#totals[field] += verdict[field]
+    }
+  }
+
+  object(tookMs: number): object {
+    const { error: errors, warning: warnings, note: notes } = this.#counts
+    return { kind: 'summary', ...this.#totals, errors, warnings, notes, tookMs: Math.round(tookMs) }
+  }
+
+  lines(path: string, tookMs: number, areNotesShown: boolean): string[] {
+    const { error, warning, note } = this.#counts
+    const { partitions, segments, batches, records, bytes } = this.#totals
+    const seconds = Math.max(tookMs, 1) / 1000
+    const what = [plural(partitions, 'partition'), plural(segments, 'segment'), size(bytes)]
+    what.push(`${grouped(batches)} batches`, plural(records, 'record'))
+    const rate = bytes < 1_000_000 ? '' : `, ${size(bytes / seconds)}/s`
+    const lines = [`${path}: ${what.join(', ')} in ${seconds.toFixed(1)} s${rate}`]
+    const hidden = areNotesShown || note === 0 ? '' : ` (${plural(note, 'note')}: --notes)`
+    if (this.isSound) return [`${lines[0]}: all is sound${hidden}`]
+    const counts = [plural(error, 'error'), plural(warning, 'warning')].join(', ')
+    const where = partitions > 1 ? ` in ${this.#damaged} of ${grouped(partitions)} partitions` : ''
+    lines.push(`${counts}${where}${hidden}`)
+    for (const remedy of Object.keys(ADVICE) as Remedy[]) {
+      if (this.#remedies.has(remedy) && ADVICE[remedy] !== '') lines.push('', ADVICE[remedy])
+    }
+    return ['', ...lines]
+  }
+}
+
+const ADVICE: Readonly<Record<Remedy, string>> = {
+  restore:
+    'Where batches of a log or a metadata file are damaged, records are lost. Keep a copy of the\n' +
+    'directory, stop the broker, and restore the partition from a replica or a backup. Without one,\n' +
+    'cut the log there with samsa log repair, which first says what is lost with that: what is\n' +
+    'before the byte is served again.',
+  remove:
+    'Where an index, a snapshot of producers or a checkpoint is damaged, no record is: stop the\n' +
+    'broker and remove the file. The next start makes it anew from the log.',
+  rescan:
+    'Where a transaction index is damaged, stop the broker and remove .kafka_cleanshutdown and\n' +
+    'recovery-point-offset-checkpoint: the next start reads every batch and makes it anew.',
+  start: 'What else is named, the next start of the broker mends by itself.',
+  none: '',
+}

@@ -1,0 +1,203 @@
+// `samsa mirror`: a broker in this process, and a mirror that fills it from another cluster. Owns
+// the order of their start and end, and what people see of both.
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import type { BrokerParts } from '../../broker/broker.ts'
+import { type Client, connectClient } from '../../client/client.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { refuseUnsupported } from '../../config/supported.ts'
+import { MirrorMemory } from '../../addons/mirror/memory.ts'
+import { Mirror, type MirrorWishes } from '../../addons/mirror/mirror.ts'
+import { Source } from '../../addons/mirror/source.ts'
+import { createLogger, type Logger } from '../../../base/logger.ts'
+import { parseArguments } from '../arguments.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { loadConfiguration } from '../shared/configuration.ts'
+import { asSentence, bootstrapOf } from '../shared/connection.ts'
+import type { ConsoleDoor } from '../console/door.ts'
+import type { CommandContext } from '../context.ts'
+import { localAddress, shellWord } from '../shared/hints.ts'
+import { type MirrorArguments, mirrorDeclaration, wishesOf } from './options.ts'
+import { ProgressLines } from './progress.ts'
+import { type OwnBroker, ownBroker } from '../start/own-broker.ts'
+import { portToken } from '../shared/port-token.ts'
+import { telemetryOf } from '../start/console.ts'
+import { consoleOf, forClients, logOf, type RunningBroker } from '../start/command.ts'
+
+export { mirrorDeclaration }
+
+/** Makes the broker of the copy, and the way to it from this process. */
+export type LocalBroker = (
+  watch: (parts: BrokerParts) => void,
+) => Pick<OwnBroker, 'startBroker' | 'network'>
+
+interface Run {
+  readonly context: CommandContext
+  readonly options: MirrorArguments
+  readonly wishes: MirrorWishes
+  readonly config: BrokerConfig
+  readonly log: Logger
+  readonly source: Source
+  readonly memory: MirrorMemory
+}
+
+const CLIENT_ID = 'samsa-mirror'
+const DIRECTORY = './samsa-mirror'
+
+export async function mirror(
+  context: CommandContext,
+  words: readonly string[],
+  localBroker: LocalBroker = ownBroker,
+): Promise<number> {
+  const { options } = parseArguments(mirrorDeclaration, words)
+  if (options.from === undefined) {
+    throw usageFailure('samsa mirror needs --from HOST:PORT, a broker of the cluster to copy.')
+  }
+  const bootstrap = bootstrapOf(options.from, '--from')
+  const wishes = wishesOf(options)
+  const config = configurationOf(context, options)
+  const memory = new MirrorMemory(context.fs, options.memory ? undefined : config.metadataDirectory)
+  const { clock } = context
+  const log = createLogger({ format: options.json ? 'json' : 'text', clock, write: context.log })
+  const network = await withCommandConfig(context, options['command-config']).network()
+  let source: Source | undefined
+  // While the source cannot be reached nothing else may keep the process.
+  const awake = setInterval(() => undefined, 60_000)
+  try {
+    source = new Source(await connectClient({ network, clock, bootstrap, clientId: CLIENT_ID }))
+    const run = { context, options, wishes, config, log, source, memory }
+    return await withBroker(run, localBroker, await clusterIdOf(run))
+  } catch (error) {
+    if (error instanceof LogFailure)
+      throw new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
+    throw asSentence(error, bootstrap, 'check the address in --from')
+  } finally {
+    clearInterval(awake)
+    await source?.close()
+  }
+}
+
+function configurationOf(context: CommandContext, options: MirrorArguments): BrokerConfig {
+  const format = options.json ? ['samsa.log.format=json'] : []
+  const namesPlace = options.set.some((text) => /^log\.dirs?=/.test(text))
+  const config = loadConfiguration(context, undefined, {
+    // A single run is in nobody's way.
+    port: options.port ?? (options.once ? '0' : undefined),
+    'data-dir': options['data-dir'] ?? (namesPlace ? undefined : DIRECTORY),
+    set: ['samsa.log.level=warn', ...options.set, ...format],
+    'strict-config': false,
+  })
+  refuseUnsupported(config)
+  return config
+}
+
+async function clusterIdOf({ source, memory, config, options }: Run): Promise<string> {
+  const clusterId = (await source.metadata([])).clusterId ?? ''
+  if (memory.clusterId === undefined || memory.clusterId === clusterId) return clusterId
+  throw new StartFailure(
+    `${config.metadataDirectory} is a copy of the cluster ${memory.clusterId}, and ` +
+      `${options.from} is of ${clusterId}: choose another --data-dir.`,
+  )
+}
+
+async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string): Promise<number> {
+  const { context, options, wishes, config, memory } = run
+  const shown = { ...options, 'no-console': options['no-console'] || wishes.isOnce }
+  const ended = new AbortController()
+  void context.stopSignal().then(() => ended.abort('signal'))
+  let made: MirrorTarget | undefined
+  const here = localBroker((parts) => {
+    // Clients may come before the mirror has looked at the source.
+    made = new MirrorTarget(parts)
+    for (const name of memory.topics.keys()) if (wishes.topics.has(name)) made.guarded.add(name)
+  })
+  const broker = await here.startBroker({
+    config,
+    memory: options.memory,
+    log: logOf(context, config),
+    failed: () => ended.abort('failure'),
+    telemetry: telemetryOf(context, config, shown),
+  })
+  const target = made!
+  let local: Client | undefined
+  let console: ConsoleDoor | undefined
+  try {
+    await claim(run, target, clusterId)
+    const bootstrap = [forClients(config, broker)]
+    const { clock } = context
+    local = await connectClient({ network: here.network, clock, bootstrap, clientId: CLIENT_ID })
+    const token = portToken(config, context.random)
+    if (!wishes.isOnce) {
+      console = await consoleOf({ context, config, token }, options, broker, undefined)
+    }
+    const password = token?.isNew === true && console !== undefined ? token.text : undefined
+    announce(run, broker, { consolePort: console?.port, password })
+    return await copy(run, { target, local, ended: ended.signal })
+  } finally {
+    console?.close()
+    await local?.close()
+    await broker.stop()
+  }
+}
+
+/** The first run makes the directory that of a mirror. */
+async function claim(run: Run, target: MirrorTarget, clusterId: string): Promise<void> {
+  const { context, config, memory } = run
+  if (memory.clusterId === undefined && target.topicNames().length > 0) {
+    throw new StartFailure(
+      `${config.metadataDirectory} has topics and is no mirror: choose another --data-dir.`,
+    )
+  }
+  await target.separateProducerIds(context.random.float())
+  memory.clusterId = clusterId
+  memory.save()
+}
+
+function announce(
+  { context, options, config, log, memory, wishes }: Run,
+  { listeners, dataDirectory }: RunningBroker,
+  { consolePort, password }: { consolePort: number | undefined; password: string | undefined },
+): void {
+  const address = localAddress(config, listeners)
+  if (options.json) {
+    const source = { from: options.from, sourceClusterId: memory.clusterId }
+    return log.info('Ready', { ...source, address, dataDirectory, consolePort, token: password })
+  }
+  const rows = [
+    ['source', `${options.from}, cluster ${memory.clusterId}`],
+    ['copy', dataDirectory ?? 'in memory, gone when the mirror stops'],
+    ['listening', wishes.isOnce ? undefined : address],
+    ['console', consolePort === undefined ? undefined : `http://localhost:${consolePort}`],
+    ['password', password],
+  ] as const
+  const lines = rows.flatMap(([name, text]) => (text ? [`  ${name.padEnd(11)}${text}\n`] : []))
+  context.log(`\n${lines.join('')}\n`)
+}
+
+async function copy(
+  { context, options, wishes, config, log, source, memory }: Run,
+  { target, local, ended }: { target: MirrorTarget; local: Client; ended: AbortSignal },
+): Promise<number> {
+  const { clock } = context
+  const lines = new ProgressLines(clock, log, options.json)
+  const parts = { clock, log, source, target, local, memory }
+  const running = new Mirror({ ...wishes, ...parts, progressed: (now) => lines.progressed(now) })
+  if (ended.aborted) running.stop()
+  ended.addEventListener('abort', () => running.stop())
+  const progress = await running.run()
+  const isWhole = wishes.isOnce && progress.hasArrived
+  lines.sum(isWhole ? 'Copied' : 'Stopped', progress)
+  if (ended.reason === 'failure') return EXIT_FAILURE
+  if (!options.json && !options.memory) {
+    const directory = shellWord(config.metadataDirectory)
+    context.log(`\nTo use the copy, and write to it:\n  ${context.program} start -d ${directory}\n`)
+  }
+  if (!wishes.isOnce) return 0
+  if (!isWhole) throw new StartFailure('The copy is not whole: the same command goes on.')
+  const [first, ...others] = progress.leftOut
+  if (first === undefined) return 0
+  throw new StartFailure(
+    others.length === 0 ? `${first}.` : `${others.length + 1} topics are not copied.`,
+  )
+}

@@ -1,0 +1,67 @@
+// What `samsa mirror` says of its progress: a line every two seconds until it has caught up, then
+// one a minute while records come, and one when it begins and ceases to wait.
+import type { Clock } from '../../../base/clock.ts'
+import type { Progress } from '../../addons/mirror/mirror.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { grouped, plural, size } from '../log/print.ts'
+
+const COPYING_MS = 2000
+const FOLLOWING_MS = 60_000
+/** Leaders that move are no news. */
+const WAITING_MS = 3000
+
+export class ProgressLines {
+  readonly #clock: Clock
+  readonly #log: Logger
+  readonly #isJson: boolean
+  #last: { readonly at: number; readonly bytes: number; readonly hasArrived: boolean }
+  #waiting: { readonly since: number; isTold: boolean } | undefined
+
+  constructor(clock: Clock, log: Logger, isJson: boolean) {
+    this.#clock = clock
+    this.#log = log
+    this.#isJson = isJson
+    this.#last = { at: clock.monotonic(), bytes: 0, hasArrived: false }
+  }
+
+  progressed(progress: Progress): void {
+    const { records, bytes, lag, hasArrived } = progress
+    const now = this.#clock.monotonic()
+    this.#tellOfWaiting(progress, now)
+    const last = this.#last
+    const isDue = now - last.at >= (hasArrived ? FOLLOWING_MS : COPYING_MS) && bytes > last.bytes
+    if (hasArrived && !last.hasArrived) this.sum('Caught up', progress)
+    else if (isDue) {
+      const rate = size(Math.round(((bytes - last.bytes) * 1000) / (now - last.at)))
+      const percent = Math.floor((100 * records) / Math.max(1, records + lag))
+      const what = `${plural(records, 'record')}, ${size(bytes)}`
+      if (hasArrived) this.#say('Following', `${what}, ${grouped(lag)} behind`, progress)
+      else this.#say('Copying', `${percent}%, ${what}, ${rate}/s`, progress)
+    } else return
+    this.#last = { at: now, bytes, hasArrived }
+  }
+
+  sum(event: string, progress: Progress): void {
+    const { topics, records, bytes, groups } = progress
+    const counts = [plural(topics, 'topic'), plural(records, 'record'), size(bytes)]
+    this.#say(event, [...counts, plural(groups, 'group')].join(', '), progress)
+  }
+
+  #tellOfWaiting({ waitsFor }: Progress, now: number): void {
+    if (waitsFor === undefined) {
+      if (this.#waiting?.isTold === true) this.#log.info('The mirror goes on')
+      this.#waiting = undefined
+      return
+    }
+    this.#waiting ??= { since: now, isTold: false }
+    if (this.#waiting.isTold || now - this.#waiting.since < WAITING_MS) return
+    this.#waiting.isTold = true
+    this.#log.warn(`The mirror waits: ${waitsFor}`)
+  }
+
+  #say(event: string, text: string, progress: Progress): void {
+    const { topics, partitions, groups, records, bytes, lag } = progress
+    if (this.#isJson) this.#log.info(event, { topics, partitions, groups, records, bytes, lag })
+    else this.#log.info(`${event}: ${text}`)
+  }
+}

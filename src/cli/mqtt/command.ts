@@ -1,0 +1,170 @@
+// `samsa mqtt`: carries messages between an MQTT broker and Kafka until it is stopped.
+import { type BridgeOptions, startBridge } from '../../addons/mqtt/bridge.ts'
+import type { WebPlace } from '../../addons/mqtt/web-handshake.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Address } from '../../net/network.ts'
+import { tlsNetwork } from '../../net/tls-network.ts'
+import { createLogger } from '../../../base/logger.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
+import { type CommandContext, latestText, readText } from '../context.ts'
+import { ROUTE_OPTIONS } from './options.ts'
+import { deadLetterTopicOf, routesOf } from './routes.ts'
+
+export const mqttDeclaration = {
+  name: 'mqtt',
+  summary: 'Carries messages between an MQTT broker and Kafka.',
+  operands: [],
+  options: {
+    connect: {
+      type: 'string',
+      short: 'c',
+      value: 'URL',
+      doc: 'The MQTT broker: mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts://, or ws:// and wss:// with a path; mqtt://localhost without it.',
+    },
+    'ca-file': {
+      type: 'string',
+      value: 'FILE',
+      doc: 'Certificates (PEM) that mqtts:// and wss:// trust, in place of the usual ones.',
+    },
+    ...ROUTE_OPTIONS,
+    ...CONNECTION_OPTIONS,
+    'client-id': {
+      type: 'string',
+      value: 'ID',
+      doc: 'Names the session at the MQTT broker and the group in Kafka; samsa-mqtt without it.',
+    },
+    'mqtt-version': {
+      type: 'string',
+      value: 'VERSION',
+      doc: '3.1.1 or 5; without it 5 where the MQTT broker speaks it.',
+    },
+    json: { type: 'boolean', doc: 'Prints the log as JSON lines.' },
+  },
+  examples: [
+    "samsa mqtt --connect mqtt://localhost --route 'vehicles/+/obd => obd key={1}'",
+    "samsa mqtt --route 'devices/{key}/cmd <= commands'",
+    'MQTT_PASSWORD=secret samsa mqtt -c mqtt://ann@broker:1883 --routes routes.txt',
+  ],
+} as const satisfies CommandDeclaration
+
+export async function mqtt(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options } = parseArguments(mqttDeclaration, words)
+  const { isSecure, place, ...remote } = parseMqttUrl(
+    options.connect ?? 'mqtt://localhost',
+    context.environment,
+  )
+  const caFile = options['ca-file']
+  const ca =
+    caFile === undefined ? {} : { ca: latestText(context, caFile, readText(context, caFile)) }
+  if (caFile !== undefined && !isSecure) {
+    throw usageFailure(
+      '--ca-file needs --connect mqtts://HOST or wss://HOST, a connection over TLS.',
+    )
+  }
+  const version = versionOf(options['mqtt-version'])
+  const routes = routesOf(context, options)
+  const deadLetterTopic = deadLetterTopicOf(options)
+  const bootstrap = bootstrapOf(options['bootstrap-server'])
+  const format = options.json ? 'json' : 'text'
+  const log = createLogger({ level: 'info', format, clock: context.clock, write: context.out })
+  const network = await context.network()
+  const toKafka = await withCommandConfig(context, options['command-config']).network()
+  const stopSignal = context.stopSignal()
+  for (const { text } of routes) log.info(`Route ${text}`)
+  let fail: (sentence: string) => void
+  const failure = new Promise<StartFailure>((resolve) => {
+    fail = (sentence) => resolve(new StartFailure(sentence, EXIT_FAILURE))
+  })
+  const bridge = startBridge({
+    network: toKafka,
+    clock: context.clock,
+    bootstrap,
+    routes,
+    deadLetterTopic,
+    say: (level, message, facts) => log[level](message, facts),
+    mqtt: {
+      network: isSecure ? tlsNetwork(ca) : network,
+      clientId: options['client-id'] ?? 'samsa-mqtt',
+      version,
+      webSocket: place && { ...place, random: context.random },
+      ...remote,
+    },
+    failed: (sentence) => fail(sentence),
+  })
+  // While neither broker can be reached nothing else keeps the process.
+  const awake = setInterval(() => undefined, 60_000)
+  try {
+    const end = await Promise.race([stopSignal, failure])
+    await bridge.stop()
+    if (end instanceof StartFailure) throw end
+    return 0
+  } finally {
+    clearInterval(awake)
+  }
+}
+
+function versionOf(text: string | undefined): BridgeOptions['mqtt']['version'] {
+  if (text === undefined) return undefined
+  if (text === '3.1.1' || text === '5') return text === '5' ? 5 : 4
+  throw usageFailure(`--mqtt-version is '${text}': allowed is 3.1.1 or 5.`)
+}
+
+const SECURE: readonly string[] = ['mqtts:', 'ssl:', 'tls:', 'wss:']
+const DEFAULT_PORTS: Readonly<Record<string, number>> = {
+  'mqtt:': 1883,
+  'tcp:': 1883,
+  'mqtts:': 8883,
+  'ssl:': 8883,
+  'tls:': 8883,
+  'ws:': 80,
+  'wss:': 443,
+}
+
+interface Remote {
+  readonly address: Address
+  readonly isSecure: boolean
+  /** Of a WebSocket. */
+  readonly place: WebPlace | undefined
+  readonly username?: string
+  readonly password?: string
+}
+
+/** No message of this function repeats the URL, which may hold a password. */
+function parseMqttUrl(text: string, environment: CommandContext['environment']): Remote {
+  const allowed =
+    'allowed is mqtt://[USER:PASSWORD@]HOST[:PORT], mqtts:// for TLS, or ws:// and wss://.'
+  let url: URL
+  try {
+    url = new URL(text.includes('://') ? text : `mqtt://${text}`)
+  } catch {
+    throw usageFailure(`--connect is no URL: ${allowed}`)
+  }
+  const isSecure = SECURE.includes(url.protocol)
+  const isWeb = url.protocol.startsWith('ws')
+  const defaultPort = DEFAULT_PORTS[url.protocol]
+  if (defaultPort === undefined) {
+    throw usageFailure(`--connect begins with ${url.protocol}//: ${allowed}`)
+  }
+  const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
+  if (host === '' || (!isWeb && !/^\/?$/.test(url.pathname)) || url.port === '0') {
+    throw usageFailure(`--connect names no MQTT broker: ${allowed}`)
+  }
+  const password = url.password === '' ? environment['MQTT_PASSWORD'] : decode(url.password)
+  return {
+    address: { host, port: Number(url.port || defaultPort) },
+    isSecure,
+    place: isWeb ? { host: url.host, path: url.pathname + url.search } : undefined,
+    ...(url.username === '' ? {} : { username: decode(url.username) }),
+    ...(url.username === '' || password === undefined ? {} : { password }),
+  }
+}
+
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}

@@ -1,0 +1,42 @@
+// The options that say which MQTT messages become which records, for `samsa mqtt` and `samsa
+// start`.
+import { pushAll } from '../../../base/arrays.ts'
+import {
+  type AnyRoute,
+  BadRoute,
+  DEFAULT_ROUTE,
+  parseAnyRoute,
+  parseRoute,
+  parseRouteFile,
+  refusesMessages,
+} from '../../addons/mqtt/routes.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { type CommandContext, readText } from '../context.ts'
+import { DEFAULT_DEAD_LETTER_TOPIC } from './options.ts'
+
+export interface RouteOptions {
+  readonly route: readonly string[]
+  readonly routes: string | undefined
+  readonly 'dead-letter-topic': string | undefined
+}
+
+/** The routes of the command line, then those of the file. Throws StartFailure. */
+export function routesOf(context: CommandContext, options: RouteOptions): AnyRoute[] {
+  try {
+    const routes = options.route.map((text) => parseAnyRoute(text, '--route'))
+    if (options.routes !== undefined) {
+      pushAll(routes, parseRouteFile(readText(context, options.routes), options.routes))
+      if (routes.length === 0) throw usageFailure(`There is no route in ${options.routes}.`)
+    }
+    return routes.length === 0 ? [parseRoute(DEFAULT_ROUTE, 'default')] : routes
+  } catch (error) {
+    throw error instanceof BadRoute ? usageFailure(error.message) : error
+  }
+}
+
+export function deadLetterTopicOf(options: RouteOptions): string {
+  const topic = options['dead-letter-topic'] ?? DEFAULT_DEAD_LETTER_TOPIC
+  const refusal = refusesMessages(topic)
+  if (refusal === undefined) return topic
+  throw usageFailure(`--dead-letter-topic is '${topic}': that ${refusal}.`)
+}

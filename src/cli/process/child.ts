@@ -1,0 +1,43 @@
+// Another program on the terminal of this one: it gets the signals, and its end is ours.
+import type { ChildProcess } from 'node:child_process'
+import { constants } from 'node:os'
+import process from 'node:process'
+import tty from 'node:tty'
+import { isError } from '../../../base/built-in-types.ts'
+import type { Environment } from '../../config/environment.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import { forwardSignals, signalChild } from '../platform/signals.ts'
+import { commandSpawner } from '../platform/spawn.ts'
+
+/** As shells say it. */
+const EXIT_NOT_FOUND = 127
+const EXIT_SIGNAL = 128
+
+/** Settles with its exit code, as a shell gives it. Rejects with StartFailure. */
+export async function runProgram(
+  words: readonly string[],
+  environment: Environment,
+  platform = process.platform,
+): Promise<number> {
+  const spawn = await commandSpawner(platform)
+  const failure = (error: NodeJS.ErrnoException): StartFailure => {
+    const why = error.code === 'ENOENT' ? 'there is no such program' : error.message
+    return new StartFailure(`Cannot run ${words[0]}: ${why}.`, EXIT_NOT_FOUND)
+  }
+  let child: ChildProcess
+  try {
+    child = spawn(words, { stdio: 'inherit', env: environment })
+  } catch (error) {
+    throw isError(error) ? failure(error) : error
+  }
+  const stopForwarding = forwardSignals(platform, process, {
+    isOnTerminal: tty.isatty(0),
+    signal: (name) => signalChild(child, name),
+  })
+  return new Promise<number>((resolve, reject) => {
+    child.once('error', (error) => reject(failure(error)))
+    child.once('close', (code, signal) => {
+      resolve(code ?? EXIT_SIGNAL + (signal === null ? 0 : constants.signals[signal]))
+    })
+  }).finally(stopForwarding)
+}

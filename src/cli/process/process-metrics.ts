@@ -1,0 +1,95 @@
+// The figures of this process under the names that a JVM with Kafka has in Prometheus. Counted from
+// the first question on.
+import { readFileSync } from 'node:fs'
+import { constants, performance, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
+import process from 'node:process'
+import { getHeapStatistics } from 'node:v8'
+import { counter, gauge } from '../../telemetry/families.ts'
+import type { MetricFamily, Sample } from '../../telemetry/report.ts'
+
+const KINDS: Readonly<Record<number, string>> = {
+  [constants.NODE_PERFORMANCE_GC_MINOR]: 'young',
+  [constants.NODE_PERFORMANCE_GC_MAJOR]: 'old',
+  [constants.NODE_PERFORMANCE_GC_INCREMENTAL]: 'incremental',
+  [constants.NODE_PERFORMANCE_GC_WEAKCB]: 'weak',
+}
+
+interface Collections {
+  count: number
+  seconds: number
+}
+
+let collections: Map<string, Collections> | undefined
+let before = performance.eventLoopUtilization()
+
+export function processMetrics(): MetricFamily[] {
+  const { heapUsed, rss } = process.memoryUsage()
+  const { user, system } = process.cpuUsage()
+  const gc = [...(collections ??= watchCollections())]
+  const now = performance.eventLoopUtilization()
+  const idle = 1 - performance.eventLoopUtilization(now, before).utilization
+  before = now
+  const disk = diskBytes()
+  return [
+    counter('process_cpu_seconds_total', 'CPU of this process', [[{}, (user + system) / 1e6]]),
+    gauge('jvm_memory_used_bytes', 'Memory of this process: V8 in place of a JVM', [
+      [{ area: 'heap' }, heapUsed],
+      [{ area: 'nonheap' }, Math.max(0, rss - heapUsed)],
+    ]),
+    gauge('jvm_memory_bytes_max', 'The largest heap', [
+      [{ area: 'heap' }, getHeapStatistics().heap_size_limit],
+    ]),
+    counter(
+      'jvm_gc_collection_seconds_sum',
+      'Time of garbage collections',
+      gc.map(([kind, { seconds }]): Sample => [{ gc: kind }, seconds]),
+    ),
+    counter(
+      'jvm_gc_collection_seconds_count',
+      'Garbage collections',
+      gc.map(([kind, { count }]): Sample => [{ gc: kind }, count]),
+    ),
+    ...IDLE.map((name) => gauge(name, 'Share of the time without work', [[{}, idle]])),
+    ...disk.map(([way, bytes]) =>
+      counter(`kafka_server_kafkaserver_linux_disk_${way}_bytes`, 'Disk of this process', [
+        [{}, bytes],
+      ]),
+    ),
+  ]
+}
+
+/** One thread does the work of both kinds of Kafka's. */
+const IDLE = [
+  'kafka_network_socketserver_networkprocessoravgidlepercent',
+  'kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_oneminuterate',
+]
+
+function watchCollections(): Map<string, Collections> {
+  const found = new Map<string, Collections>(
+    Object.values(KINDS).map((kind) => [kind, { count: 0, seconds: 0 }]),
+  )
+  const observer = new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { duration, detail } = entry as PerformanceEntry & { readonly detail: unknown }
+      const { kind } = detail as { readonly kind: number }
+      const of = found.get(KINDS[kind] ?? '')
+      if (of === undefined) continue
+      of.count++
+      of.seconds += duration / 1000
+    }
+  })
+  observer.observe({ entryTypes: ['gc'] })
+  return found
+}
+
+/** [] where the system does not tell. */
+function diskBytes(): (readonly [way: 'read' | 'write', bytes: number])[] {
+  try {
+    const text = readFileSync('/proc/self/io', 'utf8')
+    return (['read', 'write'] as const).map((way) => {
+      return [way, Number(new RegExp(`^${way}_bytes: (\\d+)$`, 'm').exec(text)?.[1])]
+    })
+  } catch {
+    return []
+  }
+}

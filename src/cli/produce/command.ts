@@ -1,0 +1,220 @@
+// `samsa produce TOPIC`: each line of standard input becomes a record. A part of the input is sent
+// as soon as it is there, so a person typing sees each line arrive; the next part is read when the
+// brokers have it, so a large file needs no memory. A line that is refused is named, and costs the
+// others nothing; a broker that is away is waited for.
+import { isError } from '../../../base/built-in-types.ts'
+import type { Alarm, Clock } from '../../../base/clock.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
+import {
+  type Client,
+  ClientError,
+  hasCode,
+  isOfOneRecord,
+  Producer,
+  type ProducerOptions,
+  type ProducerRecord,
+} from '../../client/index.ts'
+import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import type { CommandContext } from '../context.ts'
+import { Lines } from '../shared/lines.ts'
+import { recordWriter, WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { utf8Input } from '../shared/text-input.ts'
+
+export const produceDeclaration = {
+  name: 'produce',
+  summary: 'Sends each line of standard input as a record.',
+  operands: ['TOPIC'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    'key-separator': {
+      type: 'string',
+      short: 'k',
+      value: 'TEXT',
+      doc: 'What stands before it in a line is the key; a line without it has none.',
+    },
+    partition: { type: 'string', value: 'N', doc: 'Sends everything to this partition.' },
+    compression: { type: 'string', value: 'CODEC', doc: 'none, gzip, snappy, lz4 or zstd.' },
+    acks: { type: 'string', value: 'N', doc: 'all (default), 1 or 0.' },
+    ...WRITING_OPTIONS,
+  },
+  examples: [
+    'echo hello | samsa produce greetings',
+    'samsa produce orders -k : < orders.txt',
+    'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
+  ],
+} as const satisfies CommandDeclaration
+
+type Options = Arguments<typeof produceDeclaration>['options']
+
+export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(produceDeclaration, words)
+  const topic = operands[0]!
+  const recordOf = recordMaker(options, context.clock)
+  const sending = {
+    acks: acksOf(options.acks),
+    compression: compressionOf(options.compression),
+    codecs: new Codecs(),
+  }
+  return withClient(
+    withCommandConfig(context, options['command-config']),
+    options['bootstrap-server'],
+    async (client: Client) => {
+      const encode = await recordWriter(context, options, topic)
+      const toRecord = (line: Uint8Array) => encode(recordOf(line))
+      const lines = new Lines()
+      const sender = new Sender(context, client, topic, sending)
+      if (context.isInteractive) {
+        context.error(`Each line that you type is sent to ${topic}; Ctrl-D ends this.\n`)
+      }
+      try {
+        for await (const chunk of utf8Input(context.input())) {
+          await sender.send(lines.take(chunk).map(toRecord))
+        }
+        await sender.send(lines.end().map(toRecord))
+      } finally {
+        sender.finish()
+      }
+      return sender.refused === 0 ? 0 : EXIT_FAILURE
+    },
+  )
+}
+
+/** How long a broker may be away before the command gives up: Kafka's delivery.timeout.ms. */
+const PATIENCE_MS = 120_000
+const MOST_NAMED_LINES = 10
+
+class Sender {
+  /** Lines that no broker takes, or that do not fit their schema. */
+  refused = 0
+  readonly #context: CommandContext
+  readonly #client: Client
+  readonly #topic: string
+  readonly #producer: Producer
+  #sent = 0
+  #line = 0
+  #patience: Alarm | undefined
+  /** Why nothing more can be sent, and the first line that was not. */
+  #failure: Error | undefined
+  #lostFrom = Infinity
+
+  constructor(
+    context: CommandContext,
+    client: Client,
+    topic: string,
+    sending: Omit<ProducerOptions, 'client' | 'trouble'>,
+  ) {
+    this.#context = context
+    this.#client = client
+    this.#topic = topic
+    const trouble = (error: Error | null): void => this.#troubled(error)
+    this.#producer = new Producer({ client, ...sending, trouble })
+  }
+
+  /** Settles when each record has arrived or is refused; rejects when no more can be sent. */
+  async send(records: readonly (ProducerRecord | Error | undefined)[]): Promise<void> {
+    if (records.length === 0) return
+    await new Promise<void>((resolve) => {
+      let left = records.length
+      for (const record of records) {
+        const line = ++this.#line
+        if (isError(record)) this.#refuse(line, record)
+        if (record === undefined || isError(record)) {
+          if (--left === 0) resolve()
+          continue
+        }
+        this.#producer.send(this.#topic, record, (error) => {
+          this.#told(line, error)
+          if (--left === 0) resolve()
+        })
+      }
+    })
+    if (this.#failure !== undefined) throw this.#failure
+  }
+
+  finish(): void {
+    this.#patience?.cancel()
+    this.#producer.close()
+    const { refused } = this
+    const more =
+      refused > MOST_NAMED_LINES ? `${refused - MOST_NAMED_LINES} more were refused; ` : ''
+    const records = this.#sent === 1 ? 'record' : 'records'
+    const lost = this.#failure && `, line ${this.#lostFrom} is the first that was not`
+    this.#context.error(`${more}${this.#sent} ${records} sent to ${this.#topic}${lost ?? ''}\n`)
+  }
+
+  #told(line: number, error: Error | null): void {
+    if (error === null) this.#sent++
+    else if (!isOfOneRecord(error)) {
+      this.#failure ??= error
+      this.#lostFrom = Math.min(this.#lostFrom, line)
+    } else this.#refuse(line, error)
+  }
+
+  #refuse(line: number, error: Error): void {
+    if (++this.refused > MOST_NAMED_LINES) return
+    this.#context.error(`samsa: line ${line} was not sent: ${error.message}\n`)
+  }
+
+  #troubled(error: Error | null): void {
+    if (error === null) {
+      this.#patience?.cancel()
+      this.#patience = undefined
+      return
+    }
+    if (hasCode(error, errors.THROTTLING_QUOTA_EXCEEDED)) {
+      // The broker has said how long it takes, so this wait does not count towards the timeout.
+      this.#troubled(null)
+      this.#context.error(`samsa: ${error.message}; waiting\n`)
+      return
+    }
+    // Where the address of another broker is right, this one is more likely down than misnamed.
+    const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
+    if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
+    if (this.#patience !== undefined || this.#failure !== undefined) return
+    this.#context.error(`samsa: ${error.message}; trying again\n`)
+    const { clock } = this.#context
+    this.#patience = clock.at(clock.monotonic() + PATIENCE_MS, () => this.#giveUp(error))
+  }
+
+  #giveUp(error: Error): void {
+    this.#failure ??= error
+    this.#producer.close()
+  }
+}
+
+function recordMaker(options: Options, clock: Clock): (line: Uint8Array) => ProducerRecord {
+  const separator = Buffer.from(options['key-separator'] ?? '')
+  const place = options.partition === undefined ? {} : { partition: partitionOf(options.partition) }
+  return (line) => {
+    const timestamp = clock.now()
+    const at =
+      separator.length === 0
+        ? -1
+        : Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator)
+    if (at < 0) return { timestamp, key: null, value: line, ...place }
+    const value = line.subarray(at + separator.length)
+    return { timestamp, key: line.subarray(0, at), value, ...place }
+  }
+}
+
+function partitionOf(text: string): number {
+  if (/^\d{1,9}$/.test(text)) return Number(text)
+  throw usageFailure(`--partition is '${text}': allowed is a whole number from 0.`)
+}
+
+function acksOf(text: string | undefined): -1 | 0 | 1 {
+  if (text === undefined || text === 'all' || text === '-1') return -1
+  if (text === '0' || text === '1') return text === '0' ? 0 : 1
+  throw usageFailure(`--acks is '${text}': allowed is all, 1 or 0.`)
+}
+
+function compressionOf(text: string | undefined): CompressionType {
+  const known: readonly string[] = COMPRESSION_TYPES
+  if (text === undefined) return 'none'
+  if (known.includes(text)) return text as CompressionType
+  throw usageFailure(`--compression is '${text}': allowed is ${known.join(', ')}.`)
+}

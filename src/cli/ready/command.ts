@@ -1,0 +1,114 @@
+// `samsa ready`: whether a broker answers, for health checks and for scripts that start one and go
+// on.
+import type { Client } from '../../client/index.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
+import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import type { CommandContext } from '../context.ts'
+import { localAddress } from '../shared/hints.ts'
+
+export const readyDeclaration = {
+  name: 'ready',
+  summary: 'Ends with exit code 0 when a broker takes requests, else with 1.',
+  operands: ['[server.properties]'],
+  options: {
+    'bootstrap-server': {
+      ...CONNECTION_OPTIONS['bootstrap-server'],
+      doc: 'The broker to ask; the one that this file and environment configure where nothing is given.',
+    },
+    'command-config': CONNECTION_OPTIONS['command-config'],
+    port: { ...CONFIGURATION_OPTIONS.port, doc: 'The --port that the broker was started with' },
+    set: { ...CONFIGURATION_OPTIONS.set, doc: 'A --set that the broker was started with' },
+    override: {
+      ...CONFIGURATION_OPTIONS.override,
+      doc: 'An --override that the broker was started with',
+    },
+    brokers: { type: 'string', value: 'N', doc: 'Require at least N live brokers (default: 1)' },
+    wait: { type: 'string', short: 'w', value: 'SECONDS', doc: 'How long to go on asking; 0.' },
+  },
+  examples: ['samsa ready --wait 30 && npm test'],
+} as const satisfies CommandDeclaration
+
+const RETRY_MS = 200
+
+export async function ready(context: CommandContext, words: readonly string[]): Promise<number> {
+  const { options, operands } = parseArguments(readyDeclaration, words)
+  const seconds = secondsOf(options.wait ?? '0')
+  const minBrokers = brokerCountOf(options.brokers ?? '1')
+  const asked =
+    options['bootstrap-server'] === undefined
+      ? await configured(context, operands[0], options)
+      : {
+          servers: options['bootstrap-server'],
+          context: withCommandConfig(context, options['command-config']),
+          isGuest: false,
+        }
+  const { servers, isGuest } = asked
+  const { clock } = context
+  const deadline = clock.monotonic() + seconds * 1000
+  for (;;) {
+    try {
+      return await withClient(asked.context, servers, async (client) => {
+        if (!isGuest) await requireBrokers(client, servers, minBrokers)
+        context.out(`ready at ${servers}\n`)
+        return 0
+      })
+    } catch (error) {
+      if (!(error instanceof StartFailure) || clock.monotonic() >= deadline) throw error
+    }
+    await context.pause(RETRY_MS)
+  }
+}
+
+/** Throws StartFailure. A controller does not serve Metadata: it is ready when it responds. */
+async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
+  if (await client.isAtControllers()) return
+  const count = (await client.metadata([])).brokers.length
+  if (count === 0) throw new StartFailure(`No broker of ${servers} is ready yet.`)
+  if (count < min)
+    throw new StartFailure(`Only ${count} of ${min} brokers are ready at ${servers}.`)
+}
+
+interface Asked {
+  readonly servers: string
+  readonly context: CommandContext
+  /** It has no login there, and is told only that somebody answers. */
+  readonly isGuest: boolean
+}
+
+/** The broker of this file and environment. */
+async function configured(
+  context: CommandContext,
+  file: string | undefined,
+  { port: portOption, set, override }: Arguments<typeof readyDeclaration>['options'],
+): Promise<Asked> {
+  const config = loadConfiguration(context, file, {
+    port: portOption,
+    'data-dir': undefined,
+    set,
+    override,
+    'strict-config': false,
+  })
+  const servers = localAddress(config, config.listeners)
+  const port = Number(servers.slice(servers.lastIndexOf(':') + 1))
+  const listener = config.listeners.find((one) => one.port === port)
+  if (listener === undefined || listener.protocol === 'PLAINTEXT') {
+    return { servers, context, isGuest: false }
+  }
+  if (!listener.protocol.endsWith('SSL')) return { servers, context, isGuest: true }
+  const { readyNetwork } = await import('./network.ts')
+  const network = await readyNetwork(context, config, listener)
+  return { servers, context: { ...context, network: async () => network }, isGuest: true }
+}
+
+function brokerCountOf(text: string): number {
+  if (/^\d{1,6}$/.test(text)) return Number(text)
+  throw usageFailure(`Invalid value '${text}' for --brokers: expected a number of brokers.`)
+}
+
+function secondsOf(text: string): number {
+  if (/^\d{1,6}$/.test(text)) return Number(text)
+  throw usageFailure(`--wait is '${text}': allowed is a whole number of seconds.`)
+}

@@ -1,0 +1,24 @@
+// How `samsa ready` reaches a broker that listens with TLS: whose certificate it is does not matter
+// to who only asks whether requests are served.
+import type { Listener } from '../../config/listeners.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Network } from '../../net/network.ts'
+import { securedNetwork } from '../../security/secured-network.ts'
+import { StoreError } from '../../security/stores.ts'
+import type { CommandContext } from '../context.ts'
+import { storedTls } from '../shared/stored-tls.ts'
+
+/** Shows the broker its own certificate, which it accepts where it asks for one. */
+export async function readyNetwork(
+  context: CommandContext,
+  config: BrokerConfig,
+  { name }: Listener,
+): Promise<Network> {
+  try {
+    const tls = { ...storedTls(context, config, name), checksHost: false, acceptsAll: true }
+    return securedNetwork(await context.network(), { tls: () => tls, login: undefined }, context)
+  } catch (error) {
+    throw error instanceof StoreError ? usageFailure(`${name}: ${error.message}.`) : error
+  }
+}

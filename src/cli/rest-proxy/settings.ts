@@ -1,0 +1,76 @@
+// The settings of `samsa rest-proxy`, under the keys of Confluent's proxy and its variables
+// KAFKA_REST_...
+import { usageFailure } from '../../config/start-failure.ts'
+import type { ProtobufJson } from '../../addons/rest-proxy/schemas.ts'
+import type { CommandContext } from '../context.ts'
+import {
+  keysOf,
+  listenersOf,
+  type ServerSettings,
+  type ServerWords,
+} from '../servers/server-settings.ts'
+
+export interface ProxySettings extends ServerSettings {
+  readonly registryUrl: string | undefined
+  /** At the registry: that of its URL, this one, or that of the proxy's user. */
+  readonly registryLogin: undefined | { username: string; password: string } | 'of the user'
+  readonly registryTls: ReadonlyMap<string, string>
+  readonly advertised: string | undefined
+  readonly instanceTimeoutMs: number | undefined
+  readonly protobufJson: ProtobufJson | undefined
+}
+
+const DEFAULT_PORT = 8082
+const OF_CLIENT = /^client\.((security|sasl|ssl)\..*)$/
+/** For Java, and what Kubernetes sets for a service of this name. */
+const NO_SETTING = /^((.+\.)?opts|jmx\..*|cub\..*|log4j\..*|service\..*|port\.\d+.*)$/
+
+/** Throws StartFailure. */
+export function proxySettings(
+  context: CommandContext,
+  words: ServerWords & { readonly registry: string | undefined },
+): ProxySettings {
+  const keys = keysOf(context, 'KAFKA_REST_', words)
+  const { take, section, choice } = keys
+  const servers = take('bootstrap.servers')?.replaceAll(/\w+:\/\//g, '')
+  const registry = take('schema.registry.url')
+  const timeout = take('consumer.instance.timeout.ms')
+  if (timeout !== undefined && !/^[1-9]\d{0,9}$/.test(timeout)) {
+    throw usageFailure(`consumer.instance.timeout.ms is '${timeout}': allowed is a number.`)
+  }
+  const advertised = take('advertised.listeners')?.split(',')[0]!.replace(/\/$/, '')
+  if (advertised !== undefined && !/^https?:\/\/[!-~]+$/.test(advertised)) {
+    throw usageFailure(`advertised.listeners is '${advertised}': allowed is http://HOST:PORT.`)
+  }
+  const spellings = (name: string): string[] => [`schema.registry.${name}`, `client.${name}`, name]
+  const sources = ['URL', 'USER_INFO', 'SASL_INHERIT']
+  const source = choice(sources, ...spellings('basic.auth.credentials.source'))
+  const user = /^([^:]*):(.*)$/s.exec(take(...spellings('basic.auth.user.info')) ?? '')
+  const own = user === null ? undefined : { username: user[1]!, password: user[2]! }
+  const method = choice(['NONE', 'BASIC'], 'authentication.method')
+  return {
+    servers: words.servers ?? servers,
+    client: section(OF_CLIENT),
+    listeners: listenersOf(context, keys, words.port, DEFAULT_PORT),
+    tls: section(/^(ssl\..*)$/),
+    hostName: take('host.name'),
+    asksForLogin: method && method === 'BASIC',
+    registryUrl: checkedUrl(words.registry ?? registry),
+    registryLogin: source === 'SASL_INHERIT' ? 'of the user' : own,
+    registryTls: section(/^schema\.registry\.(ssl\..*)$/),
+    advertised,
+    instanceTimeoutMs: timeout === undefined ? undefined : Number(timeout),
+    protobufJson: choice(['declared', 'standard'], 'protobuf.json'),
+    idle: keys.left().filter((name) => !NO_SETTING.test(name)),
+  }
+}
+
+function checkedUrl(url: string | undefined): string | undefined {
+  const isUrl = (one: string): boolean =>
+    one.includes('://')
+      ? /^https?:\/\//i.test(one) && URL.canParse(one)
+      : URL.canParse(`http://${one}`)
+  if (url === undefined || url.split(/,\s*(?=https?:)/).every(isUrl)) return url
+  // The text is not shown: it may hold a password.
+  throw usageFailure('The address of a schema registry is a URL such as http://localhost:8081.')
+}

@@ -1,0 +1,138 @@
+// `samsa run -- COMMAND`: a command with a broker of its own, in memory, for as long as it takes.
+import { usageFailure } from '../../config/start-failure.ts'
+import { createLogger } from '../../../base/logger.ts'
+import { Clusters } from '../../testing/clusters.ts'
+import { type ControlTarget, openControlPort } from '../../testing/control-port.ts'
+import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
+import { createKafka, type StartKafkaOptions } from '../../testing/start-kafka.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
+import type { CommandContext } from '../context.ts'
+import { asTyped } from '../shared/hints.ts'
+import { brokerForEach } from './broker-for-each.ts'
+import { RUN_COMMAND_CONFIG, RUN_SERVERS } from './enclosing-run.ts'
+import { loginVariables, type LoginVariables } from './login-variables.ts'
+import { version } from '../version.ts'
+
+export const runDeclaration = {
+  name: 'run',
+  summary: 'Runs a command, such as your tests, with a broker in memory that ends with it.',
+  operands: ['--', 'COMMAND...'],
+  options: {
+    topic: {
+      type: 'string',
+      short: 't',
+      multiple: true,
+      value: 'NAME[:PARTITIONS]',
+      doc: 'Creates a topic; a reset over the control port empties it.',
+    },
+    brokers: { type: 'string', value: 'N', doc: 'How many brokers, as one cluster; 1.' },
+    set: CONFIGURATION_OPTIONS.set,
+    user: {
+      type: 'string',
+      multiple: true,
+      value: 'NAME:PASSWORD',
+      doc: 'Clients have to log in, as this user; the command finds how in KAFKA_SASL_USERNAME and others.',
+    },
+    tls: {
+      type: 'boolean',
+      doc: 'Clients connect over TLS; KAFKA_SSL_CA_LOCATION is what they trust.',
+    },
+    'schema-registry': {
+      type: 'boolean',
+      doc: 'Also starts a schema registry; the command finds it in SCHEMA_REGISTRY_URL.',
+    },
+    shared: {
+      type: 'boolean',
+      doc: 'Gives parallel test workers one broker; otherwise each has its own.',
+    },
+  },
+  examples: [
+    'samsa run -- npm test',
+    'samsa run --topic orders:3 -- pytest -x',
+    'samsa run --user alice:secret --tls -- npm test',
+  ],
+} as const satisfies CommandDeclaration
+
+export async function run(context: CommandContext, words: readonly string[]): Promise<number> {
+  const end = words.indexOf('--')
+  const command = end === -1 ? [] : words.slice(end + 1)
+  if (command.length === 0) {
+    throw usageFailure('samsa run needs a command behind --: samsa run -- npm test')
+  }
+  const own = { ...runDeclaration, operands: [] }
+  const { options } = parseArguments(own, words.slice(0, end))
+  const kafkaOptions: StartKafkaOptions = {
+    topics: Object.fromEntries(options.topic.map(declared)),
+    config: Object.fromEntries(options.set.map(setting)),
+    brokers: Number(options.brokers ?? 1),
+    ...(options.user.length > 0 && { users: Object.fromEntries(options.user.map(userIn)) }),
+    ...(options.tls && { tls: true }),
+    ...(options['schema-registry'] && { schemaRegistry: true }),
+    // The terminal is the command's.
+    log: createLogger({ level: 'error', clock: context.clock, write: context.error }),
+  }
+  const programs = options.shared ? undefined : await context.programs?.()
+  const target: ControlTarget =
+    programs === undefined
+      ? { clusters: new Clusters(createKafka(kafkaOptions), kafkaOptions) }
+      : brokerForEach(kafkaOptions, {
+          programs,
+          network: await context.network(),
+          say: (sentence) => context.error(`samsa: ${asTyped(sentence, context.program)}\n`),
+        })
+  const kafka = target.clusters.first
+  await kafka.start()
+  let login: LoginVariables | undefined
+  try {
+    const control = await openControlPort(target, { host: '127.0.0.1', port: 0 }, version())
+    try {
+      const servers = kafka.bootstrapServers
+      login = loginVariables(context, kafka.clientSettings())
+      return await context.run(command, {
+        ...context.environment,
+        KAFKA_BOOTSTRAP_SERVERS: servers,
+        BOOTSTRAP_SERVERS: servers,
+        KAFKA_BROKERS: servers,
+        ...login.variables,
+        [RUN_SERVERS]: servers,
+        [RUN_COMMAND_CONFIG]: login.variables['KAFKA_CLIENT_PROPERTIES'],
+        ...(options['schema-registry'] && registryVariables(kafka)),
+        SAMSA_CONTROL_URL: `http://127.0.0.1:${control.address.port}`,
+      })
+    } finally {
+      login?.forget()
+      await control.stop()
+      await target.clusters.stopOthers()
+    }
+  } finally {
+    await kafka.stop()
+  }
+}
+
+function registryVariables(kafka: TestKafka): Record<string, string> {
+  const { 'sasl.username': user, 'sasl.password': password } = kafka.clientSettings().librdkafka
+  return {
+    SCHEMA_REGISTRY_URL: kafka.schemaRegistryUrl,
+    ...(user !== undefined && { SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO: `${user}:${password}` }),
+  }
+}
+
+function setting(text: string): readonly [string, string] {
+  const at = text.indexOf('=')
+  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
+  throw usageFailure(`--set is '${text}': expected is KEY=VALUE.`)
+}
+
+/** No message repeats the password. */
+function userIn(text: string): readonly [string, string] {
+  const at = text.indexOf(':')
+  if (at > 0 && at < text.length - 1) return [text.slice(0, at), text.slice(at + 1)]
+  throw usageFailure('--user is a name and a password with a colon between them: alice:secret')
+}
+
+function declared(text: string): readonly [string, TopicDeclaration] {
+  const [, name, partitions = '1'] = /^([^:]+)(?::(\d+))?$/.exec(text) ?? []
+  if (name !== undefined && Number(partitions) > 0) return [name, Number(partitions)]
+  throw usageFailure(`--topic is '${text}': expected is a name, or NAME:PARTITIONS.`)
+}

@@ -1,0 +1,103 @@
+// `samsa schema-registry`: a registry for any Kafka cluster, in a process of its own.
+import { staysAwake } from '../../../base/clock.ts'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { ClientTls } from '../../net/tls-network.ts'
+import type { RestPort } from '../../net/rest/port.ts'
+import { createLogger } from '../../../base/logger.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { clusterLogins } from '../servers/cluster-logins.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
+import type { CommandContext } from '../context.ts'
+import { startRegistry, takePort } from './parts.ts'
+import { registrySettings } from './settings.ts'
+import { localUrl } from '../servers/rest-ports.ts'
+import { listeningTls, loginCluster, reached, secondsToWait } from '../servers/server-start.ts'
+import { storesOf, WAIT_OPTION } from '../servers/server-start.ts'
+
+export const schemaRegistryDeclaration = {
+  name: 'schema-registry',
+  summary:
+    'Runs a schema registry for any Kafka cluster, which keeps the schemas. Ctrl-C stops it.',
+  operands: ['[schema-registry.properties]'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    port: { type: 'string', short: 'p', value: 'N', doc: 'Port of the registry; 8081.' },
+    set: {
+      type: 'string',
+      multiple: true,
+      value: 'KEY=VALUE',
+      doc: "A key of Confluent's registry, such as listeners or host.name.",
+    },
+    ...WAIT_OPTION,
+  },
+  examples: [
+    'samsa schema-registry -b kafka.example.org:9092',
+    'samsa schema-registry --set listeners=http://0.0.0.0:8081',
+  ],
+} as const satisfies CommandDeclaration
+
+export async function schemaRegistry(
+  context: CommandContext,
+  words: readonly string[],
+): Promise<number> {
+  const { options, operands } = parseArguments(schemaRegistryDeclaration, words)
+  const { 'bootstrap-server': servers, 'command-config': file } = options
+  const seconds = secondsToWait(options.wait)
+  const settings = registrySettings(context, { ...options, file: operands[0], servers })
+  const log = createLogger({ clock: context.clock, write: context.log })
+  if (settings.idle.length > 0)
+    log.warn('Settings that have no effect here', { keys: settings.idle.join(' ') })
+  const secured = withCommandConfig(context, file, settings.client)
+  const toCluster = { network: await secured.network(), bootstrap: bootstrapOf(settings.servers) }
+  const network = await context.network()
+  const cluster = await loginCluster(context, { settings, file, network }, 'registry')
+  const identify = cluster ? clusterLogins(context, cluster) : () => ({ mayWrite: () => true })
+  const stopSignal = context.stopSignal()
+  if (!(await reached(secured, settings.servers, { seconds, stopSignal, log }))) return 0
+  const ports: RestPort[] = []
+  let started: ReturnType<typeof startRegistry> | undefined
+  try {
+    for (const { scheme, ...address } of settings.listeners) {
+      const guard = {
+        identify,
+        tls: scheme === 'https' ? listeningTls(context, settings, log) : undefined,
+      }
+      const wishes = {
+        network,
+        clock: context.clock,
+        log,
+        address,
+        guard,
+        ownName: settings.hostName,
+      }
+      ports.push(await takePort(wishes, '--port'))
+    }
+    const bound = settings.listeners.map((one, i) => ({
+      ...one,
+      port: ports[i]!.listening.address.port,
+    }))
+    const first = bound[0]!
+    const host = settings.hostName ?? (first.host || (network.hostName ?? 'localhost'))
+    const identity = { ...first, host, isEligible: settings.isEligible }
+    const tls = (): ClientTls => storesOf(context, settings)
+    started = startRegistry(context, toCluster, { ...settings, log, network, identity, tls })
+    const { registry, store } = started
+    for (const port of ports) port.serve((request) => registry.serve(request))
+    const loading = store.started().catch((error: unknown) => {
+      throw new StartFailure((error as Error).message)
+    })
+    if ((await Promise.race([loading, stopSignal])) === undefined) {
+      // Scripts written for Confluent's registry wait for this line.
+      log.info('Server started, listening for requests...')
+      for (const one of bound) context.log(`schema registry  ${localUrl(one.scheme, one)}\n`)
+    }
+    log.info('Stopping', { signal: await stopSignal })
+    return 0
+  } finally {
+    await staysAwake(async () => {
+      for (const port of ports) await port.close()
+      await started?.registry.close()
+    })
+  }
+}

@@ -1,0 +1,46 @@
+// What `samsa schema-registry` and `samsa start --schema-registry-port` put together alike: the
+// port, and a registry over a Kafka cluster that parses schemas in a thread.
+import path from 'node:path'
+import type { ClientOptions } from '../../client/client.ts'
+import {
+  ExaminerThread,
+  KafkaStore,
+  openRegistryPort,
+  Registry,
+} from '../../addons/registry/index.ts'
+import type { KafkaStoreOptions } from '../../addons/registry/kafka-store.ts'
+import type { RestPort } from '../../net/rest/port.ts'
+import { REGISTRY_CLIENT_ID } from '../../telemetry/own-clients.ts'
+import { builtFiles } from '../shared/built-files.ts'
+import type { CommandContext } from '../context.ts'
+import { taken } from '../servers/rest-ports.ts'
+import { version } from '../version.ts'
+
+/** Those of Confluent's registry. */
+export const USUAL = {
+  topic: '_schemas',
+  groupId: 'schema-registry',
+  level: 'BACKWARD',
+  replicationFactor: 3,
+} as const
+
+const REQUEST_TIMEOUT_MS = 10_000
+
+/** `option` chooses the port, for the message. Rejects with StartFailure. */
+export function takePort(
+  options: Parameters<typeof openRegistryPort>[0],
+  option: string,
+): Promise<RestPort> {
+  return taken(openRegistryPort(options), `The registry's port ${options.address.port}`, option)
+}
+
+export function startRegistry(
+  { clock }: CommandContext,
+  toCluster: Pick<ClientOptions, 'network' | 'bootstrap' | 'prefersBootstrap'>,
+  options: Omit<KafkaStoreOptions, 'client'>,
+): { readonly registry: Registry; readonly store: KafkaStore } {
+  const own = { clock, clientId: REGISTRY_CLIENT_ID, requestTimeoutMs: REQUEST_TIMEOUT_MS }
+  const store = new KafkaStore({ ...options, client: { ...toCluster, ...own } })
+  const examiner = new ExaminerThread(path.join(builtFiles(), 'formats.cjs'), clock)
+  return { registry: new Registry(store, examiner, version()), store }
+}

@@ -1,0 +1,38 @@
+// The ports of schema registry and REST proxy: how they are taken, named, and tell users apart.
+import { createHmac } from 'node:crypto'
+import { StartFailure } from '../../config/start-failure.ts'
+import type { Address } from '../../net/network.ts'
+import type { CommandContext } from '../context.ts'
+import { bracketed } from '../shared/hints.ts'
+
+/** `what` names the port and `option` chooses it, for the message. Rejects with StartFailure. */
+export async function taken<Port>(
+  opening: Promise<Port>,
+  what: string,
+  option: string,
+): Promise<Port> {
+  try {
+    return await opening
+  } catch (error) {
+    const { code } = error as { readonly code?: string }
+    if (code === undefined) throw error
+    const why = code === 'EADDRINUSE' ? 'another program has it' : code
+    throw new StartFailure(`${what} cannot be used: ${why}. Choose another with ${option}.`)
+  }
+}
+
+export function isWildcard(host: string): boolean {
+  return ['', '0.0.0.0', '::'].includes(host)
+}
+
+/** For people on this machine. */
+export function localUrl(scheme: string, { host, port }: Address): string {
+  const isHere = isWildcard(host) || host === '127.0.0.1'
+  return `${scheme}://${isHere ? 'localhost' : bracketed(host)}:${port}`
+}
+
+/** Names a login without keeping its password. */
+export function sessionKeys({ random }: CommandContext): (...parts: unknown[]) => string {
+  const secret = random.bytes(32)
+  return (...parts) => createHmac('sha256', secret).update(JSON.stringify(parts)).digest('base64')
+}

@@ -1,0 +1,123 @@
+// What `samsa schema-registry` and `samsa rest-proxy` do alike at their start: wait for the cluster,
+// and find out how their users come in.
+import { parseProperties } from '../../config/properties.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Network } from '../../net/network.ts'
+import { PeerLog } from '../../net/peer-log.ts'
+import type { ClientTls } from '../../net/tls-network.ts'
+import type { TlsListening } from '../../net/tls-server.ts'
+import { clientSecurity } from '../../security/client-security.ts'
+import { clientTls, storeReader } from '../../security/configured-stores.ts'
+import { serverTls } from '../../security/listener-tls.ts'
+import { StoreError } from '../../security/stores.ts'
+import type { Logger } from '../../../base/logger.ts'
+import type { LoginCluster } from './cluster-logins.ts'
+import { bootstrapOf, withClient } from '../shared/connection.ts'
+import { type CommandContext, readText } from '../context.ts'
+import type { ServerSettings } from './server-settings.ts'
+
+export const WAIT_OPTION = {
+  wait: {
+    type: 'string',
+    short: 'w',
+    value: 'SECONDS',
+    doc: 'How long to wait for a cluster that does not answer yet; 0.',
+  },
+} as const
+
+const RETRY_MS = 250
+
+/** Throws StartFailure. */
+export function secondsToWait(wait = '0'): number {
+  if (/^\d{1,6}$/.test(wait)) return Number(wait)
+  throw usageFailure(`--wait is '${wait}': allowed is a whole number of seconds.`)
+}
+
+/** False: the program is to stop. Rejects with StartFailure when the time is over. */
+export async function reached(
+  context: CommandContext,
+  servers: string | undefined,
+  wait: { readonly seconds: number; readonly stopSignal: Promise<string>; readonly log: Logger },
+): Promise<boolean> {
+  const deadline = context.clock.monotonic() + wait.seconds * 1000
+  for (let isFirst = true; ; isFirst = false) {
+    try {
+      return await withClient(context, servers, async (client) => {
+        if ((await client.metadata([])).brokers.length > 0) return true
+        throw new StartFailure('No broker of the cluster is ready yet.')
+      })
+    } catch (error) {
+      if (!(error instanceof StartFailure) || context.clock.monotonic() >= deadline) throw error
+      if (isFirst) wait.log.info('Waiting for the cluster', { why: error.sentence })
+    }
+    if ((await Promise.race([context.pause(RETRY_MS), wait.stopSignal])) !== undefined) return false
+  }
+}
+
+/** A server is no way around the login of its cluster, unless it is told so: undefined. `who` names
+ * it in messages. */
+export async function loginCluster(
+  context: CommandContext,
+  {
+    settings,
+    file,
+    network,
+  }: { settings: ServerSettings; file: string | undefined; network: Network },
+  who: string,
+): Promise<LoginCluster | undefined> {
+  const ofFile = file === undefined ? [] : parseProperties(readText(context, file))
+  const properties = new Map([
+    ...ofFile.map(({ name, value }) => [name, value] as const),
+    ...settings.client,
+  ])
+  const { tls, login } = await clientSecurity(properties, storeReader(context.fs))
+  const isKnown = login !== undefined || tls?.().key !== undefined
+  const checksCertificates =
+    clientCertificateOf(settings) === 'required' &&
+    settings.listeners.every(({ scheme }) => scheme === 'https')
+  if (!(settings.asksForLogin ?? (isKnown && !checksCertificates))) return undefined
+  if (login === undefined || login.mechanism === 'OAUTHBEARER') {
+    throw usageFailure(
+      `The ${who}'s users log in by Basic as users of the cluster, which needs PLAIN or SCRAM ` +
+        `there. authentication.method=NONE opens the ${who} to everybody who reaches its port.`,
+    )
+  }
+  const bootstrap = bootstrapOf(settings.servers)
+  return { network, bootstrap, security: { tls, login } }
+}
+
+export function listeningTls(
+  context: CommandContext,
+  settings: ServerSettings,
+  log: Logger,
+): TlsListening {
+  const peers = new PeerLog(context.clock, (level, line) => log[level](line))
+  try {
+    return {
+      tls: serverTls({
+        ...storesOf(context, settings),
+        clientCertificate: clientCertificateOf(settings),
+      }),
+      refused: (host, why) => peers.line('warn', host, `a client at ${host} refused: ${why}`),
+    }
+  } catch (error) {
+    throw error instanceof StoreError
+      ? usageFailure(`A listener has https: ${error.message}.`)
+      : error
+  }
+}
+
+/** Throws StoreError. */
+export function storesOf({ fs }: CommandContext, { tls }: Pick<ServerSettings, 'tls'>): ClientTls {
+  return clientTls((name) => tls.get(name) ?? null, storeReader(fs))
+}
+
+/** Throws StartFailure. */
+function clientCertificateOf({ tls }: ServerSettings): 'none' | 'requested' | 'required' {
+  const old = tls.get('ssl.client.auth')?.toLowerCase() === 'true' ? 'required' : 'none'
+  const word = tls.get('ssl.client.authentication')?.toLowerCase() ?? old
+  if (word === 'none' || word === 'requested' || word === 'required') return word
+  throw usageFailure(
+    `ssl.client.authentication is '${word}': allowed are NONE, REQUESTED, REQUIRED.`,
+  )
+}

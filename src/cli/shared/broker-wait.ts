@@ -1,0 +1,53 @@
+// Waits for a cluster that is still starting, before a command sends its first request.
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { type Client, ClientError } from '../../client/index.ts'
+import { PeerError } from '../../net/peer.ts'
+import { LoginUnanswered } from '../../net/session.ts'
+
+export interface BrokerWait {
+  /** Infinity waits until `signal` is aborted. */
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal | undefined
+  /** Called once, with the latest error, if the wait is long enough for a user to notice. */
+  readonly onWaiting: (error: Error) => void
+}
+
+const RETRY_MS = 100
+const QUIET_MS = 2000
+
+/** Resolves when a controller responds or Metadata lists a live broker. Rejects with the latest
+ * error on timeout or abort, and at once if a retry cannot help, as with a wrong password. */
+export async function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
+  const start = client.clock.monotonic()
+  let hasReported = false
+  for (;;) {
+    try {
+      return await probe(client)
+    } catch (error) {
+      const elapsedMs = client.clock.monotonic() - start
+      const isOver = elapsedMs >= wait.timeoutMs || wait.signal?.aborted === true
+      if (isOver || !isRetriable(error)) throw error
+      if (!hasReported && elapsedMs >= QUIET_MS) {
+        hasReported = true
+        wait.onWaiting(error)
+      }
+    }
+    await client.sleep(RETRY_MS)
+  }
+}
+
+async function probe(client: Client): Promise<void> {
+  if (await client.isAtControllers()) return
+  // client.metadata() would send later requests to the advertised addresses, which may be wrong.
+  const { brokers } = await client.send(Metadata, { topics: [], allowAutoTopicCreation: false })
+  if (brokers.length === 0) throw new ClientError('NO_BROKER', 'no broker has registered yet')
+}
+
+function isRetriable(error: unknown): error is Error {
+  if (error instanceof PeerError) return true
+  if (!(error instanceof ClientError)) return false
+  // A container's published port accepts and closes connections until the broker listens.
+  const wasUnanswered =
+    error.cause instanceof PeerError && error.cause.cause instanceof LoginUnanswered
+  return error.code === 'NO_BROKER' || wasUnanswered
+}

@@ -1,0 +1,67 @@
+// --command-config FILE: how a command logs in, in the properties of Java's clients.
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { parseProperties } from '../../config/properties.ts'
+import type { ClientProperties } from '../../security/client-security.ts'
+import { type CommandContext, latestText, readText } from '../context.ts'
+
+/** The same command on a network whose connections are encrypted and logged in as the file says.
+ * `given` are properties of the command line, which win over those of the file. Throws StartFailure
+ * when somebody connects and they are wrong. */
+export function withCommandConfig(
+  context: CommandContext,
+  path: string | undefined,
+  given: ClientProperties = new Map(),
+): CommandContext {
+  if (path === undefined && !given.has('security.protocol')) return context
+  const text = path === undefined ? '' : readText(context, path)
+  const first = propertiesOf(text)
+  const properties = new Map([...first, ...given])
+  return {
+    ...context,
+    clientProperties: properties,
+    network: async () => {
+      const [{ clientSecurity }, { storeReader }, { securedNetwork }] = await Promise.all([
+        import('../../security/client-security.ts'),
+        import('../../security/configured-stores.ts'),
+        import('../../security/secured-network.ts'),
+      ])
+      const ofFile = path === undefined ? () => first : latestProperties(context, path, first)
+      const latest = (): ClientProperties => new Map([...ofFile(), ...given])
+      try {
+        return securedNetwork(
+          await context.network(),
+          await clientSecurity(properties, storeReader(context.fs), latest),
+          context,
+        )
+      } catch (error) {
+        const isExpected = ['StoreError', 'JaasError'].includes((error as Error).name)
+        throw isExpected
+          ? usageFailure(`${path ?? '--command-property'}: ${(error as Error).message}`)
+          : error
+      }
+    },
+  }
+}
+
+/** The file may come to name other stores. One that is gone or half written changes nothing. */
+function latestProperties(
+  context: CommandContext,
+  path: string,
+  first: ClientProperties,
+): () => ClientProperties {
+  const text = latestText(context, path, '')
+  let last = first
+  return () => {
+    try {
+      const found = propertiesOf(text())
+      if (found.get('security.protocol') === first.get('security.protocol')) last = found
+    } catch (error) {
+      if (!(error instanceof StartFailure)) throw error
+    }
+    return last
+  }
+}
+
+function propertiesOf(text: string): ClientProperties {
+  return new Map(parseProperties(text).map(({ name, value }) => [name, value]))
+}

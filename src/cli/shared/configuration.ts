@@ -1,0 +1,96 @@
+// The options with which `start`, `config` and `storage` say what the configuration is.
+import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { Environment } from '../../config/environment.ts'
+import { textOf } from '../../config/file-text.ts'
+import { type ReadText, withImageSecurity } from '../../config/image-security.ts'
+import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { type CommandContext, readText } from '../context.ts'
+
+export const CONFIGURATION_OPTIONS = {
+  port: { type: 'string', short: 'p', value: 'N', doc: 'Port for clients; 0 takes a free one.' },
+  'data-dir': {
+    type: 'string',
+    short: 'd',
+    value: 'DIR',
+    doc: 'Directory for topics and metadata.',
+  },
+  set: {
+    type: 'string',
+    short: 's',
+    multiple: true,
+    value: 'KEY=VALUE',
+    doc: 'Sets a configuration key, over file and environment.',
+  },
+  override: {
+    type: 'string',
+    multiple: true,
+    value: 'KEY=VALUE',
+    doc: 'Like --set, but only warn about an unknown key, as for the file',
+  },
+  'strict-config': { type: 'boolean', doc: 'Makes an unknown key in the file an error.' },
+} as const
+
+/** Settings of a broker that tests control: every Fetch says whole what it asks for, and records
+ * age on the clock that a test moves. */
+export const CONTROLLED = [
+  'max.incremental.fetch.session.cache.slots=0',
+  'samsa.record.age=arrival',
+]
+
+export interface ConfigurationOptions {
+  readonly port: string | undefined
+  readonly 'data-dir': string | undefined
+  readonly set: readonly string[]
+  readonly override?: readonly string[]
+  readonly 'strict-config': boolean
+  readonly defaultListeners?: string | undefined
+}
+
+/** Throws StartFailure (exit code 2). */
+export function loadConfiguration(
+  context: CommandContext,
+  file: string | undefined,
+  options: ConfigurationOptions,
+): BrokerConfig {
+  const set = [...options.set]
+  const directory = options['data-dir']
+  if (directory !== undefined) {
+    if (directory === '' || directory.includes(',')) {
+      throw usageFailure(`--data-dir is '${directory}': allowed is one directory, without commas.`)
+    }
+    set.push(`log.dirs=${directory}`)
+  }
+  return loadConfig({
+    environment: environmentOf(context),
+    overrides: options.override ?? [],
+    set,
+    defaultListeners: options.defaultListeners,
+    strict: options['strict-config'],
+    ...(file === undefined ? {} : { file: { name: file, text: readText(context, file) } }),
+    ...(options.port === undefined ? {} : { port: portNumber('--port', options.port) }),
+  })
+}
+
+/** In a container it may have what the images of others know. Throws StartFailure. */
+function environmentOf({ environment, fs }: CommandContext): Environment {
+  if (environment['SAMSA_CONTAINER'] !== 'true') return environment
+  return withImageSecurity(environment, imageFiles(fs))
+}
+
+export function imageFiles(fs: FileSystem): ReadText {
+  return (path) => {
+    const bytes = readFile(fs, path)
+    return bytes && (textOf(bytes) ?? '')
+  }
+}
+
+/** Throws StartFailure. */
+export function portNumber(option: string, text: string): number {
+  const port = Number(text)
+  if (!/^\d{1,5}$/.test(text) || port > 65_535) {
+    throw usageFailure(`${option} is '${text}': allowed is a whole number from 0 to 65535.`)
+  }
+  return port
+}

@@ -1,0 +1,126 @@
+// How the commands that talk to a broker reach it, and one sentence for what a broker or the way to
+// it can answer instead.
+import { errors } from '../../../protocol/errors.ts'
+import { Client, ClientError, KafkaError } from '../../client/index.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Address } from '../../net/network.ts'
+import { PeerError } from '../../net/peer.ts'
+import { type BrokerWait, waitForBroker } from './broker-wait.ts'
+import type { CommandContext } from '../context.ts'
+
+export const CONNECTION_OPTIONS = {
+  'bootstrap-server': {
+    type: 'string',
+    short: 'b',
+    value: 'HOST:PORT',
+    doc: 'A broker of the cluster, or several with commas; localhost:9092 where nothing is given.',
+  },
+  'command-config': {
+    type: 'string',
+    value: 'FILE',
+    doc: 'How to log in: the properties of a Java client, such as security.protocol.',
+  },
+} as const
+
+const DEFAULT_PORT = 9092
+/** Their messages say all. */
+const REFUSALS: readonly string[] = ['UNREACHABLE', 'LOGIN_REFUSED']
+
+interface ClientSettings {
+  readonly clientId?: string | undefined
+  /** Retries the first connection. By default it is tried once. */
+  readonly wait?: BrokerWait
+}
+
+/** Runs `use` with a connected client and closes it. Throws StartFailure for what a person can
+ * mend. */
+export async function withClient<Result>(
+  context: CommandContext,
+  servers: string | undefined,
+  use: (client: Client) => Promise<Result>,
+  { clientId = 'samsa-cli', wait }: ClientSettings = {},
+): Promise<Result> {
+  const bootstrap = bootstrapOf(servers)
+  const network = await context.network()
+  const client = new Client({ network, clock: context.clock, bootstrap, clientId })
+  // While no broker can be reached nothing else keeps the process, which tries again.
+  const awake = setInterval(() => undefined, 60_000)
+  try {
+    await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
+    return await use(client)
+  } catch (error) {
+    throw asSentence(error, bootstrap)
+  } finally {
+    clearInterval(awake)
+    await client.close()
+  }
+}
+
+/** The brokers that --bootstrap-server, or another option, names. Throws StartFailure. */
+export function bootstrapOf(servers: string | undefined, option = '--bootstrap-server'): Address[] {
+  return (servers ?? `localhost:${DEFAULT_PORT}`).split(',').map((text) => addressOf(text, option))
+}
+
+export function parseAddress(text: string): Address {
+  return addressOf(text, '--bootstrap-server')
+}
+
+function addressOf(text: string, option: string): Address {
+  const match = /^\s*(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?\s*$/.exec(text)
+  const port = Number(match?.[3] ?? DEFAULT_PORT)
+  if (match === null || port < 1 || port > 65_535) {
+    throw usageFailure(`${option} is '${text}': allowed is HOST:PORT.`)
+  }
+  return { host: match[1] ?? match[2]!, port }
+}
+
+/** What a client failed with as a StartFailure; other errors are returned as they are. `ifNobody`
+ * is the advice where nothing listens. */
+export function asSentence(
+  error: unknown,
+  bootstrap: readonly Address[],
+  ifNobody = `start one with samsa start${portOption(bootstrap)}, or name another with --bootstrap-server`,
+): unknown {
+  if (error instanceof ClientError && error.code === 'NO_BROKER') {
+    const tried = bootstrap.map(({ host, port }) => `${host}:${port}`).join(', ')
+    const advice =
+      error.cause === undefined
+        ? ifNobody
+        : 'the connection was accepted and ended. If a broker runs there, its log says why; ' +
+          'TLS and certificate in --command-config have to fit its listener'
+    return new StartFailure(`No broker answers at ${tried}: ${advice}.`, EXIT_FAILURE, error)
+  }
+  if (error instanceof ClientError && REFUSALS.includes(error.code)) {
+    return new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
+  }
+  if (error instanceof PeerError && error.code === 'CONNECT_FAILED') {
+    return new StartFailure(`The broker is gone: ${error.message}.`, EXIT_FAILURE, error)
+  }
+  if (error instanceof PeerError) {
+    const message = `The connection to the broker failed: ${error.message}.`
+    return new StartFailure(message, EXIT_FAILURE, error)
+  }
+  if (error instanceof ClientError) {
+    return new StartFailure(`The request failed: ${error.message}.`, EXIT_FAILURE, error)
+  }
+  if (error instanceof KafkaError) {
+    return new StartFailure(`The broker refused: ${error.message}.`, EXIT_FAILURE, error)
+  }
+  return error
+}
+
+/** What makes `samsa start` answer at the address that was tried. */
+function portOption([first]: readonly Address[]): string {
+  return first === undefined || first.port === DEFAULT_PORT ? '' : ` --port ${first.port}`
+}
+
+/** The sentence for a topic that is not there; other failures are returned as they are. `more` is
+ * what else the command can do. */
+export function unknownTopic(error: unknown, topic: string, more = ''): unknown {
+  const isUnknown =
+    error instanceof KafkaError && error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
+  if (!isUnknown) return error
+  return new StartFailure(
+    `There is no topic ${topic}: samsa topics list shows those there are${more}.`,
+  )
+}

@@ -1,0 +1,349 @@
+// The schemas of `samsa consume` and `samsa produce`: keys and values as JSON, through a registry
+// or by a file. The formats are loaded only if one of these options is given.
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { ConsumedRecord, ProducerRecord } from '../../client/index.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/index.ts'
+import { schemaHeader, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
+import type { Arguments } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { isSchemaText, missingImport, schemaOfFile, withReferences } from './schema-files.ts'
+
+const text = <Value extends string>(value: Value, doc: string) =>
+  ({ type: 'string', value, doc }) as const
+
+const MESSAGES = {
+  'value-message': text('NAME', "Protobuf's message; the first where nothing is given."),
+  'key-message': text('NAME', 'The same for keys.'),
+} as const
+
+export const READING_OPTIONS = {
+  'schema-registry': text('URL', 'Prints Avro, Protobuf and JSON Schema records as JSON.'),
+  'value-schema': text(
+    'FILE',
+    'For values without a registry: .avsc, .proto or a descriptor file.',
+  ),
+  'key-schema': text('FILE', 'The same for keys.'),
+  ...MESSAGES,
+  'avro-length-prefix': {
+    type: 'boolean',
+    doc: 'Read Avro "bytes" records that start with their length, as earlier versions of Samsa wrote them.',
+  },
+} as const
+
+export const WRITING_OPTIONS = {
+  'schema-registry': text(
+    'URL',
+    'Values are JSON, and are sent with the latest schema of TOPIC-value.',
+  ),
+  'value-schema': text(
+    'FILE',
+    '.avsc, .proto or .json. With a registry it is registered; or give an id, or latest.',
+  ),
+  'key-schema': text('FILE', 'The same for keys, which are text otherwise.'),
+  'value-subject': text('NAME', 'In place of TOPIC-value.'),
+  'key-subject': text('NAME', 'In place of TOPIC-key.'),
+  'value-reference': {
+    ...text(
+      'NAME=SUBJECT',
+      'Resolve a type, import or $ref of the schema file to SUBJECT or SUBJECT:VERSION (default: latest). Repeatable.',
+    ),
+    multiple: true,
+  },
+  'key-reference': { ...text('NAME=SUBJECT', 'The same for keys.'), multiple: true },
+  ...MESSAGES,
+} as const
+
+type Part = 'key' | 'value'
+type Options = Partial<
+  Arguments<{
+    name: string
+    summary: string
+    operands: []
+    options: typeof READING_OPTIONS & typeof WRITING_OPTIONS
+  }>['options']
+>
+type Formats = typeof import('../../addons/registry/bundled-formats.ts')
+
+interface Decoded {
+  readonly json: string
+  readonly schema?: {
+    readonly id: number
+    readonly type: string
+    readonly name: string | undefined
+  }
+}
+
+export interface ShownRecord extends ConsumedRecord {
+  readonly decoded?: Readonly<Record<Part, Decoded | undefined>>
+}
+
+export interface RecordReader {
+  /** Rejects with StartFailure if the registry cannot be asked. */
+  read(records: readonly ConsumedRecord[]): Promise<readonly ShownRecord[]>
+  /** Returns the exit code. */
+  finish(): number
+}
+
+const MOST_NAMED_RECORDS = 10
+const ID = /^\d{1,9}$/
+
+/** A key or value that cannot be decoded is named and shown as it is. */
+export async function recordReader(
+  context: CommandContext,
+  options: Options,
+  showsKeys: boolean,
+): Promise<RecordReader> {
+  const opened = await open(context, options)
+  if (opened === undefined) return plainReader(context)
+  const { formats, registry } = opened
+  const records =
+    registry &&
+    new formats.SchemaRecords(registry, { avroLengthPrefix: options['avro-length-prefix'] })
+  const [key, value] = [
+    fileCodec(context, formats, options, 'key'),
+    fileCodec(context, formats, options, 'value'),
+  ]
+  let [failures, exitCode] = [0, 0]
+  const decode = async (
+    record: ConsumedRecord,
+    part: Part,
+    file: RecordCodec | undefined,
+  ): Promise<Decoded | undefined> => {
+    const bytes = record[part]
+    if (bytes === null) return undefined
+    try {
+      const found = await records
+        ?.decode(bytes, schemaHeader(record.headers, part))
+        .catch((error) => {
+          // Data without a prefix may begin like one.
+          const isUnknown = isRefusal(error) && (error.status ?? 404) === 404
+          if (file === undefined || !isUnknown) throw error
+          return undefined
+        })
+      if (found === undefined) return file && { json: file.decode(bytes) }
+      return { json: found.json, schema: { id: found.id, type: found.type, name: found.name } }
+    } catch (error) {
+      if (!isRefusal(error) || (error.status ?? 404) !== 404) throw asFailure(error)
+      // A key of eight bytes is often a number that only looks like the id of a schema.
+      if (part === 'key' && error.status === 404) return undefined
+      exitCode = EXIT_FAILURE
+      const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
+      const hint =
+        records === undefined && schemaKeyOf(bytes) !== undefined
+          ? ' It may need --schema-registry.'
+          : ''
+      if (++failures <= MOST_NAMED_RECORDS)
+        context.error(`samsa: ${what} is shown as it is. ${error.message}${hint}\n`)
+      return undefined
+    }
+  }
+  return {
+    async read(batch) {
+      const shown: ShownRecord[] = []
+      for (const record of batch) {
+        const decoded = {
+          key: showsKeys ? await decode(record, 'key', key) : undefined,
+          value: await decode(record, 'value', value),
+        }
+        shown.push({ ...record, decoded })
+      }
+      return shown
+    },
+    finish() {
+      if (failures > MOST_NAMED_RECORDS)
+        context.error(`samsa: ${failures - MOST_NAMED_RECORDS} more could not be decoded.\n`)
+      return exitCode
+    },
+  }
+}
+
+/** Tells a person once why the values look like that. */
+function plainReader(context: CommandContext): RecordReader {
+  let mayHint = context.isInteractive === true
+  return {
+    read(records) {
+      if (
+        mayHint &&
+        records.some(({ value }) => value !== null && schemaKeyOf(value) !== undefined)
+      ) {
+        context.error(
+          'These values seem to have a schema: --schema-registry URL prints them as JSON.\n',
+        )
+        mayHint = false
+      }
+      return Promise.resolve(records)
+    },
+    finish: () => 0,
+  }
+}
+
+/** The function gives an error for a line that does not fit, and undefined for an empty one. */
+export async function recordWriter(
+  context: CommandContext,
+  options: Options & { readonly 'key-separator'?: string | undefined },
+  topic: string,
+): Promise<(line: ProducerRecord) => ProducerRecord | Error | undefined> {
+  const opened = await open(context, options)
+  if (opened === undefined) return (line) => line
+  const { formats, registry } = opened
+  const writerOf = async (part: Part): Promise<Pick<RecordCodec, 'encode'> | undefined> => {
+    if (registry === undefined) return fileCodec(context, formats, options, part)
+    const [given, named] = [options[`${part}-schema`], options[`${part}-subject`]]
+    if (part === 'key' && (given ?? named) === undefined) return undefined
+    const subject = named ?? `${topic}-${part}`
+    const references = options[`${part}-reference`] ?? []
+    try {
+      const found = await registered(context, registry, {
+        subject,
+        given: given ?? 'latest',
+        references,
+      })
+      return new formats.SchemaRecords(registry).writer(found, options[`${part}-message`])
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      if (error.code === 40_401 && references.length === 0) {
+        throw new StartFailure(
+          `The registry has no subject ${subject}: --${part}-schema FILE registers one.`,
+        )
+      }
+      const missing = missingImport(error)
+      const advice = `If the schema refers to another subject, add --${part}-reference NAME=SUBJECT.`
+      if (missing === undefined) {
+        const isUnresolved =
+          error.code === 42_201 && /not defined|leads to nothing/.test(error.message)
+        throw isUnresolved
+          ? new StartFailure(`${error.message} ${advice}`, EXIT_FAILURE, error)
+          : asFailure(error)
+      }
+      throw new StartFailure(
+        `${error.message} Register it first, without lines: --value-schema ${missing} --value-subject ${missing}. ${advice}`,
+      )
+    }
+  }
+  const writers = { key: await writerOf('key'), value: await writerOf('value') }
+  return (line) => encodedLine(line, writers, options['key-separator'])
+}
+
+/** The JSON `null` is no value. */
+function encodedLine(
+  line: ProducerRecord,
+  writers: Readonly<Record<Part, Pick<RecordCodec, 'encode'> | undefined>>,
+  separator: string | undefined,
+): ProducerRecord | Error | undefined {
+  const encoded = { key: line.key, value: line.value }
+  for (const part of ['key', 'value'] as const) {
+    const [writer, bytes] = [writers[part], line[part]]
+    if (writer === undefined || bytes === null) continue
+    const json = Buffer.from(bytes).toString()
+    if (part === 'value' && json.trim() === '') {
+      if (line.key === null) return undefined
+      return new Error('Its value is empty: a tombstone is written as null.')
+    }
+    try {
+      encoded[part] = json.trim() === 'null' ? null : writer.encode(json)
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      // The number of the line is said before this.
+      const why = error.message.replace(' at line 1, column ', ' at column ')
+      if (line.key === null) return new Error(why)
+      const advice = isCutJson(Buffer.from(line.key).toString())
+        ? ` The key ends at the first ${JSON.stringify(separator)}: choose a separator that it does not have.`
+        : ''
+      return new Error(`Its ${part} does not fit. ${why}${advice}`)
+    }
+  }
+  return { ...line, ...encoded }
+}
+
+function isCutJson(key: string): boolean {
+  const text = key.trim()
+  const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
+  return end !== undefined && !text.endsWith(end)
+}
+
+async function registered(
+  context: CommandContext,
+  registry: RegistryClient,
+  { subject, given, references }: { subject: string; given: string; references: readonly string[] },
+) {
+  if (given === 'latest') return registry.version(subject)
+  if (ID.test(given)) return registry.schema(Number(given))
+  if (!isSchemaText(given)) {
+    throw usageFailure(
+      `${given} cannot be registered: give a file that ends in .avsc, .proto or .json.`,
+    )
+  }
+  return registry.register(
+    subject,
+    await withReferences(registry, schemaOfFile(context, given), references),
+  )
+}
+
+async function open(
+  context: CommandContext,
+  options: Options,
+): Promise<{ formats: Formats; registry: RegistryClient | undefined } | undefined> {
+  const url = options['schema-registry']
+  for (const part of ['key', 'value'] as const) {
+    const isRegistered = url !== undefined && isSchemaText(options[`${part}-schema`] ?? '')
+    if (!isRegistered && (options[`${part}-reference`] ?? []).length > 0) {
+      throw usageFailure(`--${part}-reference needs --schema-registry and --${part}-schema FILE.`)
+    }
+    if (url !== undefined) continue
+    if (options[`${part}-subject`] !== undefined)
+      throw usageFailure(`--${part}-subject needs --schema-registry.`)
+    if (options[`${part}-message`] !== undefined && options[`${part}-schema`] === undefined) {
+      throw usageFailure(`--${part}-message needs --${part}-schema or --schema-registry.`)
+    }
+  }
+  if ((url ?? options['value-schema'] ?? options['key-schema']) === undefined) return undefined
+  const formats = await import('../../addons/registry/bundled-formats.ts')
+  if (url === undefined) return { formats, registry: undefined }
+  try {
+    return {
+      formats,
+      registry: new formats.RegistryClient({
+        url,
+        network: await context.network(),
+        clock: context.clock,
+      }),
+    }
+  } catch (error) {
+    throw isRefusal(error) ? usageFailure(`--schema-registry: ${error.message}`) : error
+  }
+}
+
+function fileCodec(
+  context: CommandContext,
+  formats: Formats,
+  options: Options,
+  part: Part,
+): RecordCodec | undefined {
+  const path = options[`${part}-schema`]
+  if (path === undefined) return undefined
+  const isFile = context.fs.stat(path)?.kind === 'file'
+  if (!isFile && (path === 'latest' || ID.test(path)) && options['schema-registry'] === undefined)
+    throw usageFailure(`--${part}-schema ${path} needs --schema-registry.`)
+  // For a file that cannot be read, this has the sentence.
+  const schema = isSchemaText(path) || !isFile ? schemaOfFile(context, path) : undefined
+  try {
+    return formats.codecOfFile({
+      type: schema?.type ?? 'PROTOBUF',
+      bytes: schema === undefined ? readFile(context.fs, path)! : Buffer.from(schema.text),
+      message: options[`${part}-message`],
+    })
+  } catch (error) {
+    if (!isRefusal(error)) throw error
+    const advice = missingImport(error) && ' Give the file of protoc --include_imports -o FILE.'
+    throw usageFailure(`${path}: ${error.message}${advice ?? ''}`)
+  }
+}
+
+function isRefusal(error: unknown): error is Error & { status?: number; code?: number } {
+  return ['InvalidRecord', 'InvalidSchema', 'RegistryError'].includes((error as Error).name)
+}
+
+function asFailure(error: unknown): unknown {
+  return isRefusal(error) ? new StartFailure(error.message, EXIT_FAILURE, error) : error
+}

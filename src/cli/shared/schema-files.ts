@@ -1,0 +1,63 @@
+// The schema in a file that `--value-schema` or `--key-schema` names: its format, text and references.
+import { usageFailure } from '../../config/start-failure.ts'
+import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
+import { type CommandContext, readText } from '../context.ts'
+
+/** Other files are taken for Protobuf's descriptors. */
+export function isSchemaText(path: string): boolean {
+  return /\.(avsc|json|proto)$/i.test(path)
+}
+
+export function schemaOfFile(context: CommandContext, path: string): SchemaToRegister {
+  const text = readText(context, path)
+  if (!/\.(avsc|json)$/i.test(path)) return { type: 'PROTOBUF', text }
+  // Avro's schemas are kept in .json files too.
+  const isAvro = /\.avsc$/i.test(path) || /"type"\s*:\s*"record"/.test(text)
+  return wrappedSchema(text) ?? { type: isAvro ? 'AVRO' : 'JSON', text }
+}
+
+/** Adds references given as NAME=SUBJECT[:VERSION]. They replace those of the same name. */
+export async function withReferences(
+  registry: RegistryClient,
+  schema: SchemaToRegister,
+  options: readonly string[],
+): Promise<SchemaToRegister> {
+  if (options.length === 0) return schema
+  const references = new Map(schema.references?.map((each) => [each.name, each]))
+  for (const option of options) {
+    const [, name, subject, given] = /^([^=]+)=(.+?)(?::(\d{1,9}|latest))?$/.exec(option) ?? []
+    if (name === undefined || subject === undefined) {
+      throw usageFailure(
+        `Invalid reference '${option}': expected NAME=SUBJECT or NAME=SUBJECT:VERSION.`,
+      )
+    }
+    const version =
+      (given ?? 'latest') === 'latest' ? await registry.latestVersion(subject) : Number(given)
+    references.set(name, { name, subject, version })
+  }
+  return { ...schema, references: await registry.importsOf(schema, [...references.values()]) }
+}
+
+/** A request to a registry, or its answer. Read as a JSON Schema it would allow every value. */
+function wrappedSchema(text: string): SchemaToRegister | undefined {
+  let json: Record<string, unknown> | null
+  try {
+    json = JSON.parse(text) as typeof json
+  } catch {
+    // The schema's own parser says what is wrong.
+    return undefined
+  }
+  if (typeof json?.['schema'] !== 'string' || 'type' in json || '$schema' in json) return undefined
+  const { schema, schemaType, references } = json
+  return {
+    type: schemaType === 'PROTOBUF' || schemaType === 'JSON' ? schemaType : 'AVRO',
+    text: schema,
+    // The registry checks them.
+    references: Array.isArray(references) ? references : undefined,
+  }
+}
+
+/** The import of a .proto file that a refusal names. */
+export function missingImport(refusal: Error): string | undefined {
+  return /the import "([^"]+)" is not among the references/.exec(refusal.message)?.[1]
+}

@@ -1,0 +1,347 @@
+// `samsa start`: from words to a running broker, and to a clean stop. Owns what people see of a
+// start: the message, the log, the sentence when it fails.
+import { nameAndVersion } from '../version.ts'
+import { createLogger, type Logger, type LogLevel } from '../../../base/logger.ts'
+import { brokerKey } from '../../config/keys/index.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { EXIT_FAILURE } from '../../config/start-failure.ts'
+import { refuseUnsupported } from '../../config/supported.ts'
+import { zooKeeperNotice } from '../../config/zookeeper.ts'
+import { NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
+import type { Question, Reports } from '../../telemetry/report.ts'
+import type { Telemetry } from '../../telemetry/telemetry.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
+import type { Address } from '../../net/network.ts'
+import type { ConsoleDoor } from '../console/door.ts'
+import type { CommandContext } from '../context.ts'
+import { asTyped, bootstrapOption, bracketed, LEVEL_LINE, produceHello } from '../shared/hints.ts'
+import { writeClientFiles } from './image-clients.ts'
+import { OtherPorts, type PortSurroundings } from './other-ports.ts'
+import { type PortToken, portToken } from '../shared/port-token.ts'
+import { WITH_CLUSTER } from '../process/process-life.ts'
+import {
+  CONSOLE_OPTIONS,
+  type ConsoleWishes,
+  hasConsole,
+  openConsole,
+  telemetryOf,
+} from './console.ts'
+import { secureSetup, type SecureWishes } from './secure.ts'
+import { ROUTE_OPTIONS } from '../mqtt/options.ts'
+
+export interface RunningBroker {
+  readonly listeners: readonly {
+    readonly name: string
+    readonly host: string
+    readonly port: number
+  }[]
+  readonly nodeId: number
+  /** null: in memory. */
+  readonly dataDirectory: string | null
+  readonly clusterId: string
+  /** metadata.version of the cluster where this start made the data directory. */
+  readonly firstLevel?: number | undefined
+  readonly startedInMs: number
+  report?(question: Question): Promise<Reports[keyof Reports] | undefined>
+  stop(options?: { readonly withAll?: boolean }): Promise<void>
+}
+
+export type StartBroker = (options: {
+  readonly config: BrokerConfig
+  readonly memory?: boolean
+  readonly log: Logger
+  failed(error: unknown): void
+  readonly givenUp?: Promise<unknown>
+  readonly telemetry?: Telemetry | undefined
+}) => Promise<RunningBroker>
+
+export const startDeclaration = {
+  name: 'start',
+  summary: 'Starts a broker in this terminal. Ctrl-C stops it.',
+  operands: ['[server.properties]'],
+  options: {
+    ...CONFIGURATION_OPTIONS,
+    memory: { type: 'boolean', doc: 'Keeps everything in memory; it is gone at the end.' },
+    secure: {
+      type: 'boolean',
+      doc: 'Opens a port with TLS and a password; prints how clients use it.',
+    },
+    'mqtt-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Lets MQTT devices connect to this port; their messages become records.',
+    },
+    'mqtt-origin': {
+      type: 'string',
+      multiple: true,
+      value: 'URL',
+      doc: 'Lets the pages of a site open WebSockets to the MQTT port, as those of localhost may.',
+    },
+    ...ROUTE_OPTIONS,
+    'schema-registry-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Serves a schema registry at this port; 8081 is the usual one.',
+    },
+    'rest-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Serves a REST proxy at this port; 8082 is the usual one.',
+    },
+    'rest-protobuf-json': {
+      type: 'string',
+      value: 'FORM',
+      doc: "Return Protobuf from the REST proxy as 'declared' or, like Confluent's, as 'standard' JSON (default: declared).",
+    },
+    'control-port': {
+      type: 'string',
+      value: 'N',
+      doc: 'Lets tests reset and control the broker over HTTP at this port.',
+    },
+    ...CONSOLE_OPTIONS,
+    'log-level': { type: 'string', value: 'LEVEL', doc: 'debug, info, warn or error.' },
+    'log-format': { type: 'string', value: 'FORMAT', doc: 'text or json.' },
+  },
+  examples: [
+    'samsa start',
+    'samsa start config/server.properties --port 19092',
+    'samsa start --memory --set num.partitions=3',
+    'samsa start --secure',
+    'samsa start --schema-registry-port 8081',
+    "samsa start --mqtt-port 1883 --route 'vehicles/+/obd => obd key={1}'",
+  ],
+} as const satisfies CommandDeclaration
+
+export async function start(
+  context: CommandContext,
+  words: readonly string[],
+  startBroker: StartBroker,
+): Promise<number> {
+  const parsed = parseArguments(startDeclaration, words)
+  const load = (wishes?: SecureWishes): BrokerConfig => configurationOf(context, parsed, wishes)
+  const secure = parsed.options.secure
+    ? await secureSetup(context, parsed.options, load)
+    : undefined
+  const config = secure?.config ?? load()
+  const log = logOf(context, config)
+  const { memory, 'data-dir': dataDir } = parsed.options
+  if (memory && dataDir !== undefined) {
+    log.warn(`Everything is kept in memory (--memory): --data-dir ${dataDir} is not used`)
+  }
+  remarkOn(config, log)
+  refuseUnsupported(config)
+  writeClientFiles(context, log)
+  const token = portToken(config, context.random)
+  const ports = await OtherPorts.take({ context, config, log, token }, parsed.options)
+  const stopSignal = context.stopSignal()
+  let fail: (reason: 'failure') => void
+  const failure = new Promise<'failure'>((resolve) => {
+    fail = resolve
+  })
+  const failed = (): void => fail('failure')
+  let given: string | undefined
+  const givenUp = stopSignal.then((signal) => {
+    given = signal
+  })
+  const telemetry = telemetryOf(context, config, parsed.options)
+  const wishes = { config, memory, log, failed, givenUp, telemetry }
+  let broker: RunningBroker
+  try {
+    broker = await (ports.startBroker ?? startBroker)(wishes)
+  } catch (error) {
+    await ports.stop()
+    if (given === undefined) throw secure?.explained(error) ?? error
+    log.info('Stopped before the broker was ready', { signal: given })
+    return 0
+  }
+  let console: ConsoleDoor | undefined
+  try {
+    await ports.serve(forClients(config, broker))
+    console = await consoleOf({ context, config, token }, parsed.options, broker, ports.registry)
+  } catch (error) {
+    await ports.stop()
+    await broker.stop()
+    throw error
+  }
+  announce(context, config, broker, { log, others: ports, console: console?.port, token })
+  secure?.announce(broker.listeners, log)
+  warnOfZooKeeper(config, log)
+  context.ready?.((question) => reportOf(broker, question))
+  const signal = await Promise.race([stopSignal, failure])
+  log.info('Stopping', { signal })
+  console?.close()
+  await ports.stop()
+  await broker.stop({ withAll: signal === WITH_CLUSTER })
+  log.info(`[KafkaServer id=${broker.nodeId}] shut down completed`)
+  // A broker that cannot write its metadata has lost its reason to live; a supervisor starts it
+  // again.
+  return signal === 'failure' ? EXIT_FAILURE : 0
+}
+
+function remarkOn(config: BrokerConfig, log: Logger): void {
+  for (const remark of config.remarks) log.debug(remark)
+  const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
+  if (idle.length > 0) log.debug('Settings that have no effect here', { keys: idle.join(' ') })
+}
+
+/** Called after the start message, so that the notice is the last thing in the log. */
+function warnOfZooKeeper(config: BrokerConfig, log: Logger): void {
+  const notice = zooKeeperNotice(config)
+  if (notice === undefined) return
+  for (const line of notice.lines) log[notice.level](line)
+}
+
+async function reportOf(
+  broker: RunningBroker,
+  question: Question,
+): Promise<Reports[keyof Reports] | undefined> {
+  const report = await broker.report?.(question)
+  if (question.about !== 'metrics' || report === undefined) return report
+  const { processMetrics } = await import('../process/process-metrics.ts')
+  const { nodeId, families } = report as Reports['metrics']
+  return { nodeId, families: [...families, ...processMetrics()] }
+}
+
+/** Costs a start no more than a socket: the console is loaded at the first visit. */
+export function consoleOf(
+  { context, config, token }: Omit<PortSurroundings, 'log'>,
+  options: ConsoleWishes,
+  broker: RunningBroker,
+  registry: string | undefined,
+): Promise<ConsoleDoor | undefined> | undefined {
+  if (!hasConsole(context, config, options)) return undefined
+  const { listeners } = broker
+  const open = config.listeners.filter(({ protocol, isController }) => {
+    return protocol === 'PLAINTEXT' && !isController
+  })
+  const found = listeners.find(({ name }) => open.some((one) => one.name === name))
+  // It has no password: `samsa console --command-config` is told one.
+  if (found === undefined) return undefined
+  return openConsole(context, options, {
+    addresses: [found],
+    ...(registry !== undefined && { registry }),
+    askNodes: async (question) => {
+      const report = await reportOf(broker, question)
+      return report === undefined ? [] : [report]
+    },
+    host: config.get('samsa.container') ? '' : '127.0.0.1',
+    ...(token !== undefined && { token: token.text }),
+  })
+}
+
+/** Begins with the warnings of the configuration. */
+export function logOf(context: CommandContext, config: BrokerConfig): Logger {
+  const log = createLogger({
+    level: config.get('samsa.log.level') as LogLevel,
+    format: config.get('samsa.log.format') as 'text' | 'json',
+    clock: context.clock,
+    write: context.log,
+  })
+  for (const warning of config.warnings) log.warn(asTyped(warning, context.program))
+  return log
+}
+
+export function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address {
+  const found = listeners.find(
+    ({ name }) => !config.listeners.some((one) => one.name === name && one.isController),
+  )
+  return found ?? listeners[0]!
+}
+
+function configurationOf(
+  context: CommandContext,
+  { options, operands }: Arguments<typeof startDeclaration>,
+  secure?: SecureWishes,
+): BrokerConfig {
+  const set = [...(secure?.set ?? []), ...options.set]
+  if (options['control-port'] !== undefined) set.unshift(...CONTROLLED)
+  if (options['log-level'] !== undefined) set.push(`samsa.log.level=${options['log-level']}`)
+  if (options['log-format'] !== undefined) set.push(`samsa.log.format=${options['log-format']}`)
+  return loadConfiguration(context, operands[0], { ...options, ...secure, set })
+}
+
+interface Announced {
+  readonly log: Logger
+  readonly others: OtherPorts
+  /** Its port. */
+  readonly console: number | undefined
+  readonly token: PortToken | undefined
+}
+
+function announce(
+  context: CommandContext,
+  config: BrokerConfig,
+  broker: RunningBroker,
+  { log, others, console, token }: Announced,
+): void {
+  const { mqtt, control, registry, proxy } = others
+  const hasPages = control !== undefined || console !== undefined
+  const password = token?.isNew === true && hasPages ? token.text : undefined
+  const { nodeId, clusterId, dataDirectory } = broker
+  const took = Math.round(context.uptime())
+  const addresses = broker.listeners.map(
+    ({ name, host, port }) => `${shown(host)}:${port} (${name})`,
+  )
+  if (config.get('samsa.container')) {
+    // Testcontainers' modules wait for one of these.
+    log.info(`[BrokerLifecycleManager id=${nodeId}] Transitioning from RECOVERY to RUNNING`)
+    log.info(`[KafkaRaftServer nodeId=${nodeId}] Kafka Server started`)
+  }
+  // Existing scripts wait for this line.
+  log.info(`[KafkaServer id=${nodeId}] started`)
+  if (config.get('samsa.log.format') === 'json') {
+    const listeners = addresses.join(', ')
+    const ports = { mqttPort: mqtt?.port, controlPort: control?.port, consolePort: console }
+    log.info('Ready', {
+      listeners,
+      ...ports,
+      schemaRegistryUrl: registry,
+      restProxyUrl: proxy,
+      token: password,
+      nodeId,
+      clusterId,
+      dataDirectory,
+      took,
+    })
+    return
+  }
+  const at = bootstrapOption(config, broker.listeners)
+  context.log(
+    `\n${nameAndVersion()} is ready after ${took} ms.\n` +
+      `  listening  ${addresses.join(', ')}\n` +
+      (mqtt === undefined ? '' : `  MQTT       ${shown(mqtt.host)}:${mqtt.port}\n`) +
+      (registry === undefined ? '' : `  schemas    ${registry}\n`) +
+      (proxy === undefined ? '' : `  REST       ${proxy}\n`) +
+      (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
+      (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
+      (password === undefined ? '' : `  password   ${password} (SAMSA_TOKEN sets another)\n`) +
+      `  node       ${nodeId} of cluster ${clusterId}\n` +
+      `  data       ${dataOf(config, dataDirectory)}\n` +
+      `${levelLine(config, broker)}\n` +
+      (config.get('process.roles')?.includes('broker') === false
+        ? 'This node is a controller only: clients connect to the brokers.\n'
+        : 'Try it in another terminal:\n' +
+          `  ${produceHello(context.program)}${at}\n` +
+          `  ${context.program} consume greetings --from-beginning${at}\n`),
+  )
+}
+
+/** A line for each directory. */
+function dataOf({ logDirectories }: BrokerConfig, ofMetadata: string | null): string {
+  if (ofMetadata === null) return 'in memory, gone when the broker stops'
+  const others = logDirectories.filter((path) => path !== ofMetadata)
+  if (others.length === 0) return ofMetadata
+  const what = logDirectories.includes(ofMetadata) ? 'with the metadata' : 'only the metadata'
+  return [`${ofMetadata} (${what})`, ...others].join('\n             ')
+}
+
+function levelLine(config: BrokerConfig, { dataDirectory, firstLevel }: RunningBroker): string {
+  const isChosen = config.get('samsa.release.version') !== null
+  if (dataDirectory === null || isChosen || firstLevel !== NEWEST_RELEASED_LEVEL) return ''
+  return LEVEL_LINE
+}
+
+function shown(host: string): string {
+  return host === '' ? '*' : bracketed(host)
+}

@@ -1,0 +1,64 @@
+// The broker of `samsa start --control-port`: one that a test controls over HTTP.
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { BrokerParts } from '../../broker/broker.ts'
+import type { Address } from '../../net/network.ts'
+import { Clusters } from '../../testing/clusters.ts'
+import {
+  type ControlPort,
+  type ControlTarget,
+  openControlPort,
+} from '../../testing/control-port.ts'
+import { Instruments } from '../../testing/instruments.ts'
+import { TestKafka } from '../../testing/kafka.ts'
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import type { OwnBroker } from './own-broker.ts'
+import { version } from '../version.ts'
+
+export interface Controlled extends ControlPort, OwnBroker {
+  /** After the start: requests that have come are served. `port` is the one for clients. */
+  serve(port: number, registry?: StartedRegistry): Promise<void>
+}
+
+/** Opens the port, so that it is there when the broker is. Callers have to bring the token, if
+ * there is one. Rejects with StartFailure. */
+export async function openControlled(address: Address, token?: string): Promise<Controlled> {
+  const instruments = new Instruments()
+  let broker: RunningBroker
+  let parts: BrokerParts | undefined
+  let clusters: Clusters | undefined
+  let ready: (target: ControlTarget) => void
+  const target = new Promise<ControlTarget>((resolve) => {
+    ready = resolve
+  })
+  const opening = openControlPort(target, address, version(), token)
+  const control = await opening.catch((error: unknown) => {
+    const { code } = error as { readonly code?: string }
+    const why = code === 'EADDRINUSE' ? 'another program has it' : String(code ?? error)
+    throw new StartFailure(`The control port ${address.port} cannot be used: ${why}.`, EXIT_FAILURE)
+  })
+  return {
+    address: control.address,
+    startBroker: async (options) => {
+      broker = await instruments.startBroker(options, undefined, (made) => {
+        parts = made
+      })
+      return broker
+    },
+    network: instruments.network.inner,
+    accept: (socket, port) => instruments.network.accept(socket, port),
+    parts: () => parts,
+    serve: async (port, registry) => {
+      const kafka = new TestKafka({}, () =>
+        Promise.resolve({ broker, instruments, port, registry }),
+      )
+      await kafka.start()
+      clusters = new Clusters(kafka)
+      ready({ clusters })
+    },
+    stop: async () => {
+      await control.stop()
+      await clusters?.stopOthers()
+    },
+  }
+}

@@ -1,0 +1,102 @@
+// Another port of a broker lets clients in as one of the broker's listeners does: with its TLS, its
+// users and the names that it makes of certificates.
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { BrokerParts } from '../../broker/broker.ts'
+import { scramKey } from '../../broker/controller/access.ts'
+import { staticLayers } from '../../config/layers.ts'
+import { listenerValues } from '../../config/listener-values.ts'
+import type { Listener } from '../../config/listeners.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Guard } from '../../addons/mqtt/guard.ts'
+import { ANONYMOUS } from '../../net/session.ts'
+import type { TlsListening } from '../../net/tls-server.ts'
+import { distinguishedName, principalMapping } from '../../security/certificate-principal.ts'
+import { PasswordLogin } from '../../security/password-login.ts'
+import { plainUsers } from '../../security/plain.ts'
+import { loginModule, SaslError } from '../../security/sasl-listener.ts'
+import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
+import { StoreError } from '../../security/stores.ts'
+import type { CommandContext } from '../context.ts'
+import { storedTls } from '../shared/stored-tls.ts'
+
+export interface GuardSurroundings {
+  readonly context: CommandContext
+  readonly config: BrokerConfig
+  readonly refused: TlsListening['refused']
+  /** Of the broker; undefined before it starts. */
+  readonly parts: () => BrokerParts | undefined
+}
+
+/** The one whose interface, TLS and users another port has: where some listeners are open and
+ * others are not, its clients come in by the door that is locked. */
+export function guardingListener(config: BrokerConfig): Listener | undefined {
+  const all = config.listeners.filter(({ isController }) => !isController)
+  return all.find(({ protocol }) => protocol !== 'PLAINTEXT') ?? all[0]
+}
+
+/** `option` opens the port for `who`, in messages. Throws StartFailure. */
+export function entrance(
+  { name, protocol }: Listener,
+  around: GuardSurroundings,
+  { option, who }: { readonly option: string; readonly who: string },
+): Pick<Guard, 'tls' | 'identify' | 'knows'> {
+  if (protocol === 'PLAINTEXT') return { tls: undefined, identify: () => ANONYMOUS }
+  const { context, config, refused } = around
+  const value = listenerValues(staticLayers(config), name)
+  const read = (path: string): Buffer | undefined => readFile(context.fs, path)
+  try {
+    const hasTls = protocol.endsWith('SSL')
+    const tls = hasTls ? { tls: storedTls(context, config, name), refused } : undefined
+    if (protocol === 'SSL') {
+      const map = principalMapping(value('ssl.principal.mapping.rules'))
+      return { tls, identify: ({ peerCertificate }) => certified(peerCertificate, map) }
+    }
+    const path = config.get('samsa.jaas.file')
+    const jaasFile = path === null ? undefined : read(path)?.toString('utf8')
+    const mechanisms = value('sasl.enabled.mechanisms')
+    const plain = mechanisms.includes('PLAIN')
+      ? plainUsers(loginModule(name, 'PLAIN', value, jaasFile).options)
+      : new Map<string, string>()
+    const scram = Object.keys(SCRAM_TYPES).filter((mechanism) => mechanisms.includes(mechanism))
+    if (plain.size === 0 && scram.length === 0) {
+      throw new SaslError(`${who} log in with a password: it needs PLAIN or SCRAM.`)
+    }
+    const find = scram.map((mechanism) => {
+      return [
+        mechanism as ScramMechanism,
+        credentials(mechanism as ScramMechanism, around),
+      ] as const
+    })
+    const login = new PasswordLogin({ plain, scram: new Map(find) }, context.random)
+    return {
+      tls,
+      knows: (user) => plain.has(user) || find.some(([, of]) => of(user, false) !== undefined),
+      identify({ username, password }) {
+        if (username === undefined || password === undefined) return undefined
+        return login.isRight(username, password) ? { type: 'User', name: username } : undefined
+      },
+    }
+  } catch (error) {
+    if (!(error instanceof StoreError || error instanceof SaslError)) throw error
+    throw usageFailure(`${option} lets ${who} in as ${name} (${protocol}): ${error.message}`)
+  }
+}
+
+function certified(
+  peerCertificate: Uint8Array | undefined,
+  map: (name: string) => string,
+): ReturnType<Guard['identify']> {
+  if (peerCertificate === undefined) return ANONYMOUS
+  try {
+    return { type: 'User', name: map(distinguishedName(peerCertificate)) }
+  } catch {
+    // No rule names this certificate.
+    return undefined
+  }
+}
+
+function credentials(mechanism: ScramMechanism, { parts }: GuardSurroundings): FindCredential {
+  return (name) =>
+    parts()?.metadata.image().scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
+}

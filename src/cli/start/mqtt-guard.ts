@@ -1,0 +1,96 @@
+// The MQTT port of a broker lets devices in as one of the broker's listeners does: with its TLS,
+// its users and the names that it makes of certificates, with the broker's ACLs, quotas and limits
+// of connections.
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { ALL_RIGHTS, type Guard } from '../../addons/mqtt/guard.ts'
+import type { BrokerParts } from '../../broker/broker.ts'
+import { KafkaError } from '../../client/index.ts'
+import { staticLayers } from '../../config/layers.ts'
+import type { Listener } from '../../config/listeners.ts'
+import { listenerValues } from '../../config/listener-values.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import type { Answer } from '../../broker/controller/active-controller.ts'
+import { CLUSTER_NAME } from '../../broker/controller/authorizer.ts'
+import type { ReplyTo } from '../../broker/controller/calls.ts'
+import type { Client } from '../../broker/controller/envelope.ts'
+import { askerOf } from '../../broker/handlers/ask-controller.ts'
+import { javaAddress } from '../../net/java-address.ts'
+import { SCRAM_TYPES } from '../../security/scram.ts'
+import { entrance, type GuardSurroundings } from './entrance.ts'
+
+/** In the log, and in keys such as listener.name.mqtt.max.connections. */
+const LISTENER_NAME = 'MQTT'
+
+/** Throws StartFailure. */
+export function mqttGuard(listener: Listener, around: GuardSurroundings): Guard {
+  // The port asks these when the broker has started.
+  const broker = (): BrokerParts => around.parts()!
+  return {
+    ...entrance(listener, around, { option: '--mqtt-port', who: 'devices' }),
+    ...loginTime(listener, around.config),
+    rightsOf: rightsBy(around),
+    creatorOf: (principal, host, clientId) => (topic) =>
+      controllerLetsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
+    meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
+    partitionsToCreate: (topic) =>
+      broker().metadata.image().topicsByName.has(topic) ? 0 : around.config.get('num.partitions'),
+    gate: () => broker().gateOptions(LISTENER_NAME),
+  }
+}
+
+/** There is no second login on a connection: the device has to connect again. */
+function loginTime({ name, protocol }: Listener, config: BrokerConfig): Pick<Guard, 'loginMs'> {
+  if (!protocol.startsWith('SASL')) return {}
+  const value = listenerValues(staticLayers(config), name)
+  const times = value('sasl.enabled.mechanisms')
+    .filter((mechanism) => mechanism === 'PLAIN' || Object.hasOwn(SCRAM_TYPES, mechanism))
+    .map((mechanism) => value('connections.max.reauth.ms', mechanism))
+    .filter((ms) => ms > 0)
+  return times.length === 0 ? {} : { loginMs: Math.min(...times) }
+}
+
+/** By the ACLs of Kafka's topics. */
+function rightsBy({ parts }: GuardSurroundings): Guard['rightsOf'] {
+  return (principal, host) => {
+    const rights = parts()?.authorizer?.rightsOf(principal, javaAddress(host))
+    if (rights === undefined) return ALL_RIGHTS
+    return {
+      mayWrite: (topic) => rights.may('WRITE', 'TOPIC', topic),
+      mayRead: (topic) => rights.may('READ', 'TOPIC', topic),
+      maySeeStatistics: () => rights.may('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
+      mayCreate: (topic) =>
+        rights.has('CREATE', 'CLUSTER', CLUSTER_NAME) || rights.may('CREATE', 'TOPIC', topic),
+    }
+  }
+}
+
+/** Answers of the controller to a client that has the right. */
+const PERMITTED: ReadonlySet<number> = new Set([
+  errors.NONE,
+  errors.TOPIC_ALREADY_EXISTS,
+  // The device's own meter slows it down.
+  errors.THROTTLING_QUOTA_EXCEEDED,
+])
+const CONTROLLER_PATIENCE_MS = 30_000
+
+/** The port creates topics with the rights of its process. The active controller may have an
+ * authorizer where this broker has none, so it is asked first, in the name of the device. */
+async function controllerLetsCreate(
+  { authorizer, metadata }: BrokerParts,
+  client: Client,
+  name: string,
+): Promise<boolean> {
+  const rights = authorizer?.rightsOf(client.principal, client.host) ?? null
+  const by = askerOf({ client, rights, version: CreateTopics.versions.max })
+  const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
+  const request = { topics: [topic], timeoutMs: CONTROLLER_PATIENCE_MS, validateOnly: true }
+  const errorCode = await new Promise<number>((resolve) => {
+    const answer: Answer<ReplyTo<'createTopics'>> = (reply) =>
+      resolve('refused' in reply ? errors.REQUEST_TIMED_OUT : reply.topics[0]!.errorCode)
+    metadata.call('createTopics', request, answer, by)
+  })
+  if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) return false
+  if (PERMITTED.has(errorCode)) return true
+  throw new KafkaError(errorCode, `create ${name}`)
+}

@@ -1,0 +1,167 @@
+// The ports of `samsa start` besides those of Kafka. They are taken before the broker starts, and
+// who connects to them waits: so each of them is there when the broker answers, which is all that
+// `samsa ready` and health checks ask.
+import type { BrokerConfig } from '../../config/load.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Address } from '../../net/network.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { portNumber } from '../shared/configuration.ts'
+import type { CommandContext } from '../context.ts'
+import type { Controlled } from './control-port.ts'
+import type { RouteOptions } from '../mqtt/routes.ts'
+import type { OwnBroker } from './own-broker.ts'
+import type { PortToken } from '../shared/port-token.ts'
+import type { MqttDoor } from './mqtt.ts'
+import type { RegistryDoor } from './schema-registry.ts'
+import type { ProxyDoor } from './rest-proxy.ts'
+
+export interface PortOptions extends RouteOptions {
+  readonly 'mqtt-port': string | undefined
+  readonly 'mqtt-origin'?: readonly string[]
+  readonly 'schema-registry-port'?: string | undefined
+  readonly 'rest-port'?: string | undefined
+  readonly 'rest-protobuf-json'?: string | undefined
+  readonly 'control-port': string | undefined
+}
+
+export interface PortSurroundings {
+  readonly context: CommandContext
+  readonly config: BrokerConfig
+  readonly log: Logger
+  /** Of the ports that speak HTTP. */
+  readonly token?: PortToken | undefined
+}
+
+export class OtherPorts {
+  readonly #mqtt: MqttDoor | undefined
+  readonly #control: Controlled | undefined
+  readonly #registry: RegistryDoor | undefined
+  readonly #proxy: ProxyDoor | undefined
+  readonly #own: OwnBroker | undefined
+
+  private constructor({ mqtt, control, registry, proxy, own }: Taken) {
+    this.#proxy = proxy
+    this.#registry = registry
+    this.#mqtt = mqtt
+    this.#control = control
+    this.#own = own
+  }
+
+  /** Loads only what there is a port for. Rejects with StartFailure. */
+  static async take(around: PortSurroundings, options: PortOptions): Promise<OtherPorts> {
+    const control = await takeControl(around, options['control-port'])
+    let registry: RegistryDoor | undefined
+    let proxy: ProxyDoor | undefined
+    try {
+      const ports = [options['mqtt-port'], options['schema-registry-port'], options['rest-port']]
+      const hasClients = ports.some((port) => port !== undefined)
+      const own = hasClients
+        ? (control ?? (await import('./own-broker.ts')).ownBroker())
+        : undefined
+      registry = await takeRegistry(around, options['schema-registry-port'], own)
+      proxy = await takeProxy(around, options, own)
+      const mqtt = await takeMqtt(around, options, own)
+      return new OtherPorts({ mqtt, control, registry, proxy, own })
+    } catch (error) {
+      await proxy?.stop()
+      await registry?.stop()
+      await control?.stop()
+      throw error
+    }
+  }
+
+  /** Starts the broker where these ports need more of it than its listeners. */
+  get startBroker(): OwnBroker['startBroker'] | undefined {
+    return (this.#control ?? this.#own)?.startBroker
+  }
+
+  get mqtt(): Address | undefined {
+    return this.#mqtt?.address
+  }
+
+  get control(): Address | undefined {
+    return this.#control?.address
+  }
+
+  /** Its URL. */
+  get registry(): string | undefined {
+    return this.#registry?.url
+  }
+
+  /** Its URL. */
+  get proxy(): string | undefined {
+    return this.#proxy?.url
+  }
+
+  /** The broker has started, and `listener` is its one for clients. */
+  async serve(listener: Address): Promise<void> {
+    await this.#mqtt?.serve(listener)
+    const registry = this.#registry?.serve(listener)
+    this.#proxy?.serve(listener, registry)
+    await this.#control?.serve(listener.port, registry)
+  }
+
+  async stop(): Promise<void> {
+    await this.#mqtt?.stop()
+    await this.#proxy?.stop()
+    await this.#registry?.stop()
+    await this.#control?.stop()
+  }
+}
+
+interface Taken {
+  readonly mqtt: MqttDoor | undefined
+  readonly control: Controlled | undefined
+  readonly registry: RegistryDoor | undefined
+  readonly proxy: ProxyDoor | undefined
+  readonly own: OwnBroker | undefined
+}
+
+async function takeRegistry(
+  around: PortSurroundings,
+  port: string | undefined,
+  own: OwnBroker | undefined,
+): Promise<RegistryDoor | undefined> {
+  if (port === undefined || own === undefined) return undefined
+  const number = portNumber('--schema-registry-port', port)
+  return (await import('./schema-registry.ts')).takeRegistryPort({ ...around, own }, number)
+}
+
+async function takeProxy(
+  around: PortSurroundings,
+  { 'rest-port': port, 'rest-protobuf-json': protobufJson }: PortOptions,
+  own: OwnBroker | undefined,
+): Promise<ProxyDoor | undefined> {
+  if (port === undefined && protobufJson !== undefined)
+    throw usageFailure('--rest-protobuf-json needs --rest-port.')
+  if (port === undefined || own === undefined) return undefined
+  const number = portNumber('--rest-port', port)
+  return (await import('./rest-proxy.ts')).takeProxyPort({ ...around, own }, number, protobufJson)
+}
+
+async function takeMqtt(
+  { context, config, log }: PortSurroundings,
+  options: PortOptions,
+  own: OwnBroker | undefined,
+): Promise<MqttDoor | undefined> {
+  const port = options['mqtt-port']
+  if (port === undefined || own === undefined) {
+    const idleRoutes = options.route.length > 0 ? '--route' : options.routes && '--routes'
+    const idle = options['mqtt-origin']?.length ? '--mqtt-origin' : idleRoutes
+    if (idle) throw usageFailure(`${idle} needs --mqtt-port, the port to which devices connect.`)
+    return undefined
+  }
+  const { takeMqttPort } = await import('./mqtt.ts')
+  return takeMqttPort({ context, config, log, own }, portNumber('--mqtt-port', port), options)
+}
+
+async function takeControl(
+  { config, token }: PortSurroundings,
+  port: string | undefined,
+): Promise<Controlled | undefined> {
+  if (port === undefined) return undefined
+  const { openControlled } = await import('./control-port.ts')
+  // A container's own loopback is of no use to anyone.
+  const host = config.get('samsa.container') ? '' : '127.0.0.1'
+  return openControlled({ host, port: portNumber('--control-port', port) }, token?.text)
+}

@@ -1,0 +1,168 @@
+// The REST proxy of `samsa start`. Its port is open to those to whom the broker's listener is, and
+// each of them is a client of the cluster under their own name, never under that of this node.
+import { scramKey } from '../../broker/controller/access.ts'
+import { interBrokerListener } from '../../config/inter-broker.ts'
+import { staticLayers } from '../../config/layers.ts'
+import { listenerValues } from '../../config/listener-values.ts'
+import type { Listener } from '../../config/listeners.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import { memoryNetwork, type MemoryNetworkOptions } from '../../net/memory-network.ts'
+import type { Address, Network } from '../../net/network.ts'
+import { PeerLog } from '../../net/peer-log.ts'
+import type { Principal } from '../../net/session.ts'
+import type { ClientTls } from '../../net/tls-network.ts'
+import { openProxyPort, RestProxy } from '../../addons/rest-proxy/index.ts'
+import type { Access, ProxyUser } from '../../addons/rest-proxy/sessions.ts'
+import type { Caller } from '../../net/rest/port.ts'
+import { SCRAM_TYPES } from '../../security/scram.ts'
+import { securedNetwork } from '../../security/secured-network.ts'
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import { entrance, guardingListener } from './entrance.ts'
+import type { PortSurroundings } from './other-ports.ts'
+import { otherBroker, type OwnBroker } from './own-broker.ts'
+import { localUrl, sessionKeys, taken } from '../servers/rest-ports.ts'
+import { storedTls } from '../shared/stored-tls.ts'
+
+export interface ProxyDoor {
+  readonly url: string
+  /** Serves the requests that have come. `listener` is the broker's one for clients. */
+  serve(listener: Address, registry: StartedRegistry | undefined): void
+  stop(): Promise<void>
+}
+
+type Surroundings = PortSurroundings & { readonly own: OwnBroker }
+
+/** What is there when the broker has started. */
+interface Running extends Surroundings {
+  readonly network: Network
+  readonly listener: Listener
+  readonly forClients: Address
+  readonly registry: StartedRegistry | undefined
+}
+
+const OPTION = '--rest-port'
+
+/** Clients may connect, and wait until there is a broker. Rejects with StartFailure. */
+export async function takeProxyPort(
+  around: Surroundings,
+  number: number,
+  protobufJson = 'declared',
+): Promise<ProxyDoor> {
+  if (protobufJson !== 'declared' && protobufJson !== 'standard') {
+    throw usageFailure(
+      `Invalid value '${protobufJson}' for --rest-protobuf-json: expected declared or standard.`,
+    )
+  }
+  const { context, config, log, own } = around
+  const { clock, random } = context
+  const listener = guardingListener(config)
+  if (listener === undefined) throw usageFailure(`${OPTION} needs a broker: this is a controller.`)
+  const network = await context.network()
+  const peers = new PeerLog(clock, (level, line) => log[level](line))
+  const refused = (host: string, why: string): void =>
+    peers.line('warn', host, `a client of the REST proxy at ${host} refused: ${why}`)
+  const guarding = { context, config, refused, parts: () => own.parts() }
+  const door = entrance(listener, guarding, { option: OPTION, who: 'clients' })
+  const keyOf = sessionKeys(context)
+  let running: Running
+  const identify = (caller: Caller): ProxyUser | undefined => {
+    const principal = door.identify(caller)
+    if (principal === undefined) {
+      if (caller.username !== undefined) refused(caller.host, 'wrong user or password')
+      return undefined
+    }
+    const name = `${principal.type}:${principal.name}`
+    // ACLs can name hosts.
+    const key = keyOf(name, caller.host, hasLogin(listener) && caller.password)
+    return { name, key, access: () => accessOf(running, caller, principal) }
+  }
+  const address = { host: listener.host, port: number }
+  const guard = { tls: door.tls, identify }
+  const opening = openProxyPort({ network, clock, log, address, guard, ownName: network.hostName })
+  const port = await taken(opening, `The REST proxy's port ${number}`, OPTION)
+  const scheme = door.tls === undefined ? 'http' : 'https'
+  let proxy: RestProxy | undefined
+  return {
+    url: localUrl(scheme, { ...address, port: port.listening.address.port }),
+    serve(forClients, registry) {
+      own.parts()!.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))
+      running = { ...around, network, listener, forClients, registry }
+      const started = (proxy = new RestProxy({ clock, random, log, protobufJson }))
+      port.serve((request) => started.serve(request, scheme))
+    },
+    async stop() {
+      await port.close()
+      await proxy?.close()
+    },
+  }
+}
+
+/** This broker and its registry are reached through memory, and see the caller's host. */
+function accessOf(running: Running, caller: Caller, principal: Principal): Access {
+  const { own, network, forClients, registry } = running
+  const inside = (
+    port: number,
+    accept: Parameters<Network['listen']>[1],
+    options: MemoryNetworkOptions,
+  ): Network => {
+    const memory = memoryNetwork(running.context.clock, options)
+    // It listens at once, and ends with its last connection.
+    void memory.listen({ host: 'localhost', port }, accept)
+    return memory
+  }
+  const peer = { host: caller.host, peerCertificate: caller.peerCertificate }
+  const here = { host: 'localhost', port: forClients.port }
+  const toOwn = inside(here.port, (socket) => own.accept(socket, here.port), { principal, peer })
+  const toOthers = securedNetwork(network, securityOf(running, caller), running.context)
+  const connect: Network['connect'] = (advertised, events, connected) => {
+    const other =
+      advertised === here
+        ? undefined
+        : otherBroker(own.parts()!, listenerOfOthers(running), advertised)
+    if (other === undefined) toOwn.connect(here, events, connected)
+    else toOthers.connect(other, events, connected)
+  }
+  const { username, password = '' } = caller
+  return {
+    kafka: {
+      network: { connect, listen: network.listen.bind(network) },
+      bootstrap: [here],
+      prefersBootstrap: true,
+    },
+    registry: registry && {
+      url: `http://localhost:${registry.port}`,
+      network: inside(registry.port, (socket) => registry.accept(socket), { peer }),
+      login: username === undefined ? undefined : { username, password },
+    },
+  }
+}
+
+function hasLogin({ protocol }: Listener): boolean {
+  return protocol.startsWith('SASL')
+}
+
+/** Open listeners are all alike, and the one between brokers is sure to lead there from here. */
+function listenerOfOthers({ config, listener }: Running): string {
+  return listener.protocol === 'PLAINTEXT' ? interBrokerListener(config) : listener.name
+}
+
+/** At other brokers a user logs in with the password. They are never shown this node's certificate,
+ * which would give the user its rights. */
+function securityOf(running: Running, caller: Caller): Parameters<typeof securedNetwork>[1] {
+  const { context, config, listener, own } = running
+  const { username: user = '', password = '' } = caller
+  const tls = (): ClientTls => ({
+    checksHost: true,
+    trusted: storedTls(context, config, listener.name).trusted,
+  })
+  const enabled = listenerValues(staticLayers(config), listener.name)('sasl.enabled.mechanisms')
+  const { scramCredentials } = own.parts()!.metadata.image()
+  const scram = Object.entries(SCRAM_TYPES).find(
+    ([name, type]) => enabled.includes(name) && scramCredentials.has(scramKey(user, type)),
+  )
+  const mechanism = scram?.[0] ?? 'PLAIN'
+  return {
+    tls: listener.protocol.endsWith('SSL') ? tls : undefined,
+    login: hasLogin(listener) ? { mechanism, user, password, isToken: false } : undefined,
+  }
+}

@@ -1,0 +1,204 @@
+// `samsa start --secure`: a listener with TLS and a login, without anything to prepare. Authority,
+// certificate and password are made once and lie beside the data directory.
+import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { propertyValue } from '../../config/properties.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Logger } from '../../../base/logger.ts'
+import { portNumber } from '../shared/configuration.ts'
+import type { CommandContext } from '../context.ts'
+import type { Machine } from '../process/machine.ts'
+
+const LISTENER = 'SECURE'
+const PLAIN_PORT = 9092
+const LAST_PORT = 65_535
+const USER = 'samsa'
+const LOGIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
+const PASSWORD_BYTES = 18
+const OTHER_PORTS = ['mqtt-port', 'control-port', 'console-port'] as const
+
+type PortOptions = Readonly<Record<'port' | (typeof OTHER_PORTS)[number], string | undefined>>
+
+/** What the configuration is loaded with. */
+export interface SecureWishes {
+  readonly defaultListeners: string | undefined
+  /** key=value settings, below those of the command line. */
+  readonly set: readonly string[]
+  /** In place of --port. */
+  readonly port: string | undefined
+}
+
+export interface SecureSetup {
+  readonly config: BrokerConfig
+  /** Says what people paste to connect. */
+  announce(bound: readonly { readonly name: string; readonly port: number }[], log: Logger): void
+  /** The failure of a start, with advice that can be followed together with --secure. */
+  explained(error: unknown): unknown
+}
+
+/** Throws StartFailure. */
+export async function secureSetup(
+  context: CommandContext,
+  options: PortOptions,
+  load: (wishes: SecureWishes) => BrokerConfig,
+): Promise<SecureSetup> {
+  const port = securePort(options)
+  const defaultListeners = `PLAINTEXT://localhost:${PLAIN_PORT},${LISTENER}://:${port}`
+  const protocols = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,${LISTENER}:SASL_SSL`
+  const asked = loadOwn(load, { defaultListeners, set: [protocols], port: undefined })
+  const { machine } = context
+  if (machine === undefined) throw usageFailure('--secure needs a machine with files.')
+  const directory = directoryOf(context, machine, asked)
+  const hosts = [...new Set([...machine.names(), ...advertisedHosts(asked)])]
+  const password = await keepSecrets({ ...context, machine }, directory, hosts)
+  const prefix = `listener.name.${LISTENER.toLowerCase()}.`
+  const set = [
+    protocols,
+    `${prefix}ssl.keystore.location=${directory}/broker.pem`,
+    `${prefix}sasl.enabled.mechanisms=PLAIN`,
+    `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}=${quoted(password, '"')};`,
+  ]
+  const config = load({ defaultListeners, set, port: options.port })
+  return {
+    config,
+    announce(bound, log) {
+      const facts = { port: bound.find(({ name }) => name === LISTENER)!.port, directory }
+      // A log that programs read and keep gets no password.
+      if (config.get('samsa.log.format') === 'json') log.info('Clients log in over TLS', facts)
+      else context.log(`\n${instructions({ ...facts, password })}`)
+    },
+    explained(error) {
+      const taken = `Port ${port} is taken, so listener ${LISTENER} `
+      if (!(error instanceof StartFailure) || !error.sentence.startsWith(taken)) return error
+      const sentence =
+        `Port ${port} is taken, which --secure opens beside the plain one: stop what listens ` +
+        'there, or move both with --port; --port 0 takes free ones.'
+      return new StartFailure(sentence, error.exitCode, error.cause)
+    },
+  }
+}
+
+/** The next behind the plain one that no other option names; any where the plain one is any. */
+function securePort(options: PortOptions): number {
+  const plain = options.port === undefined ? PLAIN_PORT : portNumber('--port', options.port)
+  if (plain === 0) return 0
+  const named = OTHER_PORTS.map((name) => Number(options[name]))
+  let port = plain + 1
+  while (named.includes(port)) port++
+  if (port <= LAST_PORT) return port
+  throw usageFailure(`--port is ${plain}, and --secure needs a port behind it: take a lower one.`)
+}
+
+/** Refuses a configuration whose listeners are not those of --secure. */
+function loadOwn(load: (wishes: SecureWishes) => BrokerConfig, wishes: SecureWishes): BrokerConfig {
+  const without = orFailure(() => load({ defaultListeners: undefined, set: [], port: undefined }))
+  // Settings that speak of the listener of --secure are valid only together with it.
+  const first = without instanceof StartFailure ? load(wishes) : without
+  if (!['default', 'profile'].includes(first.sourceOf('listeners'))) {
+    throw usageFailure('--secure chooses the listeners: leave out `listeners`, or --secure.')
+  }
+  const config = load(wishes)
+  if (config.protocols.get(LISTENER) === 'SASL_SSL') return config
+  throw usageFailure(
+    `--secure opens ${LISTENER} with SASL_SSL: leave out listener.security.protocol.map, or --secure.`,
+  )
+}
+
+function orFailure(load: () => BrokerConfig): BrokerConfig | StartFailure {
+  try {
+    return load()
+  } catch (error) {
+    if (error instanceof StartFailure) return error
+    throw error
+  }
+}
+
+function directoryOf({ fs }: CommandContext, machine: Machine, config: BrokerConfig): string {
+  const written = config.logDirectories[0]!
+  // With a slash at the end of --data-dir an earlier start has put it inside.
+  const earlier = machine.absolute(`${written}-secure`)
+  if (fs.stat(earlier) !== undefined) return earlier
+  const beside = `${machine.absolute(written)}-secure`
+  // The user of a container may not write beside /data.
+  const isAtRoot = config.get('samsa.container') && beside.lastIndexOf('/') === 0
+  return isAtRoot ? machine.absolute('samsa-data-secure') : beside
+}
+
+/** The certificate has to name the host that clients are told. */
+function advertisedHosts({ listeners }: BrokerConfig): string[] {
+  const host = listeners.find(({ name }) => name === LISTENER)?.advertised?.host
+  return host === undefined ? [] : [host]
+}
+
+function loginModule(password: string): string {
+  return `${LOGIN_MODULE} required username="${USER}" password=${quoted(password, '"')}`
+}
+
+/** A string as JAAS and JavaScript read it. */
+function quoted(text: string, quote: '"' | "'"): string {
+  const escaped = text.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)
+  return quote + escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r') + quote
+}
+
+/** Makes the files that are missing, empty or outdated; returns the password. */
+async function keepSecrets(
+  { fs, machine, random, clock }: CommandContext & { readonly machine: Machine },
+  directory: string,
+  hosts: readonly string[],
+): Promise<string> {
+  const at = (name: string): string => `${directory}/${name}`
+  const kept = (name: string): string => readFile(fs, at(name))?.toString('utf8').trim() ?? ''
+  try {
+    makeDirectory(fs, directory)
+    let password = kept('password')
+    if (password === '') {
+      password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
+      machine.keepSecret(at('password'), `${password}\n`)
+    }
+    // A laptop gets new addresses: its certificate names them all.
+    if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
+      const { ownCertificates } = await import('../../security/own-authority.ts')
+      const { authority, broker } = ownCertificates(hosts, clock.now())
+      machine.keepSecret(at('broker.pem'), broker)
+      machine.keepSecret(at('ca.pem'), authority)
+      machine.keepSecret(at('names'), hosts.join('\n'))
+    }
+    const properties = [
+      'security.protocol=SASL_SSL',
+      'sasl.mechanism=PLAIN',
+      `sasl.jaas.config=${propertyValue(loginModule(password))};`,
+      'ssl.truststore.type=PEM',
+      `ssl.truststore.location=${propertyValue(at('ca.pem'))}`,
+    ]
+    machine.keepSecret(at('client.properties'), `${properties.join('\n')}\n`)
+    return password
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === undefined) throw error
+    const sentence =
+      `--secure cannot keep its certificate and password in ${directory} (${code}): make that ` +
+      'directory writable, or choose another --data-dir.'
+    throw new StartFailure(sentence, EXIT_FAILURE, error)
+  }
+}
+
+function instructions(facts: {
+  readonly port: number
+  readonly password: string
+  readonly directory: string
+}): string {
+  const { port, password, directory } = facts
+  const authority = `${directory}/ca.pem`
+  return [
+    `Clients log in at port ${port} over TLS; the plain port is for this machine only.`,
+    `  Java        the properties in ${directory}/client.properties`,
+    '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
+    `              sasl.username=${USER} sasl.password=${password}`,
+    `              ssl.ca.location=${authority}`,
+    `  kafkajs     ssl: { ca: [readFileSync(${quoted(authority, "'")})] },`,
+    `              sasl: { mechanism: 'plain', username: '${USER}',`,
+    `                password: ${quoted(password, "'")} }`,
+    '',
+  ].join('\n')
+}

@@ -1,0 +1,348 @@
+// `samsa storage`, behind bin/kafka-storage.sh: gives a data directory its identity before the
+// first start. A broker does the same by itself, so this is for scripts that expect the step.
+import { randomUuid } from '../../../base/uuid.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { directoryFailure } from '../../config/data-directory.ts'
+import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import { parseProperties } from '../../config/properties.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { METADATA_VERSION, supportsScram } from '../../broker/controller/features.ts'
+import {
+  firstLevels,
+  formatDirectory,
+  formatLogDirectory,
+  type FormatOptions,
+  identityOf,
+  refuseForeignFiles,
+} from '../../broker/controller/format.ts'
+import {
+  FEATURE_LEVELS,
+  levelOfRelease,
+  nameOfLevel,
+  NEWEST_KNOWN_LEVEL,
+  NEWEST_RELEASED_LEVEL,
+} from '../../broker/controller/releases.ts'
+import { SaslError } from '../../security/sasl-listener.ts'
+import { type ScramUser, scramUser } from '../../security/scram-user.ts'
+import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
+import type { Listener } from '../../config/listeners.ts'
+import { type Arguments, type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { type CommandContext, readText } from '../context.ts'
+import { featureDependencies, unknownRelease, versionMapping } from './feature-levels.ts'
+import { featureAndLevel, firstFeatures } from './levels.ts'
+
+export const storageDeclaration = {
+  name: 'storage',
+  summary: 'Prepares data directories, as kafka-storage.sh does. A broker does it by itself.',
+  operands: ['ACTION'],
+  actions: {
+    'random-uuid': 'Prints an id for a cluster.',
+    info: 'Says whose the directories are.',
+    check: 'Checks that a broker could use the data in the directories.',
+    format: 'Prepares the directories of a node.',
+    'version-mapping': 'Prints the feature levels of a release.',
+    'feature-dependencies': 'Prints what a feature level needs.',
+  },
+  options: {
+    config: { type: 'string', short: 'c', value: 'FILE', doc: 'The server.properties file.' },
+    'cluster-id': { type: 'string', short: 't', value: 'ID', doc: 'format: the cluster id.' },
+    'ignore-formatted': {
+      type: 'boolean',
+      short: 'g',
+      doc: 'format: leaves a formatted one alone.',
+    },
+    'release-version': { type: 'string', short: 'r', value: 'R', doc: 'A release, such as 3.9.' },
+    feature: {
+      type: 'string',
+      short: 'f',
+      multiple: true,
+      value: 'F=N',
+      doc: 'The level of a feature.',
+    },
+    'add-scram': {
+      type: 'string',
+      short: 'S',
+      multiple: true,
+      value: 'USER',
+      doc: "format: a first user, 'SCRAM-SHA-256=[name=alice,password=secret]'.",
+    },
+    standalone: { type: 'boolean', short: 's', doc: 'format: this node alone is the controller.' },
+    'no-initial-controllers': {
+      type: 'boolean',
+      short: 'N',
+      doc: 'format: the controllers are not known yet.',
+    },
+    'initial-controllers': {
+      type: 'string',
+      short: 'I',
+      value: 'V',
+      doc: 'format: the controllers as id@host:port:directory.',
+    },
+  },
+  examples: ['samsa storage random-uuid', 'samsa storage format -t ID -c config/server.properties'],
+} as const satisfies CommandDeclaration
+
+type Options = Arguments<typeof storageDeclaration>['options']
+
+export async function storage(context: CommandContext, words: readonly string[]): Promise<number> {
+  try {
+    const { options, operands } = parseArguments(storageDeclaration, words)
+    return act(context, operands[0]!, options)
+  } catch (error) {
+    if (!(error instanceof StartFailure)) throw error
+    // As kafka-storage.sh, whatever was wrong.
+    throw new StartFailure(error.sentence, EXIT_FAILURE, error.cause)
+  }
+}
+
+function act(context: CommandContext, action: string, options: Options): number {
+  switch (action) {
+    case 'random-uuid':
+      context.out(`${randomUuid(context.random)}\n`)
+      return 0
+    case 'info':
+      return info(context, configOf(context, options))
+    case 'check':
+      return check(context, configOf(context, options))
+    case 'format':
+      return format(context, options)
+    case 'version-mapping': {
+      const release = options['release-version'] ?? nameOfLevel(NEWEST_RELEASED_LEVEL)!
+      const level = levelOfRelease(release)
+      if (level === undefined) throw usageFailure(unknownRelease(release, NEWEST_KNOWN_LEVEL))
+      context.out(versionMapping(release, level))
+      return 0
+    }
+    case 'feature-dependencies':
+      return printDependencies(context, options.feature)
+    default: {
+      const known = Object.keys(storageDeclaration.actions).join(', ')
+      throw usageFailure(`samsa storage does not know '${action}': allowed is ${known}.`)
+    }
+  }
+}
+
+function printDependencies(context: CommandContext, features: readonly string[]): number {
+  if (features.length === 0) throw usageFailure('feature-dependencies needs --feature NAME=LEVEL.')
+  for (const text of features) {
+    const [feature, level] = featureAndLevel(text)
+    const found = featureDependencies(feature, level)
+    if (found !== undefined) context.out(found)
+    else if (feature === METADATA_VERSION) throw usageFailure(`Unknown ${feature} ${level}`)
+    else if (!FEATURE_LEVELS.has(feature)) throw usageFailure(`Unknown feature: ${feature}`)
+    else throw usageFailure(`Feature level ${level} is not supported for feature ${feature}`)
+  }
+  return 0
+}
+
+function configOf(context: CommandContext, options: Options): BrokerConfig {
+  if (options.config === undefined) {
+    throw usageFailure('samsa storage needs the file of the broker: --config FILE.')
+  }
+  const file = { name: options.config, text: readText(context, options.config) }
+  return loadConfig({ file, environment: context.environment })
+}
+
+function directoriesOf({ metadataDirectory, logDirectories }: BrokerConfig): string[] {
+  return [...new Set([metadataDirectory, ...logDirectories])].toSorted()
+}
+
+function info(context: CommandContext, config: BrokerConfig): number {
+  const problems: string[] = []
+  const found: string[] = []
+  let first: Map<string, string> | undefined
+  for (const directory of directoriesOf(config)) {
+    if (context.fs.stat(directory) === undefined) {
+      problems.push(`${directory} does not exist`)
+      continue
+    }
+    found.push(directory)
+    const bytes = readFile(context.fs, join(directory, META_PROPERTIES))
+    if (bytes === undefined) {
+      problems.push(`${directory} is not formatted.`)
+      continue
+    }
+    const entries = parseProperties(bytes.toString('utf8'))
+    const facts = new Map(entries.map(({ name, value }) => [name, value]))
+    first ??= facts
+    if (first.get('cluster.id') !== facts.get('cluster.id')) {
+      problems.push('Mismatched cluster IDs between storage directories.')
+    } else if (first.get('node.id') !== facts.get('node.id')) {
+      problems.push('Mismatched node IDs between storage directories.')
+    }
+  }
+  if (found.length > 0) context.out(listed('Found log director', ['y', 'ies'], found))
+  if (first !== undefined) {
+    const facts = [...first].map(([name, value]) => `${name}=${value}`)
+    context.out(`Found metadata: {${facts.sort().join(', ')}}\n\n`)
+  }
+  if (problems.length > 0) context.out(listed('Found problem', ['', 's'], problems))
+  return problems.length > 0 ? 1 : 0
+}
+
+/** Throws StartFailure for foreign files and for data that Samsa does not support. It writes
+ * nothing, and does not compare the node id or the voters with the configuration. */
+function check({ fs }: CommandContext, config: BrokerConfig): number {
+  const anyLayout = { isObserver: true, hasSeveralDirectories: true }
+  for (const directory of directoriesOf(config)) {
+    try {
+      if (directory === config.metadataDirectory)
+        inspectDirectory(fs, directory, undefined, anyLayout)
+      else if (identityOf(fs, directory, undefined) === undefined) refuseForeignFiles(fs, directory)
+    } catch (error) {
+      throw directoryFailure(directory, error)
+    }
+  }
+  return 0
+}
+
+function listed(title: string, [one, many]: readonly string[], lines: readonly string[]): string {
+  const end = lines.length === 1 ? one : many
+  return `${title}${end}:\n${lines.map((line) => `  ${line}\n`).join('')}\n`
+}
+
+function format(context: CommandContext, options: Options): number {
+  const config = configOf(context, options)
+  const clusterId = options['cluster-id']
+  if (clusterId === undefined) throw usageFailure('samsa storage format needs --cluster-id ID.')
+  // Any name is a cluster id, provided that meta.properties can hold it without escapes.
+  if (!/^[ -~]+$/.test(clusterId) || clusterId.includes('\\') || clusterId !== clusterId.trim()) {
+    throw usageFailure(
+      `Invalid value ${JSON.stringify(clusterId)} for --cluster-id: expected printable ASCII ` +
+        'without backslashes or surrounding spaces. samsa storage random-uuid generates an id.',
+    )
+  }
+  const voter = voterOf(config, options)
+  const isDynamic = (voter.standalone ?? voter.initialVoters) !== undefined
+  const release = options['release-version'] ?? releaseOf(config, options.feature)
+  const voters = isDynamic ? 'first' : options['no-initial-controllers'] ? 'unknown' : undefined
+  const features = firstFeatures({ release, features: options.feature, voters })
+  const metadataVersion = features.get(METADATA_VERSION)!
+  const users = usersOf(context, options, metadataVersion)
+  const directories = emptyDirectories(context, config, options['ignore-formatted'])
+  if (directories.length === 0) {
+    context.out('All of the log directories are already formatted.\n')
+    return 0
+  }
+  context.out(bootstrapText(features))
+  const { fs, clock, random } = context
+  const { nodeId } = config
+  const kind = isDynamic ? 'dynamic metadata voter' : 'metadata'
+  for (const directory of directories) {
+    const name = nameOfLevel(metadataVersion)
+    const isOfMetadata = directory === config.metadataDirectory
+    const what = isOfMetadata ? kind : 'data'
+    context.out(`Formatting ${what} directory ${directory} with metadata.version ${name}.\n`)
+    const own = { fs, clock, random, directory, clusterId, nodeId, features, users, ...voter }
+    try {
+      if (isOfMetadata) formatDirectory(own)
+      else formatLogDirectory(own)
+    } catch (error) {
+      throw directoryFailure(directory, error)
+    }
+  }
+  return 0
+}
+
+/** Of the configuration, where no option names the level. */
+function releaseOf(config: BrokerConfig, features: readonly string[]): string | undefined {
+  const isNamed = features.some((text) => text.trim().startsWith(`${METADATA_VERSION}=`))
+  return isNamed ? undefined : (config.get('samsa.release.version') ?? undefined)
+}
+
+/** The first feature levels, in the words of Apache Kafka's tool. The records of users are left
+ * out: what is in them is secret. */
+function bootstrapText(features: ReadonlyMap<string, number>): string {
+  const records = firstLevels(features).map(
+    ([name, level]) =>
+      `ApiMessageAndVersion(FeatureLevelRecord(name='${name}', featureLevel=${level}) at version 0)`,
+  )
+  return (
+    `Bootstrap metadata: BootstrapMetadata(records=[${records.join(', ')}], ` +
+    `metadataVersionLevel=${features.get(METADATA_VERSION)}, source=format command)\n`
+  )
+}
+
+function usersOf(context: CommandContext, options: Options, metadataVersion: number): ScramUser[] {
+  const texts = options['add-scram']
+  if (texts.length > 0 && !supportsScram(metadataVersion)) {
+    throw usageFailure('SCRAM is only supported in metadata.version 3.5-IV2 or later.')
+  }
+  try {
+    return texts.map((text) => scramUser(text, context.random))
+  } catch (error) {
+    throw error instanceof SaslError ? usageFailure(`--add-scram: ${error.message}`) : error
+  }
+}
+
+/** Throws StartFailure for one that is formatted, unless it may be. */
+function emptyDirectories(
+  context: CommandContext,
+  config: BrokerConfig,
+  mayBeFormatted: boolean,
+): string[] {
+  return directoriesOf(config).filter((directory) => {
+    if (readFile(context.fs, join(directory, META_PROPERTIES)) === undefined) return true
+    if (mayBeFormatted) return false
+    throw new StartFailure(
+      `Log directory ${directory} is already formatted. Use --ignore-formatted to ignore this ` +
+        'directory and format the others.',
+    )
+  })
+}
+
+/** The first voters of a quorum that can change, or none: then a controller follows those that its
+ * bootstrap servers name, until it gets a vote. */
+function voterOf(
+  config: BrokerConfig,
+  options: Options,
+): Pick<FormatOptions, 'standalone' | 'initialVoters' | 'directoryId' | 'isObserver'> {
+  const named = options['initial-controllers']
+  const choices = [named !== undefined, options.standalone, options['no-initial-controllers']]
+  if (choices.filter(Boolean).length > 1) {
+    throw usageFailure(
+      'samsa storage format takes one of --standalone, --no-initial-controllers and ' +
+        '--initial-controllers.',
+    )
+  }
+  const own = config.listeners.filter((listener) => listener.isController)
+  if (named === undefined) {
+    if (options['no-initial-controllers'] && own.length > 0) return { isObserver: true }
+    if (!options.standalone || own.length === 0) return {}
+    return { standalone: own.map((listener) => voterEndpoint(listener)) }
+  }
+  const name = own[0]?.name ?? 'CONTROLLER'
+  const initialVoters = named.split(',').map((text) => initialVoter(text.trim(), name))
+  const ids = new Set(initialVoters.map(({ voterId }) => voterId))
+  const self = initialVoters.find(({ voterId }) => voterId === config.nodeId)
+  if (self === undefined || ids.size < initialVoters.length) {
+    throw usageFailure(
+      `--initial-controllers is '${named}': it has to name each controller once, and this node, ` +
+        `${config.nodeId}, among them. A broker is formatted with --no-initial-controllers.`,
+    )
+  }
+  return { initialVoters, directoryId: self.voterDirectoryId }
+}
+
+function initialVoter(text: string, listener: string) {
+  const match = /^(\d+)@(.+):(\d{1,5}):([A-Za-z0-9_-]{22})$/.exec(text)
+  if (match === null) {
+    throw usageFailure(
+      `--initial-controllers has the entry '${text}': allowed is ID@HOST:PORT:DIRECTORY-ID.`,
+    )
+  }
+  const host = match[2]!.replace(/^\[(.*)\]$/, '$1')
+  return {
+    voterId: Number(match[1]),
+    voterDirectoryId: match[4]!,
+    endpoints: [{ name: listener, host, port: Number(match[3]) }],
+  }
+}
+
+function voterEndpoint({ name, host, port, advertised }: Listener): VoterEndpoint {
+  const { host: reached, port: at } = advertised ?? { host, port }
+  return { name, host: reached === '' ? 'localhost' : reached, port: at }
+}

@@ -1,0 +1,107 @@
+// The feature levels with which `samsa storage format` begins a cluster: those of a release, each
+// changed by its own --feature.
+import { usageFailure } from '../../config/start-failure.ts'
+import {
+  isFeatureSupported,
+  KRAFT_VERSION,
+  METADATA_VERSION,
+  SUPPORTED_FEATURES,
+} from '../../broker/controller/features.ts'
+import {
+  FEATURE_LEVELS,
+  featuresAtStart,
+  levelOfRelease,
+  nameOfLevel,
+  NEWEST_RELEASED_LEVEL,
+  reasonAgainst,
+} from '../../broker/controller/releases.ts'
+import { levelOf, unknownRelease } from './feature-levels.ts'
+
+interface Wanted {
+  readonly release: string | undefined
+  /** NAME=LEVEL */
+  readonly features: readonly string[]
+  /** The voters of a quorum that can change stand in the directory, or will be told by others. */
+  readonly voters: 'first' | 'unknown' | undefined
+}
+
+/** Throws StartFailure. Without a release they are those of Apache Kafka 4.4. */
+export function firstFeatures({ release, features, voters }: Wanted): Map<string, number> {
+  const own = new Map(features.map(featureAndLevel))
+  if (release !== undefined && own.has(METADATA_VERSION)) {
+    throw usageFailure(
+      `Use --release-version instead of --feature ${METADATA_VERSION}=X to avoid ambiguity.`,
+    )
+  }
+  const metadataVersion =
+    release === undefined
+      ? (own.get(METADATA_VERSION) ?? NEWEST_RELEASED_LEVEL)
+      : levelOfFormat(release)
+  const levels = featuresAtStart(metadataVersion)
+  if (voters === 'first') levels.set(KRAFT_VERSION, 1)
+  for (const [feature, level] of own) {
+    if (!levels.has(feature)) {
+      const known = [...FEATURE_LEVELS.keys()].sort().join(', ')
+      throw usageFailure(`Unsupported feature: ${feature}. Supported features are: ${known}`)
+    }
+    if (feature === KRAFT_VERSION) refuseKraftVersion(level, voters)
+    levels.set(feature, level)
+  }
+  for (const [feature, level] of levels) refuseLevel(feature, level, { own, metadataVersion })
+  return levels
+}
+
+function levelOfFormat(release: string): number {
+  const level = levelOfRelease(release)
+  if (level !== undefined && level <= NEWEST_RELEASED_LEVEL) return level
+  throw usageFailure(unknownRelease(release, NEWEST_RELEASED_LEVEL))
+}
+
+/** Of --feature NAME=LEVEL. Throws StartFailure. */
+export function featureAndLevel(text: string): [string, number] {
+  const [, name, digits] = /^([^=]+)=(.+)$/.exec(text) ?? []
+  const level = levelOf(digits?.trim() ?? '')
+  if (name !== undefined && level !== undefined) return [name.trim(), level]
+  throw usageFailure(`--feature is '${text}': allowed is NAME=LEVEL.`)
+}
+
+/** Throws StartFailure. */
+function refuseKraftVersion(level: number, voters: Wanted['voters']): void {
+  if (voters === 'first' && level === 0) {
+    throw usageFailure(
+      `Cannot set ${KRAFT_VERSION} to 0 with --standalone or --initial-controllers: these voters ` +
+        'can change, which is level 1.',
+    )
+  }
+  if (voters === undefined && level > 0) {
+    throw usageFailure(
+      `Cannot set ${KRAFT_VERSION} to ${level} without one of --standalone, --initial-controllers ` +
+        'and --no-initial-controllers.',
+    )
+  }
+}
+
+interface Around {
+  readonly own: ReadonlyMap<string, number>
+  readonly metadataVersion: number
+}
+
+function refuseLevel(feature: string, level: number, { own, metadataVersion }: Around): void {
+  const reason = reasonAgainst(feature, level, metadataVersion)
+  if (reason !== undefined) throw usageFailure(`${reason}.`)
+  if (isFeatureSupported(feature, level)) return
+  const { min, max } = SUPPORTED_FEATURES.get(feature) ?? { min: 0, max: 0 }
+  if (own.has(feature)) {
+    throw usageFailure(
+      `--feature is '${feature}=${level}': allowed is a level from ${min} to ${max}.`,
+    )
+  }
+  const release = nameOfLevel(metadataVersion)
+  throw usageFailure(
+    `Release ${release} has ${feature} ${level}, and this version of Samsa serves it up to ` +
+      `${max}: ` +
+      (feature === METADATA_VERSION
+        ? `choose --release-version ${nameOfLevel(max)} or an earlier one.`
+        : `add --feature ${feature}=${max}, or choose an earlier release.`),
+  )
+}

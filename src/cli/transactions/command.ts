@@ -1,0 +1,162 @@
+// `samsa transactions`: lists, describes and aborts, and says in a sentence what an open
+// transaction waits for.
+import { ownValue } from '../../../base/own-value.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import {
+  abortTransaction,
+  type DescribedTransaction,
+  describeTransaction,
+  listTransactions,
+} from '../../client/admin.ts'
+import { type Client, KafkaError } from '../../client/index.ts'
+import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type CommandDeclaration, parseArguments } from '../arguments.ts'
+import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
+import type { CommandContext } from '../context.ts'
+
+export const transactionsDeclaration = {
+  name: 'transactions',
+  summary: 'Lists, describes and aborts transactions.',
+  operands: ['[list|describe|abort]', '[TRANSACTIONAL-ID...]'],
+  options: {
+    ...CONNECTION_OPTIONS,
+    all: { type: 'boolean', short: 'a', doc: 'list: transactional ids without an open one too.' },
+    json: { type: 'boolean', doc: 'One JSON object a line.' },
+  },
+  examples: [
+    'samsa transactions',
+    'samsa transactions describe payments',
+    'samsa transactions abort payments',
+  ],
+} as const satisfies CommandDeclaration
+
+interface Wishes {
+  readonly all: boolean
+  readonly json: boolean
+  readonly now: number
+}
+
+type Action = (client: Client, ids: readonly string[], wishes: Wishes) => Promise<string[]>
+
+const ACTIONS: Readonly<Record<string, Action>> = { list, describe, abort }
+
+export async function transactions(
+  context: CommandContext,
+  words: readonly string[],
+): Promise<number> {
+  const { options, operands } = parseArguments(transactionsDeclaration, words)
+  const [action = 'list', ...ids] = operands
+  const act = ownValue(ACTIONS, action)
+  if (act === undefined) {
+    throw usageFailure(
+      `samsa transactions does not know '${action}': allowed is list, describe or abort.`,
+    )
+  }
+  if (action === 'list' && ids.length > 0) {
+    throw usageFailure('samsa transactions list takes no transactional id: use describe.')
+  }
+  if (action !== 'list' && ids.length === 0) {
+    throw usageFailure(`samsa transactions ${action} needs a transactional id.`)
+  }
+  const wishes = { all: options.all, json: options.json, now: context.clock.now() }
+  return withClient(
+    withCommandConfig(context, options['command-config']),
+    options['bootstrap-server'],
+    async (client) => {
+      const lines = await act(client, ids, wishes)
+      context.out(lines.map((line) => `${line}\n`).join(''))
+      return 0
+    },
+  )
+}
+
+async function list(client: Client, _: readonly string[], wishes: Wishes): Promise<string[]> {
+  const found = await listTransactions(client, wishes.all ? 'all' : 'open')
+  found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+  return found.map((one) => (wishes.json ? jsonOf(one) : sentenceOf(one, wishes.now)))
+}
+
+async function describe(client: Client, ids: readonly string[], wishes: Wishes): Promise<string[]> {
+  const lines: string[] = []
+  for (const id of ids) {
+    const found = await describeOne(client, id)
+    if (wishes.json) {
+      lines.push(jsonOf(found))
+      continue
+    }
+    const { producerId, producerEpoch, transactionTimeoutMs } = found
+    lines.push(
+      sentenceOf(found, wishes.now),
+      `  producer ${producerId}  epoch ${producerEpoch}  timeout ${seconds(transactionTimeoutMs)}`,
+    )
+    if (found.topics.length > 0) lines.push(`  partitions ${placesOf(found).join(' ')}`)
+  }
+  return lines
+}
+
+async function abort(client: Client, ids: readonly string[]): Promise<string[]> {
+  const lines: string[] = []
+  for (const transactionalId of ids) {
+    const found = await describeOne(client, transactionalId)
+    const { transactionState } = found
+    if (transactionState !== 'Ongoing') {
+      throw new StartFailure(`'${transactionalId}' has no open transaction: ${transactionState}.`)
+    }
+    const errorCode = await abortTransaction(client, found)
+    if (errorCode !== errors.NONE) {
+      throw new KafkaError(errorCode, `the transaction of ${transactionalId}`)
+    }
+    lines.push(`aborted the transaction of '${transactionalId}'; its producer is fenced`)
+  }
+  return lines
+}
+
+async function describeOne(client: Client, transactionalId: string): Promise<DescribedTransaction> {
+  const found = await describeTransaction(client, transactionalId)
+  if (found !== undefined) return found
+  throw new StartFailure(
+    `There is no transactional id '${transactionalId}': samsa transactions --all lists them.`,
+  )
+}
+
+function sentenceOf(found: DescribedTransaction, now: number): string {
+  const { transactionalId: id, transactionTimeoutMs, transactionStartTimeMs } = found
+  const places = placesOf(found)
+  const age = now - transactionStartTimeMs
+  switch (found.transactionState) {
+    case 'Ongoing': {
+      const left = transactionTimeoutMs - age
+      const end = left > 0 ? `is aborted in ${seconds(left)}` : 'is about to be aborted'
+      return (
+        `'${id}' is open for ${seconds(age)}: it waits for its producer to commit or abort, ` +
+        `and ${end} otherwise`
+      )
+    }
+    case 'PrepareCommit':
+    case 'PrepareAbort': {
+      const outcome = found.transactionState === 'PrepareCommit' ? 'committed' : 'aborted'
+      return `'${id}' is ${outcome}: it waits until all of ${places.join(', ')} have their markers`
+    }
+    case 'Empty':
+      return `'${id}' has no transaction yet`
+    default: {
+      const outcome = found.transactionState === 'CompleteCommit' ? 'committed' : 'aborted'
+      return `'${id}' has no open transaction; the last one was ${outcome}`
+    }
+  }
+}
+
+function placesOf({ topics }: DescribedTransaction): string[] {
+  return topics.flatMap(({ topic, partitions }) => partitions.map((one) => `${topic}-${one}`))
+}
+
+function seconds(ms: number): string {
+  return `${Math.max(0, Math.round(ms / 1000))} s`
+}
+
+function jsonOf({ errorCode, ...found }: DescribedTransaction): string {
+  return JSON.stringify(
+    errorCode === errors.NONE ? found : { ...found, error: errorName(errorCode) },
+  )
+}

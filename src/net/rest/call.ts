@@ -1,0 +1,67 @@
+// One request over HTTP on a connection of its own, through the network seam.
+import { type OutgoingHttpHeaders, request } from 'node:http'
+import { isError } from '../../../base/built-in-types.ts'
+import type { Clock } from '../../../base/clock.ts'
+import type { Address, Network } from '../network.ts'
+import type { ClientTls } from '../tls-network.ts'
+import type { RestReply } from './exchange.ts'
+import { SocketStream } from './socket-stream.ts'
+
+export interface RestCall {
+  readonly to: Address
+  readonly tls?: ClientTls | undefined
+  readonly method: string
+  /** Path and query. */
+  readonly target: string
+  readonly headers?: OutgoingHttpHeaders
+  readonly body?: Uint8Array | string | undefined
+  readonly timeoutMs: number
+}
+
+const MOST_REPLY_BYTES = 64 * 1024 * 1024
+
+/** Resolves with any status. Rejects where no whole answer comes in time. */
+export function callRest(
+  { network, clock }: { readonly network: Network; readonly clock: Clock },
+  call: RestCall,
+): Promise<Required<RestReply>> {
+  const stream = new SocketStream()
+  const alarm = clock.at(clock.monotonic() + call.timeoutMs, () => {
+    stream.destroy(new Error(`no answer within ${call.timeoutMs} ms`))
+  })
+  return new Promise<Required<RestReply>>((resolve, reject) => {
+    stream.on('error', reject)
+    const connected: Parameters<Network['connect']>[2] = (result) => {
+      if (isError(result)) return reject(result)
+      stream.connected(result)
+      if (!stream.destroyed) exchange(stream, call).then(resolve, reject)
+    }
+    network.connect(call.to, stream.events, connected, call.tls)
+  }).finally(() => {
+    alarm.cancel()
+    stream.destroy()
+  })
+}
+
+function exchange(stream: SocketStream, call: RestCall): Promise<Required<RestReply>> {
+  const { to, method, target: path, headers, body } = call
+  return new Promise((resolve, reject) => {
+    const options = { ...to, defaultPort: -1, method, path, createConnection: () => stream }
+    const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }
+    const sent = request({ ...options, headers: { ...length, ...headers } }, (response) => {
+      const chunks: Buffer[] = []
+      response.on('data', (chunk: Buffer) => {
+        chunks.push(chunk)
+        if (stream.bytesRead > MOST_REPLY_BYTES) reject(new Error('the answer is over 64 MB'))
+      })
+      response.once('error', reject).once('end', () => {
+        resolve({
+          status: response.statusCode!,
+          type: response.headers['content-type'] ?? 'application/json',
+          body: Buffer.concat(chunks).toString(),
+        })
+      })
+    })
+    sent.on('error', reject).end(body)
+  })
+}

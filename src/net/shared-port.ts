@@ -1,0 +1,98 @@
+// One port for several brokers: a connection is held until it is known which of them takes it.
+import type { Listening, Network, Socket, SocketEvents } from './network.ts'
+
+export type Accept = Parameters<Network['listen']>[1]
+
+export interface Porter {
+  /** Resolves with who takes the connection; undefined: the broker that listens here. Where it
+   * rejects, the connection is closed. */
+  arrived(socket: Socket): Promise<Accept | undefined>
+  left(socket: Socket): void
+}
+
+/** `inner` with listeners that ask the porter about each connection. */
+export function sharedPorts(inner: Network, porter: Porter): Network {
+  return {
+    ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
+    listen: (address, accept, tls): Promise<Listening> =>
+      inner.listen(address, (socket) => new Arrival(socket, accept, porter), tls),
+    connect: (address, events, connected, tls) => inner.connect(address, events, connected, tls),
+  }
+}
+
+/**
+ * Returns `inner` with ports that stay open until `release`. A listener that closes only stops
+ * accepting connections, and the next listener on its port takes over.
+ */
+export function keptPorts(inner: Network): Network & { release(): Promise<void> } {
+  const ports = new Map<number, { readonly listening: Listening; accept: Accept | undefined }>()
+  return {
+    ...(inner.resolve !== undefined && { resolve: inner.resolve.bind(inner) }),
+    listen: async (address, accept, tls) => {
+      const listening: Listening =
+        ports.get(address.port)?.listening ??
+        (await inner.listen(address, (socket) => ports.get(port)?.accept?.(socket), tls))
+      const { port } = listening.address
+      const kept = { listening, accept: accept as Accept | undefined }
+      ports.set(port, kept)
+      return {
+        address: listening.address,
+        close: () => {
+          kept.accept = undefined
+          return Promise.resolve()
+        },
+        unref: () => listening.unref(),
+        renew: (changed) => listening.renew?.(changed),
+      }
+    },
+    connect: (address, events, connected, tls) => inner.connect(address, events, connected, tls),
+    release: async () => {
+      await Promise.all(Array.from(ports.values(), ({ listening }) => listening.close()))
+      ports.clear()
+    },
+  }
+}
+
+class Arrival implements SocketEvents {
+  readonly #socket: Socket
+  readonly #porter: Porter
+  #broker: SocketEvents | undefined
+  #isClosed = false
+
+  constructor(socket: Socket, accept: Accept, porter: Porter) {
+    this.#socket = socket
+    this.#porter = porter
+    socket.pause()
+    void porter.arrived(socket).then(
+      (chosen) => this.#pass(chosen ?? accept),
+      () => socket.destroy(),
+    )
+  }
+
+  #pass(accept: Accept): void {
+    if (this.#isClosed) return
+    // Before the broker sees it, which may pause it again.
+    this.#socket.resume()
+    this.#broker = accept(this.#socket)
+    if (this.#broker === undefined) this.#socket.destroy()
+  }
+
+  bytes(chunk: Buffer): void {
+    this.#broker?.bytes(chunk)
+  }
+
+  drained(): void {
+    this.#broker?.drained()
+  }
+
+  ended(): void {
+    if (this.#broker?.ended === undefined) this.#socket.end()
+    else this.#broker.ended()
+  }
+
+  closed(error: Error | null): void {
+    this.#isClosed = true
+    this.#porter.left(this.#socket)
+    this.#broker?.closed(error)
+  }
+}

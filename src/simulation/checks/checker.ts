@@ -1,0 +1,212 @@
+// Looks at every node now and then, and throws as soon as one of them contradicts what the cluster
+// has promised:
+// - an epoch of the metadata quorum has one leader, and so has an epoch of a partition;
+// - a vote is on the disk of who gave it;
+// - what is below a high watermark is the same on every node and for ever, of the metadata and of
+//   all partitions;
+// - the high watermark of a replica does not go back while its process lives;
+// - every member of an ISR has all committed records, as it may lead next;
+// - the leader of the metadata keeps the snapshot before the newest, and the log behind it, for the
+//   followers that are reading them;
+// - a partition whose log was damaged is not served again by the process that damaged it.
+import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
+import type { BrokerParts } from '../../broker/broker.ts'
+import type { PartitionImage } from '../../broker/controller/image.ts'
+import type { Partition } from '../../broker/partition/partition.ts'
+import type { Quorum } from '../../broker/raft/quorum.ts'
+import { readQuorumState } from '../../broker/raft/quorum-state.ts'
+import type { SnapshotId } from '../../broker/raft/snapshot.ts'
+import type { Cluster } from '../cluster.ts'
+import { type CommittedLog, CompactedHistory, type Copy, History } from './history.ts'
+
+const METADATA_PATH = '/data/__cluster_metadata-0'
+
+interface Seen {
+  highWatermark: number
+  comparedUpTo: number
+  isDamaged: boolean
+}
+
+interface NamedCopy extends Copy {
+  readonly key: string
+  readonly name: string
+  /** Clients keep keys in it, and each replica compacts it for itself. */
+  readonly isCompacted?: boolean
+}
+
+/** The newest snapshot that a leader of the metadata had when it was looked at before. */
+interface SeenSnapshot {
+  readonly epoch: number
+  readonly newest: SnapshotId
+}
+
+export class Checker {
+  readonly #cluster: Cluster
+  readonly #nodes: readonly number[]
+  readonly #note: (line: string) => void
+  /** Of partitions by topic id and index: a topic that is created again has the same name. */
+  readonly #histories = new Map<string, CommittedLog>()
+  readonly #leaders = new Map<string, number>()
+  /** Of replicas, by their process. */
+  readonly #seen = new WeakMap<object, Seen>()
+  readonly #snapshots = new WeakMap<object, SeenSnapshot>()
+
+  constructor(cluster: Cluster, nodes: readonly number[], note: (line: string) => void) {
+    this.#cluster = cluster
+    this.#nodes = nodes
+    this.#note = note
+  }
+
+  /** A write or sync of that file has failed, not for want of room. The broker may hide it. */
+  diskFailed(id: number, path: string): void {
+    const [, , name, file] = path.split('/')
+    const parts = this.#cluster.node(id)?.parts
+    if (parts === undefined || file?.endsWith('.log') !== true) return
+    for (const partition of parts.partitions.opened()) {
+      if (partition.name === name) this.#seenOf(partition).isDamaged = true
+    }
+  }
+
+  look(): void {
+    for (const id of this.#nodes) {
+      const node = this.#cluster.node(id)
+      if (node?.parts === undefined || node.state === 'failed') continue
+      const { quorum, partitions } = node.parts
+      this.#lookAtQuorum(id, quorum)
+      for (const partition of partitions.opened()) {
+        try {
+          this.#lookAt(id, partition)
+        } catch (error) {
+          // Its directory fails, and the broker has not met that yet.
+          if (!(error instanceof LogFailure && codeOf(error.cause) === 'EIO')) throw error
+        }
+        // Until this process has registered, an ISR may still name the one before it.
+        if (node.state === 'running') this.#lookAtMember(id, partition)
+      }
+    }
+  }
+
+  #lookAtQuorum(id: number, { driver }: BrokerParts['quorum']): void {
+    const { copy, quorum } = driver
+    if (!copy.isOpen) return
+    const { epoch, role, highWatermark, votedId, leaderId } = quorum
+    // With a leader the votes of an epoch are over.
+    if (votedId >= 0 && leaderId < 0) this.#lookAtVote(id, quorum)
+    if (role.name === 'leader') {
+      this.#leads('the metadata', epoch, id)
+      this.#lookAtSnapshots(id, driver)
+    }
+    this.#compare(driver, {
+      key: METADATA_PATH,
+      name: 'the metadata',
+      node: id,
+      startOffset: copy.startOffset,
+      highWatermark: Math.max(0, highWatermark),
+      read: (offset) => copy.read(offset, 1 << 20),
+    })
+  }
+
+  #lookAtVote(id: number, { epoch, votedId }: Quorum): void {
+    const stored = readQuorumState(this.#cluster.node(id)!.files, METADATA_PATH)
+    const isStored = typeof stored === 'object' && stored.leaderEpoch === epoch
+    if (isStored && stored.votedId === votedId) return
+    const vote = `has voted for ${votedId} in epoch ${epoch}`
+    throw new Error(`the metadata: node ${id} ${vote}, and a crash would take that back`)
+  }
+
+  #lookAtSnapshots(id: number, driver: BrokerParts['quorum']['driver']): void {
+    const { copy, quorum } = driver
+    const newest = copy.newestSnapshot
+    const seen = this.#snapshots.get(driver)
+    if (newest === undefined || (seen?.epoch === quorum.epoch && seen.newest === newest)) return
+    this.#snapshots.set(driver, { epoch: quorum.epoch, newest })
+    if (seen?.epoch !== quorum.epoch) return
+    const { endOffset } = seen.newest
+    // More than one may have been written since the last look.
+    const isGone = copy.startOffset === endOffset && copy.readSnapshot(seen.newest) === undefined
+    if (!isGone && copy.startOffset < newest.endOffset) return
+    const what = `drops the snapshot of ${endOffset} as soon as it has that of ${newest.endOffset}`
+    throw new Error(`the metadata: node ${id} ${what}`)
+  }
+
+  #lookAtMember(id: number, partition: Partition): void {
+    const { name, topicId, index, log } = partition
+    const committed = this.#histories.get(keyOf(partition))?.end ?? 0
+    const image = this.#cluster.metadata?.topicsById.get(topicId)?.partitions[index]
+    const isMember = image?.isr.includes(id) === true && this.#mayLead(id, image)
+    if (!isMember || log.state !== 'open' || log.logEndOffset >= committed) return
+    const lacks = `its log ends at ${log.logEndOffset}, but ${committed} offsets are committed`
+    throw new Error(`${name}: node ${id} is in the ISR, and ${lacks}`)
+  }
+
+  /** A replica whose disk was replaced stays in the ISR as its last member, and must not lead. */
+  #mayLead(id: number, { replicas, directories, leader }: PartitionImage): boolean {
+    const broker = this.#cluster.metadata?.brokers.get(id)
+    const directory = directories[replicas.indexOf(id)]
+    return (
+      leader === id || directory === undefined || broker?.directories.includes(directory) === true
+    )
+  }
+
+  #lookAt(id: number, partition: Partition): void {
+    const { name, state, log, highWatermark, leaderEpoch } = partition
+    if (state === 'deleted') return
+    const seen = this.#seenOf(partition)
+    if (state === 'failed' || log.state !== 'open') return
+    if (seen.isDamaged) throw new Error(`${name}: node ${id} serves what it may have lost`)
+    if (state === 'leader') this.#leads(`${name} (${partition.topicId})`, leaderEpoch, id)
+    this.#compare(partition, {
+      isCompacted: partition.settings.compacted && !name.startsWith('__'),
+      key: keyOf(partition),
+      name,
+      node: id,
+      startOffset: log.logStartOffset,
+      highWatermark,
+      read(offset) {
+        const slice = log.read(offset, 1 << 20, { minOneMessage: true, upTo: highWatermark })
+        if (slice !== 'OFFSET_OUT_OF_RANGE') return slice
+        throw new Error(`${name}: node ${id} lacks the committed offset ${offset}`)
+      },
+    })
+  }
+
+  #compare(of: object, copy: NamedCopy): void {
+    const seen = this.#seenOf(of)
+    const { key, name, node, highWatermark } = copy
+    if (highWatermark < seen.highWatermark) {
+      const goes = `goes back from ${seen.highWatermark} to ${highWatermark}`
+      throw new Error(`${name}: the high watermark of node ${node} ${goes}`)
+    }
+    if (highWatermark === seen.comparedUpTo) return
+    seen.highWatermark = highWatermark
+    let history = this.#histories.get(key)
+    if (history === undefined) {
+      history = copy.isCompacted === true ? new CompactedHistory(name) : new History(name)
+      this.#histories.set(key, history)
+    }
+    seen.comparedUpTo = history.compare(copy, seen.comparedUpTo)
+  }
+
+  #seenOf(of: object): Seen {
+    let seen = this.#seen.get(of)
+    if (seen === undefined) {
+      seen = { highWatermark: 0, comparedUpTo: 0, isDamaged: false }
+      this.#seen.set(of, seen)
+    }
+    return seen
+  }
+
+  #leads(what: string, epoch: number, id: number): void {
+    const key = `${what} in epoch ${epoch}`
+    const before = this.#leaders.get(key)
+    if (before === id) return
+    if (before !== undefined) throw new Error(`${key}: nodes ${before} and ${id} both lead`)
+    this.#leaders.set(key, id)
+    this.#note(`node ${id} leads ${key}`)
+  }
+}
+
+function keyOf({ topicId, index }: Partition): string {
+  return `${topicId}-${index}`
+}

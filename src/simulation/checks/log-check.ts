@@ -1,0 +1,75 @@
+// What the logs have to hold in the end: what producers were told to be stored, once and in order,
+// and each transaction in all partitions or in none.
+import { pushAll } from '../../../base/arrays.ts'
+import { endTxnMarker } from '../../../storage/producers/producers.ts'
+import { batchesIn, recordsIn } from '../clients/batches.ts'
+import type { TxnOutcome } from '../clients/transactor.ts'
+
+export interface StoredRecord {
+  readonly offset: number
+  readonly key: string
+  readonly value: string
+  /** Consumers of committed records do not see it. */
+  isAborted: boolean
+}
+
+/** All records of clients in a partition. */
+export function storedRecords(name: string, log: Uint8Array): readonly StoredRecord[] {
+  const stored: StoredRecord[] = []
+  const open = new Map<number, StoredRecord[]>()
+  for (const batch of batchesIn(log)) {
+    const { producerId } = batch
+    if (batch.isControl) {
+      const isAborted = endTxnMarker(batch)?.isAbort === true
+      for (const record of open.get(producerId) ?? []) record.isAborted = isAborted
+      open.delete(producerId)
+      continue
+    }
+    const records = recordsIn(batch.buffer.subarray(batch.start, batch.end)).map(
+      ({ offset, key, value }) => ({
+        offset,
+        key: String(key),
+        value: String(value),
+        isAborted: false,
+      }),
+    )
+    pushAll(stored, records)
+    if (!batch.isTransactional) continue
+    open.set(producerId, [...(open.get(producerId) ?? []), ...records])
+  }
+  if (open.size > 0) throw new Error(`${name}: a transaction is open for ever`)
+  return stored
+}
+
+export function committedValues(records: readonly StoredRecord[]): string[] {
+  return records.filter(({ isAborted }) => !isAborted).map(({ value }) => value)
+}
+
+/** `sent`: how many values the producer `id` has counted up to in this partition. */
+export function checkOrder(
+  name: string,
+  values: readonly string[],
+  { id, sent }: { readonly id: number; readonly sent: number },
+): void {
+  const own = values.filter((value) => value.startsWith(`${id}:`))
+  const wanted = Array.from({ length: sent }, (_, n) => `${id}:${n}`)
+  const at = wanted.findIndex((value, n) => own[n] !== value)
+  if (at < 0 && own.length === wanted.length) return
+  const there = own.slice(Math.max(0, at - 1), at + 3).join(' ')
+  throw new Error(`${name}: ${wanted[at]} is not in its place, there is ${there}`)
+}
+
+export function checkTransactions(
+  partitions: readonly (readonly string[])[],
+  outcomes: ReadonlyMap<string, TxnOutcome>,
+): void {
+  for (const [value, outcome] of outcomes) {
+    const counts = partitions.map((values) => values.filter((one) => one === value).length)
+    const allowed = outcome === 'committed' ? [1] : outcome === 'aborted' ? [0] : [0, 1]
+    const isWhole = new Set(counts).size === 1 && allowed.includes(counts[0]!)
+    if (!isWhole)
+      throw new Error(
+        `${value} is ${outcome}, and partitions hold it ${counts.join(' and ')} times`,
+      )
+  }
+}

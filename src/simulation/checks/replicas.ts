@@ -1,0 +1,91 @@
+// What a run asks of all replicas when its faults are over: whether they are in step, and what
+// their logs hold.
+import type { PartitionImage } from '../../broker/controller/image.ts'
+import { batchesIn } from '../clients/batches.ts'
+import type { Cluster } from '../cluster.ts'
+import { bytesOf } from './history.ts'
+import { type StoredRecord, storedRecords } from './log-check.ts'
+
+const READ_BYTES = 1 << 20
+
+/** Every replica of every partition is in sync, and its log ends where the others do. */
+export function areInStep(cluster: Cluster): boolean {
+  const topics = [...(cluster.metadata?.topicsById.values() ?? [])]
+  return topics.every(({ name, partitions }) =>
+    partitions.every((partition) => isInStep(cluster, name, partition)),
+  )
+}
+
+function isInStep(
+  cluster: Cluster,
+  topic: string,
+  { topicId, index, isr, replicas, leader }: PartitionImage,
+): boolean {
+  if (leader < 0 || isr.length < replicas.length) return false
+  const held = replicas.map((id) => cluster.node(id)?.parts?.partitions.held(topic, index))
+  const ends = held
+    .filter((partition) => partition?.topicId === topicId)
+    .flatMap((partition) => [partition!.log.logEndOffset, partition!.highWatermark])
+  const isOpen = held.some((one) => one?.log.producers.firstUnstableOffset() !== undefined)
+  return !isOpen && ends.length === 2 * replicas.length && new Set(ends).size === 1
+}
+
+/** In the newest metadata; undefined without a leader. */
+export function leaderOf(cluster: Cluster, topic: string, index = 0): number | undefined {
+  const leader = cluster.metadata?.topicsByName.get(topic)?.partitions[index]?.leader ?? -1
+  return leader < 0 ? undefined : leader
+}
+
+/** The records of each partition of a topic whose replicas are in step. */
+export function storedIn(
+  cluster: Cluster,
+  topic: string,
+  nodes: readonly number[],
+): (readonly StoredRecord[])[] {
+  const { partitions } = cluster.metadata!.topicsByName.get(topic)!
+  return partitions.map(({ index }) =>
+    storedRecords(`${topic}-${index}`, logOf(cluster, topic, index, nodes)),
+  )
+}
+
+/** All bytes of the partition on the first of these nodes that has it. */
+export function logOf(
+  cluster: Cluster,
+  topic: string,
+  index: number,
+  nodes: readonly number[],
+): Buffer {
+  const { log } = nodes
+    .map((id) => cluster.node(id)!.parts!.partitions.held(topic, index))
+    .find((one) => one !== undefined)!
+  const parts: Buffer[] = []
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
+    const slice = log.read(offset, READ_BYTES, { minOneMessage: true })
+    if (slice === 'OFFSET_OUT_OF_RANGE') throw new Error(`${offset} cannot be read`)
+    const bytes = bytesOf(slice)
+    parts.push(bytes)
+    offset = batchesIn(bytes).at(-1)!.nextOffset
+  }
+  return Buffer.concat(parts)
+}
+
+/** How each node sees the cluster, line by line. */
+export function* describeNodes(cluster: Cluster, nodes: readonly number[]): Generator<string> {
+  for (const id of nodes) {
+    const node = cluster.node(id)
+    yield `node ${id} is ${node?.state ?? 'dead'}`
+    if (node?.broker === undefined) continue
+    const { role, epoch, leaderId, highWatermark } = node.parts!.quorum.driver.quorum
+    const isFenced = cluster.metadata?.brokers.get(id)?.fenced !== false
+    const own = `${isFenced ? 'fenced, ' : ''}${role.name} of epoch ${epoch} under ${leaderId}`
+    yield `  ${own}, metadata up to ${highWatermark}`
+    for (const partition of node.parts!.partitions.opened()) {
+      const { name, state, log } = partition
+      const ends = `high watermark ${partition.highWatermark}, end ${log.logEndOffset}`
+      yield `  ${name}: ${state} in epoch ${partition.leaderEpoch}, ${ends}`
+    }
+  }
+  for (const { topicId, index, leader, leaderEpoch, isr } of cluster.partitions()) {
+    yield `${topicId} ${index}: ${leader} leads epoch ${leaderEpoch}, in sync ${isr.join(',')}`
+  }
+}

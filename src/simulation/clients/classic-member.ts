@@ -1,0 +1,158 @@
+// A simulated member of the classic protocol that does what Apache Kafka's Java consumer does, and
+// reads no records. An eager one gives up everything before it joins again; a cooperative one
+// (KIP-429) reads on, gives up what its assignment lacks, and then joins once more.
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
+import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
+import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
+import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from '../../../protocol/state/blobs.ts'
+import { decodeForward, encodeVersioned } from '../../../protocol/state/prefixed.ts'
+import { REBALANCE_TIMEOUT_MS, type Seat } from './seat.ts'
+import { HEARTBEAT_MS, SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
+
+export interface ClassicMemberOptions {
+  readonly groupId: string
+  readonly topic: string
+  readonly instanceId: string | null
+  readonly isEager: boolean
+  /** What the application needs to give up partitions. */
+  readonly revokeMs: number
+  /** Of the topic, as the member's metadata has them. */
+  readonly partitionCount: () => number
+}
+
+type Joined = ResponseOf<typeof JoinGroup>
+
+/** The first version with the partitions that a member has. */
+const EMBEDDED_VERSION = 1
+const BACKOFF_MS = 100
+
+export class ClassicMember {
+  readonly seat: Seat
+  readonly #options: ClassicMemberOptions
+  #memberId = ''
+  #generationId = -1
+  #hasToJoin = true
+  /** Of a leader: it alone joins again when the topic has grown. */
+  #sharedCount: number | undefined
+
+  constructor(seat: Seat, options: ClassicMemberOptions) {
+    this.seat = seat
+    this.#options = options
+    void seat.live(() => (this.#hasToJoin ? this.#join() : this.#beat()))
+  }
+
+  /** A static member says nothing: it is expected back. */
+  leave(): Promise<void> {
+    const { groupId, instanceId } = this.#options
+    if (instanceId !== null || this.#memberId === '') return this.seat.leave()
+    const draft = { groupId, members: [{ memberId: this.#memberId }] }
+    return this.seat.leave((link) => link.call({ api: LeaveGroup, draft }))
+  }
+
+  async #beat(): Promise<void> {
+    const { errorCode } = await this.seat.ask(Heartbeat, this.#self())
+    if (errorCode !== errors.NONE) return this.#failed(errorCode)
+    this.seat.heard()
+    const count = this.#options.partitionCount()
+    this.#hasToJoin = (this.#sharedCount ?? count) !== count
+    if (!this.#hasToJoin) await this.seat.rest(HEARTBEAT_MS)
+  }
+
+  async #join(): Promise<void> {
+    const { groupId, topic, instanceId, isEager } = this.#options
+    if (isEager) await this.#giveUp([])
+    const ownedPartitions = [{ topic, partitions: this.seat.owned }]
+    const subscription = { topics: [topic], ownedPartitions }
+    const metadata = encodeVersioned(ConsumerProtocolSubscription, EMBEDDED_VERSION, subscription)
+    const draft = {
+      groupId,
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      memberId: this.#memberId,
+      groupInstanceId: instanceId,
+      protocolType: 'consumer',
+      protocols: [{ name: 'in-turn', metadata }],
+    }
+    const joined = await this.seat.ask(JoinGroup, draft, REBALANCE_TIMEOUT_MS + 5000)
+    const { errorCode } = joined
+    const isNamed = errorCode === errors.NONE || errorCode === errors.MEMBER_ID_REQUIRED
+    if (!isNamed) return this.#failed(errorCode)
+    this.#memberId = joined.memberId
+    if (errorCode === errors.NONE) await this.#sync(joined)
+  }
+
+  async #sync(joined: Joined): Promise<void> {
+    const { topic, partitionCount } = this.#options
+    const isLeader = joined.leader === this.#memberId
+    const count = partitionCount()
+    this.#generationId = joined.generationId
+    this.#sharedCount = isLeader ? count : undefined
+    const assignments = isLeader && !joined.skipAssignment ? share(joined, topic, count) : []
+    const { protocolType, protocolName } = joined
+    const draft = { ...this.#self(), protocolType, protocolName, assignments }
+    const { errorCode, assignment } = await this.seat.ask(SyncGroup, draft, REBALANCE_TIMEOUT_MS)
+    if (errorCode !== errors.NONE) return this.#failed(errorCode)
+    const wanted = partitionsIn(assignment)
+    const kept = this.seat.owned.filter((partition) => wanted.includes(partition))
+    this.#hasToJoin = kept.length < this.seat.owned.length
+    await this.#giveUp(kept)
+    this.seat.heard(wanted)
+    if (!this.#hasToJoin) await this.seat.rest(HEARTBEAT_MS)
+  }
+
+  async #giveUp(kept: readonly number[]): Promise<void> {
+    if (kept.length === this.seat.owned.length) return
+    await this.seat.rest(this.#options.revokeMs)
+    this.seat.own(kept)
+  }
+
+  async #failed(errorCode: number): Promise<void> {
+    this.#hasToJoin = true
+    if (errorCode === errors.REBALANCE_IN_PROGRESS) return this.seat.rest(BACKOFF_MS)
+    this.seat.refused(errorCode)
+    if (errorCode !== errors.ILLEGAL_GENERATION) this.#memberId = ''
+    // An error that ends the application is followed by its next start.
+    const isFatal =
+      errorCode !== errors.ILLEGAL_GENERATION && errorCode !== errors.UNKNOWN_MEMBER_ID
+    return this.seat.rest(isFatal ? HEARTBEAT_MS : BACKOFF_MS)
+  }
+
+  #self() {
+    const { groupId, instanceId: groupInstanceId } = this.#options
+    return { groupId, groupInstanceId, memberId: this.#memberId, generationId: this.#generationId }
+  }
+}
+
+/** In turn. A partition that another member still has goes to nobody in this generation. */
+function share({ members }: Joined, topic: string, count: number) {
+  const owners = members
+    .map(({ memberId, metadata }) => {
+      const { ownedPartitions } = decodeForward(ConsumerProtocolSubscription, metadata)
+      return { memberId, owned: ownedPartitions.flatMap(({ partitions }) => partitions) }
+    })
+    .sort((left, right) => (left.memberId < right.memberId ? -1 : 1))
+  return owners.map(({ memberId, owned }, place) => {
+    const isFree = (partition: number): boolean =>
+      owned.includes(partition) || owners.every((other) => !other.owned.includes(partition))
+    const partitions = Array.from({ length: count }, (_, partition) => partition).filter(
+      (partition) => partition % owners.length === place && isFree(partition),
+    )
+    const value = { assignedPartitions: [{ topic, partitions }] }
+    return {
+      memberId,
+      assignment: encodeVersioned(ConsumerProtocolAssignment, EMBEDDED_VERSION, value),
+    }
+  })
+}
+
+function partitionsIn(assignment: Uint8Array): number[] {
+  if (assignment.length === 0) return []
+  const { assignedPartitions } = decodeForward(ConsumerProtocolAssignment, assignment)
+  return assignedPartitions.flatMap(({ partitions }) => partitions).sort((a, b) => a - b)
+}

@@ -1,0 +1,70 @@
+// A simulated member of the consumer protocol (KIP-848) that does what Apache Kafka's Java consumer
+// does, and reads no records. It says what it has only when that changed, or may not have arrived.
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { JOINING, LEAVING, LEAVING_FOR_A_WHILE } from '../../client/member-epochs.ts'
+import { REBALANCE_TIMEOUT_MS, type Seat } from './seat.ts'
+import { HEARTBEAT_MS } from '../simulation-settings.ts'
+
+export interface ConsumerMemberOptions {
+  readonly groupId: string
+  readonly topic: string
+  readonly topicId: string
+  readonly memberId: string
+  readonly instanceId: string | null
+  /** What the application needs to give up partitions. */
+  readonly revokeMs: number
+}
+
+export class ConsumerMember {
+  readonly seat: Seat
+  readonly #options: ConsumerMemberOptions
+  #epoch = JOINING
+  #hasToTell = true
+
+  constructor(seat: Seat, options: ConsumerMemberOptions) {
+    this.seat = seat
+    this.#options = options
+    void seat.live(() => this.#beat())
+  }
+
+  /** A static member says that it comes back. */
+  leave(): Promise<void> {
+    const { groupId, memberId, instanceId } = this.#options
+    const memberEpoch = instanceId === null ? LEAVING : LEAVING_FOR_A_WHILE
+    const draft = { groupId, memberId, instanceId, memberEpoch }
+    return this.seat.leave((link) => link.call({ api: ConsumerGroupHeartbeat, draft }))
+  }
+
+  async #beat(): Promise<void> {
+    const { groupId, memberId, instanceId, revokeMs } = this.#options
+    const { seat } = this
+    const told = this.#hasToTell ? this.#everything() : {}
+    const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...told }
+    // Stays so where no answer comes.
+    this.#hasToTell = true
+    const { errorCode, memberEpoch, assignment } = await seat.ask(ConsumerGroupHeartbeat, draft)
+    if (errorCode !== errors.NONE) {
+      seat.refused(errorCode)
+      this.#epoch = JOINING
+      return seat.rest(HEARTBEAT_MS)
+    }
+    this.#epoch = memberEpoch
+    const given = assignment?.topicPartitions.flatMap(({ partitions }) => partitions)
+    const wanted = given?.sort((a, b) => a - b) ?? seat.owned
+    this.#hasToTell = wanted.join() !== seat.owned.join()
+    if (seat.owned.some((partition) => !wanted.includes(partition))) await seat.rest(revokeMs)
+    seat.heard(wanted)
+    if (!this.#hasToTell) await seat.rest(HEARTBEAT_MS)
+  }
+
+  #everything() {
+    const { topic, topicId } = this.#options
+    const partitions = this.seat.owned
+    return {
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      subscribedTopicNames: [topic],
+      topicPartitions: partitions.length === 0 ? [] : [{ topicId, partitions }],
+    }
+  }
+}

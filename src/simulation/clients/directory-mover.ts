@@ -1,0 +1,90 @@
+// A client that moves replicas between the two log directories of their brokers, and takes moves
+// back. In the end every move is over, and the metadata names the directory of each replica.
+import { below, randomOf } from '../../../base/random.ts'
+import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
+import type { SimulatedClient } from './client.ts'
+import type { Cluster } from '../cluster.ts'
+
+/** The first has the metadata log; the second is the one that fails. */
+export const LOG_DIRECTORIES = ['/data', '/second'] as const
+
+const LONGEST_PAUSE_MS = 3000
+
+export function directorySettings(seed: number): string[] {
+  // The logs are small: only a low limit makes a move last until something happens to it.
+  const limit = `replica.alter.log.dirs.io.max.bytes.per.second=${seed % 3 === 0 ? 1e9 : 5000}`
+  return [`log.dirs=${LOG_DIRECTORIES.join(',')}`, limit]
+}
+
+export class DirectoryMover {
+  readonly #client: SimulatedClient
+  readonly #cluster: Cluster
+  readonly #seed: number
+  readonly #note: (line: string) => void
+  #count = 0
+  #isOver = false
+
+  constructor(
+    client: SimulatedClient,
+    around: {
+      readonly cluster: Cluster
+      readonly seed: number
+      note(this: void, line: string): void
+    },
+  ) {
+    this.#client = client
+    this.#cluster = around.cluster
+    this.#seed = around.seed
+    this.#note = around.note
+    this.#next()
+  }
+
+  finish(): void {
+    this.#isOver = true
+  }
+
+  get unsettled(): string | undefined {
+    return unsettledReplica(this.#cluster)
+  }
+
+  #next(): void {
+    const random = randomOf(this.#seed, `move between directories ${++this.#count}`)
+    this.#client.later(
+      () => {
+        if (this.#isOver) return
+        this.#next()
+        const all = [...(this.#cluster.metadata?.topicsById.values() ?? [])]
+        const topic = all[below(random, all.length)]
+        const partition = topic?.partitions[below(random, topic.partitions.length)]
+        if (topic === undefined || partition === undefined) return
+        const { index, replicas } = partition
+        const node = replicas[below(random, replicas.length)]!
+        const path = LOG_DIRECTORIES[below(random, LOG_DIRECTORIES.length)]!
+        this.#note(`${topic.name}-${index} of node ${node} is to be in ${path}`)
+        const draft = () => ({
+          dirs: [{ path, topics: [{ name: topic.name, partitions: [index] }] }],
+        })
+        this.#client.call(node, { api: AlterReplicaLogDirs, draft }, () => undefined)
+      },
+      below(random, LONGEST_PAUSE_MS),
+    )
+  }
+}
+
+/** Describes a replica that is moving, or is not where the metadata says; undefined without one. */
+export function unsettledReplica(cluster: Cluster): string | undefined {
+  for (const { name, partitions } of cluster.metadata?.topicsById.values() ?? []) {
+    for (const { index, replicas, directories } of partitions) {
+      const id = replicas.find((node, place) => {
+        const own = cluster.node(node)?.parts?.partitions
+        const held = own?.held(name, index)
+        if (own === undefined || held === undefined) return true
+        return (
+          own.futureOf(held) !== undefined || own.directories.of(held)?.id !== directories[place]
+        )
+      })
+      if (id !== undefined) return `${name}-${index} has not settled in a directory of node ${id}`
+    }
+  }
+  return undefined
+}

@@ -1,0 +1,79 @@
+// The heartbeats of a member of a share or a streams group in the simulation, for as long as it
+// belongs to the group: it looks for the coordinator each time, and joins again when forgotten.
+import { errors } from '../../../protocol/errors.ts'
+import type { Client } from '../../client/client.ts'
+import { KafkaError } from '../../client/errors.ts'
+import { coordinatorOf } from '../../client/admin.ts'
+import { isForgotten, JOINING, LEAVING } from '../../client/member-epochs.ts'
+
+const RETRY_MS = 300
+
+interface Answer {
+  readonly errorCode: number
+  readonly memberEpoch: number
+}
+
+export interface MembershipOptions<Reply extends Answer> {
+  readonly client: Client
+  readonly groupId: string
+  readonly intervalMs: number
+  readonly send: (memberEpoch: number, to: number) => Promise<Reply>
+  /** Told of each heartbeat that was accepted, when it was sent, and to which node. */
+  readonly accepted: (reply: Reply, sentAt: number, to: number) => void
+  /** The coordinator may not know what the member has said before. */
+  readonly lost?: () => void
+  /** Others have what the member had. */
+  readonly forgotten?: () => void
+}
+
+export class Membership<Reply extends Answer> {
+  readonly #options: MembershipOptions<Reply>
+  #epoch = JOINING
+  #hasLeft = false
+
+  constructor(options: MembershipOptions<Reply>) {
+    this.#options = options
+    void this.#goOn()
+  }
+
+  get hasLeft(): boolean {
+    return this.#hasLeft
+  }
+
+  /** Says so once: a coordinator that does not hear it waits for the session to end. */
+  async leave(): Promise<void> {
+    const { client, groupId, send } = this.#options
+    this.#hasLeft = true
+    await coordinatorOf(client, groupId)
+      .then((to) => send(LEAVING, to))
+      .catch(() => undefined)
+    await client.close()
+  }
+
+  async #goOn(): Promise<void> {
+    const { client, intervalMs, lost } = this.#options
+    while (!this.#hasLeft) {
+      const isHeard = await this.#beat().then(
+        () => true,
+        () => false,
+      )
+      if (!isHeard) lost?.()
+      await client.sleep(isHeard ? intervalMs : RETRY_MS)
+    }
+  }
+
+  async #beat(): Promise<void> {
+    const { client, groupId, send, accepted, forgotten } = this.#options
+    const to = await coordinatorOf(client, groupId)
+    const sentAt = client.clock.monotonic()
+    const reply = await send(this.#epoch, to)
+    if (this.#hasLeft) return
+    if (isForgotten(reply.errorCode)) {
+      this.#epoch = JOINING
+      forgotten?.()
+    }
+    if (reply.errorCode !== errors.NONE) throw new KafkaError(reply.errorCode, groupId)
+    this.#epoch = reply.memberEpoch
+    accepted(reply, sentAt, to)
+  }
+}

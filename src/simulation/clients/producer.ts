@@ -1,0 +1,194 @@
+// An idempotent producer with acks=all, as the Java client is one: up to five batches of a
+// partition in flight, and those that fail are sent again in the order of their sequences until
+// they are acknowledged. Values count up for each partition, so that a checker knows what must be
+// where.
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { below, type Random } from '../../../base/random.ts'
+import { batchOf } from './batches.ts'
+import type { SimulatedClient } from './client.ts'
+
+const MAX_IN_FLIGHT = 5
+const REQUEST_MS = 3000
+
+interface Batch {
+  readonly sequence: number
+  readonly values: readonly string[]
+  isRetried: boolean
+}
+
+interface Lane {
+  readonly partition: number
+  /** Oldest first. */
+  queue: Batch[]
+  inFlight: Batch[]
+  nextSequence: number
+  isWaiting: boolean
+  /** A broker that does not know the producer takes any sequence as its first, as Apache Kafka
+   * does: if it refused the first batch and took the second, it would never take the first. */
+  isKnown: boolean
+}
+
+export interface ProducerEvents {
+  /** Acknowledged: these values are stored from `baseOffset` on; -1 where they were there
+   * before. */
+  stored(partition: number, values: readonly string[], baseOffset: number): void
+  broken(what: string): void
+}
+
+export class SimulatedProducer {
+  readonly #client: SimulatedClient
+  readonly #events: ProducerEvents
+  readonly #random: Random
+  readonly #lanes: Lane[]
+  #producerId = -1
+  /** The last answers that were refusals, by partition. */
+  readonly refusals = new Map<number, string>()
+
+  constructor(
+    client: SimulatedClient,
+    options: {
+      readonly partitions: number
+      readonly random: Random
+      readonly events: ProducerEvents
+    },
+  ) {
+    this.#client = client
+    this.#events = options.events
+    this.#random = options.random
+    this.#lanes = Array.from({ length: options.partitions }, (_, partition) => ({
+      partition,
+      queue: [],
+      inFlight: [],
+      nextSequence: 0,
+      isWaiting: false,
+      isKnown: false,
+    }))
+    this.#init()
+  }
+
+  get id(): number {
+    return this.#client.id
+  }
+
+  /** Values that are sent and not acknowledged. */
+  get open(): number {
+    return this.#lanes.reduce((sum, { queue, inFlight }) => sum + queue.length + inFlight.length, 0)
+  }
+
+  get sent(): readonly number[] {
+    return this.#lanes.map(({ nextSequence }) => nextSequence)
+  }
+
+  /** A batch for some partition. */
+  produce(): void {
+    this.produceTo(below(this.#random, this.#lanes.length))
+  }
+
+  produceTo(partition: number): void {
+    const lane = this.#lanes[partition]!
+    const count = 1 + below(this.#random, 3)
+    const sequence = lane.nextSequence
+    const values = Array.from({ length: count }, (_, i) => `${this.#client.id}:${sequence + i}`)
+    lane.nextSequence += count
+    lane.queue.push({ sequence, values, isRetried: false })
+    this.#pump(lane)
+  }
+
+  #init(): void {
+    const draft = () => ({ transactionalId: null, transactionTimeoutMs: 1000 })
+    this.#client.call(this.#client.anyNode(), { api: InitProducerId, draft }, (reply) => {
+      if (reply?.errorCode !== errors.NONE) return this.#client.later(() => this.#init())
+      this.#producerId = reply.producerId
+      this.#client.findLeaders(() => this.#pumpAll())
+    })
+  }
+
+  #pumpAll(): void {
+    for (const lane of this.#lanes) this.#pump(lane)
+  }
+
+  #pump(lane: Lane): void {
+    if (this.#producerId < 0 || lane.isWaiting) return
+    while (lane.queue.length > 0 && lane.inFlight.length < MAX_IN_FLIGHT) {
+      // What is sent again goes alone, and nothing overtakes it.
+      const isRetrying = lane.queue[0]!.isRetried || lane.inFlight.some((one) => one.isRetried)
+      if ((isRetrying || !lane.isKnown) && lane.inFlight.length > 0) return
+      const leader = this.#client.leaderOf(lane.partition)
+      if (leader < 0) return this.#retryLater(lane)
+      this.#send(lane, lane.queue.shift()!, leader)
+    }
+  }
+
+  #send(lane: Lane, batch: Batch, leader: number): void {
+    lane.inFlight.push(batch)
+    const { partition } = lane
+    const producer = {
+      producerId: this.#producerId,
+      producerEpoch: 0,
+      baseSequence: batch.sequence,
+    }
+    const draft = (version: number) => {
+      const records = batchOf(batch.values, producer)
+      const { topic, topicId } = this.#client
+      const named = version >= 13 ? { topicId } : { name: topic }
+      const topicData = [{ ...named, partitionData: [{ index: partition, records }] }]
+      return { acks: -1, timeoutMs: REQUEST_MS, topicData }
+    }
+    this.#client.call(leader, { api: Produce, draft }, (reply) =>
+      this.#answered(lane, batch, reply?.responses[0]?.partitionResponses[0]),
+    )
+  }
+
+  #answered(lane: Lane, batch: Batch, answer: Answer | undefined): void {
+    lane.inFlight.splice(lane.inFlight.indexOf(batch), 1)
+    const errorCode = answer?.errorCode ?? errors.NETWORK_EXCEPTION
+    if (errorCode === errors.NONE || errorCode === errors.DUPLICATE_SEQUENCE_NUMBER) {
+      lane.isKnown = true
+      this.#events.stored(lane.partition, batch.values, answer!.baseOffset)
+      return this.#pump(lane)
+    }
+    const why = `sequence ${batch.sequence}: ${errorName(errorCode)}`
+    this.refusals.set(lane.partition, why)
+    if (!RETRIED.has(errorCode)) {
+      const what = `${this.#client.topic}-${lane.partition} refuses sequence ${batch.sequence}`
+      this.#events.broken(`${what} of producer ${this.#client.id}: ${errorName(errorCode)}`)
+    }
+    batch.isRetried = true
+    lane.queue.push(batch)
+    lane.queue.sort((a, b) => a.sequence - b.sequence)
+    this.#retryLater(lane)
+  }
+
+  #retryLater(lane: Lane): void {
+    if (lane.isWaiting) return
+    lane.isWaiting = true
+    this.#client.later(() =>
+      this.#client.findLeaders(() => {
+        lane.isWaiting = false
+        this.#pump(lane)
+      }),
+    )
+  }
+}
+
+interface Answer {
+  readonly errorCode: number
+  readonly baseOffset: number
+}
+
+/** Errors after which the Java client sends the same batch again. A former leader that does not
+ * know yet that it is none may lack the batch before; where the new one does, the producer
+ * never ends. */
+const RETRIED = new Set<number>([
+  errors.UNKNOWN_TOPIC_ID,
+  errors.NETWORK_EXCEPTION,
+  errors.NOT_LEADER_OR_FOLLOWER,
+  errors.UNKNOWN_TOPIC_OR_PARTITION,
+  errors.REQUEST_TIMED_OUT,
+  errors.NOT_ENOUGH_REPLICAS,
+  errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+  errors.KAFKA_STORAGE_ERROR,
+  errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+])

@@ -1,0 +1,81 @@
+// A consumer group of the simulation: real members that come, leave and crash at random, and commit
+// what they have read. No two of them own a partition at once, and in the end every committed
+// record must have been read by one of them.
+import { randomUuid } from '../../../base/uuid.ts'
+import { Claims, coordinatorIn } from '../checks/claims.ts'
+import type { ClientProcess } from './client-process.ts'
+import { LabConsumer, type Work } from './consumer-client.ts'
+import { Crowd, type GroupSurroundings } from './crowd.ts'
+import type { StoredRecord } from '../checks/log-check.ts'
+import { SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
+
+export interface ReadersOptions extends GroupSurroundings {
+  readonly group: string
+  readonly protocol: 'classic' | 'consumer'
+  readonly topic: string
+}
+
+export class SimulatedReaders {
+  readonly group: string
+  readonly #options: ReadersOptions
+  readonly #crowd: Crowd<LabConsumer>
+  readonly #consumers = new Map<string, LabConsumer>()
+  readonly #claims = new Claims((name) => this.#consumers.get(name)?.ownsUntil ?? 0)
+  /** By partition. */
+  readonly #seen = new Map<number, Set<string>>()
+
+  constructor(options: ReadersOptions) {
+    this.#options = options
+    this.group = options.group
+    const join = (name: string, process: ClientProcess): LabConsumer => this.#join(name, process)
+    this.#crowd = new Crowd({ ...options, kind: 'reader', join })
+  }
+
+  act(): void {
+    this.#crowd.act()
+  }
+
+  /** Somebody reads the rest. */
+  finish(): void {
+    this.#crowd.finish()
+  }
+
+  /** The first value that nobody has read. */
+  missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
+    for (const [index, records] of partitions.entries()) {
+      const seen = this.#seen.get(index)
+      const found = records.find(({ value, isAborted }) => !isAborted && seen?.has(value) !== true)
+      if (found !== undefined) return `nobody has read ${found.value}`
+    }
+    return undefined
+  }
+
+  #join(name: string, { client }: ClientProcess): LabConsumer {
+    const { cluster, topic, group, protocol, random, broken } = this.#options
+    const work: Work = {
+      take: async ({ partition, value }) => {
+        const seen = this.#seen.get(partition) ?? new Set()
+        this.#seen.set(partition, seen.add(String(value)))
+      },
+    }
+    const consumer = new LabConsumer({
+      client,
+      group,
+      ...(protocol === 'consumer' ? { memberId: randomUuid(random) } : {}),
+      topic,
+      commits: 'after each batch',
+      onlyCommitted: true,
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      coordinator: () => coordinatorIn(cluster, group),
+      workMs: 0,
+      work,
+      changed: ({ reads }) => {
+        const now = cluster.clock.monotonic()
+        const complaint = this.#claims.change(name, Object.keys(reads), now)
+        if (complaint !== undefined) broken(complaint)
+      },
+    })
+    this.#consumers.set(name, consumer)
+    return consumer
+  }
+}

@@ -1,0 +1,141 @@
+// One member of a share group: the coordinator says which partitions it reads, and their leaders
+// give it records. What becomes of each record is decided by chance.
+import { below, type Random } from '../../../base/random.ts'
+import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import type { Client } from '../../client/client.ts'
+import { Membership } from './membership.ts'
+import type { ShareLedger, ShareStay } from '../checks/share-ledger.ts'
+import { type Delivery, type Fate, type Said, ShareSession } from './share-session.ts'
+
+const HEARTBEAT_MS = 2000
+const RETRY_MS = 300
+const MOST_RECORDS = 30
+
+export interface ShareConsumerOptions {
+  readonly client: Client
+  readonly nodes: readonly number[]
+  readonly groupId: string
+  readonly memberId: string
+  readonly topic: string
+  readonly random: Random
+  readonly ledger: ShareLedger
+  /** What members need for the records of one answer, at most. */
+  readonly mostWorkMs: number
+  /** How long it waits for the answer of a leader. */
+  readonly timeoutMs: number
+}
+
+type Heard = ResponseOf<typeof ShareGroupHeartbeat>
+
+export class ShareConsumer {
+  readonly #options: ShareConsumerOptions
+  readonly #membership: Membership<Heard>
+  /** The coordinator may not know what this member wants, or the other way round. */
+  #hasToTell = true
+  #assigned: readonly number[] = []
+  #isDiligent = false
+  readonly #stays = new Set<ShareStay>()
+
+  constructor(options: ShareConsumerOptions) {
+    this.#options = options
+    this.#membership = new Membership({
+      client: options.client,
+      groupId: options.groupId,
+      intervalMs: HEARTBEAT_MS,
+      send: (memberEpoch, to) => this.#send(memberEpoch, to),
+      accepted: ({ assignment }) => this.#heard(assignment),
+      lost: () => {
+        this.#hasToTell = true
+      },
+    })
+    for (const node of options.nodes) void this.#read(node)
+  }
+
+  /** In a hurry it accepts everything at once. */
+  hurry(isDiligent: boolean): void {
+    this.#isDiligent = isDiligent
+  }
+
+  /** Its process has ended. */
+  crashed(): void {
+    for (const stay of this.#stays) this.#options.ledger.end(stay)
+  }
+
+  leave(): Promise<void> {
+    return this.#membership.leave()
+  }
+
+  #send(memberEpoch: number, to: number): Promise<Heard> {
+    const { client, groupId, memberId, topic } = this.#options
+    const subscribedTopicNames = this.#hasToTell ? [topic] : null
+    const draft = { groupId, memberId, memberEpoch, subscribedTopicNames }
+    return client.send(ShareGroupHeartbeat, draft, { to })
+  }
+
+  #heard(assignment: Heard['assignment']): void {
+    this.#hasToTell = false
+    if (assignment === null) return
+    this.#assigned = assignment.topicPartitions.flatMap(({ partitions }) => partitions)
+  }
+
+  async #read(node: number): Promise<void> {
+    const { client, topic, ledger } = this.#options
+    while (!this.#membership.hasLeft) {
+      const stay = ledger.begin(node)
+      this.#stays.add(stay)
+      // A broker that is away, or a session that is over: the next one begins anew.
+      await this.#talk(node, stay).catch(() => client.forget(topic))
+      ledger.end(stay)
+      this.#stays.delete(stay)
+      await client.sleep(RETRY_MS)
+    }
+  }
+
+  /** Returns when that node leads no partition of this member. */
+  async #talk(node: number, stay: ShareStay): Promise<void> {
+    const { client, groupId, memberId, topic, ledger, random, mostWorkMs, timeoutMs } =
+      this.#options
+    if ((await this.#ledBy(node)).length === 0) return
+    const link = await client.link(node)
+    link.peer.whenClosed(() => ledger.end(stay))
+    const { topicId } = await client.topic(topic)
+    const session = new ShareSession({ link, groupId, memberId, topicId, timeoutMs })
+    let fates: readonly Fate[] = []
+    while (!this.#membership.hasLeft) {
+      const partitions = await this.#ledBy(node)
+      if (partitions.length === 0 && fates.length === 0) return
+      const wish = { maxRecords: 1 + below(random, MOST_RECORDS), isStrict: below(random, 3) === 0 }
+      ledger.speaks(stay, fates)
+      const question = ledger.asks(stay, partitions)
+      const reply = await session.fetch(partitions, fates, wish)
+      ledger.settled(fates, reply.settled)
+      ledger.delivered(question, reply.deliveries)
+      if (reply.isRefused) client.forget(topic)
+      if (!this.#isDiligent) await client.sleep(below(random, mostWorkMs))
+      else if (reply.isRefused) await client.sleep(RETRY_MS)
+      fates = reply.deliveries.flatMap((one) => this.#judge(one))
+      if (fates.length === 0 || below(random, 2) === 0) continue
+      ledger.speaks(stay, fates)
+      ledger.settled(fates, await session.acknowledge(fates))
+      fates = []
+    }
+  }
+
+  async #ledBy(node: number): Promise<readonly number[]> {
+    const { partitions } = await this.#options.client.topic(this.#options.topic)
+    return partitions
+      .filter(({ leaderId }) => leaderId === node)
+      .map(({ partitionIndex }) => partitionIndex)
+      .filter((index) => this.#assigned.includes(index))
+  }
+
+  /** Nothing for a record of which the member says nothing: its lock has to run out. */
+  #judge({ partition, offset, isRecord }: Delivery): Fate[] {
+    if (!isRecord) return [{ partition, offset, said: 'gap' }]
+    const chance = this.#isDiligent ? 0 : below(this.#options.random, 100)
+    if (chance >= 95) return []
+    const said: Said = chance < 65 ? 'accept' : chance < 85 ? 'release' : 'reject'
+    return [{ partition, offset, said }]
+  }
+}

@@ -1,0 +1,89 @@
+// One member of a streams group (KIP-1071), as a thread of Kafka Streams: it has the tasks that the
+// coordinator names, and says so with its next heartbeat. It processes nothing.
+import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
+import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import type { Client } from '../../client/client.ts'
+import { JOINING, LEAVING } from '../../client/member-epochs.ts'
+import { Membership } from './membership.ts'
+
+type Heartbeat = RequestOf<typeof StreamsGroupHeartbeat>
+export type Topology = NonNullable<Heartbeat['topology']>
+type Tasks = NonNullable<Heartbeat['activeTasks']>
+type OwnTasks = Pick<Heartbeat, 'activeTasks' | 'standbyTasks' | 'warmupTasks'>
+type Heard = ResponseOf<typeof StreamsGroupHeartbeat>
+
+const HEARTBEAT_MS = 1000
+const REBALANCE_TIMEOUT_MS = 60_000
+const NOTHING = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
+
+export interface StreamsMemberOptions {
+  readonly client: Client
+  readonly groupId: string
+  readonly memberId: string
+  readonly topology: Topology
+  readonly sessionTimeoutMs: number
+  /** The node whose answers to heartbeats count for `ownsUntil`. */
+  coordinator(): number | undefined
+  /** Told the names of the tasks that it runs from now on. */
+  changed(active: readonly string[]): void
+}
+
+export class StreamsMember {
+  readonly #options: StreamsMemberOptions
+  readonly #membership: Membership<Heard>
+  #tasks: OwnTasks = NOTHING
+  /** When it sent the last heartbeat that the coordinator accepted. */
+  #heardAt = 0
+
+  constructor(options: StreamsMemberOptions) {
+    this.#options = options
+    const { client, groupId } = options
+    this.#membership = new Membership({
+      client,
+      groupId,
+      intervalMs: HEARTBEAT_MS,
+      send: (memberEpoch, to) => this.#send(memberEpoch, to),
+      accepted: ({ activeTasks, standbyTasks, warmupTasks }, sentAt, to) => {
+        if (to === options.coordinator()) this.#heardAt = sentAt
+        if (activeTasks !== null) this.#have({ activeTasks, standbyTasks, warmupTasks })
+      },
+      forgotten: () => this.#have(NOTHING),
+    })
+  }
+
+  /** Before this time the group may not give its tasks to others. */
+  get ownsUntil(): number {
+    return this.#heardAt + this.#options.sessionTimeoutMs
+  }
+
+  leave(): Promise<void> {
+    this.#have(NOTHING)
+    return this.#membership.leave()
+  }
+
+  #send(memberEpoch: number, to: number): Promise<Heard> {
+    const { client, groupId, memberId, topology } = this.#options
+    const about = { groupId, memberId, memberEpoch, endpointInformationEpoch: -1 }
+    // All of it each time: the coordinator may have changed, or an answer may have been lost.
+    const state = {
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      topology: memberEpoch === JOINING ? topology : null,
+      processId: memberId,
+      clientTags: [],
+      ...this.#tasks,
+    }
+    const draft = memberEpoch === LEAVING ? about : { ...about, ...state }
+    return client.send(StreamsGroupHeartbeat, draft, { to })
+  }
+
+  #have(tasks: OwnTasks): void {
+    this.#tasks = tasks
+    this.#options.changed(namesOf(tasks.activeTasks ?? []))
+  }
+}
+
+function namesOf(tasks: Tasks): string[] {
+  return tasks.flatMap(({ subtopologyId, partitions }) =>
+    partitions.map((partition) => `task ${subtopologyId}_${partition}`),
+  )
+}

@@ -1,0 +1,253 @@
+// A client that keeps creating one topic, writes into it now and then, deletes it and creates it
+// again, often at once. Between its writes the topic is quiet for seconds: nothing but the brokers
+// themselves brings its replicas in step. It sends each value once, so that it knows what each
+// topic id has to hold: everything that was acknowledged, in order.
+import { below, type Random, randomOf } from '../../../base/random.ts'
+import { ZERO_UUID } from '../../../base/uuid.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { batchOf, valuesIn } from './batches.ts'
+import { keyedBatchOf, keyOf } from './keyed-values.ts'
+import type { SimulatedClient } from './client.ts'
+
+const LONGEST_PAUSE_MS = 5000
+const MOST_PARTITIONS = 6
+
+export interface OwnedTopic {
+  readonly replicationFactor: number
+  readonly configs: Readonly<Record<string, string>>
+  /** One of so many acts deletes the topic; any other writes at most so many values. */
+  readonly actsPerChange: number
+  readonly mostValues: number
+  /** Of each key the newest value stays. */
+  readonly isCompacted?: boolean
+}
+
+/** Topics as people have them. */
+export const PAIR: OwnedTopic = {
+  replicationFactor: 2,
+  configs: { 'min.insync.replicas': '1' },
+  actsPerChange: 5,
+  mostValues: 4,
+}
+export const SYNCED: OwnedTopic = {
+  replicationFactor: 3,
+  configs: { 'min.insync.replicas': '2', 'flush.messages': '1' },
+  actsPerChange: 5,
+  mostValues: 4,
+}
+
+/** Cleaned again and again, on the leader and on its followers. */
+export const KEYED: OwnedTopic = {
+  replicationFactor: 3,
+  isCompacted: true,
+  configs: {
+    'cleanup.policy': 'compact',
+    'internal.segment.bytes': '200',
+    'min.cleanable.dirty.ratio': '0.01',
+  },
+  actsPerChange: 20,
+  mostValues: 30,
+}
+
+export interface TopicOwnerOptions {
+  /** The committed metadata has the topic. */
+  exists(): boolean
+  readonly seed: number
+  readonly kind: OwnedTopic
+  readonly note: (line: string) => void
+}
+
+export class TopicOwner {
+  readonly #client: SimulatedClient
+  readonly #options: TopicOwnerOptions
+  readonly #name: string
+  /** By topic id and partition. */
+  readonly #acknowledged = new Map<string, string[]>()
+  readonly #writing = new Set<number>()
+  #state: 'absent' | 'changing' | 'there' = 'absent'
+  #partitions = 0
+  #sent = 0
+  #acts = 0
+  #isHeld = false
+  #afterWrite: (() => void) | undefined
+  #isLast = false
+
+  constructor(client: SimulatedClient, options: TopicOwnerOptions) {
+    this.#client = client
+    this.#options = options
+    this.#name = client.topic
+    this.#later()
+  }
+
+  get topic(): string {
+    return this.#name
+  }
+
+  /** Nothing is on its way, and nothing more will be. */
+  get isDone(): boolean {
+    return this.#isLast && this.#state !== 'changing' && this.#writing.size === 0
+  }
+
+  /** Nothing is written and no topic changes until `release`; true when nothing is on its way. */
+  hold(): boolean {
+    this.#isHeld = true
+    return this.#state !== 'changing' && this.#writing.size === 0
+  }
+
+  release(): void {
+    this.#isHeld = false
+  }
+
+  /** Runs `run` when the next write is acknowledged. */
+  afterWrite(run: () => void): void {
+    this.#afterWrite = run
+  }
+
+  finish(): void {
+    this.#isLast = true
+    this.#isHeld = false
+  }
+
+  /** A good moment: the metadata changes while a broker reads its logs. */
+  nodeStarts(random: Random): void {
+    if (this.#state !== 'absent' && below(random, 2) === 0) return
+    this.#client.later(() => this.#change(random), below(random, 300))
+  }
+
+  /** Throws when `log`, all bytes of a partition, lacks what was acknowledged. */
+  check(topicId: string, index: number, log: Uint8Array): void {
+    const wanted = this.#acknowledged.get(`${topicId}-${index}`) ?? []
+    const values = valuesIn(log)
+    const place = `${this.#name}-${index}`
+    if (this.#options.kind.isCompacted === true) return checkNewest(place, wanted, values)
+    if (new Set(values).size < values.length) throw new Error(`${place} has a value twice`)
+    let at = -1
+    for (const value of wanted) {
+      const next = values.indexOf(value, at + 1)
+      if (next < 0) throw new Error(`${place}: ${value} was acknowledged and is not in its place`)
+      at = next
+    }
+  }
+
+  #later(): void {
+    const random = randomOf(this.#options.seed, `${this.#name} ${++this.#acts}`)
+    this.#client.later(
+      () => {
+        if (this.#isLast) return
+        this.#later()
+        const kind = below(random, this.#options.kind.actsPerChange)
+        if (this.#state === 'absent' || kind === 0) this.#change(random)
+        else this.#write(random)
+      },
+      below(random, LONGEST_PAUSE_MS),
+    )
+  }
+
+  #change(random: Random): void {
+    if (this.#isHeld || this.#isLast || this.#state === 'changing') return
+    const before = this.#state
+    this.#state = 'changing'
+    const create = (): void => this.#create(1 + below(random, MOST_PARTITIONS))
+    if (before === 'absent') return create()
+    const isWanted = below(random, 4) > 0
+    this.#options.note(`${this.#name} is deleted${isWanted ? ' and created again' : ''}`)
+    this.#delete(() => {
+      this.#state = 'absent'
+      if (!isWanted) return
+      this.#state = 'changing'
+      create()
+    })
+  }
+
+  #create(numPartitions: number): void {
+    const { replicationFactor, configs } = this.#options.kind
+    const topic = {
+      name: this.#name,
+      numPartitions,
+      replicationFactor,
+      assignments: [],
+      configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
+    }
+    const client = this.#client
+    const draft = () => ({ topics: [topic], timeoutMs: 3000, validateOnly: false })
+    client.call(client.anyNode(), { api: CreateTopics, draft }, (reply) => {
+      const errorCode = reply?.topics[0]?.errorCode
+      // A controller that stood still may tell of the topic before: it does not know its successor.
+      const isKnown = errorCode === errors.TOPIC_ALREADY_EXISTS && this.#options.exists()
+      const isThere = errorCode === errors.NONE || isKnown
+      if (!isThere) return client.later(() => this.#create(numPartitions))
+      this.#partitions = numPartitions
+      client.findLeaders(() => {
+        this.#state = 'there'
+      })
+    })
+  }
+
+  /** By id: a late request must not delete the next topic of the name. */
+  #delete(done: () => void): void {
+    const client = this.#client
+    const topics = [{ name: null, topicId: client.topicId }]
+    const draft = () => ({ topics, timeoutMs: 3000 })
+    client.call(client.anyNode(), { api: DeleteTopics, draft }, (reply) => {
+      const errorCode = reply?.responses[0]?.errorCode
+      if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_ID) done()
+      else client.later(() => this.#delete(done))
+    })
+  }
+
+  /** A few values for each partition, one after the other. */
+  #write(random: Random): void {
+    if (this.#isHeld || this.#state !== 'there') return
+    const { mostValues } = this.#options.kind
+    for (let index = 0; index < this.#partitions; index++) {
+      if (!this.#writing.has(index)) this.#writeTo(index, 1 + below(random, mostValues))
+    }
+  }
+
+  #writeTo(index: number, count: number): void {
+    const client = this.#client
+    const { topicId } = client
+    const leader = client.leaderOf(index)
+    if (count === 0 || this.#state !== 'there') return
+    if (leader < 0 || topicId === ZERO_UUID) return client.findLeaders(() => undefined)
+    this.#writing.add(index)
+    const value = `${this.#name}:${this.#sent++}`
+    const isKeyed = this.#options.kind.isCompacted === true
+    const draft = () => {
+      const records = isKeyed ? keyedBatchOf(value) : batchOf([value])
+      const topicData = [{ topicId, partitionData: [{ index, records }] }]
+      return { acks: -1, timeoutMs: 3000, topicData }
+    }
+    client.call(leader, { api: Produce, draft }, (reply) => {
+      this.#writing.delete(index)
+      const errorCode = reply?.responses[0]?.partitionResponses[0]?.errorCode
+      if (errorCode !== errors.NONE) return client.findLeaders(() => undefined)
+      const key = `${topicId}-${index}`
+      const values = this.#acknowledged.get(key) ?? []
+      this.#acknowledged.set(key, values)
+      values.push(value)
+      const run = this.#afterWrite
+      this.#afterWrite = undefined
+      run?.()
+      this.#writeTo(index, count - 1)
+    })
+  }
+}
+
+/** Of each key at least the last value that was acknowledged is there, and nothing behind it is
+ * older. */
+function checkNewest(place: string, wanted: readonly string[], values: readonly string[]): void {
+  const newest = new Map(values.map((value) => [keyOf(value), value]))
+  for (const value of wanted) {
+    const found = newest.get(keyOf(value))
+    if (found !== undefined && numberOf(found) >= numberOf(value)) continue
+    throw new Error(`${place}: ${value} was acknowledged, and of its key there is ${found}`)
+  }
+}
+
+function numberOf(value: string): number {
+  return Number(value.slice(value.lastIndexOf(':') + 1))
+}

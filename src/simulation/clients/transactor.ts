@@ -1,0 +1,265 @@
+// A transactional producer: each transaction writes one value to every partition, some commit an
+// offset too, and it is committed or aborted. It may give up a write that takes long, and go on
+// with the next epoch while that write still waits at a broker. Where it does not learn how a
+// transaction ended, it starts anew, as applications do.
+import { below, type Random } from '../../../base/random.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
+import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
+import { AddOffsetsToTxn } from '../../../protocol/api/25-add-offsets-to-txn.ts'
+import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
+import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { BatchFields } from '../../../protocol/records/builder.ts'
+import type { Read, Shape } from '../../../protocol/schema/field.ts'
+import type { LinkCall } from '../../net/link.ts'
+import { batchOf } from './batches.ts'
+import type { SimulatedClient } from './client.ts'
+
+const TIMEOUT_MS = 10_000
+/** So often a request is sent before the transaction is given up. */
+const MOST_TRIES = 30
+/** Of an impatient transaction: how long it waits for the answer to a write. */
+const LEAST_PATIENCE_MS = 200
+const MOST_PATIENCE_MS = 2000
+
+/** `unknown`: whole or not at all. */
+export type TxnOutcome = 'committed' | 'aborted' | 'unknown'
+
+export interface TransactorOptions {
+  readonly random: Random
+  readonly partitions: number
+  /** transaction.version 2 (KIP-890): a write adds its partition, and each end brings an epoch. */
+  readonly raisesEpochs: boolean
+  /** Builds the batch for a value. By default its record has no key. */
+  readonly batchOf?: (value: string, fields: BatchFields) => Buffer
+  readonly note: (line: string) => void
+}
+
+/** The newest versions of each protocol. */
+const VERSIONS = {
+  first: { produce: 11, commit: 4, end: 4 },
+  second: { produce: 12, commit: 5, end: 5 },
+} as const
+/** Later ones are for brokers. */
+const ADD_VERSION = 3
+
+/** Who is asked: a coordinator by its key type, or the leader of a partition. */
+type Addressee = typeof GROUP | typeof TRANSACTION | { readonly partition: number }
+const GROUP = 0
+const TRANSACTION = 1
+
+interface Question<Q extends Shape, R extends Shape> extends LinkCall<Q, R> {
+  readonly to: Addressee
+  readonly errorOf: (reply: Read<R>) => number | undefined
+  readonly tries?: number
+}
+
+/** How long a transaction waits for each write. */
+type Patience = { readonly tries?: number; readonly timeoutMs?: number }
+
+export class SimulatedTransactor {
+  readonly id: string
+  /** By the value that the transaction wrote. */
+  readonly outcomes = new Map<string, TxnOutcome>()
+  readonly #client: SimulatedClient
+  readonly #options: TransactorOptions
+  readonly #versions: (typeof VERSIONS)[keyof typeof VERSIONS]
+  readonly #partitions: readonly number[]
+  /** By key type. Its group has the name of its transactional id. */
+  readonly #coordinators = new Map<number, number>()
+  /** undefined where it has to ask for an epoch. */
+  #producer: { readonly producerId: number; readonly producerEpoch: number } | undefined
+  #sequences: number[] = []
+  #isBusy = false
+  #owesCommit = false
+
+  constructor(client: SimulatedClient, options: TransactorOptions) {
+    this.#client = client
+    this.#options = options
+    this.#versions = options.raisesEpochs ? VERSIONS.second : VERSIONS.first
+    this.#partitions = Array.from({ length: options.partitions }, (_, i) => i)
+    this.id = `txn-${client.id}`
+  }
+
+  /** No transaction is open, and none is to come. */
+  get isDone(): boolean {
+    return !this.#isBusy
+  }
+
+  /** One more transaction, unless one is open; the next follows at once if it is given up. */
+  act(): void {
+    if (!this.#isBusy) void this.#work()
+  }
+
+  /** It goes on until a transaction that begins from now on is committed. */
+  finish(): void {
+    this.#owesCommit = true
+    this.act()
+  }
+
+  async #work(): Promise<void> {
+    this.#isBusy = true
+    for (let hasEnded = false; !hasEnded || this.#owesCommit;) {
+      while (this.#producer === undefined) await this.#begin()
+      const isLast = this.#owesCommit
+      hasEnded = await this.#transact(isLast)
+      if (hasEnded && isLast) this.#owesCommit = false
+    }
+    this.#isBusy = false
+  }
+
+  /** Aborts what is open. */
+  async #begin(): Promise<void> {
+    const draft = () => ({ transactionalId: this.id, transactionTimeoutMs: TIMEOUT_MS })
+    this.#take(await this.#ask({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
+  }
+
+  #take(given: { producerId: number; producerEpoch: number } | undefined): void {
+    this.#producer = given && { producerId: given.producerId, producerEpoch: given.producerEpoch }
+    this.#sequences = this.#partitions.map(() => 0)
+  }
+
+  /** True when it has ended as it was meant to. */
+  async #transact(isLast: boolean): Promise<boolean> {
+    const { random, raisesEpochs, note } = this.#options
+    const value = `${this.id}:${this.outcomes.size}`
+    this.outcomes.set(value, 'aborted')
+    const timeoutMs = LEAST_PATIENCE_MS + below(random, MOST_PATIENCE_MS)
+    const patience = below(random, 3) === 0 ? {} : { tries: 2, timeoutMs }
+    const writes = this.#partitions.map((index) => () => this.#write(value, index, patience))
+    if (below(random, 2) === 0) {
+      writes.splice(below(random, writes.length + 1), 0, () => this.#commitOffset(patience))
+    }
+    for (const write of raisesEpochs ? writes : [() => this.#addPartitions(), ...writes]) {
+      if (await write()) continue
+      note(`${this.id} gives up a write of epoch ${this.#producer!.producerEpoch}`)
+      if (raisesEpochs) await this.#end(false)
+      else this.#producer = undefined
+      return false
+    }
+    const commits = isLast || below(random, 4) > 0
+    if (commits) this.outcomes.set(value, 'unknown')
+    const hasEnded = await this.#end(commits)
+    if (commits && hasEnded) this.outcomes.set(value, 'committed')
+    return hasEnded
+  }
+
+  async #addPartitions(): Promise<boolean> {
+    const { producerId, producerEpoch } = this.#producer!
+    const reply = await this.#ask({
+      to: TRANSACTION,
+      api: AddPartitionsToTxn,
+      newest: ADD_VERSION,
+      draft: () => ({
+        v3AndBelowTransactionalId: this.id,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: this.#client.topic, partitions: [...this.#partitions] }],
+      }),
+      errorOf: ({ resultsByTopicV3AndBelow: [topic] }) =>
+        topic?.resultsByPartition.find((one) => one.partitionErrorCode !== errors.NONE)
+          ?.partitionErrorCode ?? errors.NONE,
+    })
+    return reply !== undefined
+  }
+
+  async #write(value: string, index: number, patience: Patience): Promise<boolean> {
+    const baseSequence = this.#sequences[index]!
+    const fields = { ...this.#producer!, baseSequence, transactional: true }
+    const reply = await this.#ask({
+      to: { partition: index },
+      api: Produce,
+      newest: this.#versions.produce,
+      draft: () => {
+        const records = this.#options.batchOf?.(value, fields) ?? batchOf([value], fields)
+        const partitionData = [{ index, records }]
+        const topicData = [{ name: this.#client.topic, partitionData }]
+        return { transactionalId: this.id, acks: -1, timeoutMs: 3000, topicData }
+      },
+      errorOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode,
+      ...patience,
+    })
+    this.#sequences[index] = baseSequence + 1
+    return reply !== undefined
+  }
+
+  async #commitOffset(patience: Patience): Promise<boolean> {
+    const about = { transactionalId: this.id, groupId: this.id, ...this.#producer! }
+    if (!this.#options.raisesEpochs) {
+      const add = { to: TRANSACTION, api: AddOffsetsToTxn, draft: () => about, errorOf } as const
+      if ((await this.#ask(add)) === undefined) return false
+    }
+    const committedOffset = this.outcomes.size
+    const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: null }]
+    const reply = await this.#ask({
+      to: GROUP,
+      api: TxnOffsetCommit,
+      newest: this.#versions.commit,
+      draft: () => ({ ...about, topics: [{ name: this.#client.topic, partitions }] }),
+      errorOf: ({ topics }) => topics[0]?.partitions[0]?.errorCode,
+      ...patience,
+    })
+    return reply !== undefined
+  }
+
+  async #end(committed: boolean): Promise<boolean> {
+    const about = { transactionalId: this.id, ...this.#producer!, committed }
+    const newest = this.#versions.end
+    const draft = () => about
+    const reply = await this.#ask({ to: TRANSACTION, api: EndTxn, newest, draft, errorOf })
+    if (reply === undefined || this.#options.raisesEpochs) this.#take(reply)
+    return reply !== undefined
+  }
+
+  /** undefined where it is refused for good, or given up. A timeout closes the connection. */
+  async #ask<Q extends Shape, R extends Shape>(
+    question: Question<Q, R>,
+  ): Promise<Read<R> | undefined> {
+    const { to, tries = MOST_TRIES } = question
+    for (let left = tries; left > 0; left--) {
+      const node = await this.#find(to)
+      const reply = node < 0 ? undefined : await this.#call(node, question)
+      const errorCode = reply === undefined ? undefined : question.errorOf(reply)
+      if (errorCode === errors.NONE) return reply
+      await new Promise<void>((resolve) => this.#client.later(resolve))
+      if (errorCode !== undefined && FINAL.has(errorCode)) return undefined
+      if (typeof to === 'number') this.#coordinators.delete(to)
+      else await new Promise<void>((resolve) => this.#client.findLeaders(resolve))
+    }
+    return undefined
+  }
+
+  /** -1 while it is unknown. */
+  async #find(to: Addressee): Promise<number> {
+    if (typeof to !== 'number') return this.#client.leaderOf(to.partition)
+    const known = this.#coordinators.get(to)
+    if (known !== undefined) return known
+    const draft = () => ({ keyType: to, coordinatorKeys: [this.id] })
+    const reply = await this.#call(this.#client.anyNode(), { api: FindCoordinator, draft })
+    const node = reply?.coordinators[0]?.nodeId ?? -1
+    this.#coordinators.set(to, node)
+    return node
+  }
+
+  #call<Q extends Shape, R extends Shape>(
+    node: number,
+    call: LinkCall<Q, R>,
+  ): Promise<Read<R> | undefined> {
+    return new Promise((resolve) => this.#client.call(node, call, resolve))
+  }
+}
+
+function errorOf({ errorCode }: { readonly errorCode: number }): number {
+  return errorCode
+}
+
+/** Somebody else ended the transaction, or another producer has the id. */
+const FINAL = new Set<number>([
+  errors.INVALID_PRODUCER_EPOCH,
+  errors.PRODUCER_FENCED,
+  errors.INVALID_TXN_STATE,
+  errors.INVALID_PRODUCER_ID_MAPPING,
+  errors.TRANSACTION_ABORTABLE,
+])

@@ -1,0 +1,410 @@
+// What goes wrong in a simulated cluster, by chance: the outages of processes and links
+// (outages.ts), machines that lose power, and disks that are full or fail. Each fault ends by
+// itself after a while.
+//
+// Power losses. Replicas acknowledge records that are written and not synced, as in Apache Kafka,
+// so a record is safe as long as one replica that has it keeps its memory. A power loss takes
+// unsynced records of partitions only where the cluster has to bear that: all replicas are in sync
+// and have been left alone for a while, and nothing else happens until the metadata has taken the
+// node out of the ISRs. Any other power loss takes unsynced metadata alone (votes, epochs, records,
+// snapshots), which every majority has to bear at any time, also on all nodes at once. A node that
+// may lose records may find an empty disk for its partitions instead, and it may do so at the worst
+// moment (replaced-disk.ts), or with it all that says whose disk it was (lost-directory.ts).
+// Records of topics with flush.messages=1 are synced before they are acknowledged: any power loss
+// may take the rest of them.
+import { below, type Random, randomOf } from '../../../base/random.ts'
+import type { Survival } from '../../../storage/fs/memory-fs.ts'
+import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
+import type { Cluster } from '../cluster.ts'
+import { findPair, loseDirectory, type Pair } from './lost-directory.ts'
+import { durationOf, type Fault, Outages } from './outages.ts'
+import { findPlace, type Place, replaceDisk } from './replaced-disk.ts'
+
+const QUIET_MS = 3000
+/** A step that waits for something the cluster does goes on without it after this. */
+const MOST_STEP_MS = 2000
+/** A step that others need to be safe. */
+const MOST_SAFE_STEP_MS = 30_000
+const RESCUE_MS = 1000
+const STEP_LOOK_MS = 10
+const SURVIVALS: readonly Survival[] = ['synced', 'torn', 'written']
+
+export interface FaultsOptions {
+  readonly cluster: Cluster
+  readonly seed: number
+  readonly nodes: readonly number[]
+  readonly note: (line: string) => void
+  /** A write or sync of that file has failed, not for want of room. */
+  readonly diskFailed: (node: number, path: string) => void
+  readonly started: (node: number) => void
+  /** Clients write nothing until `release`; true when nothing is on its way. */
+  readonly hold: () => boolean
+  readonly release: () => void
+  /** Runs `run` when the next record that has to be synced is acknowledged. */
+  readonly afterWrite: (run: () => void) => void
+  /** Asks for leaders that are not in sync, where no replica in sync can lead. */
+  readonly electAny: () => void
+  /** A log directory of each node that is not that of its metadata. */
+  readonly secondDirectory?: string | undefined
+  /** Where voters change: gives a killed node a new disk for everything. False where the quorum
+   * cannot do without the old one; then it stays. */
+  readonly replaceDisk?: (node: number) => boolean
+}
+
+interface Played {
+  readonly steps: Generator<() => boolean, void>
+  readonly nodes: readonly number[]
+  /** For each step. */
+  readonly mostMs: number
+}
+
+export class Faults {
+  readonly #options: FaultsOptions
+  readonly #outages: Outages
+  readonly #hit: Set<number>
+  /** Lost unsynced records: until the metadata knows, the others are all that has them. */
+  #forgetful: { readonly node: number; readonly brokerEpoch: number } | undefined
+  /** Several faults that hurt only together: no other one begins meanwhile. */
+  #isPlaying = false
+  #isRescuing = false
+  #isOver = false
+  /** Each fault has random numbers of its own: how one went does not change those that follow. */
+  #random: Random
+  #count = 0
+
+  constructor(options: FaultsOptions) {
+    this.#options = options
+    this.#outages = new Outages(options)
+    this.#hit = this.#outages.hit
+    this.#random = this.#nextRandom()
+    this.#schedule()
+    this.#supervise()
+  }
+
+  /** All that is wrong ends now. */
+  heal(): void {
+    this.#isOver = true
+    this.#outages.heal()
+  }
+
+  /** No node has lost records that the metadata still counts on. Nor will any replica be elected
+   * soon, which could be one on its way in, as in Apache Kafka. */
+  mayMove(): boolean {
+    return !this.#isRescuing && this.#isBearable()
+  }
+
+  /** For a while no node loses records. */
+  disturb(): void {
+    this.#outages.disturb()
+  }
+
+  #nextRandom(): Random {
+    return randomOf(this.#options.seed, `fault ${++this.#count}`)
+  }
+
+  #schedule(): void {
+    const { clock } = this.#options.cluster
+    const random = this.#nextRandom()
+    // Mostly one at a time, now and then many.
+    const waitMs = below(random, 3) === 0 ? below(random, 500) : below(random, 9000)
+    clock.at(clock.monotonic() + waitMs, () => {
+      if (this.#isOver) return
+      this.#random = random
+      if (this.#isBearable()) this.#begin()
+      this.#schedule()
+    })
+  }
+
+  /** A process that ended by itself is started again, as by systemd. */
+  #supervise(): void {
+    const { cluster, nodes } = this.#options
+    cluster.clock.at(cluster.clock.monotonic() + 1000, () => {
+      for (const node of nodes) {
+        if (cluster.node(node)?.state === 'failed' && !this.#hit.has(node)) this.#outages.boot(node)
+      }
+      this.#supervise()
+    })
+  }
+
+  #isBearable(): boolean {
+    if (this.#isPlaying) return false
+    if (this.#forgetful === undefined) return true
+    const { node, brokerEpoch } = this.#forgetful
+    const { cluster } = this.#options
+    const isOut = cluster.partitions().every(({ isr }) => !isr.includes(node))
+    if (!isOut && cluster.brokerEpoch(node) === brokerEpoch) return false
+    this.#forgetful = undefined
+    return true
+  }
+
+  /** All nodes have all records, and have been left alone for a while. */
+  #isCalm(): boolean {
+    const { cluster, nodes } = this.#options
+    return (
+      cluster.clock.monotonic() - this.#outages.calmSince > QUIET_MS &&
+      nodes.every((id) => this.#hit.has(id) || cluster.node(id)?.state === 'running') &&
+      cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
+    )
+  }
+
+  #begin(): void {
+    const { cluster, nodes } = this.#options
+    const random = this.#random
+    const { secondDirectory } = this.#options
+    if (secondDirectory !== undefined && below(random, 4) === 0) {
+      return this.#breakDirectory(nodes[below(random, nodes.length)]!, secondDirectory)
+    }
+    const played = below(random, 12)
+    if (this.#isCalm() && played < 3) {
+      const pair = played > 0 ? findPair(cluster, random) : undefined
+      if (pair !== undefined) return this.#loseDirectory(pair)
+      const place = findPlace(cluster, random, nodes)
+      if (place !== undefined) return this.#replaceDisk(place)
+    }
+    const node = nodes[below(random, nodes.length)]!
+    const other = nodes[(nodes.indexOf(node) + 1 + below(random, nodes.length - 1)) % nodes.length]!
+    const kind = below(random, 21)
+    if (kind < 4) this.#outages.kill(node, random)
+    else if (kind < 7) this.#losePower(node)
+    else if (kind < 10) this.#outages.pause(node, random)
+    else if (kind < 12) this.#outages.stop(node, random)
+    else if (kind < 14) this.#outages.cut([[node, other]], random)
+    else if (kind < 16) this.#outages.isolate(node, random)
+    else if (kind < 17) this.#outages.delay(node, random)
+    else if (kind < 19) this.#fillDisk(node)
+    else if (kind < 20) this.#breakDisk(node)
+    else this.#losePowerEverywhere()
+  }
+
+  /** Right after an acknowledgement, which a replica that has not synced would break. */
+  #losePowerEverywhere(): void {
+    const { cluster, nodes, afterWrite } = this.#options
+    const random = this.#random
+    afterWrite(() =>
+      cluster.clock.at(cluster.clock.monotonic(), () => {
+        if (this.#isOver || !this.#isBearable()) return
+        this.#random = random
+        for (const node of nodes) this.#losePower(node, false)
+      }),
+    )
+  }
+
+  #losePower(node: number, mayForget = true): void {
+    if (!this.#outages.hits(node)) return
+    const { cluster } = this.#options
+    const random = this.#random
+    const isCalm = mayForget && this.#hit.size === 1 && this.#isCalm()
+    if (isCalm) this.#forgets(node)
+    const choices = new Map<string, Survival>()
+    const choose = (key: string): Survival => {
+      const chosen = choices.get(key) ?? SURVIVALS[below(random, SURVIVALS.length)]!
+      choices.set(key, chosen)
+      return chosen
+    }
+    cluster.killNow(node, (path) => {
+      if (path === '') return 'written'
+      const [, , partition, file] = path.split('/')
+      if (partition === '__cluster_metadata-0') return choose(file === undefined ? path : file)
+      // What is lost of one segment and kept of the next would be a hole, as in Apache Kafka.
+      return isCalm || this.#isSynced(partition) ? choose(partition ?? '') : 'written'
+    })
+    const isReplaced = isCalm && below(random, 3) === 0
+    if (isReplaced) this.#emptyDisk(node)
+    const unsynced = isCalm ? 'unsynced records and metadata' : 'unsynced metadata'
+    const lost = isReplaced ? 'the disk of its partitions' : unsynced
+    this.#outages.bootAfter(
+      `node ${node} loses power and ${lost}`,
+      node,
+      durationOf(this.#random, 12_000),
+    )
+  }
+
+  /** The partition's topic has flush.messages=1. */
+  #isSynced(partition = ''): boolean {
+    const topic = partition.slice(0, partition.lastIndexOf('-'))
+    const configs = this.#options.cluster.metadata?.config(RESOURCE_TOPIC, topic)
+    return configs?.get('flush.messages') === '1'
+  }
+
+  #loseDirectory(pair: Pair): void {
+    const { cluster, note, hold } = this.#options
+    const { first, last, partition } = pair
+    note(
+      `nodes ${first} and ${last} go down, the last one in sync with ${partition} for a new disk`,
+    )
+    const replaceDisk = (node: number): void => {
+      const { replaceDisk: ofVoter } = this.#options
+      if (ofVoter === undefined) cluster.replaceDisk(node)
+      if (ofVoter === undefined || ofVoter(node)) {
+        this.#forgets(node)
+        note(`node ${node} has a new disk`)
+      }
+      this.#rescue()
+    }
+    const boot = (node: number): void => this.#outages.start(node)
+    const steps = loseDirectory(pair, { cluster, hold, boot, replaceDisk })
+    this.#playAll('a new directory', { steps, nodes: [first, last], mostMs: MOST_SAFE_STEP_MS })
+  }
+
+  /** Until every partition has a leader: one whose last replica in sync is gone gets none by
+   * itself. */
+  #rescue(): void {
+    const { cluster, nodes, electAny, release } = this.#options
+    const { clock } = cluster
+    this.#isRescuing = true
+    clock.at(clock.monotonic() + RESCUE_MS, () => {
+      const isServing = nodes.every((id) => cluster.metadata?.brokers.get(id)?.fenced === false)
+      const isLed = cluster.partitions().every(({ leader }) => leader >= 0)
+      if (isServing && isLed && !this.#isPlaying) {
+        this.#isRescuing = false
+        return release()
+      }
+      // Whoever elects any replica wants all of them to be there: an empty one is the last choice.
+      if (isServing && !isLed && nodes.every((id) => this.#isWhole(id))) {
+        for (const id of nodes) this.#hit.add(id)
+        electAny()
+        clock.at(clock.monotonic() + RESCUE_MS, () => {
+          for (const id of nodes) this.#hit.delete(id)
+        })
+      }
+      this.#rescue()
+    })
+  }
+
+  /** No fault has it, and the controller knows that none of its log directories is offline. */
+  #isWhole(id: number): boolean {
+    const { cluster, secondDirectory } = this.#options
+    const directories = cluster.metadata?.brokers.get(id)?.directories.length
+    return !this.#hit.has(id) && (secondDirectory === undefined || directories === 2)
+  }
+
+  #replaceDisk(place: Place): void {
+    const { cluster, note } = this.#options
+    const random = this.#random
+    const { topic, index, leader, controller, replica } = place
+    const partition = `${topic}-${index}`
+    const told = `node ${leader} tells node ${controller} that it is in sync with ${partition}`
+    note(`node ${replica} gets a new disk while ${told}`)
+    const boot = (node: number): void => this.#outages.start(node)
+    const emptyDisk = (node: number): void => this.#emptyDisk(node)
+    const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
+    this.#playAll('a new disk', { steps, nodes: [replica], mostMs: MOST_STEP_MS })
+  }
+
+  #playAll(what: string, played: Played): void {
+    const { note } = this.#options
+    const { steps, nodes } = played
+    this.#isPlaying = true
+    for (const node of nodes) this.#hit.add(node)
+    const fault = this.#outages.begin(() => {
+      steps.return()
+      for (const node of nodes) this.#hit.delete(node)
+      this.#isPlaying = false
+      note(`over: ${what} of node ${nodes.at(-1)}`)
+    })
+    this.#play(fault, played)
+  }
+
+  #emptyDisk(node: number): void {
+    this.#forgets(node)
+    if (this.#options.replaceDisk?.(node) !== true) this.#options.cluster.emptyDisk(node)
+  }
+
+  #forgets(node: number): void {
+    this.#forgetful = { node, brokerEpoch: this.#options.cluster.brokerEpoch(node) }
+  }
+
+  #play(fault: Fault, played: Played): void {
+    const { clock } = this.#options.cluster
+    const step = played.steps.next()
+    if (step.done === true) return fault.end()
+    const until = clock.monotonic() + played.mostMs
+    const look = (): void => {
+      if (fault.isOver()) return
+      if (step.value() || clock.monotonic() >= until) this.#play(fault, played)
+      else clock.at(clock.monotonic() + STEP_LOOK_MS, look)
+    }
+    look()
+  }
+
+  #fillDisk(node: number): void {
+    const { cluster } = this.#options
+    const found = cluster.node(node)
+    if (found === undefined || !this.#outages.hits(node)) return
+    const { files } = found
+    found.wellSince = Infinity
+    files.decide(({ kind }) =>
+      kind === 'write' || kind === 'mkdir' ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+    )
+    this.#outages.until(
+      `the disk of node ${node} is full`,
+      durationOf(this.#random, 10_000),
+      () => {
+        files.decide(() => undefined)
+        if (found.state === 'running') found.wellSince = cluster.clock.monotonic()
+        this.#hit.delete(node)
+      },
+    )
+  }
+
+  /** Every operation in it fails, at times for the next process too; it is whole again for the one
+   * after that. */
+  #breakDirectory(node: number, directory: string): void {
+    const { cluster } = this.#options
+    const { clock } = cluster
+    if (!this.#outages.hits(node)) return
+    const breakIt = (): void => {
+      const found = cluster.node(node)!
+      found.wellSince = Infinity
+      found.files.decide(({ path }) =>
+        `${path}/`.startsWith(`${directory}/`) ? { kind: 'fail', code: 'EIO' } : undefined,
+      )
+    }
+    const ms = 500 + below(this.#random, 12_000)
+    const restartMs = below(this.#random, 2 * ms)
+    let isOver = false
+    breakIt()
+    clock.at(clock.monotonic() + restartMs, () => {
+      if (isOver) return
+      if (cluster.node(node) !== undefined) cluster.killNow(node)
+      this.#outages.start(node)
+      breakIt()
+    })
+    this.#outages.until(`${directory} of node ${node} fails`, ms, () => {
+      isOver = true
+      this.#outages.boot(node)
+    })
+  }
+
+  /** One operation fails. What that fenced is whole again after the next start. */
+  #breakDisk(node: number): void {
+    const { cluster, diskFailed } = this.#options
+    const random = this.#random
+    const found = cluster.node(node)
+    if (found === undefined || !this.#outages.hits(node)) return
+    const { files } = found
+    found.wellSince = Infinity
+    let left = below(random, 20)
+    let isDone = false
+    files.decide(({ kind, path }) => {
+      if (isDone || (kind !== 'write' && kind !== 'sync') || left-- > 0) return undefined
+      isDone = true
+      // A broker learns of a failed sync when a slow disk answers, and not before.
+      const toldAt = cluster.clock.monotonic() + (kind === 'sync' ? cluster.syncMs(node) : 0)
+      const tell = (): void => {
+        if (cluster.node(node) === found) diskFailed(node, path)
+      }
+      // Behind the answer, which is due at the same time and not queued yet.
+      cluster.clock.at(toldAt, () => cluster.clock.at(toldAt, tell))
+      return { kind: 'fail', code: 'EIO' }
+    })
+    this.#outages.until(
+      `the disk of node ${node} fails once`,
+      500 + durationOf(this.#random, 10_000),
+      () => {
+        if (cluster.node(node) !== undefined) cluster.killNow(node)
+        this.#outages.boot(node)
+      },
+    )
+  }
+}

@@ -1,0 +1,98 @@
+// The fault for which an ISR knows broker epochs (KIP-903). A replica has caught up, and its leader
+// asks the controller to take it into the ISR. Before that request arrives, the broker is killed
+// and comes back with an empty disk: it must not join for what its former process had.
+import { below, type Random } from '../../../base/random.ts'
+import type { Cluster } from '../cluster.ts'
+
+/** The nodes of a partition that the fault is about; the controller has a replica or not. */
+export interface Place {
+  readonly topic: string
+  readonly index: number
+  readonly leader: number
+  readonly controller: number
+  readonly replica: number
+}
+
+/** A partition with records whose leader is not the active controller; undefined without one. */
+export function findPlace(
+  cluster: Cluster,
+  random: Random,
+  nodes: readonly number[],
+): Place | undefined {
+  const places = nodes.flatMap((leader) => {
+    const { quorum, partitions } = cluster.node(leader)!.parts!
+    const controller = quorum.driver.quorum.leaderId
+    if (controller < 0 || controller === leader) return []
+    return [...partitions.opened()].flatMap(({ topic, index, replicas, highWatermark }) =>
+      (highWatermark > 0 ? (replicas?.assignment.isr ?? []) : [])
+        .filter((id) => id !== leader && id !== controller)
+        .map((replica) => ({ topic, index, leader, controller, replica })),
+    )
+  })
+  return places[below(random, places.length)]
+}
+
+/** Yields what the next step waits for. When it is ended early, links are whole and the broker
+ * runs. */
+export function* replaceDisk(
+  { topic, index, leader, controller, replica }: Place,
+  around: {
+    readonly cluster: Cluster
+    readonly random: Random
+    readonly boot: (node: number) => void
+    /** The killed node's partitions are gone. */
+    readonly emptyDisk: (node: number) => void
+  },
+): Generator<() => boolean, void> {
+  const { cluster, random, boot, emptyDisk } = around
+  const { clock } = cluster
+  const partsOf = (id: number) => {
+    const node = cluster.node(id)
+    return node?.state === 'running' ? node.parts : undefined
+  }
+  const epochAt = (id: number): number =>
+    partsOf(id)?.metadata.image().brokers.get(replica)?.epoch ?? -1
+  const isServing = (id: number, formerEpoch: number): boolean =>
+    epochAt(id) > formerEpoch &&
+    partsOf(id)?.metadata.image().brokers.get(replica)?.fenced === false
+  const endOf = (id: number) => partsOf(id)?.partitions.held(topic, index)?.log.logEndOffset
+  const after = (ms: number): (() => boolean) => {
+    const until = clock.monotonic() + ms
+    return () => clock.monotonic() >= until
+  }
+  try {
+    const first = epochAt(leader)
+    cluster.killNow(replica)
+    yield () => !isServing(leader, first - 1)
+    cut(cluster, leader, replica)
+    boot(replica)
+    yield () => isServing(leader, first)
+    // What the leader asks for waits on the wire while the replica's process becomes another one.
+    cut(cluster, leader, controller)
+    mend(cluster, leader, replica)
+    yield () => endOf(replica) === endOf(leader)
+    yield after(below(random, 50))
+    const second = epochAt(controller)
+    cut(cluster, leader, replica)
+    cluster.killNow(replica)
+    emptyDisk(replica)
+    boot(replica)
+    yield () => isServing(controller, second)
+    mend(cluster, leader, controller)
+    yield after(below(random, 3000))
+  } finally {
+    mend(cluster, leader, controller)
+    mend(cluster, leader, replica)
+    if (cluster.node(replica) === undefined) boot(replica)
+  }
+}
+
+function cut({ wires }: Cluster, a: number, b: number): void {
+  wires.cut(a, b)
+  wires.cut(b, a)
+}
+
+function mend({ wires }: Cluster, a: number, b: number): void {
+  wires.mend(a, b)
+  wires.mend(b, a)
+}

@@ -1,0 +1,136 @@
+// The scene of a share group whose records come in bursts, so that its partitions are quiet in
+// between. Its coordinator is sometimes away for longer than leaders try to reach it, and locks may
+// last longer than that. In the calm each record is accepted or given up, and written so.
+import { below, type Random, randomOf } from '../../../base/random.ts'
+import { SimulatedClient } from '../clients/client.ts'
+import type { StoredRecord } from '../checks/log-check.ts'
+import { SimulatedProducer } from '../clients/producer.ts'
+import { areInStep, leaderOf, storedIn } from '../checks/replicas.ts'
+import type { Cast, Scene, Stage } from './scene.ts'
+import type { ShareRules } from '../checks/share-ledger.ts'
+import { SimulatedShareGroup } from '../simulated-share-group.ts'
+import { shareGroupSettings, shareRulesOf } from '../simulation-settings.ts'
+
+const GROUP = 'sharers'
+const TOPIC = 'orders'
+const STATES = '__share_group_state'
+const PARTITIONS = 2
+const PRODUCER = 100
+const FIRST_MEMBER = 1000
+const MOST_BATCHES = 6
+/** Leaders give up after 26 to 30 s. */
+const LEAST_ABSENCE_MS = 25_000
+const LONG_LOCK_MS = 30_000
+const SPREAD_MS = 10_000
+
+export const shareScene: Scene = {
+  name: 'share',
+  sizes: [1, 1, 1, 3],
+  settings(seed) {
+    // Without followers no other node takes the place of a coordinator.
+    const isAlone = below(randomOf(seed, 'settings of the share scene'), 2) === 0
+    const states = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
+    return [
+      `group.share.record.lock.duration.ms=${rulesOf(seed).lockMs}`,
+      ...states.map((setting) => `share.coordinator.state.topic.${setting}`),
+    ]
+  },
+  async cast(stage) {
+    await stage.preparation.configureGroup(GROUP, shareGroupSettings(stage.seed))
+    await stage.preparation.createTopic(TOPIC, PARTITIONS)
+    return new Sharers(stage)
+  },
+}
+
+function rulesOf(seed: number): ShareRules {
+  const random = randomOf(seed, 'long locks')
+  const rules = shareRulesOf(seed)
+  return below(random, 2) === 0
+    ? rules
+    : { ...rules, lockMs: LONG_LOCK_MS + below(random, SPREAD_MS) }
+}
+
+class Sharers implements Cast {
+  readonly steadyMs = 0
+  readonly #stage: Stage
+  readonly #random: Random
+  readonly #producer: SimulatedProducer
+  readonly #group: SimulatedShareGroup
+  #isAway = false
+  /** When all records of the round are replicated. */
+  #stored: readonly (readonly StoredRecord[])[] | undefined
+
+  constructor(stage: Stage) {
+    const { cluster, nodes, seed, broken } = stage
+    this.#stage = stage
+    this.#random = randomOf(seed, 'share scene')
+    this.#producer = new SimulatedProducer(new SimulatedClient(cluster, PRODUCER, TOPIC, nodes), {
+      partitions: PARTITIONS,
+      random: randomOf(seed, 'records'),
+      events: { stored: () => undefined, broken },
+    })
+    this.#group = new SimulatedShareGroup({
+      ...stage,
+      group: GROUP,
+      topic: TOPIC,
+      firstId: FIRST_MEMBER,
+      random: randomOf(seed, GROUP),
+      rules: rulesOf(seed),
+    })
+    this.#group.act()
+  }
+
+  act(): void {
+    const random = this.#random
+    const kind = below(random, 12)
+    this.#stored = undefined
+    this.#group.linger()
+    if (kind < 3) return this.#group.act()
+    if (kind < 4) this.#takeCoordinatorAway()
+    for (let left = 1 + below(random, MOST_BATCHES); left > 0; left--) this.#producer.produce()
+  }
+
+  needed(): number | undefined {
+    const random = this.#random
+    const { cluster } = this.#stage
+    if (below(random, 2) === 0) return leaderOf(cluster, STATES)
+    return leaderOf(cluster, TOPIC, below(random, PARTITIONS))
+  }
+
+  calm(): void {
+    this.#group.finish()
+  }
+
+  missing(): string | undefined {
+    const { cluster, nodes } = this.#stage
+    if (this.#isAway) return 'the coordinator is away'
+    if (this.#producer.open > 0 || !areInStep(cluster)) return 'records are not replicated'
+    this.#stored ??= storedIn(cluster, TOPIC, nodes)
+    return this.#group.missing(this.#stored)
+  }
+
+  /** Into the calm: a round is over before leaders give up. */
+  #takeCoordinatorAway(): void {
+    const { cluster, nodes, outages, note } = this.#stage
+    const id = leaderOf(cluster, STATES)
+    const node = id === undefined ? undefined : cluster.node(id)
+    if (this.#isAway || id === undefined || node === undefined || !outages.hits(id)) return
+    const isKilled = nodes.length > 1 && below(this.#random, 2) === 0
+    const ms = LEAST_ABSENCE_MS + below(this.#random, SPREAD_MS)
+    note(`node ${id} ${isKilled ? 'is killed' : `has no room for ${STATES}`} for ${ms} ms`)
+    this.#isAway = true
+    if (isKilled) cluster.killNow(id)
+    else {
+      node.files.decide(({ kind, path }) =>
+        kind === 'write' && path.includes(STATES) ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+      )
+    }
+    cluster.clock.at(cluster.clock.monotonic() + ms, () => {
+      note(`over: the coordinator on node ${id} is away`)
+      this.#isAway = false
+      if (isKilled) return outages.boot(id)
+      node.files.decide(() => undefined)
+      outages.hit.delete(id)
+    })
+  }
+}

@@ -1,0 +1,89 @@
+// The scene of a transactional producer whose leaders lose their way to its coordinator. It gives
+// up writes and goes on with the next epoch. In the calm it commits again, no transaction stays
+// open, and each is in all partitions or in none.
+import { below, type Random, randomOf } from '../../../base/random.ts'
+import { SimulatedClient } from '../clients/client.ts'
+import { checkTransactions, committedValues } from '../checks/log-check.ts'
+import { areInStep, leaderOf, storedIn } from '../checks/replicas.ts'
+import type { Cast, Scene, Stage } from './scene.ts'
+import { SimulatedTransactor } from '../clients/transactor.ts'
+
+const TOPIC = 'orders'
+const PARTITIONS = 2
+const PRODUCER = 100
+const MOST_CUT_MS = 12_000
+
+export const transactionScene: Scene = {
+  name: 'transactions',
+  sizes: [3],
+  settings(seed) {
+    // Without followers a coordinator goes on at once while a link is cut.
+    const isAlone = below(randomOf(seed, 'settings of transactions'), 2) === 0
+    const log = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
+    return log.map((setting) => `transaction.state.log.${setting}`)
+  },
+  async cast(stage) {
+    await stage.preparation.createTopic(TOPIC, PARTITIONS)
+    return new Transactions(stage)
+  },
+}
+
+class Transactions implements Cast {
+  readonly steadyMs = 0
+  readonly #stage: Stage
+  readonly #random: Random
+  readonly #transactor: SimulatedTransactor
+  #isCut = false
+
+  constructor(stage: Stage) {
+    const { cluster, nodes, seed, note } = stage
+    const random = randomOf(seed, 'transactions')
+    const client = new SimulatedClient(cluster, PRODUCER, TOPIC, nodes)
+    const raisesEpochs = below(random, 4) > 0
+    const options = { random, partitions: PARTITIONS, raisesEpochs, note }
+    this.#stage = stage
+    this.#random = randomOf(seed, 'ways to the coordinator')
+    this.#transactor = new SimulatedTransactor(client, options)
+  }
+
+  act(): void {
+    if (!this.#isCut && below(this.#random, 4) === 0) this.#cutLeaderOff()
+    this.#transactor.act()
+  }
+
+  needed(): number | undefined {
+    return leaderOf(this.#stage.cluster, '__transaction_state')
+  }
+
+  calm(): void {
+    this.#transactor.finish()
+  }
+
+  missing(): string | undefined {
+    const { cluster, nodes } = this.#stage
+    const { isDone, id, outcomes } = this.#transactor
+    if (this.#isCut) return 'a link is cut'
+    if (!isDone) return `${id} commits no transaction`
+    if (!areInStep(cluster)) return 'a transaction is open, or a replica behind'
+    checkTransactions(storedIn(cluster, TOPIC, nodes).map(committedValues), outcomes)
+    return undefined
+  }
+
+  /** From the coordinator, and into the calm: most rounds end before a producer gives up. */
+  #cutLeaderOff(): void {
+    const { cluster, note } = this.#stage
+    const random = this.#random
+    const leader = leaderOf(cluster, TOPIC, below(random, PARTITIONS))
+    const coordinator = this.needed()
+    if (leader === undefined || coordinator === undefined || leader === coordinator) return
+    const ms = below(random, MOST_CUT_MS)
+    note(`nothing passes ${leader}>${coordinator} for ${ms} ms`)
+    this.#isCut = true
+    cluster.wires.cut(leader, coordinator)
+    cluster.clock.at(cluster.clock.monotonic() + ms, () => {
+      note(`over: nothing passes ${leader}>${coordinator}`)
+      this.#isCut = false
+      cluster.wires.mend(leader, coordinator)
+    })
+  }
+}

@@ -1,0 +1,166 @@
+// A short run of the simulation (`npm run sim -- --groups`): real brokers, the few clients of one
+// scene, and outages. It has rounds: some acts and faults in quick succession, then a calm in which
+// everything has to recover by itself. Without the calm the next act would mend what is stuck.
+// Replicas are not compared and disks do not fail; simulation.ts does that, at many times the cost.
+import { isError } from '../../base/built-in-types.ts'
+import { below, type Random, randomOf } from '../../base/random.ts'
+import { SimulatedClient } from './clients/client.ts'
+import { Cluster } from './cluster.ts'
+import { durationOf, Outages } from './faults/outages.ts'
+import { Preparation } from './preparation.ts'
+import { describeNodes } from './checks/replicas.ts'
+import type { Cast, Scene } from './scenes/scene.ts'
+import { sceneOf } from './scenes/scenes.ts'
+import { shortSettingsOf } from './simulation-settings.ts'
+
+export interface ShortOutcome {
+  /** What a client may hold against the cluster; undefined where there is nothing. */
+  readonly failure: Error | undefined
+  readonly timeline: readonly string[]
+}
+
+const ROUNDS = 5
+const MOST_ACTS = 6
+const MOST_PAUSE_MS = 4000
+/** Between two questions whether something has come true. */
+const POLL_MS = 200
+/** After the last fault of a round. */
+const MOST_HEALING_MS = 120_000
+const ADMINISTRATOR = 99
+
+export async function playShortRun(seed: number, scene = sceneOf(seed)): Promise<ShortOutcome> {
+  const run = new ShortRun(seed, scene)
+  try {
+    await run.play()
+    return { failure: undefined, timeline: run.timeline }
+  } catch (error) {
+    run.describe()
+    const failure = isError(error) ? error : new Error(String(error))
+    return { failure, timeline: run.timeline }
+  }
+}
+
+class ShortRun {
+  readonly timeline: string[] = []
+  readonly #seed: number
+  readonly #scene: Scene
+  readonly #nodes: readonly number[]
+  readonly #cluster: Cluster
+  readonly #outages: Outages
+  #broken: Error | undefined
+
+  constructor(seed: number, scene: Scene) {
+    const random = randomOf(seed, 'cluster')
+    const size = scene.sizes[below(random, scene.sizes.length)]!
+    const own = scene.settings(seed, size)
+    const said = (line: string): void => {
+      this.#note(line)
+      if (line.includes('something failed that should not')) this.#broken ??= new Error(line)
+    }
+    const set = [...shortSettingsOf(seed, size), ...own]
+    const delayMs = below(random, 2) === 0 ? 0 : 1 + below(random, 10)
+    let starts = 0
+    const setOf = (id: number): readonly string[] => {
+      const changed = scene.settingsOfStart?.(seed, ++starts) ?? []
+      if (changed.length > 0) this.#note(`node ${id} has ${changed.join(' ')}`)
+      return changed
+    }
+    const cluster = new Cluster({ nodes: size, seed, set, setOf, said })
+    cluster.wires.delayMs = () => delayMs
+    this.#seed = seed
+    this.#scene = scene
+    this.#nodes = Array.from({ length: size }, (_, i) => i + 1)
+    this.#cluster = cluster
+    this.#outages = new Outages({ cluster, nodes: this.#nodes, note: (line) => this.#note(line) })
+    this.#note(`scene ${scene.name} on nodes ${this.#nodes.join()}: ${own.join(' ')}`)
+  }
+
+  async play(): Promise<void> {
+    const cast = await this.#prepare()
+    for (let round = 1; round <= ROUNDS; round++) {
+      this.#note(`round ${round}`)
+      await this.#trouble(cast, randomOf(this.#seed, `round ${round}`))
+      this.#outages.heal()
+      this.#note('no more faults')
+      cast.calm()
+      await this.#until(() => cast.missing(), cast.steadyMs)
+    }
+  }
+
+  /** How each node sees things, for the timeline. */
+  describe(): void {
+    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
+  }
+
+  async #prepare(): Promise<Cast> {
+    const [cluster, nodes, seed] = [this.#cluster, this.#nodes, this.#seed]
+    const until = (isTrue: () => boolean): Promise<void> =>
+      this.#until(() => (isTrue() ? undefined : 'the cluster is not ready'), 0)
+    for (const id of nodes) cluster.boot(id)
+    await until(() => nodes.every((id) => cluster.node(id)!.state === 'running'))
+    const client = new SimulatedClient(cluster, ADMINISTRATOR, '', nodes)
+    return this.#scene.cast({
+      cluster,
+      nodes,
+      seed,
+      preparation: new Preparation({ cluster, nodes, seed, client, until }),
+      outages: this.#outages,
+      note: (line) => this.#note(line),
+      broken: (what) => {
+        this.#broken ??= new Error(what)
+      },
+    })
+  }
+
+  /** A fault often follows an act closely, before the other clients have heard of it. */
+  async #trouble(cast: Cast, random: Random): Promise<void> {
+    for (let left = 1 + below(random, MOST_ACTS); left > 0; left--) {
+      cast.act()
+      await this.#pass(durationOf(random, MOST_PAUSE_MS))
+      if (below(random, left === 1 ? 2 : 6) > 0) continue
+      this.#fault(cast, random)
+      await this.#pass(durationOf(random, 3 * MOST_PAUSE_MS))
+    }
+  }
+
+  #fault(cast: Cast, random: Random): void {
+    const nodes = this.#nodes
+    const any = nodes[below(random, nodes.length)]!
+    const node = below(random, 4) === 0 ? any : (cast.needed() ?? any)
+    const kind = below(random, nodes.length > 1 ? 10 : 8)
+    if (kind < 4) this.#outages.kill(node, random)
+    else if (kind < 6) this.#outages.stop(node, random)
+    else if (kind < 7) this.#outages.pause(node, random)
+    else if (kind < 8) this.#outages.delay(node, random)
+    else this.#outages.isolate(node, random)
+  }
+
+  /** Lets time pass until nothing has been missing for `steadyMs`. */
+  async #until(missing: () => string | undefined, steadyMs: number): Promise<void> {
+    const { clock } = this.#cluster
+    const end = clock.monotonic() + MOST_HEALING_MS
+    let wholeSince = Infinity
+    while (clock.monotonic() - wholeSince < steadyMs) {
+      await this.#pass(POLL_MS)
+      const what = missing()
+      wholeSince = what === undefined ? Math.min(wholeSince, clock.monotonic()) : Infinity
+      if (what === undefined || clock.monotonic() < end) continue
+      throw new Error(`${what}, ${MOST_HEALING_MS / 1000} s after the last fault`)
+    }
+  }
+
+  async #pass(ms: number): Promise<void> {
+    await this.#cluster.pass(ms)
+    if (this.#broken !== undefined) throw this.#broken
+    // A process that ended by itself is started again, as by systemd.
+    for (const id of this.#nodes) {
+      const hasFailed = this.#cluster.node(id)?.state === 'failed'
+      if (hasFailed && !this.#outages.hit.has(id)) this.#outages.boot(id)
+    }
+  }
+
+  #note(line: string): void {
+    const seconds = (this.#cluster.clock.monotonic() / 1000).toFixed(3)
+    this.timeline.push(`${seconds.padStart(8)} ${line}`)
+  }
+}

@@ -1,0 +1,81 @@
+// A share group of the simulation: members that come, leave and crash, and accept, release, reject
+// and forget records by chance. In the end every record of its topic must be accepted or given up.
+import { below } from '../../base/random.ts'
+import { randomUuid } from '../../base/uuid.ts'
+import { type ClientProcess, startClient } from './clients/client-process.ts'
+import { Crowd, type GroupSurroundings } from './clients/crowd.ts'
+import type { StoredRecord } from './checks/log-check.ts'
+import { ShareClerk } from './clients/share-clerk.ts'
+import { ShareConsumer } from './clients/share-consumer.ts'
+import { ShareLedger, type ShareRules } from './checks/share-ledger.ts'
+
+const MOST_WORK_MS = 6000
+/** Members with the Java client's timeout hear of a write that their leader gives up. */
+const TIMEOUTS_MS = [4000, 30_000, 30_000]
+/** Of the client that asks how much is left. */
+const CLERK = 900
+
+export interface SimulatedShareGroupOptions extends GroupSurroundings {
+  readonly group: string
+  readonly topic: string
+  readonly rules: ShareRules
+}
+
+export class SimulatedShareGroup {
+  readonly group: string
+  readonly #options: SimulatedShareGroupOptions
+  readonly #ledger: ShareLedger
+  readonly #crowd: Crowd<ShareConsumer>
+  readonly #clerk: ShareClerk
+
+  constructor(options: SimulatedShareGroupOptions) {
+    const { group, topic, cluster, nodes, random, rules, broken, firstId } = options
+    this.group = group
+    this.#options = options
+    const ledger = new ShareLedger({ cluster, topic, broken, ...rules })
+    this.#ledger = ledger
+    // Some take longer than short locks last.
+    const mostWorkMs = Math.min(1.2 * rules.lockMs, MOST_WORK_MS)
+    const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
+      const memberId = randomUuid(random)
+      const timeoutMs = TIMEOUTS_MS[below(random, TIMEOUTS_MS.length)]!
+      const member = { client, nodes, groupId: group, memberId, topic, random, ledger }
+      return new ShareConsumer({ ...member, mostWorkMs, timeoutMs })
+    }
+    this.#crowd = new Crowd({ ...options, kind: 'share consumer', join })
+    const name = `clerk of ${group}`
+    const { client } = startClient(cluster, { id: firstId + CLERK, name, nodes })
+    this.#clerk = new ShareClerk({ client, group, topic, ledger })
+  }
+
+  act(): void {
+    this.#crowd.act()
+  }
+
+  hurry(): void {
+    for (const member of this.#crowd.members) member.hurry(true)
+  }
+
+  /** Whoever is there accepts the rest. */
+  finish(): void {
+    this.#crowd.finish()
+    this.hurry()
+    this.#clerk.isThorough = true
+  }
+
+  /** After `finish`: members take their time again, and faults may follow. */
+  linger(): void {
+    for (const member of this.#crowd.members) member.hurry(false)
+    this.#clerk.isThorough = false
+  }
+
+  /** What is not accepted or given up yet. */
+  missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
+    const { places } = this.#clerk
+    const open = partitions.findIndex((records, index) => {
+      return this.#ledger.due(index, records).length > 0 && places.get(index)?.lag !== 0
+    })
+    if (open < 0) return this.#ledger.missing(partitions)
+    return `the lag of ${this.#options.topic}-${open} is ${places.get(open)?.lag ?? 'unknown'}`
+  }
+}

@@ -1,0 +1,130 @@
+// A streams group of the simulation: threads that come, leave and crash. The brokers make its
+// internal topics, once, and share out its tasks: no task runs twice, and in the end each runs.
+import { randomUuid } from '../../base/uuid.ts'
+import { Claims, coordinatorIn } from './checks/claims.ts'
+import type { ClientProcess } from './clients/client-process.ts'
+import { Crowd, type GroupSurroundings } from './clients/crowd.ts'
+import { StreamsMember, type Topology } from './clients/streams-member.ts'
+
+const REPARTITION = 'app-words-repartition'
+const CHANGELOG = 'app-counts-changelog'
+
+export interface SimulatedStreamsGroupOptions extends GroupSurroundings {
+  readonly group: string
+  readonly topic: string
+  /** Of the topic. */
+  readonly partitions: number
+  readonly sessionTimeoutMs: number
+}
+
+export class SimulatedStreamsGroup {
+  readonly group: string
+  readonly #options: SimulatedStreamsGroupOptions
+  readonly #crowd: Crowd<StreamsMember>
+  readonly #threads = new Map<string, StreamsMember>()
+  readonly #claims = new Claims((name) => this.#threads.get(name)?.ownsUntil ?? 0)
+  /** Tasks of each thread. */
+  readonly #running = new Map<string, readonly string[]>()
+  /** Ids of internal topics. */
+  readonly #topicIds = new Map<string, string>()
+
+  constructor(options: SimulatedStreamsGroupOptions) {
+    this.group = options.group
+    this.#options = options
+    const join = (name: string, process: ClientProcess): StreamsMember => this.#join(name, process)
+    this.#crowd = new Crowd({ ...options, kind: 'stream thread', join })
+  }
+
+  act(): void {
+    this.#crowd.act()
+  }
+
+  finish(): void {
+    this.#crowd.finish()
+  }
+
+  /** What does not run yet. */
+  missing(): string | undefined {
+    const { cluster, partitions } = this.#options
+    for (const name of [REPARTITION, CHANGELOG]) {
+      const count = cluster.metadata?.topicsByName.get(name)?.partitions.length ?? 0
+      if (count !== partitions) return `${name} has ${count} partitions`
+    }
+    const present = new Set(this.#crowd.members)
+    const running = [...this.#threads].flatMap(([name, thread]) =>
+      present.has(thread) ? (this.#running.get(name) ?? []) : [],
+    )
+    const tasks = ['0', '1'].flatMap((subtopology) =>
+      Array.from({ length: partitions }, (_, index) => `task ${subtopology}_${index}`),
+    )
+    const idle = tasks.find((task) => !running.includes(task))
+    return idle === undefined ? undefined : `nobody runs ${idle}`
+  }
+
+  #join(name: string, { client }: ClientProcess): StreamsMember {
+    const { group, topic, random, sessionTimeoutMs, cluster, broken } = this.#options
+    const thread = new StreamsMember({
+      client,
+      groupId: group,
+      memberId: randomUuid(random),
+      topology: topologyOver(topic),
+      sessionTimeoutMs,
+      coordinator: () => coordinatorIn(cluster, group),
+      changed: (active) => {
+        this.#running.set(name, active)
+        const complaint = this.#claims.change(name, active, cluster.clock.monotonic())
+        if (complaint !== undefined) broken(complaint)
+        this.#lookAtTopics()
+      },
+    })
+    this.#threads.set(name, thread)
+    return thread
+  }
+
+  /** Topics that were made again would have lost what was in them. */
+  #lookAtTopics(): void {
+    const { cluster, broken } = this.#options
+    for (const name of [REPARTITION, CHANGELOG]) {
+      const id = cluster.metadata?.topicsByName.get(name)?.id
+      if (id === undefined) continue
+      const known = this.#topicIds.get(name) ?? id
+      this.#topicIds.set(name, known)
+      if (id !== known) broken(`the internal topic ${name} was made twice`)
+    }
+  }
+}
+
+/** Counts words: regroups them by word, and keeps the counts. */
+function topologyOver(topic: string): Topology {
+  const nothing = {
+    sourceTopics: [],
+    sourceTopicRegex: [],
+    stateChangelogTopics: [],
+    repartitionSinkTopics: [],
+    repartitionSourceTopics: [],
+    copartitionGroups: [],
+  }
+  const internal = (name: string) => ({
+    name,
+    partitions: 0,
+    replicationFactor: 3,
+    topicConfigs: [],
+  })
+  return {
+    epoch: 0,
+    subtopologies: [
+      {
+        ...nothing,
+        subtopologyId: '0',
+        sourceTopics: [topic],
+        repartitionSinkTopics: [REPARTITION],
+      },
+      {
+        ...nothing,
+        subtopologyId: '1',
+        repartitionSourceTopics: [internal(REPARTITION)],
+        stateChangelogTopics: [internal(CHANGELOG)],
+      },
+    ],
+  }
+}

@@ -1,0 +1,97 @@
+// The settings of all brokers in a run of the simulation. They differ from seed to seed, and are
+// short: what takes long on a real cluster has to happen here.
+import { below, randomOf } from '../../base/random.ts'
+import type { ShareRules } from './checks/share-ledger.ts'
+
+export const SESSION_TIMEOUT_MS = 6000
+export const HEARTBEAT_MS = 2000
+
+/** `release`: the one at whose feature levels the cluster begins. */
+export function settingsOf(seed: number, release: string): string[] {
+  const random = randomOf(seed, 'settings')
+  return [
+    'offsets.topic.num.partitions=2',
+    'transaction.state.log.num.partitions=2',
+    'share.coordinator.state.topic.num.partitions=2',
+    'min.insync.replicas=2',
+    `samsa.release.version=${release}`,
+    `log.cleaner.backoff.ms=${500 + below(random, 3000)}`,
+    // Leaderships that go back to a replica that was away move while both brokers live.
+    `leader.imbalance.check.interval.seconds=${seed % 2 === 0 ? 5 : 300}`,
+    `controller.quorum.retry.backoff.ms=${20 + below(random, 80)}`,
+    `replica.fetch.wait.max.ms=${300 + below(random, 1500)}`,
+    `broker.session.timeout.ms=${3000 + below(random, 6000)}`,
+    `broker.heartbeat.interval.ms=${500 + below(random, 1500)}`,
+    `replica.lag.time.max.ms=${2000 + below(random, 8000)}`,
+    `controller.quorum.fetch.snapshot.max.bytes=${below(random, 2) === 0 ? 300 : 1_000_000}`,
+    `metadata.log.max.record.bytes.between.snapshots=${below(random, 2) === 0 ? 3000 : 20_000_000}`,
+    ...['consumer', 'share', 'streams'].flatMap(sessionsOf),
+    ...shareSettings(seed),
+  ]
+}
+
+/** Of a short run. Most of its CPU goes into what idle nodes tell each other, so they wait long. */
+export function shortSettingsOf(seed: number, nodes: number): string[] {
+  const replicas = Math.min(3, nodes)
+  const inSync = Math.min(2, nodes)
+  return [
+    ...settingsOf(seed, '4.4'),
+    'offsets.topic.num.partitions=1',
+    `offsets.topic.replication.factor=${replicas}`,
+    'transaction.state.log.num.partitions=1',
+    `transaction.state.log.replication.factor=${replicas}`,
+    `transaction.state.log.min.isr=${inSync}`,
+    'share.coordinator.state.topic.num.partitions=1',
+    `share.coordinator.state.topic.replication.factor=${replicas}`,
+    `share.coordinator.state.topic.min.isr=${inSync}`,
+    `min.insync.replicas=${inSync}`,
+    'log.cleaner.backoff.ms=15000',
+    'replica.fetch.wait.max.ms=5000',
+    'replica.lag.time.max.ms=8000',
+    'broker.heartbeat.interval.ms=2000',
+    'broker.session.timeout.ms=5000',
+    'metadata.log.max.record.bytes.between.snapshots=20000000',
+  ]
+}
+
+/** Members of the newer protocols die as quickly as those of the classic one. */
+function sessionsOf(protocol: string): string[] {
+  return [
+    `group.${protocol}.min.session.timeout.ms=${SESSION_TIMEOUT_MS}`,
+    `group.${protocol}.session.timeout.ms=${SESSION_TIMEOUT_MS}`,
+    `group.${protocol}.min.heartbeat.interval.ms=${HEARTBEAT_MS}`,
+    `group.${protocol}.heartbeat.interval.ms=${HEARTBEAT_MS}`,
+  ]
+}
+
+export function shareRulesOf(seed: number): ShareRules {
+  const random = randomOf(seed, 'rules of share groups')
+  const lockMs = 1000 + below(random, 4000)
+  const deliveryCountLimit = 2 + below(random, 5)
+  const onlyCommitted = below(random, 2) === 0
+  return { lockMs, deliveryCountLimit, onlyCommitted, beginsAtEnd: below(random, 3) === 0 }
+}
+
+/** What is set for the share group alone. */
+export function shareGroupSettings(seed: number): Readonly<Record<string, string>> {
+  const { onlyCommitted, beginsAtEnd } = shareRulesOf(seed)
+  return {
+    'share.auto.offset.reset': beginsAtEnd ? 'latest' : 'earliest',
+    'share.isolation.level': onlyCommitted ? 'read_committed' : 'read_uncommitted',
+  }
+}
+
+function shareSettings(seed: number): string[] {
+  const { lockMs, deliveryCountLimit } = shareRulesOf(seed)
+  const random = randomOf(seed, 'settings of share groups')
+  return [
+    'group.share.min.record.lock.duration.ms=1000',
+    `group.share.record.lock.duration.ms=${lockMs}`,
+    `group.share.delivery.count.limit=${deliveryCountLimit}`,
+    'group.share.initialize.retry.interval.ms=2000',
+    // Some states are mostly snapshots, and others mostly what changed since.
+    `share.coordinator.snapshot.update.records.per.snapshot=${below(random, 2) === 0 ? 3 : 500}`,
+    `share.coordinator.state.topic.prune.interval.ms=${1000 + below(random, 10_000)}`,
+    `group.streams.num.standby.replicas=${below(random, 2)}`,
+  ]
+}

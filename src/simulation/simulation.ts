@@ -1,0 +1,427 @@
+// One run of the simulation: a cluster of real brokers on virtual time, clients that write and
+// commit, and faults, all from one seed. The same seed plays the same run, however often it is
+// looked at; each actor draws from random numbers of its own.
+import { isError } from '../../base/built-in-types.ts'
+import { below, randomOf } from '../../base/random.ts'
+import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
+import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
+import { SimulatedAdministrator } from './clients/administrator.ts'
+import { Checker } from './checks/checker.ts'
+import { SimulatedClient } from './clients/client.ts'
+import { Cluster } from './cluster.ts'
+import { SimulatedCommitter } from './clients/committer.ts'
+import { DirectoryMover, directorySettings, LOG_DIRECTORIES } from './clients/directory-mover.ts'
+import { Faults } from './faults/faults.ts'
+import {
+  checkOrder,
+  checkTransactions,
+  committedValues,
+  type StoredRecord,
+  storedRecords,
+} from './checks/log-check.ts'
+import { Preparation } from './preparation.ts'
+import { SimulatedProducer } from './clients/producer.ts'
+import { Progress } from './checks/progress.ts'
+import { areInStep, describeNodes, logOf } from './checks/replicas.ts'
+import { SHARE_GROUP, type SimulatedGroup, simulatedGroups } from './simulated-groups.ts'
+import { SimulatedQuorum } from './simulated-quorum.ts'
+import { settingsOf, shareGroupSettings } from './simulation-settings.ts'
+import { KEYED, type OwnedTopic, PAIR, SYNCED, TopicOwner } from './clients/topic-owner.ts'
+import { SimulatedTransactor } from './clients/transactor.ts'
+import { VotingNodes } from './voting-nodes.ts'
+
+export interface SimulationOptions {
+  readonly seed: number
+  readonly nodes?: number
+  readonly minutes?: number
+  /** Partitions move between brokers meanwhile. */
+  readonly moves?: boolean
+  /** The controller keeps eligible leader replicas (KIP-966). */
+  readonly elr?: boolean
+  /** Controllers get and lose votes meanwhile (KIP-853). */
+  readonly voters?: boolean
+  /** Brokers have two log directories: replicas move between them, and one fails. */
+  readonly dirs?: boolean
+  /** Virtual time between two looks of the checker. */
+  readonly lookMs?: number
+  /** Called after each event; the run goes on when it has settled. What it does to the cluster
+   * is part of the run. */
+  readonly played?: (cluster: Cluster) => Promise<void> | void
+}
+
+export interface Outcome {
+  /** What a client may hold against the cluster; undefined where there is nothing. */
+  readonly failure: Error | undefined
+  readonly records: number
+  readonly timeline: readonly string[]
+}
+
+const TOPIC = 'orders'
+const PARTITIONS = 2
+const LOOK_MS = 50
+/** Between two questions whether something has come true. */
+const POLL_MS = 50
+/** After the last fault, everything that was sent is stored and all replicas are in sync. */
+const MOST_HEALING_MS = 90_000
+
+export async function simulate(options: SimulationOptions): Promise<Outcome> {
+  const run = new Simulation(options)
+  try {
+    await run.play()
+    return { failure: undefined, records: run.records, timeline: run.timeline }
+  } catch (error) {
+    const failure = isError(error) ? error : new Error(String(error))
+    run.describe()
+    return { failure, records: run.records, timeline: run.timeline }
+  }
+}
+
+class Simulation {
+  readonly timeline: string[] = []
+  records = 0
+  readonly #options: Required<Omit<SimulationOptions, 'played'>>
+  readonly #played: SimulationOptions['played']
+  readonly #nodes: readonly number[]
+  readonly #cluster: Cluster
+  readonly #checker: Checker
+  readonly #progress: Progress
+  readonly #quorum: SimulatedQuorum | undefined
+  #broken: Error | undefined
+  #lookAt = 0
+  #waitsFor = (): string => ''
+
+  constructor(options: SimulationOptions) {
+    const { seed, nodes = 3, minutes = 2, moves = false, elr = false, voters = false } = options
+    const { dirs = false, lookMs = LOOK_MS } = options
+    this.#options = { seed, nodes, minutes, moves, elr, voters, dirs, lookMs }
+    this.#played = options.played
+    this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
+    const said = (line: string): void => {
+      this.#note(line)
+      if (line.includes('something failed that should not')) this.#broken ??= new Error(line)
+    }
+    // Where one disk is slow, others have synced before it.
+    const disks = randomOf(seed, 'disks')
+    const syncMs = this.#nodes.map(() => (below(disks, 2) === 0 ? 0 : below(disks, 60)))
+    // Half of the clusters are older ones; with `elr` they are raised while they run.
+    const set = settingsOf(seed, elr || seed % 2 === 0 ? '3.9' : '4.4')
+    if (dirs) set.push(...directorySettings(seed))
+    const voting = voters ? new VotingNodes(seed, this.#nodes) : undefined
+    const ofNodes = { syncMs: (id: number) => syncMs[id - 1]!, ...voting?.ofCluster }
+    this.#cluster = new Cluster({ nodes, seed, set, said, ...ofNodes })
+    if (voting !== undefined) this.#quorum = this.#quorumOf(voting)
+    // With a way to go, a start takes long enough to miss something.
+    const network = randomOf(seed, 'network')
+    const delayMs = below(network, 2) === 0 ? 0 : 1 + below(network, 10)
+    this.#cluster.wires.delayMs = () => delayMs
+    this.#cluster.wires.resentAfterMs = (from, to, outageMs) => {
+      const now = this.#cluster.clock.monotonic()
+      const random = randomOf(seed, `lost from ${from} to ${to} before ${now}`)
+      return below(random, 2) === 0 ? 0 : below(random, outageMs)
+    }
+    this.#progress = new Progress(this.#cluster, this.#nodes)
+    this.#checker = new Checker(this.#cluster, this.#nodes, (line) => this.#note(line))
+  }
+
+  async play(): Promise<void> {
+    const { clock } = this.#cluster
+    const { seed, minutes, moves } = this.#options
+    for (const id of this.#nodes) this.#cluster.boot(id)
+    await this.#until(() => this.#nodes.every((id) => this.#cluster.node(id)!.broker !== undefined))
+    await this.#prepare()
+    const producers = [0, 1].map((index) => this.#producer(index))
+    const committers = [2, 3].map((index) => new SimulatedCommitter(this.#client(index)))
+    const transactor = this.#transactor()
+    const owners = [
+      this.#owner(10, 'pair', PAIR),
+      this.#owner(11, 'synced', SYNCED),
+      this.#owner(13, 'keyed', KEYED),
+    ]
+    const groups = this.#groups()
+    const faults = this.#faults(owners)
+    const administrator = moves ? this.#administrator(faults) : undefined
+    const mover = this.#mover()
+    const end = clock.monotonic() + minutes * 60_000
+    const mostPauseMs = 100 + below(randomOf(seed, 'pace'), 700)
+    for (const producer of producers) {
+      this.#repeat(`producer ${producer.id}`, { mostPauseMs: 2 * mostPauseMs, end }, () => {
+        if (producer.open < 50) producer.produce()
+      })
+    }
+    this.#repeat('transactor', { mostPauseMs: 10 * mostPauseMs, end }, () => transactor.act())
+    for (const group of groups) {
+      this.#repeat(group.group, { mostPauseMs: 20 * mostPauseMs, end }, () => group.act())
+    }
+    for (const committer of committers) {
+      const pace = { mostPauseMs: 10 * mostPauseMs, end }
+      this.#repeat(committer.group, pace, () => committer.commit())
+    }
+    await this.#until(() => clock.monotonic() >= end, Infinity)
+    faults.heal()
+    this.#note('no more faults')
+    for (const each of [administrator, mover, this.#quorum, transactor, ...owners]) each?.finish()
+    for (const group of groups) group.hurry?.()
+    this.#waitsFor = () => {
+      const open = producers
+        .map((producer) => `${producer.open} (${[...producer.refusals.values()].join(', ')})`)
+        .join(' and ')
+      const read = committers.map(({ found }) => found ?? 'nothing').join(', ')
+      const txn = transactor.isDone ? '' : 'no transaction is committed, '
+      return `${txn}producers wait for ${open} batches, groups have read ${read}`
+    }
+    const isWhole = (): boolean =>
+      producers.every(({ open }) => open === 0) &&
+      owners.every(({ isDone }) => isDone) &&
+      transactor.isDone &&
+      this.#quorum?.isDone !== false &&
+      areInStep(this.#cluster)
+    await this.#until(isWhole, MOST_HEALING_MS)
+    // Before, a former coordinator may answer that has not heard of its successor, as in Apache
+    // Kafka.
+    for (const committer of committers) committer.finish()
+    const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
+    await this.#until(() => isRead() && isWhole(), MOST_HEALING_MS)
+    this.#waitsFor = () => mover?.unsettled ?? ''
+    if (mover) await this.#until(() => mover.unsettled === undefined, MOST_HEALING_MS)
+    const stored = this.#checkEnd(producers, committers, transactor)
+    await this.#readAll(groups, stored)
+    for (const owner of owners) this.#checkOwned(owner)
+    await this.#quorum?.takeAway((isTrue, mostMs) => this.#until(isTrue, mostMs))
+  }
+
+  async #readAll(
+    groups: readonly SimulatedGroup[],
+    stored: readonly StoredRecord[][],
+  ): Promise<void> {
+    for (const group of groups) {
+      group.finish()
+      this.#waitsFor = () => `group ${group.group}: ${group.missing(stored)}`
+      await this.#until(() => group.missing(stored) === undefined, MOST_HEALING_MS)
+    }
+  }
+
+  /** Returns what each partition holds. */
+  #checkEnd(
+    producers: readonly SimulatedProducer[],
+    committers: readonly SimulatedCommitter[],
+    transactor: SimulatedTransactor,
+  ): StoredRecord[][] {
+    for (const committer of committers) {
+      const complaint = committer.complaint()
+      if (complaint !== undefined) throw new Error(complaint)
+    }
+    const stored = Array.from({ length: PARTITIONS }, (_, index) => {
+      const name = `${TOPIC}-${index}`
+      const records = storedRecords(name, logOf(this.#cluster, TOPIC, index, this.#nodes))
+      const values = committedValues(records)
+      for (const { id, sent } of producers) checkOrder(name, values, { id, sent: sent[index]! })
+      return [...records]
+    })
+    checkTransactions(stored.map(committedValues), transactor.outcomes)
+    return stored
+  }
+
+  /** What the owner's topic holds, if it exists. */
+  #checkOwned(owner: TopicOwner): void {
+    const topic = this.#cluster.metadata?.topicsByName.get(owner.topic)
+    for (const { topicId, index, replicas } of topic?.partitions ?? []) {
+      for (const id of replicas) {
+        owner.check(topicId, index, logOf(this.#cluster, owner.topic, index, [id]))
+      }
+    }
+  }
+
+  #groups(): readonly SimulatedGroup[] {
+    return simulatedGroups({
+      cluster: this.#cluster,
+      nodes: this.#nodes,
+      seed: this.#options.seed,
+      topic: TOPIC,
+      partitions: PARTITIONS,
+      note: (line) => this.#note(line),
+      broken: (what) => {
+        this.#broken ??= new Error(what)
+      },
+    })
+  }
+
+  #owner(index: number, topic: string, kind: OwnedTopic): TopicOwner {
+    const client = new SimulatedClient(this.#cluster, 100 + index, topic, this.#nodes)
+    const { seed } = this.#options
+    return new TopicOwner(client, {
+      seed,
+      kind,
+      exists: () => this.#cluster.metadata?.topicsByName.has(topic) === true,
+      note: (line) => this.#note(line),
+    })
+  }
+
+  #faults(owners: readonly TopicOwner[]): Faults {
+    const { seed } = this.#options
+    const quorum = this.#quorum
+    const admin = this.#client(12)
+    let starts = 0
+    return new Faults({
+      cluster: this.#cluster,
+      seed,
+      nodes: this.#nodes,
+      note: (line) => this.#note(line),
+      secondDirectory: this.#options.dirs ? LOG_DIRECTORIES[1] : undefined,
+      diskFailed: (node, path) => this.#checker.diskFailed(node, path),
+      started: () => {
+        const random = randomOf(seed, `topics at start ${++starts}`)
+        if (below(random, 2) === 0) owners[below(random, owners.length)]!.nodeStarts(random)
+      },
+      hold: () => owners.filter((owner) => !owner.hold()).length === 0,
+      afterWrite: (run) => owners[1]!.afterWrite(run),
+      release: () => {
+        for (const owner of owners) owner.release()
+      },
+      electAny: () => {
+        const draft = () => ({ electionType: 1, topicPartitions: null, timeoutMs: 1000 })
+        admin.call(admin.anyNode(), { api: ElectLeaders, draft }, () => undefined)
+      },
+      ...(quorum !== undefined && { replaceDisk: (id) => quorum.replaceDisk(id) }),
+    })
+  }
+
+  /** Has somebody act again and again, at random times of their own. */
+  #repeat(
+    actor: string,
+    { mostPauseMs, end }: { readonly mostPauseMs: number; readonly end: number },
+    act: () => void,
+  ): void {
+    const { clock } = this.#cluster
+    const random = randomOf(this.#options.seed, `pauses of ${actor}`)
+    const next = (): void => {
+      clock.at(clock.monotonic() + below(random, mostPauseMs), () => {
+        if (clock.monotonic() >= end) return
+        act()
+        next()
+      })
+    }
+    next()
+  }
+
+  #client(index: number): SimulatedClient {
+    return new SimulatedClient(this.#cluster, 100 + index, TOPIC, this.#nodes)
+  }
+
+  #producer(index: number): SimulatedProducer {
+    const client = this.#client(index)
+    return new SimulatedProducer(client, {
+      partitions: PARTITIONS,
+      random: randomOf(this.#options.seed, `records of producer ${client.id}`),
+      events: {
+        stored: (_partition, values) => {
+          this.records += values.length
+        },
+        broken: (what) => {
+          this.#broken ??= new Error(what)
+        },
+      },
+    })
+  }
+
+  #transactor(): SimulatedTransactor {
+    const random = randomOf(this.#options.seed, 'outcomes of transactions')
+    const level = this.#cluster.metadata?.features.get(TRANSACTION_VERSION) ?? 0
+    return new SimulatedTransactor(this.#client(8), {
+      random,
+      partitions: PARTITIONS,
+      raisesEpochs: level >= 2 && below(random, 4) > 0,
+      note: (line) => this.#note(line),
+    })
+  }
+
+  #administrator(faults: Faults): SimulatedAdministrator {
+    return new SimulatedAdministrator(this.#client(-2), {
+      seed: this.#options.seed,
+      nodes: this.#nodes,
+      partition: (topic, index) =>
+        this.#cluster.metadata?.topicsByName.get(topic)?.partitions[index],
+      mayMove: () => faults.mayMove(),
+      moves: () => faults.disturb(),
+      note: (line) => this.#note(line),
+    })
+  }
+
+  #mover(): DirectoryMover | undefined {
+    const { seed, dirs } = this.#options
+    if (!dirs) return undefined
+    const note = (line: string): void => this.#note(line)
+    return new DirectoryMover(this.#client(-5), { cluster: this.#cluster, seed, note })
+  }
+
+  /** Before the faults begin. */
+  async #prepare(): Promise<void> {
+    const { seed, elr } = this.#options
+    const preparation = new Preparation({
+      cluster: this.#cluster,
+      nodes: this.#nodes,
+      seed,
+      client: this.#client(-1),
+      until: (isTrue) => this.#until(isTrue),
+    })
+    const quorum = this.#quorum
+    if (quorum !== undefined) {
+      if (quorum.areFixed) preparation.letVotersChange()
+      await this.#until(() => quorum.isReady)
+      quorum.begin(this.#client(-4))
+    }
+    if (elr) await preparation.keepEligibleLeaders()
+    await preparation.serveAllGroups()
+    await preparation.configureGroup(SHARE_GROUP, shareGroupSettings(seed))
+    await preparation.createTopic(TOPIC, PARTITIONS)
+  }
+
+  #quorumOf(voting: VotingNodes): SimulatedQuorum {
+    const note = (line: string): void => this.#note(line)
+    const [cluster, nodes, { seed }] = [this.#cluster, this.#nodes, this.#options]
+    return new SimulatedQuorum({ cluster, seed, nodes, voting, note })
+  }
+
+  /** Lets time pass until `isTrue`. */
+  async #until(isTrue: () => boolean, mostMs = 60_000): Promise<void> {
+    const { clock } = this.#cluster
+    const end = clock.monotonic() + mostMs
+    for (;;) {
+      await this.#playTo(clock.monotonic() + POLL_MS)
+      if (isTrue()) return
+      if (clock.monotonic() < end) continue
+      throw new Error(`the cluster does not recover within ${mostMs / 1000} s`)
+    }
+  }
+
+  /** Plays all events up to that time. Every node is looked at on the way. */
+  async #playTo(time: number): Promise<void> {
+    const { clock } = this.#cluster
+    await this.#cluster.settle()
+    while ((clock.nextAlarm() ?? Infinity) <= time) {
+      await this.#cluster.step()
+      this.#quorum?.look()
+      if (clock.monotonic() >= this.#lookAt) {
+        this.#lookAt = clock.monotonic() + this.#options.lookMs
+        this.#checker.look()
+        this.#progress.look()
+      }
+      if (this.#broken !== undefined) throw this.#broken
+      if (this.#played !== undefined) {
+        await this.#played(this.#cluster)
+        await this.#cluster.settle()
+      }
+    }
+    clock.advance(time - clock.monotonic())
+  }
+
+  /** How each node sees things, for the timeline. */
+  describe(): void {
+    this.#note(this.#waitsFor())
+    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
+  }
+
+  #note(line: string): void {
+    const seconds = (this.#cluster.clock.monotonic() / 1000).toFixed(3)
+    this.timeline.push(`${seconds.padStart(8)} ${line}`)
+  }
+}

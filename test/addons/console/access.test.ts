@@ -1,0 +1,73 @@
+// ACLs and users in the console, and the ACLs that its form stands for.
+import { expect, test } from 'vitest'
+import { calls } from '../../../src/addons/console/calls.ts'
+import { CHANGES } from '../../../src/addons/console/contract.ts'
+import { aclsOf, NEW_ACL, resourceText } from '../../../src/addons/console/page/acl-form.ts'
+import { ConsoleBench } from './console-bench.ts'
+
+const GUARDED = [
+  'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users=User:ANONYMOUS',
+]
+const CONSUMER = { ...NEW_ACL, principal: 'alice', name: 'shop-*', second: '*' }
+
+test('a form stands for the ACLs that kafka-acls gives a consumer and a producer', () => {
+  const said = (form) => aclsOf(form).map((acl) => `${acl.operation} ${resourceText(acl)}`)
+  expect(said(CONSUMER)).toEqual([
+    'READ topics that begin with shop-',
+    'DESCRIBE topics that begin with shop-',
+    'READ all groups',
+  ])
+  expect(said({ ...CONSUMER, role: 'producer', name: 't', second: 'pay' })).toEqual([
+    'WRITE topic t',
+    'DESCRIBE topic t',
+    'CREATE topic t',
+    'WRITE transactional id pay',
+    'DESCRIBE transactional id pay',
+  ])
+  expect(said({ ...CONSUMER, second: '' })).toEqual([])
+  // "Deny" was chosen before the role was changed.
+  expect(aclsOf({ ...CONSUMER, isDenied: true })[0]).toMatchObject({ permission: 'ALLOW' })
+  expect(aclsOf({ ...CONSUMER, role: 'other', resourceType: 'CLUSTER' })).toMatchObject([
+    { principal: 'User:alice', resourceName: 'kafka-cluster', patternType: 'LITERAL' },
+  ])
+})
+
+test('ACLs are added, and deleted one at a time whatever the request says', async () => {
+  const bench = await ConsoleBench.start(GUARDED)
+  const acls = aclsOf(CONSUMER)
+  await bench.ask('createAcls', { acls })
+  const listed = async () => (await bench.ask('acls', {})).acls
+  expect(await listed()).toEqual([acls[2], acls[1], acls[0]])
+  for (const wide of [{ operation: 'ANY' }, { patternType: 'MATCH' }, { principal: null }]) {
+    const asked = JSON.parse(JSON.stringify({ ...acls[0], ...wide }))
+    await expect(bench.ask('deleteAcl', asked)).rejects.toMatchObject({ status: 400 })
+  }
+  await bench.ask('deleteAcl', acls[0]!)
+  expect(await listed()).toEqual([acls[2], acls[1]])
+  await expect(bench.ask('deleteAcl', acls[0]!)).rejects.toThrow('There is no such ACL any more.')
+  const wrong = { acls: [acls[0]!, { ...acls[0]!, principal: 'alice' }] }
+  await expect(bench.ask('createAcls', wrong)).rejects.toThrow('1 of 2 ACLs were not added')
+})
+
+test('a new password leaves no old one behind, and a cluster may have no ACLs at all', async () => {
+  const bench = await ConsoleBench.start()
+  expect(await bench.ask('acls', {})).toEqual({ acls: null })
+  const both = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
+  await bench.ask('setPassword', { user: 'alice', password: 'one', mechanisms: both })
+  expect(await bench.ask('users', {})).toEqual([{ user: 'alice', mechanisms: both }])
+  await bench.ask('setPassword', { user: 'alice', password: 'two', mechanisms: [both[1]] })
+  expect(await bench.ask('users', {})).toEqual([{ user: 'alice', mechanisms: [both[1]] }])
+  await bench.ask('deleteUser', { user: 'alice' })
+  expect(await bench.ask('users', {})).toEqual([])
+  await expect(bench.ask('deleteUser', { user: 'alice' })).rejects.toThrow('no user alice')
+})
+
+test('every call whose name says that it changes something is refused with --read-only', () => {
+  const changing = Object.keys(calls).filter((name) => {
+    return /^(create|delete|empty|copy|add|set(?!tings)|change|abort|reset|write|produce)/.test(
+      name,
+    )
+  })
+  expect(new Set(changing)).toEqual(CHANGES)
+})

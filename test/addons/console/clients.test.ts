@@ -1,0 +1,95 @@
+import { expect, test } from 'vitest'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
+import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { ConsoleBench } from './console-bench.ts'
+
+async function watched() {
+  const bench = await ConsoleBench.ofBroker()
+  const link = bench.broker.link({ clientId: 'app' })
+  const software = { clientSoftwareName: 'kafkajs', clientSoftwareVersion: '2.2.4' }
+  link.ask(ApiVersions, 3, software)
+  return { bench, link }
+}
+
+test('a client is listed with its library and what it asks', async () => {
+  const { bench, link } = await watched()
+  for (let i = 0; i < 20; i++) link.ask(Metadata, 9, { topics: [] })
+  const { clients, refusals } = await bench.ask('clients', {})
+  expect(clients).toMatchObject([
+    {
+      clientId: 'app',
+      software: 'kafkajs 2.2.4',
+      connections: 1,
+      asked: [
+        { api: 'Metadata', count: 20, refused: 0 },
+        { api: 'ApiVersions', count: 1, refused: 0 },
+      ],
+    },
+  ])
+  expect(refusals).toEqual([])
+  link.close()
+  expect((await bench.ask('clients', {})).clients).toEqual([])
+})
+
+test('a refusal deep in a reply names error, topic, client and what to do', async () => {
+  const { bench, link } = await watched()
+  const topic = { name: 'orders', numPartitions: 1, replicationFactor: 3 }
+  link.ask(CreateTopics, 5, {
+    topics: [{ ...topic, assignments: [], configs: [] }],
+    timeoutMs: 1000,
+    validateOnly: false,
+  })
+  expect((await bench.ask('clients', {})).refusals).toMatchObject([
+    {
+      error: 'INVALID_REPLICATION_FACTOR',
+      api: 'CreateTopics',
+      subject: { topic: 'orders' },
+      client: { id: 'app', software: 'kafkajs 2.2.4' },
+      isUsual: false,
+      count: 1,
+      advice: expect.stringContaining('Each replica needs a broker of its own'),
+    },
+  ])
+  expect(await bench.ask('cluster', {})).toMatchObject({ refused: 1 })
+})
+
+test('where the reply does not say what it is about, the request does', async () => {
+  const { bench, link } = await watched()
+  const member = { groupId: 'billing', memberId: '', protocolType: 'consumer' }
+  const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
+  link.ask(JoinGroup, 5, { ...member, sessionTimeoutMs: 1, rebalanceTimeoutMs: 1, protocols })
+  expect((await bench.ask('clients', {})).refusals).toMatchObject([
+    { error: 'INVALID_SESSION_TIMEOUT', subject: { group: 'billing' } },
+  ])
+})
+
+test('a closed connection is a refusal with its reason', async () => {
+  const { bench, link } = await watched()
+  link.bytes(Buffer.from('GET / HTTP/1.1\r\n\r\n'))
+  bench.broker.settle()
+  expect((await bench.ask('clients', {})).refusals).toMatchObject([
+    {
+      error: null,
+      message: expect.stringContaining('HTTP'),
+      client: { id: 'app' },
+      advice: expect.stringContaining('console'),
+    },
+  ])
+})
+
+test('of other clusters nothing is known', async () => {
+  const bench = await ConsoleBench.start()
+  expect(await bench.ask('clients', {})).toMatchObject({ clients: null, refusals: [] })
+})
+
+test('segments are those of the broker, whose files may be in memory', async () => {
+  const bench = await ConsoleBench.ofBroker()
+  await bench.create('t', 1, { 'segment.bytes': '1048576' })
+  const value = Buffer.alloc(600_000)
+  for (let i = 0; i < 3; i++) await bench.produce('t', [{ key: null, value }])
+  const { partitions } = await bench.ask('segments', { topic: 't' })
+  expect(partitions![0]!.map(({ baseOffset }) => baseOffset)).toEqual([0, 1, 2])
+  expect(partitions![0]![0]!.bytes).toBeGreaterThan(600_000)
+})

@@ -1,0 +1,106 @@
+// The console's calls against a real broker on memory seams. Searches run in place, not in a thread.
+import { seededRandom } from '../../../base/random.ts'
+import { connectClient, produce } from '../../../src/client/index.ts'
+import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.ts'
+import { Around } from '../../../src/addons/console/around.ts'
+import { calls } from '../../../src/addons/console/calls.ts'
+import type { AnswerOf, Calls, LineOf } from '../../../src/addons/console/contract.ts'
+import { Schemas } from '../../../src/addons/console/schemas.ts'
+import { runSearch } from '../../../src/addons/console/search.ts'
+import type { RegistryOptions } from '../../../src/addons/registry/serde/index.ts'
+import { played } from '../../net/rest/played.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+
+const BOOTSTRAP = [{ host: '127.0.0.1', port: 9092 }]
+
+export class ConsoleBench {
+  readonly broker: BrokerBench
+  readonly around: Around
+
+  /** With `isWatched` it belongs to the broker, as that of `samsa start`. */
+  constructor(broker: BrokerBench, isWatched = false, registry?: RegistryOptions) {
+    this.broker = broker
+    const { network, clock } = broker
+    this.around = new Around({
+      bootstrap: BOOTSTRAP,
+      network,
+      clock,
+      random: seededRandom(1),
+      fs: broker.memory,
+      startSearch: async function* (job) {
+        yield* runSearch(
+          await connectClient({ network, clock, bootstrap: BOOTSTRAP }),
+          job,
+          new Schemas(registry),
+        )
+      },
+      registry,
+      version: 'test',
+      firstRecord: 'echo hello | samsa produce greetings',
+      isReadOnly: false,
+      dataDirectories: ['/data'],
+      askNodes: isWatched
+        ? async (question) => [(await broker.broker().report(question))!]
+        : undefined,
+    })
+  }
+
+  static async start(set: readonly string[] = []): Promise<ConsoleBench> {
+    return new ConsoleBench(await BrokerBench.start({ set }))
+  }
+
+  static async ofBroker(set: readonly string[] = []): Promise<ConsoleBench> {
+    return new ConsoleBench(await BrokerBench.start({ set, isWatched: true }), true)
+  }
+
+  /** Lets virtual time run while `work` waits. */
+  async run<T>(work: Promise<T>): Promise<T> {
+    // HTTP takes real turns of the event loop.
+    if (this.around.options.registry !== undefined) return played(this.broker.clock, work)
+    const state = { isDone: false }
+    const finish = () => {
+      state.isDone = true
+    }
+    work.then(finish, finish)
+    for (let turn = 0; turn < 200_000 && !state.isDone; turn++) {
+      for (let i = 0; i < 20 && !state.isDone; i++) await Promise.resolve()
+      if (!state.isDone && !this.broker.clock.runTurn()) this.broker.clock.advance(10)
+    }
+    return work
+  }
+
+  /** The answer of a call. */
+  ask<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
+    const call = calls[name] as (around: Around, asked: unknown, signal: AbortSignal) => unknown
+    return this.run(
+      call(this.around, asked, new AbortController().signal) as Promise<AnswerOf<Name>>,
+    )
+  }
+
+  /** All lines of a call that ends. */
+  async lines<Name extends keyof Calls>(name: Name, asked: Calls[Name]['asked']) {
+    const call = calls[name] as (around: Around, asked: unknown, signal: AbortSignal) => unknown
+    const lines = call(this.around, asked, new AbortController().signal) as AsyncIterable<
+      LineOf<Name>
+    >
+    return this.run(allOf(lines))
+  }
+
+  async produce(topic: string, records: readonly OutgoingRecord[], options?: ProduceOptions) {
+    return this.run(produce(await this.run(this.around.client()), topic, records, options))
+  }
+
+  async create(topic: string, partitions: number, settings: Record<string, string> = {}) {
+    await this.ask('createTopic', { topic, partitions, replicas: 1, settings })
+  }
+}
+
+async function allOf<Line>(lines: AsyncIterable<Line>): Promise<Line[]> {
+  const found = []
+  for await (const line of lines) found.push(line)
+  return found
+}
+
+export function record(value: string | null, more: Partial<OutgoingRecord> = {}): OutgoingRecord {
+  return { key: null, value: value === null ? null : Buffer.from(value), ...more }
+}

@@ -1,0 +1,46 @@
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { parseExact, textOfExact } from '../../../src/addons/console/exact-json.ts'
+
+test.each([
+  ['9007199254740993', 9007199254740993n],
+  ['-9007199254740993', -9007199254740993n],
+  ['9007199254740991', 9007199254740991],
+  ['[1234567890123456789,1]', [1234567890123456789n, 1]],
+  ['{"a\\"9":1234567890123456789}', { 'a"9': 1234567890123456789n }],
+  ['{"a":"1234567890123456789"}', { a: '1234567890123456789' }],
+  ['{"a":"x\\\\","b":1234567890123456789}', { a: 'x\\', b: 1234567890123456789n }],
+  ['{"1234567890123456789":1}', { '1234567890123456789': 1 }],
+  ['0.1234567890123456789', Number('0.1234567890123456789')],
+  ['1234567890123456789.5', Number('1234567890123456789.5')],
+  ['1234567890123456789e3', Number('1234567890123456789e3')],
+])('%s keeps what it says', (text, expected) => {
+  expect(parseExact(text)).toEqual(expected)
+})
+
+test('what is no JSON stays none', () => {
+  expect(() => parseExact('{"a":1234567890123456789')).toThrow(SyntaxError)
+  expect(() => parseExact('1234567890123456789 1234567890123456789')).toThrow(SyntaxError)
+  expect(() => parseExact('"1234567890123456789')).toThrow(SyntaxError)
+})
+
+test('any JSON comes back as the same text', () => {
+  const long = fc.bigInt({ min: 10n ** 16n, max: 2n ** 64n })
+  const tree = fc.letrec((tie) => ({
+    node: fc.oneof(
+      { maxDepth: 4 },
+      long,
+      fc.string(),
+      fc.integer(),
+      fc.array(tie('node')),
+      fc.dictionary(fc.string(), tie('node')),
+    ),
+  })).node
+  fc.assert(
+    fc.property(tree, (value) => {
+      const text = textOfExact(value)!
+      expect(textOfExact(parseExact(text))).toBe(text)
+    }),
+    { seed: 23 },
+  )
+})

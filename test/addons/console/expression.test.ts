@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest'
+import { compileExpression } from '../../../src/addons/console/expression.ts'
+
+const SUBJECT = {
+  key: 'customer-7',
+  value: {
+    amount: 120,
+    items: [{ price: 3 }, { price: 9 }],
+    note: null,
+    'a b': 1,
+    text: 'Ärger',
+    id: 2n ** 60n + 1n,
+  },
+  headers: { trace: 'abc' },
+  partition: 2,
+  offset: 41,
+  timestamp: 1_766_275_200_000,
+  time: '2025-12-21T00:00:00.000Z',
+}
+
+test.each([
+  ['value.amount > 100 && key.startsWith("customer")', true],
+  ['value.amount > 100 && !key.includes("-7")', false],
+  ['value.amount == "120"', true],
+  ['value.items[1].price === 9', true],
+  ['value.items.every(i => i.price > 3)', false],
+  ['value.items.map(i => i.price).includes(9)', true],
+  ['value.items.filter(i => i.price > partition).length == 2', true],
+  ['value["a b"] + 1 === 2', true],
+  ['value.note === null', true],
+  ['value.missing === undefined', true],
+  ['value.missing.deeper.still', false],
+  ['value.missing?.deeper ?? value.amount', true],
+  ['value.missing.startsWith("u")', false],
+  ['key.includes(value.missing)', false],
+  ['/^ä/i.test(value.text)', true],
+  ['headers.trace == "abc"', true],
+  ['time >= "2025-12-21" && time < "2025-12-22"', true],
+  ['offset % 2 == 1 && partition == 2', true],
+  ['value.amount > 100 ? offset > 40 : false', true],
+  ['`${key}!` == "customer-7!"', true],
+  ['typeof value.amount == "number"', true],
+  ['-value.amount < 0', true],
+  ['(value.amount > 1) || (offset > 1)', true],
+  ['(value.amount > 200)', false],
+  ['value.id == 1152921504606846977', true],
+  ['value.id === 1152921504606846977', true],
+  ['value.id == "1152921504606846977"', true],
+  ['value.id == 1152921504606846976', false],
+  ['value.id > 1152921504606846976 && value.id < 1152921504606846978', true],
+  ['-value.id == -1152921504606846977', true],
+  ['value.id / 2 > value.amount && typeof value.id == "number"', true],
+  ['`${value.id}` == "1152921504606846977" && /77$/.test(value.id)', true],
+])('%s is %s', (text, expected) => {
+  expect(compileExpression(text).matches(SUBJECT)).toBe(expected)
+})
+
+test.each([
+  'value.constructor',
+  'value.__proto__',
+  'key.constructor',
+  'value.items.constructor',
+  'value["constructor"]',
+  'value.toString',
+])('%s leads nowhere', (text) => {
+  expect(compileExpression(text).matches(SUBJECT)).toBe(false)
+})
+
+test.each([
+  ['', 'The expression is wrong at its end: there is nothing.'],
+  ['value.amount >', 'The expression is wrong at its end: this cannot be read.'],
+  ['value.amount = 3', "The expression is wrong at '= 3': to compare, write ==."],
+  ['amount > 3', /there is no amount, only key, value, .*; try value\.amount/],
+  ['value.a value.b', "at 'value.b': this cannot be read"],
+  ['fetch("http://x")', /functions belong to a value/],
+  ['key.repeat(1e9)', /there is no repeat\(\)/],
+  ['value.items.some(function (i) { return i })', /more than a search can do/],
+  ['this', /more than a search can do/],
+  ['() => { while (true); }', /functions have the form/],
+])('%s is refused', (text, sentence) => {
+  expect(() => compileExpression(text)).toThrow(sentence)
+})

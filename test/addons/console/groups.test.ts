@@ -1,0 +1,94 @@
+// Groups in the console: members, lag and resets, in the classic and the consumer protocol.
+import { expect, test } from 'vitest'
+import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import { commitOffsets, ConsumerProtocolMember, GroupMember } from '../../../src/client/index.ts'
+import { coordinatorOf } from '../../../src/client/admin.ts'
+import { clientOf, passing } from '../../support/broker-client.ts'
+import { ConsoleBench, record } from './console-bench.ts'
+
+async function start() {
+  const bench = await ConsoleBench.start()
+  const client = await clientOf(bench.broker)
+  const pass = (work) => passing(bench.broker, work)
+  const values = ['a', 'b', 'c', 'd'].map((value) => record(value))
+  await bench.produce('t', values)
+  return { bench, client, pass }
+}
+
+test('a group without members goes where it is told, one with members stays', async () => {
+  const { bench, client, pass } = await start()
+  await pass(commitOffsets(client, 'idle', new Map([['t', new Map([[0, 0]])]])))
+  await pass(new GroupMember(client, 'busy', ['t']).join())
+  const wish = { topic: 't', partitions: [0], target: { to: 'latest' as const } }
+  const [change] = await bench.ask('previewReset', { group: 'idle', ...wish })
+  expect(change).toMatchObject({ partition: 0, before: 0 })
+  await bench.ask('reset', { group: 'idle', topic: 't', offsets: { 0: change!.after } })
+  const { offsets, epoch, members } = await bench.ask('group', { group: 'idle' })
+  expect(offsets[0]).toMatchObject({ partition: 0, committed: change!.after, lag: 0, member: null })
+  expect(offsets.slice(1)).toMatchObject([{ partition: 1, committed: null, lag: null }])
+  expect({ epoch, members }).toEqual({ epoch: null, members: [] })
+  await expect(bench.ask('previewReset', { group: 'busy', ...wish })).rejects.toThrow(
+    'busy has members that read now (Stable)',
+  )
+  const figures = await bench.ask('groupFigures', { groups: ['busy', 'idle'] })
+  expect(figures).toMatchObject([
+    { group: 'busy', members: 1, topics: ['t'], lag: null },
+    { group: 'idle', members: 0, topics: ['t'], lag: 0 },
+  ])
+  await bench.broker.stop()
+})
+
+test('the lag of a group that has committed nothing is unknown, unless there is nothing to read', async () => {
+  const { bench, client, pass } = await start()
+  await pass(client.topic('empty', true))
+  await pass(new GroupMember(client, 'new', ['t']).join())
+  await pass(new GroupMember(client, 'idle', ['empty']).join())
+  expect(await bench.ask('group', { group: 'new' })).toMatchObject({ lag: null, unknownLags: 2 })
+  expect(await bench.ask('group', { group: 'idle' })).toMatchObject({ lag: 0, unknownLags: 0 })
+  await bench.broker.stop()
+})
+
+test('the lag of a share group is unknown until a record is acknowledged', async () => {
+  const { bench, client, pass } = await start()
+  const to = (await pass(coordinatorOf(client, 'workers'))) as number
+  const beat = async (memberEpoch, subscribedTopicNames) => {
+    const draft = { groupId: 'workers', memberId: 'm', memberEpoch, subscribedTopicNames }
+    const reply = await pass(client.send(ShareGroupHeartbeat, draft, { to }))
+    return reply as { memberEpoch: number }
+  }
+  let { memberEpoch } = await beat(0, ['t'])
+  for (let beats = 0; beats < 5; beats++) {
+    await pass(client.sleep(1000))
+    ;({ memberEpoch } = await beat(memberEpoch, null))
+  }
+  expect(await bench.ask('group', { group: 'workers' })).toMatchObject({ lag: null })
+  expect(await bench.ask('groupsOfTopic', { topic: 't' })).toEqual([])
+  await beat(-1, null)
+  const offsets = { 0: 0 }
+  await bench.ask('reset', { group: 'workers', topic: 't', offsets })
+  const { lag } = await bench.ask('group', { group: 'workers' })
+  expect(lag).toBeGreaterThan(0)
+  expect(await bench.ask('groupsOfTopic', { topic: 't' })).toMatchObject([
+    { committed: offsets, lag },
+  ])
+  await bench.broker.stop()
+})
+
+test('a member says what it is to give up, and another one what it waits for', async () => {
+  const { bench, client, pass } = await start()
+  const [first, second] = ['one', 'two'].map((memberId) => {
+    return new ConsumerProtocolMember(client, 'modern', { memberId, topics: ['t'] })
+  })
+  await pass(first!.join())
+  await pass(second!.join())
+  // A group gets a new assignment after a second.
+  await pass(client.sleep(1500))
+  await pass(second!.heartbeat())
+  const { type, epoch, members } = await bench.ask('group', { group: 'modern' })
+  expect({ type, epoch }).toEqual({ type: 'consumer', epoch: 3 })
+  const ofMember = (id) => members.find((member) => member.id === id)!
+  expect(ofMember('one')).toMatchObject({ isClassic: false, waitsFor: [] })
+  const [given] = ofMember('one').givesUp
+  expect(ofMember('two')).toMatchObject({ reads: [], waitsFor: [given], givesUp: [] })
+  await bench.broker.stop()
+})

@@ -1,0 +1,181 @@
+// Files as people have them: read as they are meant, or refused with the line and the reason.
+import { expect, test } from 'vitest'
+import { NoAnswer } from '../../../src/addons/console/page/no-answer.ts'
+import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
+import {
+  fromTheStart,
+  runImport,
+  survey,
+  writtenIn,
+} from '../../../src/addons/console/page/import-run.ts'
+
+const { signal } = new AbortController()
+
+/** A file that comes in pieces of so many bytes. */
+function fileOf(name: string, text: string, pieceBytes = Infinity): File {
+  const bytes = Buffer.from(text)
+  const step = Math.min(pieceBytes, bytes.length)
+  const stream = () => {
+    return new ReadableStream({
+      start(controller) {
+        for (let at = 0; at < bytes.length; at += step)
+          controller.enqueue(bytes.subarray(at, at + step))
+        controller.close()
+      },
+    })
+  }
+  return Object.assign(new File([bytes], name), { stream })
+}
+
+async function read(file: File, isWhole = false) {
+  const found = []
+  for await (const { draft } of draftsIn(file, isWhole)) found.push(draft)
+  return found
+}
+
+async function valuesOf(name: string, text: string, isWhole = false) {
+  return (await read(fileOf(name, text), isWhole)).map(({ value }) => value.text)
+}
+
+const A = '{"key":"ä","value":"1,5","timestamp":7}'
+const B = '{"key":"b","value":"2","timestamp":8}'
+const TABLE = 'key,value,timestamp\nä,"1,5",7\nb,2,8\n'
+
+test.each([
+  ['one array', 'x.json', `[${A},${B}]`],
+  ['one array over many lines', 'x.json', JSON.stringify(JSON.parse(`[${A},${B}]`), null, 2)],
+  ['one array, named as lines', 'x.jsonl', `[${A},${B}]\n`],
+  [
+    'objects as jq prints them',
+    'x.json',
+    [A, B].map((each) => JSON.stringify(JSON.parse(each), null, 2)).join('\n'),
+  ],
+  ['lines that end in CR', 'x.jsonl', `${A}\r${B}\r`],
+  ['lines that end in commas', 'x.jsonl', `${A},\r\n${B},\r\n`],
+  ['joined files with their marks', 'x.jsonl', `\uFEFF${A}\n\uFEFF${B}`],
+  ['rows that end in CR', 'x.csv', TABLE.replaceAll('\n', '\r')],
+  ['a line that names the separator', 'x.csv', 'sep=;\r\nkey;value;timestamp\r\nä;1,5;7\r\nb;2;8'],
+  ['spaces after all commas', 'x.csv', 'key, value, timestamp\nä, "1,5", 7\nb , 2 , 8'],
+  ['spaces after those of the rows', 'x.csv', 'key,value,timestamp\nä, "1,5", 7\nb, 2, 8'],
+  ['a title and empty rows', 'x.csv', `Orders, May\n,,\n${TABLE},,\n \n`],
+  ['joined tables', 'x.csv', TABLE.replace('b,', 'key,value,timestamp\nb,')],
+  ['a table saved as text', 'x.txt', 'key\tvalue\ttimestamp\nä\t1,5\t7\nb\t2\t8'],
+  ['bars', 'x.csv', 'key|value|timestamp\nä|1,5|7\nb|2|8'],
+])('%s', async (_, name, text) => {
+  for (const pieceBytes of [1, Infinity]) {
+    const drafts = await read(fileOf(name, text, pieceBytes))
+    expect(drafts.map(({ key, value, timestamp }) => [key.text, value.text, timestamp])).toEqual([
+      ['ä', '1,5', 7],
+      ['b', '2', 8],
+    ])
+  }
+})
+
+test('lines that are arrays stay values', async () => {
+  expect(await valuesOf('x.json', '[1,2]\n[3]')).toEqual(['[1,2]', '[3]'])
+  expect(await valuesOf('x.jsonl', '[1,2]\n')).toEqual(['[1,2]'])
+  expect(await valuesOf('x.json', '[1, "]", [2], true]')).toEqual(['1', ']', '[2]', 'true'])
+})
+
+test('values keep their numbers as they are written, and their spaces', async () => {
+  const value = '{"2":1.10,"1":[0.12345678901234567890,1e400],"value":"a, }"}'
+  expect(await valuesOf('x.json', `{"key": {"value": 1}, "value": ${value}}`)).toEqual([value])
+  expect(await valuesOf('x.csv', 'key,value,offset\na, b ,1')).toEqual([' b '])
+})
+
+test('fields that a record has no place for are named, and can be kept in its value', async () => {
+  const json = '{"id":"1","value":"5","Unit":"kg"}'
+  for (const [name, text] of [
+    ['x.jsonl', json],
+    ['x.csv', 'id,value,Unit\n1,5,kg'],
+  ]) {
+    const { ignored } = await survey(fileOf(name, text), false, signal)
+    expect(ignored).toEqual(['id', 'Unit'])
+    expect(await valuesOf(name, text, true)).toEqual([json])
+  }
+})
+
+test.each([
+  ['2024-03-05T10:30:00Z', Date.UTC(2024, 2, 5, 10, 30)],
+  ['2024/3/5 11:30 +01', Date.UTC(2024, 2, 5, 10, 30)],
+  ['5.3.2024 10:30', new Date(2024, 2, 5, 10, 30).getTime()],
+  ['2024-03-05', new Date(2024, 2, 5).getTime()],
+  ['1,709,634,600,000', 1_709_634_600_000],
+  ['1709634600000.0', 1_709_634_600_000],
+  ['-1', null],
+])('the timestamp %s', async (text, time) => {
+  expect((await read(fileOf('x.csv', `value;timestamp\nv;${text}`)))[0].timestamp).toBe(time)
+})
+
+test.each([
+  ['x.csv', 'value,timestamp\nv,01/02/2024', 'line 2 cannot be read: its timestamp is 01/02/2024'],
+  ['x.csv', 'value,timestamp\nv,2024-02-30', 'not a time'],
+  ['x.csv', 'value,timestamp\nv,1.70963E+12', 'a spreadsheet has rounded it'],
+  ['x.csv', 'key,value\na,"1\n2"\nb,1,5', 'line 4 cannot be read: it has 3 cells for 2'],
+  ['x.csv', 'key,value\na,1\nTotal: 1', 'line 3 cannot be read: it ends before the column value'],
+  ['x.csv', 'key,value\na,"1\nb,2', 'line 2 cannot be read: a quote is never closed'],
+  ['x.csv', 'value\n"{"a":1}"', 'double those inside'],
+  ['x.csv', 'value,Value\n1,2', 'Two columns are called value'],
+  ['x.csv', 'value\nbase64:%%', 'base64 is none'],
+  ['x.json', `[${A},\n${B}`, 'never closed'],
+  ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'line 2 cannot be read: it is no JSON'],
+  ['x.jsonl', '{"value":1,"headers":"a=b"}', 'headers have the form'],
+])('%s with %j is refused', async (name, text, why) => {
+  await expect(read(fileOf(name, text))).rejects.toThrow(why)
+})
+
+test('an import that fails again and again writes each record once', async () => {
+  const values = Array.from({ length: 4500 }, (_, n) => `${n}`)
+  const file = fileOf('x.jsonl', values.join('\n'))
+  const refusals = new Set(['1', '1999', '3500', '4499'])
+  const topic: string[] = []
+  let calls = 0
+  const write = async (records) => {
+    if (++calls === 2) throw new Error('refused as a whole')
+    const texts = records.map(({ value }) => value.text)
+    // As one partition of two: the other one goes on.
+    const index = texts.findIndex((text) => refusals.delete(text))
+    const left = [...texts.keys()].filter(
+      (at) => index >= 0 && at >= index && (at - index) % 2 === 0,
+    )
+    const isLeft = new Set(left)
+    topic.push(...texts.filter((_, at) => !isLeft.has(at)))
+    const failure = index < 0 ? null : { index, error: 'No.', isOfRecord: true, unsure: 0 }
+    return { written: [], left, failure }
+  }
+  let progress = fromTheStart(await survey(file, false, signal))
+  const keep = (now) => void (progress = now)
+  const said: string[] = []
+  while (writtenIn(progress) < values.length) {
+    const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
+    await runImport(how, progress).catch((error) => said.push(error.message))
+    expect([writtenIn(progress), progress.unsure]).toEqual([topic.length, 0])
+  }
+  expect(topic.toSorted()).toEqual(values.toSorted())
+  const refused = [2000, 3501, 4500].map((number) => `Record ${number} was refused. No.`)
+  expect(said).toEqual(['Record 2 was refused. No.', 'refused as a whole', ...refused])
+})
+
+test('the oldest time of a file is known before it is imported, and can be given up', async () => {
+  const file = fileOf('x.csv', 'value,timestamp\na,1766275200\nb,\nc,1766275200000')
+  const found = await survey(file, false, signal)
+  expect(found.oldest).toBe(1_766_275_200)
+  const times = []
+  const write = async (records) => {
+    times.push(...records.map(({ timestamp }) => timestamp))
+    return { written: [], left: [], failure: null }
+  }
+  const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep() {} }
+  await runImport({ ...how, isRetimed: true }, fromTheStart(found))
+  expect(times).toEqual([null, null, null])
+})
+
+test('records whose answer was lost are neither counted as written nor as refused', async () => {
+  const file = fileOf('x.jsonl', '1\n2')
+  let progress = fromTheStart(await survey(file, false, signal))
+  const write = () => Promise.reject(new NoAnswer())
+  const keep = (now) => void (progress = now)
+  const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
+  await expect(runImport(how, progress)).rejects.toThrow('does not answer')
+  expect(progress).toMatchObject({ left: [0, 1], unsure: 2 })
+})

@@ -1,0 +1,98 @@
+// What is left for a group to read, and where a reset takes it: only from what is known.
+import { expect, test } from 'vitest'
+import { commitOffsets } from '../../../src/client/index.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
+import { ConsoleBench, record } from './console-bench.ts'
+
+/** Two partitions of 100 records; the group has read 10 of the first, and never seen the second. */
+async function start() {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 2)
+  await bench.produce(
+    't',
+    Array.from({ length: 200 }, (_, n) => record('v', { partition: n % 2 })),
+  )
+  const client = await bench.run(bench.around.client())
+  await bench.run(commitOffsets(client, 'g', new Map([['t', new Map([[0, 10]])]])))
+  return bench
+}
+
+/** As the group, the list of groups and the topic tell it. */
+async function lags(bench: ConsoleBench) {
+  const told = [
+    await bench.ask('group', { group: 'g' }),
+    ...(await bench.ask('groupFigures', { groups: ['g'] })),
+    ...(await bench.ask('groupsOfTopic', { topic: 't' })),
+  ]
+  return told.map(({ lag, unknownLags }) => [lag, unknownLags])
+}
+
+test('a shift leaves out a partition in which the group has no offset', async () => {
+  const bench = await start()
+  const wish = {
+    group: 'g',
+    topic: 't',
+    partitions: null,
+    target: { to: 'shift', by: -5 },
+  } as const
+  const changes = [{ partition: 0, before: 10, after: 5, end: 100 }]
+  expect(await bench.ask('previewReset', wish)).toEqual(changes)
+  expect(await bench.ask('planReset', wish)).toEqual({
+    changes,
+    withoutOffset: [1],
+    leaderless: [],
+  })
+  await expect(bench.ask('previewReset', { ...wish, partitions: [1] })).rejects.toThrow(
+    'g has no offset in partition 1 of t',
+  )
+})
+
+test('a time behind the last record leads to the end, and says so', async () => {
+  const bench = await start()
+  const target = { to: 'time', time: bench.broker.clock.now() + 1000 } as const
+  const wish = { group: 'g', topic: 't', partitions: [0], target }
+  expect(await bench.ask('previewReset', wish)).toMatchObject([
+    { after: 100, note: 'no record is that new' },
+  ])
+})
+
+test('the lag of a group without members counts the partitions that it leaves out', async () => {
+  const bench = await start()
+  expect(await lags(bench)).toEqual([
+    [90, 1],
+    [90, 1],
+    [90, 1],
+  ])
+})
+
+test('records that were deleted are not left to read', async () => {
+  const bench = await start()
+  await bench.ask('emptyTopic', { topic: 't' })
+  expect(await lags(bench)).toEqual([
+    [0, 0],
+    [0, 0],
+    [0, 0],
+  ])
+})
+
+test('transaction markers and aborted records are not lag', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1)
+  const producer = new TxnProducer(bench.broker.link(), 'payments')
+  producer.findCoordinator()
+  producer.init()
+  for (const isCommit of [true, false]) {
+    producer.add('t')
+    producer.produce('t', ['a', 'b'])
+    expect(producer.end(isCommit)).toBe('NONE')
+    bench.broker.clock.advance(100)
+  }
+  const client = await bench.run(bench.around.client())
+  for (const [offset, lag] of [
+    [1, 1],
+    [2, 0],
+  ]) {
+    await bench.run(commitOffsets(client, 'g', new Map([['t', new Map([[0, offset]])]])))
+    expect(await lags(bench)).toEqual(Array.from({ length: 3 }, () => [lag, 0]))
+  }
+})

@@ -1,0 +1,222 @@
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
+import { integerText } from '../../../src/addons/console/binary-content.ts'
+import { shown } from '../../../src/addons/console/shown.ts'
+import { ConsoleBench, record } from './console-bench.ts'
+
+const NEWEST = { partitions: null, place: { at: 'newest' } } as const
+
+function textsOf(rows) {
+  return rows.map(({ value }) => value.text)
+}
+
+/** Pages of `count` until there are no more. */
+async function allPages(bench: ConsoleBench, wish, count: number) {
+  const rows = []
+  for (let next = {}; ;) {
+    const page = await bench.ask('records', { ...wish, ...next, count })
+    rows.push(...page.rows)
+    next = { next: page.next }
+    if (page.isAll) return rows
+    expect(page.rows.length).toBeGreaterThan(0)
+  }
+}
+
+/** The merge as one would do it by hand: of the next record of each partition, the one whose turn
+ * it is. */
+function merged(partitions, isNewest: boolean) {
+  const lanes = partitions.map((records) => (isNewest ? records.toReversed() : [...records]))
+  const result = []
+  for (;;) {
+    const heads = lanes.flatMap((lane, partition) => (lane.length > 0 ? [{ lane, partition }] : []))
+    if (heads.length === 0) return result
+    const sign = isNewest ? -1 : 1
+    heads.sort((one, other) => {
+      const byTime = sign * (one.lane[0].timestamp - other.lane[0].timestamp)
+      return byTime || one.partition - other.partition
+    })
+    result.push(heads[0].lane.shift())
+  }
+}
+
+test('pages of any size give every record once, merged by time, whatever the batches are', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 3)
+  const random = seededRandom(7)
+  const below = (limit: number) => Math.floor(random.float() * limit)
+  const partitions = [[], [], []]
+  for (let n = 0; n < 40; n++) {
+    const partition = below(3)
+    // Clocks of producers differ: times go back within a partition, too.
+    const lot = Array.from({ length: 1 + below(9) }, (_, i) => {
+      const timestamp = 1_000_000 + n * 100 + below(400)
+      return { ...record(`${partition} ${n} ${i}`, { partition }), timestamp }
+    })
+    await bench.produce('t', lot, below(2) === 0 ? {} : gzip())
+    partitions[partition].push(...lot)
+  }
+  for (const [at, count] of [
+    ['newest', 7],
+    ['newest', 1000],
+    ['oldest', 13],
+  ] as const) {
+    const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, count)
+    const expected = merged(partitions, at === 'newest').map(({ value }) => value.toString())
+    expect(textsOf(rows)).toEqual(expected)
+  }
+})
+
+function gzip() {
+  return { compression: 'gzip', codecs: new Codecs() } as const
+}
+
+test('from an offset and from a time on, in one partition', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 2)
+  const all = Array.from({ length: 20 }, (_, n) => {
+    return record(`${n}`, { partition: n % 2, timestamp: 1000 * (n + 1) })
+  })
+  await bench.produce('t', all)
+  const ask = (place, partitions = null) => {
+    return bench.ask('records', { topic: 't', partitions, place, count: 3 })
+  }
+  expect(textsOf((await ask({ at: 'offset', offset: 4 })).rows)).toEqual(['8', '9', '10'])
+  expect(textsOf((await ask({ at: 'offset', offset: 4 }, [1])).rows)).toEqual(['9', '11', '13'])
+  expect(textsOf((await ask({ at: 'time', time: 9500 })).rows)).toEqual(['9', '10', '11'])
+  expect((await ask({ at: 'time', time: 1e9 })).rows).toEqual([])
+  expect((await ask({ at: 'offset', offset: 1e9 })).isAll).toBe(true)
+  await expect(ask({ at: 'newest' }, [2])).rejects.toThrow(
+    't has no partition 2: there are 0 to 1.',
+  )
+})
+
+test('records of transactions say what became of them', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1)
+  const link = bench.broker.link()
+  const [one, other, late] = ['one', 'other', 'late'].map((id) => new TxnProducer(link, id))
+  one.findCoordinator()
+  for (const producer of [one, other, late]) expect(producer.init()).toBe('NONE')
+  const write = (producer: TxnProducer, value: string) => {
+    producer.add('t')
+    expect(producer.produce('t', [value])).toBe('NONE')
+  }
+  write(one, 'committed')
+  one.end(true)
+  write(one, 'aborted')
+  one.end(false)
+  await bench.run(bench.around.client())
+  write(other, 'open')
+  write(late, 'waiting')
+  late.end(true)
+  await bench.produce('t', [record('plain')])
+  const { rows } = await bench.ask('records', { topic: 't', ...NEWEST, count: 10 })
+  expect(rows.map((row) => [row.value.text, row.transaction])).toEqual([
+    ['plain', undefined],
+    ['waiting', 'waiting'],
+    ['open', 'open'],
+    ['aborted', 'aborted'],
+    ['committed', 'committed'],
+  ])
+  other.end(false)
+  const offsets = rows.map(({ offset }) => offset).slice(1, 3)
+  const settled = await bench.ask('outcomes', { topic: 't', partition: 0, offsets })
+  expect(settled.map(({ transaction }) => transaction)).toEqual(['aborted', 'committed'])
+})
+
+test('a list has the beginning of a large record, and the record itself is whole', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1)
+  const text = `${'é'.repeat(400_000)}end`
+  const bytes = Buffer.from([0xff, 0x00, 0x80])
+  await bench.produce('t', [record(text), { key: bytes, value: bytes }, record(null)])
+  const { rows } = await bench.ask('records', { topic: 't', ...NEWEST, count: 10 })
+  expect(rows.map(({ value }) => value)).toEqual([
+    null,
+    { text: 'ff0080', bytes: 3, isBinary: true },
+    { text: 'é'.repeat(512), bytes: 800_003, isCut: true },
+  ])
+  const place = { topic: 't', partition: 0 }
+  expect((await bench.ask('record', { ...place, offset: 0 })).value).toEqual({ text })
+  expect((await bench.ask('record', { ...place, offset: 1 })).key).toEqual({ base64: '/wCA' })
+  await expect(bench.ask('record', { ...place, offset: 3 })).rejects.toThrow('There is no record')
+})
+
+test('what was deleted is neither shown nor a reason to fail', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 2)
+  await bench.produce('t', [record('old', { partition: 0 }), record('old', { partition: 1 })])
+  const first = await bench.ask('records', { topic: 't', ...NEWEST, count: 1 })
+  await bench.ask('emptyTopic', { topic: 't' })
+  expect((await bench.ask('records', { topic: 't', ...NEWEST, count: 9 })).rows).toEqual([])
+  const rest = await bench.ask('records', { topic: 't', ...NEWEST, next: first.next, count: 9 })
+  expect(rest).toMatchObject({ rows: [], isAll: true })
+  await bench.produce('t', [record('new', { partition: 0 })])
+  const rows = await allPages(bench, { topic: 't', ...NEWEST }, 2)
+  expect(rows).toMatchObject([{ offset: 1, value: { text: 'new' } }])
+})
+
+/** Partition 0 has records at these times, partition 1 those of yesterday. */
+async function withWrongClock(times: (now: number) => number[]) {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 2, { 'message.timestamp.after.max.ms': `${2 ** 50}` })
+  const now = bench.broker.clock.now()
+  for (const [partition, all] of [times(now), run(now - 86_400_000, 20)].entries()) {
+    await bench.produce(
+      't',
+      all.map((timestamp) => record(`${partition}`, { partition, timestamp })),
+    )
+  }
+  return bench
+}
+
+function run(from: number, length: number): number[] {
+  return Array.from({ length }, (_, n) => from - length + n)
+}
+
+test.each([
+  ['one record of 1970 behind the new ones', (now) => [...run(now, 50), 5]],
+  ['one record of 1970 among them', (now) => [...run(now - 50, 25), 5, ...run(now, 25)]],
+  ['many records of 1970 behind them', (now) => [...run(now, 50), ...run(500, 200)]],
+])('newest first, %s hides nothing', async (_, times) => {
+  const bench = await withWrongClock(times)
+  for (const count of [7, 1000]) {
+    const rows = await allPages(bench, { topic: 't', ...NEWEST }, count)
+    expect(textsOf(rows).join('')).toBe('0'.repeat(times(0).length) + '1'.repeat(20))
+  }
+})
+
+test('a record of the future holds back no older ones, and brings none to the top', async () => {
+  const [old, future] = [(now) => run(now - 2 * 86_400_000, 10), 4_000_000_000_000]
+  const bench = await withWrongClock((now) => [...old(now), future, ...old(now + 10)])
+  const [zeros, ones] = ['0'.repeat(21), '1'.repeat(20)]
+  for (const [at, order] of [
+    ['oldest', zeros + ones],
+    ['newest', ones + zeros],
+  ]) {
+    const rows = await allPages(bench, { topic: 't', partitions: null, place: { at } }, 7)
+    expect(textsOf(rows).join('')).toBe(order)
+  }
+})
+
+test.each([
+  ['0000000000000005', true],
+  ['00000041', true],
+  ['0805', true],
+  ['610962', false],
+  ['383d4649582e342e320133353d4401', false],
+])('the bytes %s are shown as hex: %s', (hex, isHex) => {
+  const bytes = Buffer.from(hex, 'hex')
+  expect(shown(bytes).text).toBe(isHex ? hex : bytes.toString())
+})
+
+test.each([
+  ['0000000000000371', 'int64 881'],
+  ['7fffffffffffffff', 'int64 9223372036854775807'],
+  ['ffffffff', 'int32 -1'],
+  ['000001', undefined],
+])('the binary content %s is read as %s', (hex, text) => {
+  expect(integerText(Buffer.from(hex, 'hex'))).toBe(text)
+})

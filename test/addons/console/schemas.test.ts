@@ -1,0 +1,200 @@
+// Records with schemas and binary numbers in the console: shown, searched, exported and written.
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import type { Decoders } from '../../../src/addons/console/contract.ts'
+import { exportRecords } from '../../../src/addons/console/export.ts'
+import { draftsOf, encodersOf, formOf } from '../../../src/addons/console/page/record-form.ts'
+import { sentenceOf } from '../../../src/addons/console/sentences.ts'
+import { examine } from '../../../src/addons/registry/bundled-formats.ts'
+import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { askerOf } from '../registry/bench.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { ConsoleBench } from './console-bench.ts'
+
+const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
+const ORDER = JSON.stringify({
+  type: 'record',
+  name: 'Order',
+  fields: [
+    { name: 'id', type: 'long' },
+    { name: 'who', type: 'string' },
+  ],
+})
+/** Schema 1, the id 2^53 + 1 as a zigzag varint, and "Zoë". */
+const LARGE = '00 00000001 8280808080808020 08 5a6fc3ab'
+const LARGE_TEXT = '{"id":9007199254740993,"who":"Zoë"}'
+/** Valid UTF-8 by chance. */
+const SMALL = '00 00000001 0e 04 4c69'
+const ALL = { topic: 't', partitions: null }
+
+async function start(url = 'http://anna:secret@localhost:8081') {
+  const broker = await BrokerBench.start()
+  const { clock, network } = broker
+  const examiner = { examine: (job) => Promise.resolve(examine(job)), close: () => undefined }
+  const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1')
+  const address = { host: '127.0.0.1', port: 8081 }
+  const port = await openRegistryPort({ clock, network, log: silentLogger, address })
+  const asked: string[] = []
+  port.serve((request) => (asked.push(request.target), registry.serve(request)))
+  const { register } = askerOf({ clock, network }, 8081)
+  await register('t-value', { schema: ORDER })
+  asked.length = 0
+  const bench = new ConsoleBench(broker, false, url === '' ? undefined : { url, clock, network })
+  await bench.create('t', 1)
+  const put = (...values: string[]) =>
+    bench.produce(
+      't',
+      values.map((value) => ({ key: hex('0020000000000001'), value: hex(value) })),
+    )
+  const rows = async (more: { decoders?: Decoders } = { decoders: {} }) =>
+    (await bench.ask('records', { ...ALL, place: { at: 'oldest' }, count: 500, ...more })).rows
+  const found = async (sought: object, decoders: Decoders = {}) => {
+    const lines = await bench.lines('search', { ...ALL, ...sought, decoders })
+    return lines.flatMap((line) => line.rows.map(({ offset }) => offset)).toSorted((a, b) => a - b)
+  }
+  const whole = (offset: number) =>
+    bench.ask('record', { topic: 't', partition: 0, offset, decoders: {} })
+  const bytesAt = async (offset: number) => {
+    const { value } = await whole(offset)
+    return 'text' in value! ? Buffer.from(value.text) : Buffer.from(value!.base64, 'base64')
+  }
+  return { bench, asked, register, put, rows, found, whole, bytesAt }
+}
+
+function draft(value: string) {
+  return { key: null, value: { text: value }, headers: [], partition: null, timestamp: null }
+}
+
+test('records of a registry are shown with every digit, and as bytes to programs', async () => {
+  const { bench, asked, put, rows } = await start()
+  await put(LARGE, SMALL, '7b7d', '00 00000063 02', '00 00000001 0e 7e')
+  expect((await rows()).map(({ value }) => value)).toMatchObject([
+    { text: LARGE_TEXT, bytes: 18, format: 'Avro Order, schema 1' },
+    { text: '{"id":7,"who":"Li"}' },
+    { text: '{}' },
+    { isBinary: true, problem: 'It names schema 99, which the registry does not have.' },
+    { isBinary: true, problem: expect.stringContaining('who') },
+  ])
+  expect(asked.filter((target) => target === '/schemas/ids/1')).toHaveLength(1)
+  // The keys are 64-bit numbers, which begin like a schema's id.
+  expect((await rows())[0]!.key).not.toHaveProperty('problem')
+  expect((await rows({}))[0]!.value).toEqual({
+    text: hex(LARGE).toString('hex'),
+    bytes: 18,
+    isBinary: true,
+  })
+  expect(await bench.ask('cluster', {})).toMatchObject({ registry: 'http://localhost:8081' })
+})
+
+test('a search and an export look at what is decoded', async () => {
+  const { bench, put, found } = await start()
+  await put(LARGE, SMALL, Buffer.from('{"id":7}').toString('hex'))
+  expect(await found({ expression: 'value.id == 9007199254740993' })).toEqual([0])
+  expect(await found({ expression: 'value.id == 9007199254740992' })).toEqual([])
+  expect(await found({ expression: 'value.id == 7' })).toEqual([1, 2])
+  expect(await found({ text: '740993' })).toEqual([0])
+  expect(await found({ text: '"who": "ZOË"' })).toEqual([0])
+  const long = { key: { as: 'long' } } as const
+  expect(await found({ expression: 'key == 9007199254740993' }, long)).toEqual([0, 1, 2])
+  const exported = async (isDecoded: boolean) => {
+    const wish = { ...ALL, format: 'jsonl', text: '740993', decoders: {}, isDecoded } as const
+    return JSON.parse((await bench.run(exportRecords(bench.around, wish).next())).value).value
+  }
+  expect(await exported(true)).toBe(LARGE_TEXT)
+  expect(await exported(false)).toEqual({ base64: hex(LARGE).toString('base64') })
+})
+
+test('binary data that only looks as if it had schemas costs few questions', async () => {
+  const { asked, put, rows, found } = await start()
+  const junk = Array.from(
+    { length: 200 },
+    (_, n) => `00 00ff00${n.toString(16).padStart(2, '0')} ff`,
+  )
+  await put(SMALL, ...junk)
+  expect((await rows())[0]!.value).toHaveProperty('format')
+  expect(asked.splice(0).length).toBeLessThan(60)
+  expect(await found({ text: 'Li' })).toEqual([0])
+  expect(asked.length).toBeLessThan(60)
+})
+
+test.each([
+  ['http://localhost:1', 'The schema registry at http://localhost:1 does not answer'],
+  ['', 'schema 1 of a registry: samsa console --schema-registry URL'],
+])('with the registry %j records are shown as bytes, with the reason', async (url, reason) => {
+  const { put, rows } = await start(url)
+  await put(SMALL)
+  const { value } = (await rows())[0]!
+  expect(value).toMatchObject({ isBinary: true, problem: expect.stringContaining(reason) })
+})
+
+test('text is written by a schema, and nothing when one line does not fit', async () => {
+  const { bench, bytesAt, rows } = await start()
+  const encoders = { value: { as: 'registry', subject: 't-value' } } as const
+  const write = (...values: string[]) =>
+    bench.ask('write', { topic: 't', records: values.map(draft), encoders })
+  const refusal = await write(LARGE_TEXT, '{"id":"x","who":""}').catch(sentenceOf)
+  expect(refusal).toMatch(/^The value of record 2 does not fit\. .*id/)
+  expect(await rows()).toEqual([])
+  await write(LARGE_TEXT)
+  expect(await bytesAt(0)).toEqual(hex(LARGE))
+})
+
+test('a record is sent again as its bytes, and by its own schema when it was edited', async () => {
+  const { bench, put, register, whole, bytesAt } = await start()
+  await put(SMALL)
+  const note = { name: 'note', type: 'string', default: '' }
+  const { fields, ...head } = JSON.parse(ORDER)
+  await register('t-value', { schema: JSON.stringify({ ...head, fields: [...fields, note] }) })
+  const form = formOf(await whole(0))
+  expect(form.value.text).toBe('{"id":7,"who":"Li"}')
+  const formats = { topic: 't', decoders: {}, subjects: ['t-value'] }
+  for (const one of [form, { ...form, value: { text: LARGE_TEXT } }]) {
+    const encoders = encodersOf(one, formats)
+    await bench.ask('write', { topic: 't', records: draftsOf(one), encoders })
+  }
+  expect([await bytesAt(1), await bytesAt(2)]).toEqual([hex(SMALL), hex(LARGE)])
+})
+
+test('a schema may be named by a header, which an edited record loses', async () => {
+  const { bench, whole, found } = await start()
+  const headers = [{ key: '__value_schema_id', value: hex('00 00000001') }]
+  await bench.produce('t', [{ key: null, value: hex('0e 04 4c69'), headers }])
+  expect(await found({ expression: "value.who == 'Li'" })).toEqual([0])
+  const form = { ...formOf(await whole(0)), value: { text: LARGE_TEXT } }
+  const encoders = encodersOf(form, { topic: 't', decoders: {}, subjects: [] })
+  await bench.ask('write', { topic: 't', records: draftsOf(form), encoders })
+  expect(await whole(1)).toMatchObject({ headers: [], decoded: { value: { text: LARGE_TEXT } } })
+})
+
+test('decoders without a registry read and write the same bytes', async () => {
+  const { bench, rows, bytesAt } = await start('')
+  const descriptor = new URL('../registry/formats/protobuf-files/shop.desc', import.meta.url)
+  const proto = { as: 'protobuf', name: '', base64: readFileSync(descriptor, 'base64') } as const
+  expect((await bench.ask('schemaFile', proto)).messages).toContain('shop.common.Money')
+  const cases = [
+    [{ as: 'long' }, '-9223372036854775808', '8000000000000000'],
+    [{ as: 'int' }, '-2', 'fffffffe'],
+    [{ as: 'double' }, '1.5', '3ff8000000000000'],
+    [{ as: 'hex' }, '00ff', '00ff'],
+    [{ as: 'json' }, '[1]', '5b315d'],
+    [{ as: 'avro', name: '', base64: btoa(ORDER) }, '{"id":7,"who":"Li"}', '0e044c69'],
+    [{ ...proto, message: 'shop.common.Rule' }, '{"least":150,"tags":[]}', '089601'],
+  ] as const
+  for (const [offset, [value, text, bytes]] of cases.entries()) {
+    await bench.ask('write', { topic: 't', records: [draft(text)], encoders: { value } })
+    expect(await bytesAt(offset)).toEqual(hex(bytes))
+    expect((await rows({ decoders: { value } }))[offset]!.value).toMatchObject({ text })
+  }
+  for (const [as, text] of [
+    ['long', '9223372036854775808'],
+    ['int', '1.5'],
+    ['hex', 'f'],
+    ['json', '{'],
+  ] as const) {
+    const wish = { topic: 't', records: [draft(text)], encoders: { value: { as } } }
+    await expect(bench.ask('write', wish)).rejects.toThrow('The value does not fit.')
+  }
+  const wrong = (await rows({ decoders: { value: { as: 'long' } } }))[1]!.value
+  expect(wrong).toMatchObject({ problem: 'Such a number has 8 bytes, and this has 4.' })
+})

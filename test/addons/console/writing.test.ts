@@ -1,0 +1,79 @@
+// Records that the console writes: when some are refused, it says which are in the topic.
+import { expect, test } from 'vitest'
+import { rowOf } from '../../../src/addons/console/shown.ts'
+import { ConsoleBench, record } from './console-bench.ts'
+
+function draft(text: string, more = {}) {
+  return { key: null, value: { text }, headers: [], partition: null, timestamp: null, ...more }
+}
+
+/** The 28th is too large. */
+const THIRTY = Array.from({ length: 30 }, (_, n) => draft(n === 27 ? 'x'.repeat(2000) : `${n}`))
+const SMALL = { 'max.message.bytes': '1000' }
+
+async function valuesOf(bench: ConsoleBench, topic: string) {
+  const wish = { topic, partitions: null, place: { at: 'oldest' }, count: 1000 } as const
+  return (await bench.ask('records', wish)).rows.map(({ value }) => value!.text)
+}
+
+test('a refusal says how many records were written before it', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1, SMALL)
+  await expect(bench.ask('produce', { topic: 't', records: THIRTY })).rejects.toThrow(
+    /^27 of 30 records were written\. .*MESSAGE_TOO_LARGE/,
+  )
+  expect(await valuesOf(bench, 't')).toHaveLength(27)
+})
+
+test.each([1, 3])(
+  'of %i partitions: exactly the records that are not named are there',
+  async (partitions) => {
+    const bench = await ConsoleBench.start()
+    await bench.create('t', partitions, SMALL)
+    const { left, failure } = await bench.ask('write', { topic: 't', records: THIRTY })
+    expect(failure).toMatchObject({ index: 27, isOfRecord: true, unsure: 0 })
+    expect(left).toEqual(partitions === 1 ? [27, 28, 29] : [27])
+    const written = THIRTY.filter((_, index) => !left.includes(index))
+    expect((await valuesOf(bench, 't')).toSorted()).toEqual(
+      written.map(({ value }) => value.text).toSorted(),
+    )
+  },
+)
+
+test('the record without a key is the one that a topic with compaction refuses', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('t', 1, { 'cleanup.policy': 'compact' })
+  const key = { text: 'k' }
+  const records = [draft('a', { key }), draft('b'), draft('c', { key })]
+  expect(await bench.ask('write', { topic: 't', records })).toMatchObject({
+    left: [1, 2],
+    failure: { index: 1, error: expect.stringContaining('needs a key') },
+  })
+})
+
+test('records that each fit are written and copied, though their batch would not', async () => {
+  const bench = await ConsoleBench.start()
+  await bench.create('from', 1)
+  const values = Array.from({ length: 20 }, (_, n) => `${n}`.padEnd(400))
+  await bench.produce(
+    'from',
+    values.map((value) => record(value)),
+  )
+  await bench.create('copied', 1, SMALL)
+  const lines = await bench.lines('copyRecords', { from: 'from', to: 'copied' })
+  expect(lines.at(-1)).toEqual({ copied: 20, isDone: true })
+  expect(await valuesOf(bench, 'copied')).toEqual(values)
+  await bench.produce('from', [record('x'.repeat(2000))])
+  await expect(bench.lines('copyRecords', { from: 'from', to: 'copied' })).rejects.toThrow(
+    /^20 records were copied\. .*MESSAGE_TOO_LARGE/,
+  )
+})
+
+test('a row says that it has only the first headers', () => {
+  const row = (length: number) => {
+    const headers = Array.from({ length }, () => ({ key: 'h', value: null }))
+    const place = { partition: 0, offset: 0, timestamp: 0, producerId: -1, transaction: null }
+    return rowOf({ ...place, sequence: -1, key: null, value: null, headers })
+  }
+  expect([row(50).hasMoreHeaders, row(51).hasMoreHeaders]).toEqual([undefined, true])
+})

@@ -1,0 +1,188 @@
+// Does acts in the page of the lab as a person does: with its fields and buttons. Runs in a
+// browser.
+import type { Act, Pace } from '../../../src/addons/lab/acts.ts'
+
+const MOST_MS = 240_000
+
+export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
+export const find = (query: string) => document.querySelector<HTMLInputElement>(query)
+
+export async function until<Result>(
+  what: string,
+  look: () => Result,
+): Promise<NonNullable<Result>> {
+  const end = Date.now() + MOST_MS
+  for (;;) {
+    const found = look()
+    if (found) return found as NonNullable<Result>
+    if (Date.now() > end) throw new Error(`nothing came of it: ${what}`)
+    await pause(10)
+  }
+}
+
+export async function click(query: string) {
+  const button = await until(query, () => {
+    const found = find(query)
+    return found?.disabled === true ? null : found
+  })
+  button.click()
+  await pause(30)
+}
+
+async function type(name: string, value: string) {
+  const field = await until(`the field ${name}`, () => find(`[name="${name}"]`))
+  field.value = value
+  field.dispatchEvent(new Event(field.tagName === 'SELECT' ? 'change' : 'input', { bubbles: true }))
+  await pause(20)
+}
+
+const press = (name: string) => click(`[data-act="${name}"]`)
+const open = (name: string) => click(`[data-open="${name}"]`)
+
+export async function speedUp() {
+  while (!find('[data-act="faster"]')!.disabled) await click('[data-act="faster"]')
+}
+
+export async function setSpeed(speed: string) {
+  const now = () => Number.parseFloat(find('.speed')!.textContent!)
+  const wanted = Number.parseFloat(speed)
+  while (now() !== wanted) await press(now() < wanted ? 'faster' : 'slower')
+}
+
+export const secondsNow = () => Number.parseFloat(find('.now')!.textContent!)
+
+/** Seconds of the cluster. */
+export async function letPass(seconds: number) {
+  const end = secondsNow() + seconds
+  await until('time to pass', () => secondsNow() >= end)
+}
+
+async function write(act: Extract<Act, { readonly do: 'write' }>) {
+  await type('key', act.key ?? '')
+  if (find('[name="topic"]') !== null) await type('topic', act.topic)
+  await type('acks', act.acks)
+  if (act.value === null) await click('[name="deletes"]')
+  else await type('value', act.value)
+  if (act.transaction !== undefined) await type('transaction', act.transaction)
+  else if (find('[name="transaction"]') !== null) await type('transaction', '')
+  await press('write')
+}
+
+/** Records share a batch when they are written while the time stands still. */
+async function writeAtOnce({ more = [], ...act }: Extract<Act, { readonly do: 'write' }>) {
+  await press('play')
+  for (const value of [act.value, ...more]) await write({ ...act, value })
+  await press('play')
+}
+
+async function tick(name: string, isWanted: boolean) {
+  const box = await until(`the box ${name}`, () => find(`[name="${name}"]`))
+  if (box.checked !== isWanted) await click(`[name="${name}"]`)
+}
+
+async function flow({ everyMs, hasHotKey }: Extract<Act, { readonly do: 'flow' }>) {
+  if (everyMs === 0) return find('[data-act="stop writing"]')?.click()
+  if (find('[data-act="flow"]') !== null) await press('flow')
+  const field = await until('the steady producer', () => find('[name="every-ms"]'))
+  if (field.value !== String(everyMs)) await type('every-ms', String(everyMs))
+  await tick('hot-key', hasHotKey)
+}
+
+async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<Pace>) {
+  if (workMs !== undefined) await type('work-ms', String(workMs))
+  if (pollRecords !== undefined) await type('poll-records', String(pollRecords))
+  if (pollIntervalMs !== undefined) await type('poll-interval', String(pollIntervalMs))
+}
+
+async function consume(act: Extract<Act, { readonly do: 'consume' }>) {
+  await open('consumer')
+  await type('group', act.group)
+  await type('commits', act.commits)
+  await click('.panel summary')
+  await setPace(act)
+  await type('protocol', act.protocol ?? 'classic')
+  await type('starts-at', act.startsAt ?? 'earliest')
+  await type('isolation', act.onlyCommitted ? 'read_committed' : 'read_uncommitted')
+  await tick('aside', act.worksAside === true)
+  await press('consume')
+}
+
+async function doToGroup(act: Extract<Act, { readonly do: 'tune' | 'rewind' | 'dismiss' }>) {
+  // A lesson lets all leave, whether there is somebody or not.
+  const members = `.members:has([data-group="${act.group}"]) .client:not(.gone)`
+  if (act.do === 'dismiss' && find(members) === null) return
+  await open(`group ${act.group}`)
+  if (act.do === 'tune') await setPace(act)
+  await press(act.do)
+}
+
+/** A message is caught while it travels. */
+async function lose() {
+  await click('.message.reply[title^="Produce"]')
+  await press('lose')
+  await click('.details [data-act="close"]')
+  await press('play')
+}
+
+export async function doAct(act: Act) {
+  switch (act.do) {
+    case 'write':
+      return act.more === undefined ? write(act) : writeAtOnce(act)
+    case 'nothing':
+      return
+    case 'flow':
+      return flow(act)
+    case 'tune':
+    case 'rewind':
+    case 'dismiss':
+      return doToGroup(act)
+    case 'grow':
+      await open(`settings ${act.topic}`)
+      await type('partitions', String(act.partitions))
+      return press('grow')
+    case 'lose':
+      return lose()
+    case 'consume':
+      return consume(act)
+    case 'stream':
+      await open('stream')
+      await type('makes', act.makes)
+      await type('stream-from', act.from)
+      await type('stream-to', act.to)
+      return press('stream')
+    case 'create':
+      await open('new topic')
+      await type('topic-name', act.topic)
+      await type('partitions', String(act.partitions))
+      await type('replicas', String(act.replicas))
+      return press('create')
+    case 'set':
+      await open(`settings ${act.topic ?? '*'}`)
+      await type('setting', act.name)
+      await type('setting-value', act.value)
+      return press('set')
+    case 'cut':
+    case 'mend':
+      await open(`node ${act.from}`)
+      return press(`${act.do} ${act.from} ${act.to}`)
+    case 'power':
+    case 'stop':
+    case 'fill':
+    case 'free':
+      await open(`node ${act.node}`)
+      return press(`${act.do} ${act.node}`)
+    case 'start':
+      // A lesson starts all nodes, whichever are down.
+      if (find(`.node.down[data-node="${act.node}"]`) === null) return
+      return press(`start ${act.node}`)
+    case 'pause':
+      // A lesson pauses a node that may be paused already.
+      return find(`[data-act="pause ${act.node}"]`)?.click()
+    case 'clean':
+      return press('clean')
+    default: {
+      const { do: name, ...rest } = act
+      return press([name, ...Object.values(rest)].join(' '))
+    }
+  }
+}

@@ -1,0 +1,60 @@
+// Consumers of the lab for whom the coordinator shares out the partitions.
+import { expect, test } from 'vitest'
+import { readAct } from '../../../src/addons/lab/acts.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+
+const SETUP = { seed: 5, topics: [{ name: 'orders', partitions: 2, replicas: 3 }] }
+
+test('a member reads on what it keeps while another one joins', async () => {
+  for (const [protocol, stops] of [
+    ['classic', true],
+    ['consumer', false],
+  ]) {
+    const lab = await Lab.start(SETUP)
+    const states = new Set()
+    const pass = async (ms: number) => {
+      const end = lab.now + ms
+      while (lab.nextAt <= end) {
+        await lab.step()
+        const ann = [...lab.view.clients.values()].find(({ name }) => name === 'ann')!
+        states.add(Object.keys(ann.reads).length)
+      }
+      lab.passTo(end)
+    }
+    for (const name of ['ann', 'bob']) {
+      const about = { group: 'readers', topic: 'orders', commits: 'after', onlyCommitted: true }
+      await lab.act(readAct({ do: 'consume', name, ...about, protocol })!)
+      if (name === 'bob') states.clear()
+      await pass(6000)
+    }
+    expect(states.has(0)).toBe(stops)
+    expect(states.has(1)).toBe(true)
+  }
+})
+
+test('two consumers take a partition each, and one that is left takes both', async () => {
+  const lab = await Lab.start(SETUP)
+  const pass = async (ms: number) => {
+    const end = lab.now + ms
+    while (lab.nextAt <= end) await lab.step()
+    lab.passTo(end)
+  }
+  const consumers = () => [...lab.view.clients.values()].filter(({ kind }) => kind === 'consumer')
+  for (const name of ['ann', 'bob']) {
+    const about = { group: 'readers', topic: 'orders', commits: 'after', onlyCommitted: true }
+    await lab.act(readAct({ do: 'consume', name, ...about, protocol: 'consumer' })!)
+    await pass(6000)
+  }
+  expect(consumers().map(({ reads }) => Object.keys(reads).length)).toEqual([1, 1])
+  for (const key of ['a', 'b', 'c', 'd']) {
+    const record = { topic: 'orders', key, value: `tea ${key}`, acks: 'all', idempotent: true }
+    await lab.act(readAct({ do: 'write', ...record })!)
+  }
+  await pass(4000)
+  const seen = consumers().flatMap((each) => each.seen)
+  expect(seen.toSorted()).toEqual(['tea a', 'tea b', 'tea c', 'tea d'])
+  await lab.act({ do: 'crash', name: 'ann' })
+  await pass(8000)
+  expect(Object.keys(consumers()[1]!.reads).toSorted()).toEqual(['orders-0', 'orders-1'])
+  expect(lab.view.groups.get('readers')!.members).toEqual({ bob: ['orders-0', 'orders-1'] })
+})

@@ -1,0 +1,257 @@
+// Every lesson can be done as its text says, no step is done before somebody does it, and what a
+// step or its answer says of Kafka is so in the brokers.
+import { expect, test } from 'vitest'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import { consumersOf, homeOf, lagsOf, outcomeOf } from '../../../src/addons/lab/group-facts.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { playSteps } from '../../../src/addons/lab/script.ts'
+import { momentsOf } from '../../../src/addons/lab/story.ts'
+import type { View } from '../../../src/addons/lab/tables.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+/** `story`: the sentences of this step. */
+type Claim = (view: View, story: readonly string[]) => void
+
+/** What each consumer of a group has done, the first consumer first. */
+const seenBy = (view: View, group: string) => consumersOf(view, group).map(({ seen }) => seen)
+
+/** The leader's records by offset. */
+function logOf(view: View, partition: string) {
+  const prefix = `${view.partitions.get(partition)!.leader}/${partition}/`
+  const records = [...view.records].filter(([key]) => key.startsWith(prefix))
+  return Object.fromEntries(
+    records.map(([key, { value, marker }]) => [key.slice(prefix.length), marker ?? value]),
+  )
+}
+
+const valuesOf = (view: View, partition: string) => Object.values(logOf(view, partition))
+
+/** By lesson and step: what the text says beyond the step's checks. */
+const CLAIMS: Record<string, Record<string, Claim>> = {
+  '01-log.md': {
+    'Somebody else reads them too': (view) => {
+      expect(seenBy(view, 'billing')).toEqual([['coffee', 'tea', 'cake']])
+      expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee', 1: 'tea', 2: 'cake' })
+    },
+  },
+  '02-partitions.md': {
+    'Other keys': (view) => {
+      const logs = [0, 1, 2].map((index) => valuesOf(view, `orders-${index}`))
+      expect(logs).toEqual([['tea'], ['coffee', 'cake'], ['soup']])
+    },
+  },
+  '03-groups.md': {
+    'A third one': (view) => {
+      for (const name of ['orders-0', 'orders-1']) expect(valuesOf(view, name)).not.toEqual([])
+      expect(seenBy(view, 'readers')[0]).not.toEqual([])
+    },
+    'One of them dies': (view) => {
+      const shares = Object.values(view.groups.get('readers')!.members)
+      expect(shares.map(String).toSorted()).toEqual(['orders-0', 'orders-1'])
+    },
+    'Who keeps the group?': (view, story) => {
+      const { leader, replicas } = homeOf(view, 'readers')!
+      expect(replicas).toHaveLength(3)
+      expect(story).toContain(`Node ${leader} is the coordinator of the group readers`)
+    },
+    'The first one reads on': (view) => {
+      expect(Object.keys(view.groups.get('readers')!.members)).toHaveLength(2)
+    },
+  },
+  '04-offsets.md': {
+    'Somebody takes over': (view) => expect(seenBy(view, 'careful')).toEqual([['coffee'], ['tea']]),
+    'The other way round': (view) => {
+      expect(view.offsets.get('hasty/orders-0')).toBe(1)
+      expect(seenBy(view, 'hasty')).toEqual([[]])
+    },
+  },
+  '05-retention.md': {
+    'Who comes late': (view) => {
+      expect(logOf(view, 'orders-0')).toMatchObject({ 5: 'bread' })
+      expect(valuesOf(view, 'orders-0')).not.toContain('coffee')
+      expect(seenBy(view, 'latecomers')).toEqual([valuesOf(view, 'orders-0')])
+    },
+  },
+  '06-compaction.md': {
+    'The cleaner comes': (view) => {
+      expect(logOf(view, 'prices-0')).toEqual({ 1: '3 euros', 2: '1 euro' })
+    },
+    'What a reader gets': (view) => {
+      expect(seenBy(view, 'shops')).toEqual([['1 euro', 'a deletion', '4 euros']])
+    },
+  },
+  '07-replicas.md': {
+    'Stop a follower': (view) => {
+      expect(view.logs.get('1/orders-0')!.highWatermark).toBe(1)
+      expect(view.partitions.get('orders-0')!.inSync).toContain(3)
+      expect(holds('"tea" is on node 3', view)).toBe(false)
+    },
+    'The leader stops waiting': (view) => expect(holds('"tea" is on 2 nodes', view)).toBe(true),
+  },
+  '08-acks.md': {
+    'It comes back': (view) => expect(logOf(view, 'orders-0')).toEqual({}),
+    // The offset of the lost record is used again.
+    'Kill the leader again': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'tea' }),
+    'Ask for enough copies': (view) => expect(holds('"cake" is on 0 nodes', view)).toBe(true),
+  },
+  '09-epochs.md': {
+    'The old leader returns': (view) => expect(view.partitions.get('orders-0')!.leader).toBe(2),
+    'Without power': (view, story) => {
+      expect(story.at(-1)).toMatch(/^Node 2 had .* never reached the disk$/)
+      expect(holds('"cake" is on 2 nodes', view)).toBe(true)
+    },
+    'The others still have it': (_view, story) => expect(story.join()).not.toContain(' cuts '),
+  },
+  '10-raft.md': {
+    'Kill the controller': (_view, story) => {
+      expect(story.join()).toContain('the votes are split')
+      expect(story.join()).not.toContain('nothing can be committed')
+    },
+    'Kill the next one': (_view, story) => {
+      expect(story.at(-1)).toMatch(/1 of 3 votes: no majority, so nothing can be committed$/)
+    },
+  },
+  '11-transactions.md': {
+    'An answer gets lost': (view) => expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee' }),
+    'Another one does not': (view) => expect(seenBy(view, 'readers')).toEqual([['coffee']]),
+    'Commit it': (view) => {
+      expect(logOf(view, 'orders-0')[3]).toBe('commit')
+      expect(lagsOf(view, 'eager').get('orders-0')).toBe(1)
+    },
+    'Change your mind': (view, story) => {
+      expect(seenBy(view, 'readers')).toEqual([['coffee', 'debit', 'credit', 'tea']])
+      expect(valuesOf(view, 'orders-0')).toContain('mistake')
+      expect(story.join()).not.toContain('is committed')
+    },
+  },
+  '12-streams.md': {
+    'It dies': (view) => {
+      const [, second] = consumersOf(view, 'totals')
+      expect(second).toMatchObject({ table: { anna: '15', ben: '27' }, seen: [] })
+      expect(valuesOf(view, 'totals-0')).toEqual(['10', '20', '15', '27'])
+    },
+  },
+  '13-nothing.md': {
+    'Another one has the partition': (view) => {
+      expect(seenBy(view, 'shop')).toEqual([['cake'], [], []])
+    },
+    'A transaction is in the way': (view) => {
+      expect(seenBy(view, 'shop').flat()).not.toContain('juice')
+      expect(lagsOf(view, 'shop').get('orders-0')).toBeGreaterThanOrEqual(2)
+    },
+  },
+  '14-auto-commit.md': {
+    'Read twice': (view) => {
+      const [first, second] = seenBy(view, 'auto')
+      expect(second![0]).toBe(first!.at(-2))
+      expect(outcomeOf(view, 'auto').missed).toBe(0)
+    },
+    'Not at all': (view) => {
+      const [dead, next] = consumersOf(view, 'pool')
+      const { missed } = outcomeOf(view, 'pool')
+      expect(next!.reads['orders-0']).toBe(dead!.seen.length + missed)
+    },
+  },
+  '15-too-slow.md': {
+    'More consumers do not help': (view) => {
+      expect(view.offsets.has('slow/orders-0')).toBe(false)
+      expect(seenBy(view, 'slow').flat()).not.toContain('bread')
+      expect(consumersOf(view, 'slow').map(({ overruns }) => overruns)).not.toContain(0)
+    },
+  },
+  '16-lag.md': {
+    'A fourth consumer': (view) => {
+      const [hot, ...others] = [...lagsOf(view, 'workers').values()].toSorted((a, b) => b - a)
+      expect(hot).toBeGreaterThanOrEqual(7)
+      expect(Math.max(...others)).toBeLessThanOrEqual(1)
+    },
+  },
+  '17-more-partitions.md': {
+    'Add a partition': (view) => expect(outcomeOf(view, 'shop').overtaken).toBe(0),
+    'No way back': (view) => {
+      expect(valuesOf(view, 'orders-0')).toContain('anna 1')
+      expect(valuesOf(view, 'orders-1').join()).toContain('anna')
+      expect(holds('orders has 2 partitions', view)).toBe(true)
+    },
+  },
+}
+
+const writes = (...values: string[]) => values.map((value) => `write "${value}"`)
+
+/** By lesson: what its text says would happen next, played on behind its last step. */
+const SEQUELS: Record<
+  string,
+  { title: string; does: string[]; checks: string[]; claim?: Claim }[]
+> = {
+  '04-offsets.md': [
+    {
+      title: 'The next consumer begins behind the missed record',
+      does: ['add a consumer to hasty'],
+      checks: ['group hasty has read "cake"', 'group hasty has not read "coffee"'],
+    },
+  ],
+  '05-retention.md': [
+    {
+      title: 'Everything stays now',
+      does: ['leave all of latecomers', ...writes('a', 'b', 'c', 'd'), 'clean', ...writes('e')],
+      checks: ['"e" is replicated', '"bread" is on 3 nodes'],
+    },
+    {
+      title: 'Retention deletes the active segment too',
+      does: ['set retention.ms=1 of orders', 'clean when retention.ms of orders is 1', 'clean'],
+      checks: ['orders-0 has 0 records'],
+    },
+    {
+      title: 'auto.offset.reset counts when the log no longer has the committed offset',
+      does: ['write "late"', 'add a consumer to latecomers'],
+      checks: ['group latecomers has read "late"', 'group latecomers has not read "a"'],
+      claim: (_view, story) => {
+        expect(story).toContain(
+          'consumer-2 begins orders-0 anew: the log no longer has the committed offset',
+        )
+        expect(story.join()).not.toContain('its group has committed that')
+      },
+    },
+  ],
+  '06-compaction.md': [
+    {
+      title: 'The tombstone goes at a later cleaning',
+      does: [
+        'write "5 euros" with key cake',
+        'write "6 euros" with key cake',
+        'write "7 euros" with key soup',
+      ],
+      checks: ['"7 euros" is replicated', '"4 euros" is on 0 nodes'],
+      claim: (view) => expect(valuesOf(view, 'prices-0')).not.toContain(null),
+    },
+  ],
+  '15-too-slow.md': [
+    {
+      title: 'A longer max.poll.interval.ms helps too',
+      does: [
+        'change slow, max.poll.records=5, max.poll.interval.ms=60000',
+        'write "a", "b", "c", "d", "e" at once',
+      ],
+      checks: ['group slow has committed 11 or more of orders-0'],
+      claim: (_view, story) => expect(story.join()).not.toContain('out of its group'),
+    },
+  ],
+}
+
+test.each(lessonFiles())('%s is played to its end, and is right', async (name, text) => {
+  const { setup, steps } = readLesson(text)
+  const claims = CLAIMS[name]!
+  expect(steps.map(({ title }) => title)).toEqual(expect.arrayContaining(Object.keys(claims)))
+  const lab = await Lab.start(setup)
+  const own = steps.map((step) => ({ ...step, claim: claims[step.title] }))
+  for (const step of [...own, ...(SEQUELS[name] ?? [])]) {
+    const isDone = step.checks.every((check) => holds(check, lab.view) === true)
+    expect(isDone && step.checks.length > 0, `${step.title} before it begins`).toBe(false)
+    const story: string[] = []
+    await playSteps(lab, [step], (event) => {
+      story.push(...momentsOf(event, lab.view).map((moment) => moment.text))
+    })
+    step.claim?.(lab.view, story)
+  }
+})

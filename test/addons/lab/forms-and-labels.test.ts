@@ -1,0 +1,36 @@
+// What the page offers in the form for a consumer, and where it puts the labels under a log.
+import { expect, test } from 'vitest'
+import { suggestedGroup } from '../../../src/addons/lab/instructions.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { placeLabels } from '../../../src/addons/lab/sign-layout.ts'
+import { emptyView } from '../../../src/addons/lab/tables.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+test.each([
+  ['13-nothing.md', 'It came too late', 'shop'],
+  ['14-auto-commit.md', 'Commit by time', 'auto'],
+  ['14-auto-commit.md', 'The commit runs ahead', 'pool'],
+  ['03-groups.md', 'Another way to share', 'modern'],
+  ['14-auto-commit.md', 'What to do', 'readers'],
+])('in %s, the step "%s" offers the group %s', (file, title, group) => {
+  const { steps } = readLesson(new Map(lessonFiles()).get(file))
+  const { does } = steps.find((step) => step.title === title)
+  expect(suggestedGroup(does, emptyView())).toBe(group)
+})
+
+test('labels that would overlap get different lanes, and the last one is flipped', () => {
+  const labels = [
+    { column: 0, text: 'auto @25' },
+    { column: 1, text: 'c1' },
+    { column: 2, text: 'c2' },
+    { column: 6, text: 'c3' },
+    { column: 7, text: 'latecomers' },
+  ]
+  expect(placeLabels(labels, 8)).toEqual([
+    { lane: 0, isFlipped: false },
+    { lane: 1, isFlipped: false },
+    { lane: 0, isFlipped: false },
+    { lane: 0, isFlipped: false },
+    { lane: 1, isFlipped: true },
+  ])
+})

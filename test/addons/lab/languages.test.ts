@@ -1,0 +1,143 @@
+// The lab in other languages. Missing translations are listed and fail nothing, so that the
+// English can change by itself.
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { afterEach, describe, expect, test } from 'vitest'
+import { speak, t, translated } from '../../../src/addons/lab/language.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { readLibrary } from '../../../src/addons/lab/library.ts'
+import { readLanguage } from '../../../src/addons/lab/phrase-book.ts'
+import { translate } from '../../../src/addons/lab/translation.ts'
+import { TERMS } from '../../../src/addons/ui/terms.ts'
+import { lessonFiles, LESSONS } from './lesson-files.ts'
+import { markedSentences, sentencesIn } from './sentences.ts'
+
+const FOLDER = 'src/addons/lab/languages'
+const BOOK = `language: Deutsch
+# A comment
+{1} reads {2}
+  {2} wird von {1} gelesen
+{1} reads nothing at all
+  {1} liest gar nichts
+it is too large
+  er ist zu groß
+`
+
+afterEach(() => speak(new Map()))
+
+describe('a sentence', () => {
+  test('is English until a language is chosen, and where the language lacks it', () => {
+    expect(t`${'ann'} reads ${0}`).toBe('ann reads 0')
+    speak(readLanguage(BOOK).phrases)
+    expect(t`${'ann'} writes`).toBe('ann writes')
+    expect(translated('ann writes')).toBe('ann writes')
+  })
+
+  test('takes its values in the order of the language, and as they are', () => {
+    speak(readLanguage(BOOK).phrases)
+    expect(t`${'{2} $&'} reads ${'it is too large'}`).toBe(
+      'it is too large wird von {2} $& gelesen',
+    )
+  })
+
+  test('that was finished in English is translated later', () => {
+    speak(readLanguage(BOOK).phrases)
+    expect(translated('ann reads a-0')).toBe('a-0 wird von ann gelesen')
+    expect(translated('ann reads nothing at all')).toBe('ann liest gar nichts')
+    expect(translated('the group reads all of it')).toBe('the group reads all of it')
+    expect(translated('it is too large (TOO_LARGE)')).toBe('er ist zu groß (TOO_LARGE)')
+  })
+
+  test('is found in the source, also inside another', () => {
+    const source = "say(t`A ${is ? t`b ${f({ x })}` : `c`} d`, phrase('e'), `cut`)\n// t`no`"
+    expect(sentencesIn(source)).toEqual(['A {1} d', 'b {1}', 'e'])
+  })
+})
+
+test('the file of a language names the line that is wrong', () => {
+  expect(() => readLanguage('Write\n  Schreiben')).toThrow(/^Line 1: /)
+  expect(() => readLanguage('language: x\n  Schreiben')).toThrow(/^Line 2: .*English/)
+  expect(() => readLanguage('language: x\nNode {1}\n  Node {2}')).toThrow(/^Line 3: .*\{2\}/)
+})
+
+describe('a translated lesson', () => {
+  const ENGLISH = '# A\n## One\nFirst.\n\n    ls\n\nLast.\ndo: clean\n## Two\nSecond.\nask: Why?'
+  const lesson = readLesson(ENGLISH)
+  const [head, one, two] = translate(lesson, '# B\nenglish: x\n## C').missing.map(
+    (line) => /english: \w+/.exec(line)![0],
+  )
+  const GERMAN = `# B\n${head}\n## Zwei\n${two}\nZweiter.\nask: Warum?\n## Eins\n${one}\nErst.\n\nZuletzt.`
+
+  test('has its own words, and the commands and do: lines of the original', () => {
+    const { lesson: german, missing } = translate(lesson, GERMAN)
+    expect(missing).toEqual([])
+    expect(german).toMatchObject({
+      title: 'B',
+      steps: [
+        { title: 'Eins', text: ['Erst.', '    ls', 'Zuletzt.'], does: ['clean'] },
+        { title: 'Zwei', question: 'Warum?' },
+      ],
+    })
+  })
+
+  test('shows a step in English when that has changed since', () => {
+    const changed = translate(readLesson(ENGLISH.replace('Second', 'Other')), GERMAN)
+    expect(changed.lesson.steps.map(({ title }) => title)).toEqual(['Eins', 'Two'])
+    expect(changed.missing).toEqual([expect.stringMatching(/^## Two \(english: \w+\)$/)])
+  })
+
+  test('without marks is taken in its order, if it has as many steps', () => {
+    expect(translate(lesson, '# B\n## Eins\n## Zwei').missing).toEqual([])
+    expect(translate(lesson, '# B\n## Eins').missing).toHaveLength(2)
+  })
+
+  test('is a lesson by itself when it says what to do, or has no original', () => {
+    const names = ['a', 'a.de', 'b.de', 'a']
+    const files = [
+      ...names.map((name) => ({ name, text: ENGLISH })),
+      { name: 'a.fr', text: GERMAN },
+    ]
+    const { lessons, languages } = readLibrary({ version: '1', files })
+    expect(lessons.map(({ name }) => name)).toEqual(['a', 'a.de', 'b.de', 'a+'])
+    expect([...languages.keys()]).toEqual(['en', 'fr'])
+  })
+})
+
+describe.for(readdirSync(FOLDER))('%s', (file) => {
+  const { phrases } = readLanguage(readFileSync(`${FOLDER}/${file}`, 'utf8'))
+  const lessons = lessonFiles().map(([name, text]) => {
+    const path = `${LESSONS}/${name.replace(/md$/, file.replace(/txt$/, 'md'))}`
+    const original = readLesson(text)
+    const words = existsSync(path) ? readFileSync(path, 'utf8') : '# None\nenglish: x\n## None'
+    return { path, original, ...translate(original, words) }
+  })
+
+  test('can be read; what it lacks is listed', () => {
+    speak(phrases)
+    const checks = lessons.flatMap(({ lesson }) => lesson.steps.flatMap((step) => step.checks))
+    const sentences = [...markedSentences(), ...Object.entries(TERMS).flat()]
+    const missing = new Set([
+      ...sentences.filter((english) => !phrases.has(english)),
+      ...checks.filter((check) => translated(check) === check).map((check) => `check: ${check}`),
+      ...lessons.flatMap(({ path, missing: parts }) => parts.map((part) => `${path}: ${part}`)),
+    ])
+    if (missing.size > 0) {
+      process.stdout.write(`Appears in English (${file}):\n${[...missing].join('\n')}\n`)
+    }
+    expect(phrases.size).toBeGreaterThan(0)
+  })
+
+  test('has lessons that ask, and name values, where the English does', () => {
+    for (const { path, original, lesson } of lessons) {
+      for (const [i, step] of lesson.steps.entries()) {
+        expect(outlineOf(step), `${path}: ${step.title}`).toEqual(outlineOf(original.steps[i]))
+      }
+    }
+  })
+})
+
+function outlineOf({ text, question, answer }) {
+  const all = [...text, question, answer].join('\n')
+  const code = all.match(/`[^`]+`/g)?.filter((one) => !one.includes(' '))
+  const terms = [...all.matchAll(/\[(?:[^\]|]+\|)?([^\]]+)\]/g)].map((found) => found[1])
+  return [question !== '', answer !== '', new Set(code), new Set(terms)]
+}

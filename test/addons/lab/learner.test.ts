@@ -1,0 +1,237 @@
+// Learners slip and play around. `SEEDS=200 npx vitest run test/addons/lab/learner.test.ts` plays fresh ones.
+import { describe, expect, test } from 'vitest'
+import { fateOf } from '../../../src/addons/lab/comparison.ts'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import { actOf } from '../../../src/addons/lab/instructions.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { playSteps } from '../../../src/addons/lab/script.ts'
+import { momentsOf } from '../../../src/addons/lab/story.ts'
+import { seedsOf } from '../../support/seeds.ts'
+import { learn, Learner } from './learner.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+const LESSONS = lessonFiles().map(([, text]) => readLesson(text))
+
+// The number of lessons is odd, so each gets learners who slip and learners who do anything.
+test.each(seedsOf(1, 2))(
+  'the learner of seed %i gets to the end of a lesson',
+  { timeout: 120_000 },
+  async (seed) => {
+    await expect(learn(LESSONS[seed % LESSONS.length]!, seed)).resolves.toBeInstanceOf(Array)
+  },
+)
+
+describe('after an ordinary slip', () => {
+  const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => `write "${value}"`)
+  const eager = 'add a consumer to eager, isolation.level=read_uncommitted'
+  test.each([
+    { lesson: 2, step: 1, does: ['write "coffee"'], isDone: false },
+    { lesson: 5, step: 1, does: six, isDone: true },
+    { lesson: 11, step: 1, does: ['write "coffee"', 'write "coffee"'], isDone: false },
+    {
+      lesson: 11,
+      step: 2,
+      does: ['begin payment', 'write "debit"', 'write "credit"'],
+      isDone: false,
+    },
+    {
+      lesson: 13,
+      step: 7,
+      does: ['begin payment', 'write "debit" in payment', 'write "juice" in payment'],
+      isDone: false,
+    },
+    { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
+    { lesson: 3, step: 4, does: ['crash consumer-3', 'clean', 'clean', 'clean'], isDone: false },
+    {
+      lesson: 6,
+      step: 1,
+      does: ['write "3 euros" with key coffee', 'write "2 euros" with key coffee'],
+      isDone: false,
+    },
+    { lesson: 7, step: 2, does: ['pause node 3', 'clean', 'clean', 'write "tea"'], isDone: false },
+    { lesson: 7, step: 2, does: ['write "tea"', 'pause node 3'], isDone: false },
+    { lesson: 11, step: 4, does: ['commit payment', eager, 'clean'], isDone: false },
+    { lesson: 17, step: 4, does: ['give orders 2 partitions'], isDone: false },
+  ])('in lesson $lesson, step $step, the check is right, and the lesson goes on', async (slip) => {
+    const lesson = LESSONS[slip.lesson - 1]!
+    const learner = new Learner(lesson)
+    await learner.startAt(slip.step - 1)
+    for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
+    expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(slip.isDone)
+    for (let i = slip.step - 1; i < lesson.steps.length; i++) await learner.finish(i)
+    expect(learner.startOvers).toEqual([])
+  })
+
+  test.each([
+    {
+      lesson: 4,
+      from: 3,
+      step: 3,
+      does: [
+        'add a consumer to forgetful',
+        'clean',
+        'add a consumer to forgetful, it commits never',
+      ],
+    },
+    {
+      lesson: 8,
+      from: 7,
+      step: 8,
+      does: ['write "cake"', 'set min.insync.replicas=3 of orders', 'write "cake"'],
+    },
+    {
+      lesson: 14,
+      from: 3,
+      step: 3,
+      does: [
+        'stop writing',
+        'clean',
+        'leave all of auto',
+        'add a consumer to auto, it commits by time',
+        'crash a consumer of auto',
+      ],
+    },
+  ])('what came before does not end step $step of lesson $lesson', async (slip) => {
+    const lesson = LESSONS[slip.lesson - 1]!
+    const learner = new Learner(lesson)
+    await learner.startAt(slip.from - 1)
+    for (const line of slip.does) await learner.act(actOf(line, learner.lab.view)!, 2000)
+    expect(learner.isDone(lesson.steps[slip.step - 1]!)).toBe(false)
+  })
+})
+
+describe('in free play', () => {
+  async function play(lines: readonly string[], pauseMs = 1500) {
+    const lab = await Lab.start({
+      seed: 1,
+      topics: [{ name: 'orders', partitions: 1, replicas: 3 }],
+    })
+    const story: string[] = []
+    const hear = (event) => story.push(...momentsOf(event, lab.view).map(({ text }) => text))
+    for (const line of lines) {
+      hear(await lab.act(actOf(line, lab.view)!))
+      const end = lab.now + pauseMs
+      while (lab.nextAt <= end) hear(await lab.step())
+    }
+    const fates = [...lab.view.writes.values()].map((write) => fateOf(write, lab.view).text)
+    return { view: lab.view, story, fates }
+  }
+
+  test('a record that no disk had is lost with the power of all nodes', async () => {
+    const off = ['write "tea"', 'power node 1', 'power node 2']
+    expect((await play(off)).fates).toEqual(['acknowledged'])
+    const { story, fates } = await play([
+      ...off,
+      'power node 3',
+      'start node 1',
+      'start node 2',
+      'start node 3',
+      'clean',
+    ])
+    expect(story).toContain('Node 1 had “tea” in memory only: it never reached the disk')
+    expect(story.filter((text) => /lost|cuts/.test(text))).toEqual([
+      '“tea” was acknowledged, and is lost: no disk has it',
+    ])
+    expect(fates).toEqual(['acknowledged, and lost'])
+  })
+
+  test('a record of a node that was stopped properly is on its disk', async () => {
+    const { view } = await play([
+      'write "tea"',
+      'stop node 3',
+      'clean',
+      'clean',
+      'start node 3',
+      'power node 3',
+    ])
+    expect(view.records.get('3/orders-0/0')).toMatchObject({ value: 'tea' })
+  })
+
+  test('a consumer that works in the background polls on behind a long backlog', async () => {
+    const backlog = Array.from({ length: 110 }, (_, i) => `"${i}"`).join(', ')
+    const add =
+      'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
+    const { view, story } = await play([`write ${backlog} at once`, add, 'clean', 'clean'], 4000)
+    expect(story.join()).not.toContain('out of its group')
+    expect(holds('group pool has committed 2 records too early', view)).toBe(true)
+  })
+
+  test('a leader that is cut off takes a record, cannot replicate it, and does not fill the story', async () => {
+    const cut = ['cut 1 to 2', 'cut 1 to 3', 'clean', 'clean', 'write "tea" with acks=1']
+    const { view, story, fates } = await play(cut, 3000)
+    expect(holds('"tea" is on node 1', view)).toBe(true)
+    expect(holds('"tea" is replicated', view)).toBe(false)
+    expect(fates).toEqual(['acknowledged, and lost'])
+    expect(view.nodes.get('1')!.failedVotes).toBeGreaterThan(1)
+    expect(story.filter((text) => text.includes('the others have a controller'))).toHaveLength(1)
+  })
+
+  test('a leader that was not in sync is not said to have been', async () => {
+    const { story } = await play(
+      [
+        'create topic teas with 1 partition and 2 replicas',
+        'set unclean.leader.election.enable=true of teas',
+        'kill node 2',
+        'write "tea" to teas',
+        'clean',
+        'kill node 1',
+        'start node 2',
+        'clean',
+        'clean',
+      ],
+      3000,
+    )
+    expect(story.findLast((text) => text.includes('the leader of teas-0'))).toMatch(
+      /^No replica in sync is running, and unclean/,
+    )
+  })
+
+  test('a leader that the controller cannot reach does not give up its place by itself', async () => {
+    const { story } = await play(['cut 2 to 1', 'clean'], 4000)
+    expect(story.find((text) => text.includes('the leader of'))).toMatch(/^Node 1 was silent/)
+  })
+
+  test('a batch whose last record is compacted away is shown with its first', async () => {
+    const lab = await Lab.start(LESSONS[5]!.setup)
+    for (const key of ['a', 'b']) await lab.act(actOf(`write "${key}" with key ${key}`, lab.view)!)
+    const does = [
+      'write "new" with key b when "b" is acknowledged',
+      'write "c" with key c',
+      'write "d" with key d',
+    ]
+    const checks = ['"b" is on 0 nodes', '"a" is on 3 nodes', '"d" is on 3 nodes']
+    await playSteps(lab, [{ title: 'The cleaner comes', does, checks }], () => undefined)
+    expect(holds('"new" is on 3 nodes', lab.view)).toBe(true)
+  })
+
+  test('the story names key, transaction and topic of a write', async () => {
+    const { story } = await play([
+      'write "tea" with key anna',
+      'create topic teas',
+      'begin payment',
+      'write "debit" in payment',
+    ])
+    expect(story.filter((text) => text.startsWith('You: write'))).toEqual([
+      'You: write tea (acks=all), key anna',
+      'You: write debit (acks=all), in payment, to orders',
+    ])
+  })
+
+  test('nobody acknowledges a write with acks=0', async () => {
+    expect((await play(['write "tea" with acks=0'])).fates).toEqual(['sent, not asked'])
+  })
+
+  test('a group with members is not rewound', async () => {
+    const { story } = await play(['add a consumer to shop', 'clean', 'rewind shop'])
+    expect(story).toContain('Kafka refuses to rewind the group shop: the group still has members')
+  })
+
+  test('a slow member of the consumer protocol is thrown out, and joins again', async () => {
+    const slow = 'it needs 2000 ms, max.poll.interval.ms=1000'
+    const add = `add a consumer to shop with the consumer protocol, ${slow}`
+    const { view } = await play(['write "tea"', add, 'clean', 'clean'], 3000)
+    expect(view.work.get('shop/orders-0/0')!.times).toBeGreaterThan(1)
+    expect(view.offsets.size).toBe(0)
+  })
+})

@@ -1,0 +1,112 @@
+// A learner without a browser. In each step of a lesson it slips or plays around, takes its time,
+// and then presses *Show me*; where that does not end the step, it starts the step over. The run
+// must never die, and the story must stay readable.
+import assert from 'node:assert'
+import { below, randomOf } from '../../../base/random.ts'
+import type { Act } from '../../../src/addons/lab/acts.ts'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import type { LabEvent } from '../../../src/addons/lab/events.ts'
+import { actOf } from '../../../src/addons/lab/instructions.ts'
+import { Lab, NODES } from '../../../src/addons/lab/lab.ts'
+import type { Lesson, Step } from '../../../src/addons/lab/lesson.ts'
+import { playSteps, StepNeverDone } from '../../../src/addons/lab/script.ts'
+import { momentsOf } from '../../../src/addons/lab/story.ts'
+import { anyAct, oneOf, slipOf } from './slips.ts'
+
+/** In a page, acts come at fractions of a millisecond. */
+const PAUSES_MS = [0, 30.1, 400.7, 416.3, 2000, 2016.7, 9033.4]
+const MOST_WILD_ACTS = 6
+
+export class Learner {
+  /** Why each step that was started over could not be done, and what was done before. */
+  readonly startOvers: string[] = []
+  /** Since the cluster began. */
+  done: string[] = []
+  lab!: Lab
+  readonly #lesson: Lesson
+
+  constructor(lesson: Lesson) {
+    this.#lesson = lesson
+  }
+
+  async startAt(step: number): Promise<void> {
+    this.lab = await Lab.start(this.#lesson.setup)
+    this.done = [`start at step ${step + 1}`]
+    await playSteps(this.lab, this.#lesson.steps.slice(0, step), this.#hear)
+  }
+
+  isDone({ checks }: Step): boolean {
+    return checks.every((check) => holds(check, this.lab.view) === true)
+  }
+
+  async act(act: Act, pauseMs: number): Promise<void> {
+    const { lab } = this
+    this.done.push(`${lab.now} ${JSON.stringify(act)}`)
+    this.#hear(await lab.act(act))
+    const end = lab.now + pauseMs
+    while (lab.nextAt <= end) this.#hear(await lab.step())
+    lab.passTo(end)
+  }
+
+  /** *Show me*, unless the step is done; *Start over* where that does not help. */
+  async finish(index: number): Promise<void> {
+    const step = this.#lesson.steps[index]!
+    if (this.isDone(step)) return
+    this.done.push(`${this.lab.now} show step ${index + 1}`)
+    try {
+      await playSteps(this.lab, [step], this.#hear)
+    } catch (error) {
+      if (!(error instanceof StepNeverDone)) throw error
+      this.startOvers.push([error.message, ...this.done].join('\n  '))
+      await this.recover()
+      await this.startAt(index + 1)
+    }
+  }
+
+  /** Whatever was done to the cluster, it serves again when its nodes and links do. */
+  async recover(): Promise<void> {
+    const links = [...this.lab.view.cuts.keys()].map((link) => `mend ${link.replace('>', ' to ')}`)
+    const does = [...links, ...NODES.flatMap((id) => [`resume node ${id}`, `free node ${id}`])]
+    const step = { title: 'The cluster recovers', does, checks: [] }
+    await playSteps(this.lab, [step], this.#hear)
+    // A node may be stopping yet, or give up only now over the disk that was full.
+    for (let round = 0; round < 12; round++) {
+      const checks = ['3 nodes are running', 'there is a controller']
+      if (checks.every((check) => holds(check, this.lab.view) === true)) return
+      for (const node of NODES) await this.act({ do: 'start', node }, 2000)
+    }
+    assert.fail(`the cluster does not recover: ${JSON.stringify([...this.lab.view.nodes])}`)
+  }
+
+  readonly #hear = (event: LabEvent): void => {
+    for (const { text } of momentsOf(event, this.lab.view)) {
+      assert.doesNotMatch(text, /undefined|NaN|null|\[object|node -1/i)
+    }
+  }
+}
+
+/** Even seeds only slip; odd ones do anything. Throws with all that was done. */
+export async function learn(lesson: Lesson, seed: number): Promise<string[]> {
+  const random = randomOf(seed, 'learner')
+  const learner = new Learner(lesson)
+  const isWild = seed % 2 === 1
+  try {
+    await learner.startAt(0)
+    for (const [index, { does, checks }] of lesson.steps.entries()) {
+      if (checks.length === 0) continue
+      const count = below(random, 2) * (isWild ? 1 + below(random, MOST_WILD_ACTS) : 1)
+      for (let i = 0; i < count; i++) {
+        const { view } = learner.lab
+        const asked = does.length === 0 ? undefined : actOf(oneOf(random, does), view)
+        const act = isWild ? anyAct(view, random) : slipOf(asked ?? { do: 'nothing' }, random)
+        await learner.act(act, oneOf(random, PAUSES_MS))
+      }
+      await learner.finish(index)
+      await learner.act({ do: 'nothing' }, oneOf(random, PAUSES_MS))
+    }
+    await learner.recover()
+  } catch (cause) {
+    throw new Error([`seed ${seed}: ${String(cause)}`, ...learner.done].join('\n  '), { cause })
+  }
+  return learner.startOvers
+}

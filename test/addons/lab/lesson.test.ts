@@ -1,0 +1,125 @@
+// Lessons are text, and so is the address of a moment.
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { readAct } from '../../../src/addons/lab/acts.ts'
+import { readPlace, writePlace } from '../../../src/addons/lab/address.ts'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import { actOf } from '../../../src/addons/lab/instructions.ts'
+import { readLesson, whereShown } from '../../../src/addons/lab/lesson.ts'
+import { indexOfLesson, readLibrary } from '../../../src/addons/lab/library.ts'
+import { emptyView } from '../../../src/addons/lab/tables.ts'
+import { HEADINGS, TERMS } from '../../../src/addons/ui/terms.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+const OWN = lessonFiles()
+
+describe('a lesson', () => {
+  test.each(OWN)('%s can be read, and each of its steps can fail', (_, text) => {
+    const { steps } = readLesson(text)
+    for (const { checks } of steps.filter((step) => step.checks.length > 0)) {
+      expect(checks.every((check) => holds(check, emptyView()) === true)).toBe(false)
+    }
+  })
+
+  test.each(OWN)('%s marks only words that the glossary knows', (_, text) => {
+    const said = text.replaceAll(/^ {4}.*$/gm, '')
+    const marked = [...said.matchAll(/\[([^\]]+)\]/g)].map((match) => match[1])
+    for (const word of marked) expect(TERMS).toHaveProperty([word])
+  })
+
+  test('is found by its name, or by its number as the list of lessons writes it', () => {
+    const files = OWN.map(([file, text]) => ({ name: file.replace('.md', ''), text }))
+    const library = readLibrary({ version: '1', files })
+    const wanted = ['08-acks', '08', '8', '1', '10', '0', '99', '']
+    expect(wanted.map((name) => indexOfLesson(library, name))).toEqual([7, 7, 7, 0, 9, -1, -1, -1])
+  })
+
+  test('shows each word of the glossary at some moment', () => {
+    const lessons = OWN.map(([, text]) => readLesson(text))
+    const words = Object.keys(TERMS).filter((term) => !HEADINGS.includes(term))
+    const hidden = words.filter((term) => whereShown(lessons, term) === undefined)
+    expect(hidden).toEqual([])
+    const shown = lessons.flatMap(({ steps }) => steps.flatMap(({ shows }) => shows))
+    expect(shown.filter((term) => !Object.hasOwn(TERMS, term))).toEqual([])
+  })
+
+  test('names the line that is wrong', () => {
+    const head = '# A title\ntopic: orders\n\n## A step\n'
+    expect(() => readLesson(`${head}check: the moon is full`)).toThrow(
+      /^Line 5: .*the moon is full/,
+    )
+    expect(() => readLesson(`${head}do: wait`)).toThrow(/^Line 5: .*wait/)
+    expect(() => readLesson('# A title\ntopic: orders, many')).toThrow(/^Line 2: .*many/)
+    expect(() => readLesson('# A title')).toThrow('steps')
+  })
+
+  test('is read from a file of Windows as well', () => {
+    const text = '# A title\r\ntopic: orders, 2 partitions\r\n\r\n## A step\r\nTwo\r\nlines.\r\n'
+    const { setup, steps } = readLesson(text)
+    expect(setup.topics).toEqual([{ name: 'orders', partitions: 2, replicas: 3, settings: {} }])
+    expect(steps[0]!.text).toEqual(['Two lines.'])
+  })
+
+  test('asks before it answers', () => {
+    const [asking, plain] = readLesson(
+      '# A\n## B\nText\nask: Which?\nanswer: This.\nanswer: And that.\n## C\nanswer: no',
+    ).steps
+    expect(asking).toMatchObject({ text: ['Text'], question: 'Which?', answer: 'This. And that.' })
+    expect(plain).toMatchObject({ text: ['answer: no'], question: '', answer: '' })
+  })
+
+  test('says what to do as acts', () => {
+    const view = { partitions: new Map([['a-0', { topic: 'a', leader: 2 }]]) } as never
+    expect(actOf('write "x y" with key k and acks=1', view)).toEqual({
+      do: 'write',
+      topic: 'a',
+      key: 'k',
+      value: 'x y',
+      acks: '1',
+      idempotent: false,
+    })
+    expect(actOf('kill the leader of a-0', view)).toEqual({ do: 'kill', node: 2 })
+  })
+})
+
+test('what the manual says of lessons is understood', () => {
+  const manual = readFileSync('docs/learning.md', 'utf8')
+  const [acts, checks] = ['`do:` says', '`check:` is true'].map((head) => {
+    const block = manual.slice(manual.indexOf(head)).split('```')[1]!
+    const cells = block.trim().split(/\n| {2,}/)
+    return cells.filter((cell) => !cell.startsWith('also: '))
+  })
+  expect(acts!.length).toBeGreaterThan(20)
+  for (const line of acts!) expect(() => actOf(line, emptyView())).not.toThrow()
+  for (const line of checks!.flatMap((cell) => cell.split(', '))) {
+    expect(holds(line, emptyView()), line).toBeTypeOf('boolean')
+  }
+})
+
+describe('an address', () => {
+  const place = {
+    version: '1.2.3',
+    lesson: '08-acks',
+    step: 2,
+    time: 1234,
+    acts: [{ event: 7, at: 80.5, act: { do: 'kill', node: 1 } as const }],
+  }
+
+  test('holds a whole run', () => {
+    expect(readPlace(writePlace(place))).toEqual(place)
+  })
+
+  test('that was damaged is none', () => {
+    const text = writePlace(place)
+    expect(readPlace(text.slice(0, -9))).toBeUndefined()
+    expect(readPlace('')).toBeUndefined()
+    expect(readPlace(btoa('[1,2,3]'))).toBeUndefined()
+  })
+
+  test('brings acts, and nothing else', () => {
+    expect(readAct({ do: 'kill', node: 1, more: 'x' })).toEqual({ do: 'kill', node: 1 })
+    expect(readAct({ do: 'kill', node: 'all' })).toBeUndefined()
+    expect(readAct({ do: 'constructor' })).toBeUndefined()
+    expect(readAct(null)).toBeUndefined()
+  })
+})

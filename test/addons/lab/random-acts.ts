@@ -1,0 +1,73 @@
+// Runs of the lab in which somebody does something at random now and then.
+import { below, randomOf } from '../../../base/random.ts'
+import type { Act, Done, NodeAct } from '../../../src/addons/lab/acts.ts'
+import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+import { digestOf } from './digest.ts'
+
+const ACTS = 12
+const MOST_PAUSE_MS = 900
+const ON_NODES: NodeAct[] = ['kill', 'start', 'start', 'pause', 'resume', 'resume', 'stop', 'power']
+
+export interface RandomRun {
+  readonly setup: Setup
+  readonly acts: readonly Done[]
+  readonly until: number
+  /** Of all that happened. */
+  readonly digest: string
+}
+
+export async function playRandom(seed: number): Promise<RandomRun> {
+  const random = randomOf(seed, 'viewer')
+  const setup = {
+    seed,
+    topics: [{ name: 'orders', partitions: 1 + below(random, 2), replicas: 3 }],
+  }
+  const lab = await Lab.start(setup)
+  const events: LabEvent[] = [lab.begin()]
+  const acts: Done[] = []
+  let time = 0
+  const passTo = async (to: number) => {
+    while (lab.nextAt <= to) events.push(await lab.step())
+    lab.passTo(to)
+  }
+  for (let i = 0; i < ACTS; i++) {
+    time += below(random, MOST_PAUSE_MS)
+    await passTo(time)
+    const act = anyAct(random, i, lab)
+    const event = await lab.act(act)
+    events.push(event)
+    acts.push({ event: event.number, at: event.at, act })
+  }
+  const until = time + 3000
+  await passTo(until)
+  return { setup, acts, until, digest: digestOf(events) }
+}
+
+function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Act {
+  const node = 1 + below(random, 3)
+  const other = 1 + ((node + below(random, 2)) % 3)
+  const message = [...lab.view.messages.values()].at(-1)?.id ?? 1
+  const kind = below(random, 13)
+  if (kind < 4) {
+    const acks = (['all', '1', '0'] as const)[below(random, 3)]!
+    const key = below(random, 2) === 0 ? null : `key ${below(random, 5)}`
+    const idempotent = acks === 'all'
+    return { do: 'write', topic: 'orders', key, value: `record ${i}`, acks, idempotent }
+  }
+  if (kind < 7) return { do: ON_NODES[below(random, ON_NODES.length)]!, node }
+  if (kind < 8) return { do: below(random, 2) === 0 ? 'cut' : 'mend', from: node, to: other }
+  if (kind < 9) return { do: 'lose', message }
+  if (kind === 10) {
+    const value = String(1 + below(random, 3))
+    return { do: 'set', topic: 'orders', name: 'min.insync.replicas', value }
+  }
+  if (kind > 10) {
+    const isThere = lab.view.partitions.has('counts-0')
+    if (!isThere) return { do: 'create', topic: 'counts', partitions: 1, replicas: 3 }
+    return { do: 'stream', name: `stream-${i}`, from: 'orders', to: 'counts', makes: 'count' }
+  }
+  const name = `consumer-${i}`
+  const commits = 'after'
+  return { do: 'consume', name, group: 'readers', topic: 'orders', commits, onlyCommitted: true }
+}

@@ -1,0 +1,24 @@
+// Runs in the page of the lab: listens to its worker, so that a test knows the cluster as the `do:`
+// lines of a lesson need it.
+import type { Order, Report } from '../../../src/addons/lab/orders.ts'
+import { Book } from '../../../src/addons/lab/tables.ts'
+
+let book = new Book()
+let opened = new AbortController()
+
+export const viewNow = () => book.view
+
+Worker.prototype.postMessage = new Proxy(Worker.prototype.postMessage, {
+  apply(post, worker: Worker, words: [Order]) {
+    if (words[0].kind === 'open') {
+      opened.abort()
+      opened = new AbortController()
+      book = new Book()
+      const hear = ({ data }: MessageEvent<Report>) => {
+        for (const event of data.kind === 'played' ? data.events : []) book.learn(event.changes)
+      }
+      worker.addEventListener('message', hear, { signal: opened.signal })
+    }
+    return Reflect.apply(post, worker, words)
+  },
+})

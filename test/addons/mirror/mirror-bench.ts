@@ -1,0 +1,184 @@
+// `samsa mirror` and its source on one virtual clock, each with its own network and files.
+import assert from 'node:assert'
+import { seededRandom } from '../../../base/random.ts'
+import type { VirtualClock } from '../../../base/virtual-clock.ts'
+import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { type BrokerParts, startBrokerOn } from '../../../src/broker/broker.ts'
+import type { ArrivedRequest, Intervention } from '../../../src/broker/handlers/interceptor.ts'
+import { mirror } from '../../../src/cli/mirror/command.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
+import { memoryNetwork } from '../../../src/net/memory-network.ts'
+import type { Network } from '../../../src/net/network.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { fakeContext } from '../../cli/fake-context.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { RawLink } from '../../support/raw-link.ts'
+
+export const SMALL = [
+  'offsets.topic.num.partitions=1',
+  'transaction.state.log.num.partitions=1',
+  'log.index.size.max.bytes=4096',
+]
+
+export interface MirrorRun {
+  /** Without the times. */
+  printed(): string
+  /** The exit code, or the sentence of the failure; undefined while it runs. */
+  outcome: number | string | undefined
+  stop(): Promise<number | string | undefined>
+}
+
+export class MirrorBench {
+  readonly clock: VirtualClock
+  files: MemoryFileSystem
+  /** Of the local broker that was started last. */
+  parts: BrokerParts | undefined
+  readonly #source: () => Network
+  readonly #network: Network
+  #starts = 0
+
+  constructor(clock: VirtualClock, source: () => Network) {
+    this.clock = clock
+    this.#source = source
+    this.#network = memoryNetwork(clock)
+    this.files = this.#newFiles()
+  }
+
+  /** With one broker as the source. `intervene` sees the requests of the mirror. */
+  static async withSource(set: readonly string[] = []) {
+    const asked: string[] = []
+    const hooks: { intervene?: (request: ArrivedRequest) => Intervention | null } = {}
+    const arrived = (request: ArrivedRequest): Intervention | null => {
+      if (request.clientId !== 'samsa-mirror') return null
+      asked.push(request.api.name)
+      return hooks.intervene?.(request) ?? null
+    }
+    const source = await BrokerBench.start({ set: [...SMALL, ...set], interceptor: { arrived } })
+    const bench = new MirrorBench(source.clock, () => source.network)
+    return { bench, source, there: source.link(), asked, hooks }
+  }
+
+  /** To the local broker. */
+  link(): RawLink {
+    return new RawLink(this.clock, this.#network, {})
+  }
+
+  start(...words: string[]): MirrorRun {
+    const { clock, files: fs } = this
+    const context = fakeContext({ clock, fs, network: async () => this.#source() })
+    const from = words.includes('--from') ? [] : ['--from', 'localhost:9092']
+    const usual = [...from, '-d', '/copy', '-p', '9092', ...SMALL.flatMap((one) => ['-s', one])]
+    const run: MirrorRun = {
+      printed: () => context.printed.out.replaceAll(/^[\d:.]{12} /gm, ''),
+      outcome: undefined,
+      stop: async () => {
+        context.signal('SIGINT')
+        await this.until(() => run.outcome !== undefined)
+        return run.outcome
+      },
+    }
+    mirror(context, [...usual, ...words], (watch) => ({
+      network: this.#network,
+      startBroker: (options) =>
+        startBrokerOn(this.#seams(), options, (parts) => watch((this.parts = parts))),
+    })).then(
+      (code) => (run.outcome = code),
+      (error: Error) =>
+        (run.outcome = error instanceof StartFailure ? error.sentence : error.stack),
+    )
+    return run
+  }
+
+  /** Starts a mirror, and lets it catch up. */
+  async follow(...words: string[]): Promise<MirrorRun> {
+    const run = this.start('--refresh', '1s', ...words)
+    await this.until(() => run.printed().includes('Caught up') || run.outcome !== undefined)
+    assert.equal(run.outcome, undefined)
+    return run
+  }
+
+  async once(...words: string[]): Promise<MirrorRun> {
+    const run = this.start('--once', ...words)
+    await this.until(() => run.outcome !== undefined, 90_000)
+    return run
+  }
+
+  /** `samsa start` on the directory of the copy. */
+  async served<Result>(use: (link: RawLink) => Result): Promise<Result> {
+    const config = loadConfig({ set: [...SMALL, 'log.dirs=/copy'], port: 9092 })
+    const starting = startBrokerOn(this.#seams(), { config, log: silentLogger })
+    const broker = await this.settled(starting)
+    const result = use(this.link())
+    await this.settled(broker.stop())
+    return result
+  }
+
+  /** kill -9: the next start finds the files as they are now. */
+  async kill(run: MirrorRun): Promise<void> {
+    const left = this.#newFiles()
+    const copy = (path: string): void => {
+      if (this.files.stat(path)?.kind === 'file')
+        return writeFile(left, path, readFile(this.files, path)!)
+      left.mkdir(path)
+      for (const name of this.files.readdir(path)) copy(`${path}/${name}`)
+    }
+    copy('/copy')
+    await run.stop()
+    this.files = left
+  }
+
+  async settled<Value>(promise: Promise<Value>): Promise<Value> {
+    let isDone = false
+    const finish = (): boolean => (isDone = true)
+    promise.then(finish, finish)
+    await this.until(() => isDone)
+    return promise
+  }
+
+  async pass(ms: number): Promise<void> {
+    let isOver = false
+    this.clock.at(this.clock.monotonic() + ms, () => (isOver = true))
+    await this.until(() => isOver, ms + 1)
+  }
+
+  /** Time moves only when neither turns nor promises are left. */
+  async until(isTrue: () => boolean, mostMs = 30_000): Promise<void> {
+    const end = this.clock.monotonic() + mostMs
+    for (;;) {
+      await new Promise(setImmediate)
+      if (isTrue()) return
+      assert(this.clock.monotonic() <= end, `nothing came of it within ${mostMs} ms`)
+      if (!this.clock.runTurn()) this.clock.fireNext()
+    }
+  }
+
+  #seams() {
+    const random = seededRandom(77 + this.#starts++)
+    return { clock: this.clock, random, fs: this.files, network: this.#network }
+  }
+
+  #newFiles(): MemoryFileSystem {
+    const { clock } = this
+    return new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+  }
+}
+
+export function commit(link: RawLink, groupId: string, name: string, committedOffset: number) {
+  link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [groupId] })
+  const partitions = [{ partitionIndex: 0, committedOffset, committedMetadata: `at ${name}` }]
+  const reply = link.ask(OffsetCommit, 8, { groupId, topics: [{ name, partitions }] })
+  assert.equal(reply.topics[0]!.partitions[0]!.errorCode, 0)
+}
+
+/** As `topic offset metadata`. */
+export function committed(link: RawLink, groupId: string): string[] {
+  const { groups } = link.ask(OffsetFetch, 8, { groups: [{ groupId, topics: null }] })
+  return groups[0]!.topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ committedOffset, metadata }) => `${name} ${committedOffset} ${metadata}`),
+  )
+}

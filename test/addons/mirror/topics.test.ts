@@ -1,0 +1,308 @@
+// Topics, settings and groups of a mirror, what it asks of its source, and its command line.
+import { expect, test } from 'vitest'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
+import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
+import { DeleteGroups } from '../../../protocol/api/42-delete-groups.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import type { RawLink } from '../../support/raw-link.ts'
+import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
+import { commit, committed, MirrorBench, SMALL } from './mirror-bench.ts'
+
+/** As `name/partitions`. */
+function topicsOf(link: RawLink, withInternal = false): string[] {
+  const { topics } = link.ask(Metadata, 12, {
+    topics: null,
+    includeTopicAuthorizedOperations: false,
+  })
+  return topics
+    .filter(({ isInternal }) => withInternal || !isInternal)
+    .map(({ name, partitions }) => `${name}/${partitions.length}`)
+    .toSorted()
+}
+
+function settingsOf(bench: MirrorBench, topic: string) {
+  const settings = [...bench.parts!.metadata.image().config(2, topic)]
+  // All brokers of the bench have small indexes.
+  return Object.fromEntries(settings.filter(([name]) => name !== 'segment.index.bytes'))
+}
+
+test('it sends the source only requests that read, and leaves nothing there', async () => {
+  const { bench, source, there, asked, hooks } = await MirrorBench.withSource()
+  const bodies = new Set<string>()
+  hooks.intervene = ({ api, request }) => {
+    const { allowAutoTopicCreation, sessionEpoch } = request as Record<string, unknown>
+    if (api.name === 'Metadata') bodies.add(`creates: ${String(allowAutoTopicCreation)}`)
+    if (api.name === 'Fetch') bodies.add(`session: ${String(sessionEpoch)}`)
+    return null
+  }
+  createTopic(there, 't')
+  createTopic(there, 'short-lived')
+  append(there, 't', ['one'])
+  const run = await bench.follow('-t', 't,short-lived,absent', '-g', 'readers')
+  deleteTopic(there, 'short-lived')
+  await bench.pass(3000)
+  expect(topicsOf(there, true)).toEqual(['t/1'])
+  commit(there, 'readers', 't', 1)
+  const { offset } = source.parts!.metadata.image()
+  await bench.pass(3000)
+  await run.stop()
+  expect([...new Set(asked)].toSorted()).toEqual([
+    'ApiVersions',
+    'DescribeConfigs',
+    'Fetch',
+    'ListGroups',
+    'ListOffsets',
+    'Metadata',
+    'OffsetFetch',
+  ])
+  expect([...bodies]).toEqual(['creates: false', 'session: -1'])
+  expect(source.parts!.metadata.image().offset).toBe(offset)
+  expect(run.printed()).toContain("No topic of the source fits 'absent'")
+})
+
+test('topics that are made, grown, configured, made anew and deleted at the source', async () => {
+  const { bench, there } = await MirrorBench.withSource(['log.retention.hours=1000'])
+  const configs = { 'segment.ms': '5000000', 'leader.replication.throttled.replicas': '0:1' }
+  for (const name of ['shop.grown', 'shop.anew', 'shop.deleted', 'shop.tmp', 'shopXother']) {
+    createTopic(there, name, { configs })
+    append(there, name, ['old'])
+  }
+  const run = await bench.follow('--topic', 'shop.*', '--exclude', '*.tm?')
+  const here = bench.link()
+  expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.deleted/1', 'shop.grown/1'])
+  expect(settingsOf(bench, 'shop.grown')).toEqual({
+    'retention.ms': '3600000000',
+    'segment.ms': '5000000',
+  })
+  createTopic(there, 'shop.made', { partitions: 2 })
+  const topics = [{ name: 'shop.grown', count: 3, assignments: null }]
+  there.ask(CreatePartitions, 3, { topics, timeoutMs: 1000, validateOnly: false })
+  append(there, 'shop.grown', ['third'], 2)
+  const changes = [
+    { name: 'segment.ms', configOperation: 1, value: null },
+    { name: 'retention.ms', configOperation: 0, value: '-1' },
+  ]
+  const resources = [{ resourceType: 2, resourceName: 'shop.grown', configs: changes }]
+  there.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: false })
+  deleteTopic(there, 'shop.deleted')
+  deleteTopic(there, 'shop.anew')
+  createTopic(there, 'shop.anew')
+  append(there, 'shop.anew', ['new', 'newer'])
+  await bench.pass(3000)
+  expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.grown/3', 'shop.made/2'])
+  expect(readAll(here, 'shop.grown', 2)).toEqual(['third'])
+  expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
+  expect(settingsOf(bench, 'shop.grown')).toEqual({ 'retention.ms': '-1' })
+  deleteTopic(here, 'shop.anew')
+  await bench.pass(3000)
+  expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
+  await run.stop()
+  expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
+    'The setting leader.replication.throttled.replicas of topics is not copied',
+    'shop.deleted was deleted at the source, and so is its copy',
+    'shop.anew was made anew at the source, and is copied anew',
+  ])
+})
+
+test('records that local producers wrote between two runs stay, unless --overwrite is given', async () => {
+  const { bench, there } = await MirrorBench.withSource()
+  for (const name of ['used', 'deleted', 'unused']) {
+    createTopic(there, name)
+    append(there, name, ['one'])
+  }
+  await bench.once()
+  await bench.served((here) => {
+    createTopic(here, 'namesake')
+    for (const name of ['used', 'deleted', 'namesake']) append(here, name, ['mine'])
+  })
+  deleteTopic(there, 'deleted')
+  createTopic(there, 'namesake')
+  for (const name of ['used', 'unused', 'namesake']) append(there, name, ['two'])
+  const contents = (here: RawLink) =>
+    ['used', 'deleted', 'unused', 'namesake'].map((name) => readAll(here, name).join())
+  expect((await bench.once()).outcome).toBe('2 topics are not copied.')
+  const run = await bench.follow()
+  expect(run.printed()).toContain(
+    'used is not copied: local producers have written to it; samsa mirror --overwrite drops their records',
+  )
+  append(bench.link(), 'used', ['still mine'])
+  expect(contents(bench.link())).toEqual(['one,mine,still mine', 'one,mine', 'one,two', 'mine'])
+  await run.stop()
+  expect((await bench.once('--overwrite')).outcome).toBe(0)
+  expect(await bench.served(contents)).toEqual(['one,two', 'one,mine', 'one,two', 'two'])
+})
+
+test('committed offsets follow the source until local consumers commit in their group', async () => {
+  const { bench, there } = await MirrorBench.withSource()
+  for (const name of ['t', 'other']) createTopic(there, name)
+  append(there, 't', ['a', 'b', 'c', 'd'])
+  for (const group of ['app-1', 'app-2', 'app-3', 'foreign']) commit(there, group, 't', 1)
+  commit(there, 'app-1', 'other', 0)
+  const words = ['-t', 't', '-g', 'app-*']
+  const first = await bench.follow(...words)
+  expect(first.printed()).toMatch(/Caught up: .* 3 groups/)
+  expect(committed(bench.link(), 'app-1')).toEqual(['t 1 at t'])
+  commit(bench.link(), 'app-2', 't', 2)
+  await bench.kill(first)
+  commit(there, 'app-1', 't', 99)
+  commit(there, 'app-2', 't', 3)
+  there.ask(DeleteGroups, 2, { groupsNames: ['app-3'] })
+  const second = await bench.follow(...words)
+  const here = bench.link()
+  const { groups } = here.ask(ListGroups, 4, { statesFilter: [] })
+  expect(groups.map(({ groupId }) => groupId).toSorted()).toEqual(['app-1', 'app-2'])
+  expect([committed(here, 'app-1'), committed(here, 'app-2')]).toEqual([['t 4 at t'], ['t 2 at t']])
+  expect(second.printed()).toContain('app-2 is not copied: local consumers have committed in it')
+  await second.stop()
+  await bench.once(...words, '--overwrite')
+  expect(await bench.served((link) => committed(link, 'app-2'))).toEqual(['t 3 at t'])
+})
+
+test('a source with the versions of Kafka 1.1: no topic ids, no leader epochs, one group at a time', async () => {
+  const { bench, there, hooks } = await MirrorBench.withSource()
+  const newest = new Map([
+    [1, 7],
+    [2, 2],
+    [3, 5],
+    [9, 3],
+    [16, 1],
+    [32, 1],
+  ])
+  hooks.intervene = ({ api }) => {
+    if (api.name !== 'ApiVersions') return null
+    return {
+      reply: (reply) => {
+        const { apiKeys } = reply as { apiKeys: { apiKey: number; maxVersion: number }[] }
+        const older = apiKeys.map((one) => ({
+          ...one,
+          maxVersion: newest.get(one.apiKey) ?? one.maxVersion,
+        }))
+        return { ...(reply as object), apiKeys: older }
+      },
+    }
+  }
+  for (const name of ['a', 'b']) createTopic(there, name)
+  for (const name of ['a', 'b']) append(there, name, [`old ${name}`])
+  commit(there, 'readers', 'a', 1)
+  expect((await bench.once()).outcome).toBe(0)
+  deleteTopic(there, 'b')
+  createTopic(there, 'b')
+  for (const value of ['new', 'newer']) append(there, 'b', [value])
+  expect((await bench.once()).outcome).toBe(0)
+  await bench.served((here) => {
+    expect([readAll(here, 'a'), readAll(here, 'b')]).toEqual([['old a'], ['new', 'newer']])
+    expect(committed(here, 'readers')).toEqual(['a 1 at a'])
+  })
+})
+
+test('a topic that the user may not read is named, and one without settings is copied', async () => {
+  const { bench, there, hooks } = await MirrorBench.withSource()
+  const secret = createTopic(there, 'secret')
+  createTopic(there, 'open')
+  for (const name of ['secret', 'open']) append(there, name, ['one'])
+  const denied = { errorCode: errors.TOPIC_AUTHORIZATION_FAILED }
+  hooks.intervene = ({ api }) => ({
+    reply: (reply) => {
+      const { results, responses } = reply as {
+        results: object[]
+        responses: { topicId: string; partitions: object[] }[]
+      }
+      if (api.name === 'DescribeConfigs') {
+        return { throttleTimeMs: 0, results: results.map((one) => ({ ...one, ...denied })) }
+      }
+      if (api.name !== 'Fetch') return reply
+      const refused = responses.map(({ topicId, partitions }) => ({
+        topicId,
+        partitions: partitions.map((one) => (topicId === secret ? { ...one, ...denied } : one)),
+      }))
+      return { ...(reply as object), responses: refused }
+    },
+  })
+  const run = await bench.once()
+  expect(run.outcome).toBe('secret is not copied: the source answers TOPIC_AUTHORIZATION_FAILED.')
+  expect(run.printed()).toContain('Copied: 1 topic, 1 record')
+  expect(settingsOf(bench, 'open')).toEqual({ 'retention.ms': '-1' })
+})
+
+test('it outlasts a source that is away, and says so; a single run gives up', async () => {
+  const { bench, source, there, hooks } = await MirrorBench.withSource()
+  createTopic(there, 't')
+  const run = await bench.follow('--json')
+  await bench.settled(source.broker().stop())
+  await bench.pass(5000)
+  await source.start()
+  append(source.link(), 't', ['back'])
+  await bench.pass(4000)
+  expect(readAll(bench.link(), 't')).toEqual(['back'])
+  await run.stop()
+  expect(
+    run
+      .printed()
+      .trim()
+      .split('\n')
+      .map((line): unknown => JSON.parse(line)),
+  ).toMatchObject([
+    { message: 'Ready', address: 'localhost:9092', dataDirectory: '/copy' },
+    { message: 'Caught up', topics: 1, partitions: 1, records: 0, lag: 0 },
+    { level: 'warn', message: expect.stringContaining('The mirror waits: ') },
+    { message: 'The mirror goes on' },
+    { message: 'Stopped', records: 1 },
+  ])
+  hooks.intervene = ({ api }) => (api.name === 'Fetch' ? { refuse: 'hang' } : null)
+  expect((await bench.once()).outcome).toMatch(/^Nothing was copied for a minute: t-0: /)
+})
+
+test('a directory of another cluster or of a broker, and wrong options, are refused', async () => {
+  const { bench } = await MirrorBench.withSource()
+  const refusal = async (...words: string[]) => (await bench.once(...words)).outcome
+  expect(await refusal('--from', 'localhost:1')).toBe(
+    'No broker answers at localhost:1: check the address in --from.',
+  )
+  expect(await refusal('--from', 'a b')).toBe("--from is 'a b': allowed is HOST:PORT.")
+  expect(await refusal('--max-size', '100')).toMatch(
+    /^--max-size is '100': allowed is a number with/,
+  )
+  expect(await refusal('--topic', '^a.+')).toMatch(/^--topic is '\^a.\+': allowed is the name/)
+  expect(await refusal('--memory')).toMatch('--memory and --once exclude each other')
+  await bench.served((here) => createTopic(here, 'mine'))
+  expect(await refusal()).toBe('/copy has topics and is no mirror: choose another --data-dir.')
+  expect(await refusal('-d', '/second')).toBe(0)
+  const other = await BrokerBench.start({ seed: 5 })
+  const second = new MirrorBench(other.clock, () => other.network)
+  second.files = bench.files
+  expect((await second.once('-d', '/second')).outcome).toMatch(
+    /^\/second is a copy of the cluster \S+, and localhost:9092 is of \S+: choose another/,
+  )
+})
+
+test.each([
+  ['records', '1h', 'ListGroups'],
+  ['groups', '1s', 'ListOffsets'],
+])(
+  'another cluster at the address of the source takes no %s from the copy',
+  async (_, refresh, slow) => {
+    const { bench, source, there, hooks } = await MirrorBench.withSource()
+    createTopic(there, 't')
+    append(there, 't', ['a', 'b'])
+    commit(there, 'g', 't', 1)
+    const run = await bench.follow('--refresh', refresh)
+    await bench.settled(source.broker().stop())
+    // The question for all topics, by which the mirror would notice, is the last to be answered.
+    hooks.intervene = ({ api, request }) => {
+      const isOfAll = api.name === 'Metadata' && (request as { topics: unknown }).topics === null
+      return isOfAll || api.name === slow ? { refuse: 'hang' } : null
+    }
+    await source.start([...SMALL, 'log.dirs=/other'])
+    createTopic(source.link(), 't')
+    await bench.pass(4000)
+    await run.stop()
+    const kept = await bench.served((here) => [readAll(here, 't'), committed(here, 'g')])
+    expect(kept).toEqual([['a', 'b'], ['t 1 at t']])
+    expect(run.outcome).toMatch(
+      /^The cluster \S+ answers in the place of the source, \S+ The copy stays/,
+    )
+  },
+)

@@ -1,0 +1,227 @@
+import { expect, test } from 'vitest'
+import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
+import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
+import type { Listening } from '../../../src/net/network.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
+import { FakeMqttBroker } from './fake-mqtt-broker.ts'
+
+const MQTT_PORT = 1883
+
+async function start(
+  routes: readonly string[],
+  prepare: (mqtt: FakeMqttBroker, bench: BrokerBench) => unknown = () => {},
+) {
+  const bench = await BrokerBench.start()
+  const { clock, network } = bench
+  const mqtt = await FakeMqttBroker.start(clock, network, MQTT_PORT)
+  await prepare(mqtt, bench)
+  const said: string[] = []
+  const failures: string[] = []
+  const address = { host: 'localhost', port: MQTT_PORT }
+  const bridge = startBridge({
+    network,
+    clock,
+    bootstrap: [{ host: 'localhost', port: 9092 }],
+    routes: routes.map((route) => parseRoute(route, '--route')),
+    deadLetterTopic: 'dead',
+    say: (_level, message) => said.push(message),
+    mqtt: { network, address, clientId: 'bridge', username: 'ann', password: 'secret' },
+    failed: (sentence) => failures.push(sentence),
+  })
+  const texts = async (topic: string) =>
+    (await passing(bench, recordsOf(await clientOf(bench), topic))).map(
+      ({ key, value, headers }) => ({
+        key: String(key),
+        value: String(value),
+        headers: headers.map((header) => `${header.key}=${String(header.value)}`),
+      }),
+    )
+  return { bench, mqtt, bridge, said, failures, texts }
+}
+
+test('messages become records by their routes and are acknowledged then', async () => {
+  const { bench, mqtt, bridge, texts } = await start(['cars/+/obd => obd key={1}'])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  expect(mqtt.received[0]).toMatchObject({ clientId: 'bridge', clean: false, username: 'ann' })
+  for (let i = 0; i < 500; i++) mqtt.publish(`cars/v${i % 3}/obd`, `${i}`)
+  expect(mqtt.waiting).toHaveLength(500)
+  await until(bench, () => mqtt.waiting.length === 0)
+  const records = await texts('obd')
+  expect(records).toHaveLength(500)
+  for (const car of ['v0', 'v1', 'v2']) {
+    const mine = records.filter(({ key }) => key === car).map(({ value }) => Number(value))
+    expect(mine).toEqual(mine.toSorted((a, b) => a - b))
+  }
+  expect(records[0]!.headers).toEqual([`mqtt.topic=cars/${records[0]!.key}/obd`])
+  expect(bridge.traffic()).toEqual({ received: 500, delivered: 500, refused: 0, waiting: 0 })
+  await passing(bench, bridge.stop())
+  expect(mqtt.received.at(-1)!.cmd).toBe('disconnect')
+})
+
+test('what a route cannot read is a dead letter with the reason', async () => {
+  const { bench, mqtt, bridge, texts, said } = await start(['j/# => t.{1} value=$.a.b'])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  mqtt.publish('j/x', '{"a":{"b":"text"}}')
+  mqtt.publish('j/x', '{"a":{"b":[1,null]}}')
+  mqtt.publish('j/x', '{"a":{}}')
+  mqtt.publish('j/x', 'text')
+  mqtt.publish('j/ä', '{"a":{"b":1}}')
+  await until(bench, () => mqtt.waiting.length === 0)
+  expect((await texts('t.x')).map(({ value }) => value)).toEqual(['text', '[1,null]'])
+  const dead = await texts('dead')
+  expect(dead.map(({ value }) => value).toSorted()).toEqual(['text', '{"a":{"b":1}}', '{"a":{}}'])
+  const reasons = dead.flatMap(({ headers }) =>
+    headers.filter((header) => header.startsWith('mqtt.error')),
+  )
+  expect(reasons.toSorted()).toEqual([
+    "mqtt.error='t.ä' is no name of a Kafka topic",
+    'mqtt.error=the payload has no field $.a.b',
+    expect.stringContaining('mqtt.error=the payload is not JSON'),
+  ])
+  expect(bridge.traffic()).toMatchObject({ delivered: 2, refused: 3, waiting: 0 })
+  expect(said).toContain('j/x goes to dead: the payload has no field $.a.b')
+})
+
+test('the key of a record can be a field of the payload', async () => {
+  const { bench, mqtt, texts } = await start([
+    'sma => readings key=$.meter.name',
+    'v => v key=$.id value=$.x',
+  ])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  const reading = '{"meter":{"name":"90296857"},"time":1}'
+  mqtt.publish('sma', reading)
+  mqtt.publish('sma', '{"time":2}')
+  mqtt.publish('v', '{"id":7,"x":"text"}')
+  await until(bench, () => mqtt.waiting.length === 0)
+  expect(await texts('readings')).toMatchObject([{ key: '90296857', value: reading }])
+  expect(await texts('v')).toMatchObject([{ key: '7', value: 'text' }])
+  expect(await texts('dead')).toMatchObject([
+    { key: 'sma', headers: ['mqtt.topic=sma', 'mqtt.error=the payload has no field $.meter'] },
+  ])
+})
+
+/** Accepts connections on the port of Kafka, and never answers. */
+async function mute(bench: BrokerBench) {
+  await bench.stop()
+  const nothing = () => undefined
+  const events = { bytes: nothing, drained: nothing, ended: nothing, closed: nothing }
+  return bench.network.listen({ host: 'localhost', port: 9092 }, () => events)
+}
+
+test('a number is the key of its own digits', async () => {
+  const { bench, mqtt, texts } = await start(['v => v key=$.id value=$.x'])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  const ids = ['9007199254740993001', '9007199254740993002', '21.0', '21']
+  for (const id of ids) mqtt.publish('v', `{"id": ${id}, "x": ${id}}`)
+  await until(bench, () => mqtt.waiting.length === 0)
+  const records = await texts('v')
+  expect(records.map(({ key }) => key).toSorted()).toEqual(ids.toSorted())
+  expect(records.every(({ key, value }) => key === value)).toBe(true)
+})
+
+test.each([
+  ['refuses connections', (bench: BrokerBench) => bench.stop().then(() => undefined)],
+  ['is silent', mute],
+])('a stop while Kafka %s is the end: nothing connects later', async (_what, away) => {
+  let listening: Listening | undefined
+  const { bench, mqtt, bridge } = await start(['a => t'], async (_mqtt, broker) => {
+    listening = await away(broker)
+  })
+  bench.advance(3000)
+  const begun = bench.clock.monotonic()
+  await passing(bench, bridge.stop())
+  expect(bench.clock.monotonic() - begun).toBeLessThan(100)
+  await listening?.close()
+  await bench.start()
+  await passing(bench, (await clientOf(bench)).sleep(10_000))
+  expect(mqtt.received).toEqual([])
+})
+
+test('after a lost connection what was not acknowledged comes again, in order', async () => {
+  const { bench, mqtt, bridge, texts, said } = await start(['a/+ => t'])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  for (let i = 0; i < 300; i++) {
+    mqtt.publish('a/b', `${i}`)
+    if (i % 100 === 50) {
+      await until(bench, () => bridge.traffic().received > i - 10)
+      mqtt.cut()
+    }
+  }
+  await until(bench, () => mqtt.waiting.length === 0)
+  const values = (await texts('t')).map(({ value }) => Number(value))
+  const once = [...new Set(values)]
+  expect(once).toEqual(Array.from({ length: 300 }, (_, i) => i))
+  // One subscription: another would bring all retained messages again.
+  expect(mqtt.subscriptions()).toEqual(['a/+'])
+  expect(said.filter((line) => line.startsWith('No MQTT broker'))).toHaveLength(3)
+})
+
+test('routes inside others are not subscribed to, and those that cross are named', async () => {
+  const { bench, mqtt, said } = await start(['a/b => x', 'a/+ => y', '+/c => z'])
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  expect(mqtt.subscriptions()).toEqual(['a/+', '+/c'])
+  expect(said).toContain('Messages that match both a/+ and +/c may come twice from the MQTT broker')
+})
+
+test('subscriptions of earlier routes end, which the session at the broker still has', async () => {
+  const { bench, mqtt, texts } = await start(['sensors/+ => sensors'], (broker) => {
+    broker.subscribed.add('#').add('sensors/old/+')
+  })
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  for (const topic of ['other/1', 'sensors/old/2', 'sensors/3', 'other/4']) {
+    mqtt.publish(topic, topic)
+    await until(bench, () => mqtt.waiting.length === 0)
+    await passing(bench, (await clientOf(bench)).sleep(100))
+  }
+  expect([...mqtt.subscribed]).toEqual(['sensors/+'])
+  expect((await texts('dead')).map(({ value }) => value)).toEqual(['other/1', 'sensors/old/2'])
+  expect((await texts('sensors')).map(({ value }) => value)).toEqual(['sensors/3'])
+  const sizes = mqtt.received.flatMap((packet) =>
+    packet.cmd === 'unsubscribe' ? [packet.unsubscriptions.length] : [],
+  )
+  expect(Math.max(...sizes)).toBe(8)
+})
+
+test.each([
+  [5, 1, 'refuses the connection: this client is not allowed to connect.'],
+  [0, 128, 'refuses the subscription to a.'],
+])('return code %i, granted %i: the bridge ends and says why', async (code, granted, why) => {
+  const { bench, failures } = await start(['a => t'], (mqtt) => {
+    mqtt.returnCode = code
+    mqtt.granted = granted
+  })
+  await until(bench, () => failures.length > 0)
+  expect(failures).toEqual([`The MQTT broker at localhost:1883 ${why}`])
+})
+
+test('connections that keep ending at once are made slowly, and the client id is named', async () => {
+  const { bench, mqtt, said } = await start(['a => b'])
+  const connections = () => said.filter((line) => line.startsWith('Connected')).length
+  const began = bench.clock.monotonic()
+  for (let count = 1; count <= 7; count++) {
+    await until(bench, () => connections() === count)
+    mqtt.cut()
+  }
+  expect(bench.clock.monotonic() - began).toBeGreaterThan(10_000)
+  expect(said.join('\n')).toContain('another client may have the id bridge too')
+})
+
+test('warns about a likely typo in a route', async () => {
+  const { said } = await start(['a/* => c', 'b/+ => c'])
+  expect(said.filter((line) => line.startsWith('Route'))).toEqual([
+    "Route 'a/* => c': '*' is matched literally. The MQTT wildcards are + for one level and # for the rest",
+  ])
+})
+
+test('a live retained message gets the header mqtt.retain in MQTT 5', async () => {
+  const { bench, mqtt, texts } = await start(['a => t'], (broker) => (broker.five = 'speaks'))
+  await until(bench, () => mqtt.subscriptions().length > 0)
+  mqtt.publish('a', 'passing')
+  mqtt.publish('a', 'kept', {}, true)
+  await until(bench, () => mqtt.waiting.length === 0)
+  expect((await texts('t')).map(({ headers }) => headers)).toEqual([
+    ['mqtt.topic=a'],
+    ['mqtt.topic=a', 'mqtt.retain=1'],
+  ])
+})

@@ -1,0 +1,322 @@
+// Records of Kafka to the devices on our own port, also to those that sleep over a restart.
+import { describe, expect, test } from 'vitest'
+import { below, seededRandom } from '../../../base/random.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
+import { createTopics, deleteTopics, growTopics } from '../../../src/client/admin.ts'
+import { produce, TransactionalProducer } from '../../../src/client/index.ts'
+import { MAX_QUEUED_BYTES } from '../../../src/addons/mqtt/limits.ts'
+import { passing, until } from '../../support/broker-client.ts'
+import { recordsFrom, start } from './own-port.ts'
+
+const ROUTES = ['d/{key}/cmd <= commands', 'd/+/ack => answers key={1}']
+const KEPT = { clean: false }
+const numbers = (count, from = 0) => Array.from({ length: count }, (_, i) => from + i)
+const payloads = ({ messages }) => messages.map((message) => message.split(' ')[1])
+
+/** The device `a` has subscribed to its commands and gone to sleep. */
+async function startAsleep(routes = ROUTES) {
+  const on = await start(routes)
+  await on.write('commands', ['a before'])
+  const wake = (clientId = 'a') => on.device().connect(clientId, KEPT)
+  const sleep = async (device) => {
+    device.link.send({ cmd: 'disconnect' })
+    await until(on.bench, () => device.isClosed)
+  }
+  const first = await wake()
+  await first.subscribe('d/a/cmd')
+  await sleep(first)
+  return { ...on, wake, sleep }
+}
+
+test('a record appears under the topic of its route, and comes in no second time', async () => {
+  const { device, write, pass, port, said } = await start([...ROUTES, '# => all'])
+  const [a, wide] = [await device().connect('a'), await device().connect('wide')]
+  await a.subscribe('d/a/cmd')
+  await wide.subscribe('#')
+  await write('commands', ['a open', 'b close', ' nobody'])
+  await pass(2000)
+  expect(a.messages).toEqual(['d/a/cmd open'])
+  expect(wide.messages).toEqual(['d/a/cmd open', 'd/b/cmd close', 'kafka/commands nobody'])
+  expect(port.traffic().received).toBe(0)
+  expect(said.join()).toContain('passes over a record: the record has no key')
+})
+
+test('a topic that is routed both ways gives a message once', async () => {
+  const { device, pass } = await start([ROUTES[0]!, '+/+/cmd => commands key={2}'])
+  const a = await device().connect('a')
+  await a.subscribe('#')
+  a.publish('d/a/cmd', '1')
+  a.publish('app/a/cmd', '2')
+  await pass(2000)
+  expect(a.messages).toEqual(['d/a/cmd 1', 'app/a/cmd 2', 'd/a/cmd 2'])
+})
+
+test('a header that is no MQTT topic is not sent as one', async () => {
+  const { device, write, pass } = await start(['# => all'])
+  await write('all', ['k before'])
+  const wide = await device().connect('wide')
+  await wide.subscribe('#')
+  for (const name of ['a/+', 'a\0', 'x'.repeat(70_000), 'fine']) {
+    await write('all', ['k v'], { 'mqtt.topic': name })
+  }
+  await pass(1000)
+  expect(wide.messages).toEqual(['kafka/all v', 'kafka/all v', 'kafka/all v', 'fine v'])
+})
+
+test('a command of a transaction comes with its commit, or never', async () => {
+  const { bench, client, device, wake, pass, port, restart } = await startAsleep()
+  const awake = await device().connect('awake')
+  await awake.subscribe('d/a/cmd')
+  const producer = await passing(
+    bench,
+    TransactionalProducer.open({ client, transactionalId: 'shop' }),
+  )
+  for (const value of ['first', 'aborted', 'committed']) {
+    const [record] = recordsFrom([`a ${value}`])
+    await passing(
+      bench,
+      new Promise((resolve) => producer.send('commands', { ...record!, timestamp: 1 }, resolve)),
+    )
+    await pass(300)
+    await passing(bench, value === 'aborted' ? producer.abort() : producer.commit())
+  }
+  await pass(1000)
+  expect(payloads(awake)).toEqual(['first', 'committed'])
+  await restart(port)
+  const a = await wake()
+  await pass(1000)
+  expect(payloads(a)).toEqual(['first', 'committed'])
+})
+
+test('a route with retain keeps the last record of each key, and a null value ends it', async () => {
+  const { device, write, pass, port, restart } = await start(
+    ['d/{key}/config <= configs retain'],
+    (bench, client) => passing(bench, produce(client, 'configs', recordsFrom(['a 1', 'b 1']))),
+  )
+  const retained = async () => {
+    await pass(1500)
+    const reader = await device().connect('reader')
+    await reader.subscribe('d/#')
+    await pass(500)
+    return reader.messages
+  }
+  expect(await retained()).toEqual(['d/a/config 1', 'd/b/config 1'])
+  await restart(port, 'kill', () => write('configs', ['a 2', 'a 3', 'b', 'c 1']))
+  expect(await retained()).toEqual(['d/a/config 3', 'd/c/config 1'])
+})
+
+describe('a device that sleeps', () => {
+  test.each(['stop', 'kill'] as const)('gets its commands after a %s, each once', async (how) => {
+    const { write, wake, sleep, pass, port, restart, device } = await startAsleep()
+    await write('commands', ['a 1', 'b 1', 'a 2'])
+    await pass(1500)
+    const second = await restart(port, how, () => write('commands', ['a 3']))
+    const stranger = await device().connect('stranger')
+    await stranger.subscribe('d/#')
+    const a = await wake()
+    expect(a.received[0]).toMatchObject({ sessionPresent: true })
+    await write('commands', ['a 4'])
+    await pass(1500)
+    expect([payloads(a), payloads(stranger)]).toEqual([['1', '2', '3', '4'], ['4']])
+    await sleep(a)
+    await restart(second, how)
+    const again = await wake()
+    await pass(1500)
+    expect(again.messages).toEqual([])
+  })
+
+  test('gets more commands than wait in memory, in their order', async () => {
+    const { bench, write, wake, pass } = await startAsleep()
+    const commands = (from) => numbers(1500, from).map((i) => `a ${i}`)
+    await write('commands', commands(0))
+    await pass(500)
+    const a = await wake()
+    await write('commands', commands(1500))
+    await until(bench, () => a.messages.length >= 3000)
+    expect(payloads(a).map(Number)).toEqual(numbers(3000))
+  })
+
+  test('has large commands wait in Kafka, not in memory', async () => {
+    const { bench, client, write, wake, pass } = await startAsleep()
+    for (const number of numbers(12)) await write('commands', [`a ${number}`.padEnd(900_000, '.')])
+    await pass(500)
+    // What is in memory is all that it can get then.
+    const topics = [{ name: 'commands', partitions: [{ partitionIndex: 0, offset: 13 }] }]
+    await passing(bench, client.send(DeleteRecords, { topics, timeoutMs: 1000 }))
+    const a = await wake()
+    await pass(1000)
+    expect(a.messages).toHaveLength(Math.ceil(MAX_QUEUED_BYTES / 900_000))
+  })
+
+  test('gets nothing old for a filter that it adds while it catches up', async () => {
+    const { write, device, pass, port, restart, wake } = await startAsleep()
+    await write('commands', ['a 1', 'b old'])
+    await pass(1500)
+    const deaf = device()
+    deaf.acknowledges = false
+    await (await deaf.connect('a', KEPT)).subscribe('d/b/cmd')
+    await write('commands', ['b new'])
+    await restart(port, 'kill')
+    const a = await wake()
+    await pass(1500)
+    expect(payloads(a)).toEqual(['1', 'new'])
+  })
+
+  test('gets the commands of a topic that was made anew, and of new partitions', async () => {
+    const { bench, client, write, wake, pass, port, restart } = await startAsleep()
+    await write('commands', ['a deleted', 'a deleted'])
+    await pass(1500)
+    await restart(port, 'stop', async () => {
+      await passing(bench, deleteTopics(client, ['commands']))
+      await passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 1 }]))
+      client.forget('commands')
+      await write('commands', ['a 1', 'a 2', 'a 3', 'a 4'])
+    })
+    const a = await wake()
+    await pass(1500)
+    await passing(bench, growTopics(client, ['commands'], 2))
+    client.forget('commands')
+    const [record] = recordsFrom(['a 5'])
+    await passing(bench, produce(client, 'commands', [{ ...record!, partition: 1 }]))
+    await pass(2500)
+    expect(payloads(a)).toEqual(['1', '2', '3', '4', '5'])
+  })
+
+  test('is owed nothing by the offsets of a topic that was deleted while it slept', async () => {
+    const { bench, client, write, wake, pass, port, restart } = await startAsleep()
+    await write('commands', ['b 1', 'b 2', 'b 3', 'a deleted'])
+    await pass(1500)
+    await passing(bench, deleteTopics(client, ['commands']))
+    await passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }]))
+    client.forget('commands')
+    await pass(2500)
+    await restart(port, 'kill', () => write('commands', ['a 1', 'a 2']))
+    await pass(1500)
+    const a = await wake()
+    await pass(1500)
+    expect(payloads(a)).toEqual(['1', '2'])
+  })
+
+  test('needs no reading of its own after a restart: one at the start serves all', async () => {
+    const { bench, write, wake, pass, port, restart } = await startAsleep()
+    await write('commands', ['a 1', 'a 2'])
+    await pass(500)
+    await restart(port)
+    await pass(1000)
+    await bench.stop()
+    const a = await wake()
+    await pass(100)
+    expect(payloads(a)).toEqual(['1', '2'])
+  })
+
+  test('goes on behind what retention has deleted, and the log says so', async () => {
+    const { bench, write, wake, pass, port, restart, said } = await startAsleep()
+    await write('commands', ['a 1', 'a 2', 'a 3'])
+    await pass(500)
+    const topics = [{ name: 'commands', partitions: [{ partitionIndex: 0, offset: 3 }] }]
+    await restart(port, 'stop', async () =>
+      bench.link().ask(DeleteRecords, 2, { topics, timeoutMs: 1000 }),
+    )
+    const a = await wake()
+    await pass(1500)
+    expect(payloads(a)).toEqual(['3'])
+    expect(said).toContain(
+      'Offsets 1 to 2 of commands-0 were deleted before a subscriber had got them',
+    )
+  })
+})
+
+test('what a client has ended does not come back with a restart', async () => {
+  const { device, wake, write, pass, port, restart } = await startAsleep()
+  const b = await wake('b')
+  await b.subscribe('d/b/cmd')
+  await device().connect('a')
+  b.link.send({ cmd: 'unsubscribe', messageId: 9, unsubscriptions: ['d/b/cmd'] })
+  await b.packet('unsuback')
+  await restart(port, 'kill', () => write('commands', ['a 1', 'b 1']))
+  const woken = [await wake('a'), await wake('b')]
+  await pass(1500)
+  expect(woken.map(({ received }) => received)).toMatchObject([
+    [{ sessionPresent: false }],
+    [{ sessionPresent: true }],
+  ])
+})
+
+test('sessions outlast foreign records in their topic, and its deletion', async () => {
+  const { bench, client, wake, write, pass, port, restart, said } = await startAsleep()
+  const foreign = ['1/session/x {"user":1}', '1/topic/y [', '2/session/a']
+  const second = await restart(port, 'stop', () => write('__mqtt_sessions', foreign))
+  expect(said).toContain('The record of session/x cannot be read, and is dropped')
+  await passing(bench, deleteTopics(client, ['__mqtt_sessions']))
+  await write('commands', ['a 1'])
+  await pass(4000)
+  expect(said).toContain('__mqtt_sessions was deleted, and is written anew')
+  await restart(second, 'kill')
+  const a = await wake()
+  await pass(1500)
+  expect(payloads(a)).toEqual(['1'])
+})
+
+test.each([2, 3])('kills and naps at random lose nothing and keep the order, %i', async (seed) => {
+  const random = seededRandom(seed)
+  const on = await start(ROUTES, (bench, client) =>
+    passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }])),
+  )
+  const names = ['a', 'b', 'c']
+  const connections = new Map<string, ReturnType<typeof on.device>[]>(names.map((n) => [n, []]))
+  const wake = async (name) => {
+    const device = on.device()
+    connections.get(name)!.push(device)
+    device.acknowledges = below(random, 3) > 0
+    return device.connect(name, KEPT)
+  }
+  for (const name of names) await (await wake(name)).subscribe(`d/${name}/cmd`)
+  const written = new Map(names.map((name) => [name, 0]))
+  let { port } = on
+  for (let step = 0; step < 30; step++) {
+    const name = names[below(random, 3)]!
+    const count = below(random, 8) === 0 ? 1200 : 1 + below(random, 5)
+    await on.write(
+      'commands',
+      numbers(count, written.get(name)).map((i) => `${name} ${i}`),
+    )
+    written.set(name, written.get(name)! + count)
+    const choice = below(random, 6)
+    if (choice === 0) port = await on.restart(port, 'kill')
+    else if (choice < 3) await wake(name)
+    else if (choice === 3) connections.get(name)!.at(-1)!.link.destroy(null)
+    await on.pass(below(random, 700))
+  }
+  for (const name of names) (await wake(name)).acknowledgeAll()
+  await on.pass(3000)
+  for (const name of names) {
+    const once = new Set(connections.get(name)!.flatMap((device) => payloads(device).map(Number)))
+    expect([...once]).toEqual(numbers(written.get(name)))
+  }
+})
+
+test('retained messages outlast the deletion of their topic, in a compacted one', async () => {
+  const { bench, client, port, said, device, restart } = await start(['# => all'])
+  const one = await device().connect('one')
+  one.publish('a', 'old', 1, true)
+  await until(bench, () => one.acknowledged().length === 1)
+  await passing(bench, deleteTopics(client, ['mqtt-retained']))
+  one.publish('b', 'new', 1, true)
+  await until(bench, () => one.acknowledged().length === 2)
+  expect(said).toContain('mqtt-retained was deleted, and is written anew')
+  await restart(port)
+  const other = await device().connect('other')
+  await other.subscribe('+')
+  await until(bench, () => other.messages.length === 2)
+  expect(other.messages.toSorted()).toEqual(['a old', 'b new'])
+})
+
+test('the log says that a client does not speak MQTT', async () => {
+  const { bench, said, device } = await start()
+  const one = device()
+  one.link.sendBytes(Buffer.of(0, 0, 0, 20))
+  await until(bench, () => one.isClosed && said.length > 0)
+  expect(said[0]).toMatch(
+    /^A client \(.*\) was disconnected: its first bytes are no CONNECT of MQTT/,
+  )
+})

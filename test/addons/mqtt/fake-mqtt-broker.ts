@@ -1,0 +1,141 @@
+// An MQTT broker of a few lines for one client: it keeps what is not acknowledged, and sends it again
+// when the client comes back, as a broker does for a session that it keeps.
+import type { Clock } from '../../../base/clock.ts'
+import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
+import type { Packet } from '../../../src/addons/mqtt/packets.ts'
+import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
+import type { Network } from '../../../src/net/network.ts'
+import { format } from './test-device.ts'
+
+export class FakeMqttBroker {
+  readonly received: Packet[] = []
+  /** Filters of the session, which outlast its connections. */
+  readonly subscribed = new Set<string>()
+  /** What it does with a CONNECT of MQTT 5. */
+  five: 'refuses' | 'closes' | 'speaks' = 'refuses'
+  /** Of its CONNACK in MQTT 5. */
+  properties = {}
+  /** The reason code for a message of the client. */
+  reasonOf = (_payload: string): number => 0
+  /** It closes the connection for a message, and says nothing. */
+  hangsUpAt = (_payload: string): boolean => false
+  /** So many more connections are closed without an answer. */
+  silences = 0
+  /** The protocol level of each CONNECT. */
+  readonly levels: number[] = []
+  returnCode = 0
+  granted = 1
+  /** What the client has published: topic and payload. */
+  readonly published: string[] = []
+  /** So many more of its messages are acknowledged. */
+  acknowledges = Infinity
+  /** Messages without an acknowledgement, in their order. */
+  readonly waiting: {
+    readonly messageId: number
+    readonly topic: string
+    payload: string
+    properties: object
+    retain: boolean
+  }[] = []
+  #link: PacketLink | null = null
+  #nextId = 1
+  #hasSession = false
+  /** A subscription has the option Retain As Published. */
+  #keepsRetainFlag = false
+
+  static async start(clock: Clock, network: Network, port: number): Promise<FakeMqttBroker> {
+    const broker = new FakeMqttBroker()
+    await network.listen({ host: 'localhost', port }, (socket) => {
+      const link = new PacketLink({
+        clock,
+        format,
+        maxPacketBytes: 1e6,
+        received: (packet) => broker.#receive(link, packet),
+        closed: () => undefined,
+      })
+      link.attach(socket)
+      return link
+    })
+    return broker
+  }
+
+  publish(topic: string, payload: string, properties = {}, isRetained = false): void {
+    const levels = topic.split('/')
+    const isWanted = (filter: string) =>
+      matchTopic(filter.replace(/^\$share\/\w+\//, '').split('/'), levels) !== undefined
+    if (this.subscribed.size > 0 && ![...this.subscribed].some(isWanted)) return
+    const retain = isRetained && this.#keepsRetainFlag
+    const message = { messageId: this.#nextId++, topic, payload, properties, retain }
+    this.waiting.push(message)
+    if (this.#link !== null) this.#send(message, false)
+  }
+
+  /** Sends what mqtt-packet does not make. */
+  sendBytes(bytes: Buffer): void {
+    this.#link!.sendBytes(bytes)
+  }
+
+  /** Breaks the connection. */
+  cut(): void {
+    this.#link?.destroy(null)
+    this.#link = null
+  }
+
+  subscriptions(): unknown[] {
+    return this.received.flatMap((packet) =>
+      packet.cmd === 'subscribe' ? packet.subscriptions.map(({ topic }) => topic) : [],
+    )
+  }
+
+  #receive(link: PacketLink, packet: Packet): void {
+    if (packet.cmd === 'connect') {
+      this.levels.push(packet.protocolVersion!)
+      const isFive = packet.protocolVersion === 5
+      if (this.silences-- > 0 || (isFive && this.five === 'closes')) return link.destroy(null)
+      if (isFive && this.five === 'refuses') {
+        link.send({ cmd: 'connack', returnCode: 1, sessionPresent: false })
+        return link.end()
+      }
+      if (isFive) link.speakFive()
+    }
+    this.received.push(packet)
+    if (packet.cmd === 'connect') {
+      const { returnCode, properties } = this
+      link.send({
+        cmd: 'connack',
+        returnCode,
+        reasonCode: returnCode,
+        properties,
+        sessionPresent: this.#hasSession,
+      })
+      if (returnCode !== 0) return
+      this.#link = link
+      if (this.#hasSession) for (const message of this.waiting) this.#send(message, true)
+      this.#hasSession = true
+    } else if (packet.cmd === 'publish') {
+      const payload = (packet.payload = String(packet.payload))
+      if (this.hangsUpAt(payload)) return this.cut()
+      this.published.push(`${packet.topic} ${payload}`)
+      if (this.acknowledges-- > 0) link.acknowledge(packet.messageId!, 1, this.reasonOf(payload))
+      if (this.subscribed.size > 0) this.publish(packet.topic, payload, packet.properties)
+    } else if (packet.cmd === 'subscribe') {
+      const { messageId } = packet
+      for (const { topic } of packet.subscriptions) this.subscribed.add(topic)
+      this.#keepsRetainFlag = packet.subscriptions.some(({ rap }) => rap)
+      const granted = packet.subscriptions.map(() => this.granted)
+      link.send({ cmd: 'suback', messageId: messageId!, granted })
+    } else if (packet.cmd === 'unsubscribe') {
+      for (const filter of packet.unsubscriptions) this.subscribed.delete(filter)
+      link.send({ cmd: 'unsuback', messageId: packet.messageId!, granted: [] })
+    } else if (packet.cmd === 'pingreq') link.send({ cmd: 'pingresp' })
+    else if (packet.cmd === 'puback') {
+      // In the order in which they were sent, or the order of the messages is lost.
+      if (this.waiting[0]?.messageId !== packet.messageId) throw new Error('out of order')
+      this.waiting.shift()
+    }
+  }
+
+  #send(message: (typeof this.waiting)[number], dup: boolean): void {
+    this.#link!.send({ cmd: 'publish', ...message, qos: 1, dup })
+  }
+}

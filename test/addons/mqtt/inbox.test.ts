@@ -1,0 +1,77 @@
+// The memory that the inboxes of all subscribers take together.
+import { expect, test } from 'vitest'
+import { Inbox } from '../../../src/addons/mqtt/inbox.ts'
+import { until } from '../../support/broker-client.ts'
+import { start } from './own-port.ts'
+
+const MIB = 1024 * 1024
+const source = { topic: 't', partition: 0, next: 0, liveFrom: 0, isGone: false }
+const payload = Buffer.alloc(MIB)
+
+/** So many inboxes, each of which is offered eight messages of 1 MiB. */
+function filled(count: number, memory, isConnected: () => boolean): Inbox[] {
+  return Array.from({ length: count }, () => {
+    const inbox = new Inbox(memory, isConnected)
+    for (let offset = 0; offset < 8; offset++) {
+      const message = { topic: 'a', payload, properties: {}, source, offset }
+      inbox.add({ message, qos: 1, retain: false } as never)
+    }
+    return inbox
+  })
+}
+
+const held = (inboxes: Inbox[]) => inboxes.reduce((sum, { waiting }) => sum + waiting.length, 0)
+
+test('those without a connection hold 64 MiB, and leave the rest in Kafka', () => {
+  const memory = { bytes: 0 }
+  const asleep = filled(100, memory, () => false)
+  expect(held(asleep)).toBe(64)
+  expect(asleep.at(-1)!.places([]).get(source)).toBe(0)
+  expect(asleep.at(-1)!.isHungry()).toBe(false)
+  expect(held(filled(1, memory, () => true))).toBe(8)
+})
+
+test('past 128 MiB a connected one holds one message, and gives memory back when it leaves', () => {
+  const memory = { bytes: 0 }
+  let isConnected = true
+  const inboxes = filled(17, memory, () => isConnected)
+  const [first, last] = [inboxes[0]!, inboxes[16]!]
+  expect([held(inboxes), held([last]), last.isHungry()]).toEqual([129, 1, false])
+  last.removeFirst(1)
+  expect(last.isHungry()).toBe(true)
+  isConnected = false
+  first.spill()
+  expect([held([first]), first.unread.get(source)]).toEqual([0, 0])
+  for (const inbox of inboxes) inbox.clear()
+  expect(memory.bytes).toBe(0)
+})
+
+test('sessions that had no room get every message once, in order', async () => {
+  const { bench, device, write, pass } = await start(['out <= commands'])
+  const connect = (id) => device().connect(`${id}`, { clean: false })
+  const sleepers = 100
+  for (let id = 0; id < sleepers; id++) {
+    const one = await connect(id)
+    await one.subscribe('out')
+    one.link.end()
+  }
+  // It leaves with messages on their way and in its inbox.
+  const leaving = await device().connectFive(
+    'leaving',
+    { receiveMaximum: 1, sessionExpiryInterval: 600 },
+    { clean: false },
+  )
+  leaving.acknowledges = false
+  await leaving.subscribe('out')
+  const numbers = ['0', '1', '2', '3']
+  for (const number of numbers) await write('commands', [`k ${number.padEnd(300_000, '.')}`])
+  await pass(1500)
+  leaving.link.end()
+  await pass(100)
+  for (const id of [0, sleepers - 1, 'leaving']) {
+    const one = await connect(id)
+    await until(bench, () => one.messages.length >= numbers.length)
+    await pass(200)
+    expect(one.messages.map((message) => message[4])).toEqual(numbers)
+  }
+})

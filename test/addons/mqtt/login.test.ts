@@ -1,0 +1,181 @@
+// Devices that have to log in at our own port.
+import { describe, expect, test } from 'vitest'
+import { until } from '../../support/broker-client.ts'
+import { start } from './own-port.ts'
+
+const PASSWORDS = { ann: 'secret', bob: 'other' }
+const guard = {
+  tls: undefined,
+  identify: ({ username, password }) =>
+    username !== undefined && PASSWORDS[username] === password
+      ? { type: 'User', name: username }
+      : undefined,
+  rightsOf: ({ name }) => ({
+    mayWrite: (topic) => name === 'ann' || topic === 'phones',
+    mayRead: (topic) => name === 'ann' || topic !== 'obd',
+    mayCreate: () => true,
+  }),
+}
+const login = (username, password = PASSWORDS[username]) => ({
+  username,
+  password: Buffer.from(password),
+})
+const ROUTES = ['cars/+/obd => obd key={1}', 'phones/# => phones']
+const startGuarded = () => start(ROUTES, undefined, guard)
+
+test('who logs in is served, and messages that came with the login too', async () => {
+  const { bench, device, values } = await startGuarded()
+  const one = device()
+  one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...login('ann') })
+  one.publish('cars/a/obd', 'early')
+  expect(await one.packet('connack')).toMatchObject({ returnCode: 0 })
+  await until(bench, () => one.acknowledged().length === 1)
+  expect(await values('obd')).toEqual(['early'])
+})
+
+test.each([
+  ['a wrong password', login('ann', 'wrong'), 4],
+  ['an unknown user', login('eve', 'secret'), 4],
+  ['no login', {}, 5],
+])('%s is answered with its return code after a while', async (_what, more, returnCode) => {
+  const { bench, device, port, said } = await startGuarded()
+  const one = device()
+  one.link.send({ cmd: 'connect', clientId: 'one', clean: true, keepalive: 0, ...more })
+  one.publish('cars/a/obd', 'x')
+  bench.settle()
+  expect(one.received).toEqual([])
+  expect(await one.packet('connack')).toMatchObject({ returnCode })
+  await until(bench, () => one.isClosed)
+  expect(port.traffic().received).toBe(0)
+  expect(said.join('\n')).toMatch(/one \(.*\) was refused: /)
+  expect(said.join('\n')).not.toContain('secret')
+})
+
+test('nobody takes the session or the connection of another user', async () => {
+  const { bench, device } = await startGuarded()
+  const kept = { clean: false, ...login('ann') }
+  const ann = await device().connect('phone', kept)
+  await ann.subscribe('cars/#')
+  const refusal = { returnCode: 2, sessionPresent: false }
+  const bob = await device().connect('phone', { clean: false, ...login('bob') })
+  expect(bob.received[0]).toMatchObject(refusal)
+  expect(ann.isClosed).toBe(false)
+  ann.link.send({ cmd: 'disconnect' })
+  await until(bench, () => ann.isClosed)
+  const again = await device().connect('phone', { clean: false, ...login('bob') })
+  expect(again.received[0]).toMatchObject(refusal)
+  const own = await device().connect('phone', kept)
+  expect(own.received[0]).toMatchObject({ returnCode: 0, sessionPresent: true })
+})
+
+describe('the kept session of a removed user', () => {
+  async function removed() {
+    const users = new Set(['ann', 'bob'])
+    const started = await start(ROUTES, undefined, { ...guard, knows: (name) => users.has(name) })
+    const connect = (user) => started.device().connect('phone', { clean: false, ...login(user) })
+    const ann = await connect('ann')
+    users.delete('ann')
+    expect((await connect('bob')).received[0]).toMatchObject({ returnCode: 2 })
+    ann.link.send({ cmd: 'disconnect' })
+    await until(started.bench, () => ann.isClosed)
+    return { ...started, users, connect }
+  }
+
+  test('ends when another user comes with its client id', async () => {
+    const { connect } = await removed()
+    const bob = await connect('bob')
+    expect(bob.received[0]).toMatchObject({ returnCode: 0, sessionPresent: false })
+  })
+
+  test.each([
+    [11, true],
+    [21, false],
+  ])('is there after %i minutes: %s', async (minutes, sessionPresent) => {
+    const { bench, users, connect } = await removed()
+    bench.clock.advance(minutes * 60_000)
+    users.add('ann')
+    expect((await connect('ann')).received[0]).toMatchObject({ returnCode: 0, sessionPresent })
+  })
+})
+
+describe('rights on Kafka topics', () => {
+  test('who publishes without them is disconnected, and nothing is written', async () => {
+    const { bench, device, values, said } = await startGuarded()
+    const bob = await device().connect('bob', login('bob'))
+    bob.publish('phones/bob', 'fine')
+    await until(bench, () => bob.acknowledged().length === 1)
+    const will = {
+      topic: 'cars/a/obd',
+      payload: Buffer.from('will'),
+      qos: 1 as const,
+      retain: false,
+    }
+    const other = await device().connect('other', { ...login('bob'), will })
+    other.publish('cars/a/obd', 'forbidden')
+    await until(bench, () => other.isClosed)
+    expect(other.acknowledged()).toEqual([])
+    expect(said.join('\n')).toContain('it may not write to the topic behind cars/a/obd')
+    expect(await values('phones')).toEqual(['fine'])
+    await expect(values('obd')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
+  })
+
+  test('who subscribes without them is refused, or gets the rest of a wildcard', async () => {
+    const { bench, device } = await startGuarded()
+    const ann = await device().connect('ann', login('ann'))
+    ann.publish('cars/a/obd', 'retained', 1, true)
+    ann.publish('phones/a', 'retained', 1, true)
+    await until(bench, () => ann.acknowledged().length === 2)
+    const bob = await device().connect('bob', login('bob'))
+    expect(await bob.subscribe('cars/a/obd', 'kafka/obd', 'phones/a', '#')).toEqual([
+      0x80, 0x80, 1, 1,
+    ])
+    ann.publish('cars/a/obd', 'secret')
+    ann.publish('phones/a', 'open')
+    await until(bench, () => bob.messages.includes('phones/a open'))
+    expect(bob.messages.filter((message) => message.startsWith('cars'))).toEqual([])
+  })
+})
+
+describe('after a restart', () => {
+  test('a sleeping member holds up no shared subscription by what it may not read', async () => {
+    const { device, write, pass, port, restart } = await startGuarded()
+    const kept = { clean: false, ...login('bob') }
+    for (const id of ['asleep', 'awake']) {
+      await (await device().connect(id, kept)).subscribe('$share/g/#')
+    }
+    await restart(port)
+    const awake = await device().connect('awake', kept)
+    for (const topic of ['obd', 'phones']) {
+      await write(topic, ['k v'])
+      await pass(1500)
+    }
+    expect(awake.messages).toEqual(['kafka/phones v'])
+  })
+
+  test('the session of nobody locks out no device that logs in now', async () => {
+    const identify = ({ username }) => ({ type: 'User', name: username ?? 'ANONYMOUS' })
+    const { device, port, restart } = await start(ROUTES, undefined, { ...guard, identify })
+    await (await device().connect('phone', { clean: false })).subscribe('cars/#')
+    await restart(port)
+    const ann = await device().connect('phone', { clean: false, ...login('ann') })
+    expect(ann.received[0]).toMatchObject({ returnCode: 0, sessionPresent: false })
+  })
+})
+
+test('what a route has retained is replaced only with WRITE on its Kafka topic', async () => {
+  const routes = ['phones/{key}/config <= configs retain', ...ROUTES]
+  const { device, write, pass } = await start(routes, undefined, guard)
+  await write('configs', ['a right', 'b right'])
+  await pass(1500)
+  const [ann, bob] = [
+    await device().connectFive('ann', {}, login('ann')),
+    await device().connectFive('bob', {}, login('bob')),
+  ]
+  bob.publish('phones/a/config', '', 1, true)
+  ann.publish('phones/b/config', '', 1, true)
+  expect(await bob.packet('puback')).toMatchObject({ reasonCode: 0x87 })
+  await pass(500)
+  await ann.subscribe('phones/+/config')
+  await pass(500)
+  expect(ann.messages).toEqual(['phones/a/config right'])
+})

@@ -1,0 +1,313 @@
+import { expect, test } from 'vitest'
+import { type Client, produce } from '../../../src/client/index.ts'
+import type { BrokerBench } from '../../support/broker-bench.ts'
+import { passing, until } from '../../support/broker-client.ts'
+import { start } from './own-port.ts'
+import type { TestDevice } from './test-device.ts'
+
+test('a device has its PUBACK when Kafka has the message, each in its order', async () => {
+  const { bench, device, values, port } = await start()
+  const one = await device().connect('one')
+  const sent = Array.from({ length: 300 }, (_, i) => one.publish(`cars/v${i % 3}/obd`, `${i}`))
+  await until(bench, () => one.acknowledged().length === 300)
+  expect(one.acknowledged()).toEqual(sent)
+  expect((await values('obd')).map(Number).toSorted((a, b) => a - b)).toEqual(
+    Array.from({ length: 300 }, (_, i) => i),
+  )
+  expect(port.traffic()).toEqual({ received: 300, delivered: 300, refused: 0, waiting: 0 })
+})
+
+test('while Kafka is away nothing is acknowledged, and the devices are not read for ever', async () => {
+  const { bench, device, port } = await start()
+  const one = await device().connect('one')
+  one.publish('cars/a/obd', 'before')
+  await until(bench, () => one.acknowledged().length === 1)
+  await bench.stop()
+  const text = 'x'.repeat(100)
+  for (let i = 0; i < 8000; i++) one.publish('cars/a/obd', text)
+  bench.advance(20_000)
+  expect(one.acknowledged()).toHaveLength(1)
+  const { waiting } = port.traffic()
+  expect(waiting).toBeGreaterThanOrEqual(5000)
+  expect(waiting).toBeLessThan(8000)
+  await bench.start()
+  await until(bench, () => one.acknowledged().length === 8001)
+  expect(port.traffic()).toMatchObject({ delivered: 8001, waiting: 0 })
+})
+
+test('subscribers get routed messages from Kafka, and other records under kafka/TOPIC', async () => {
+  const { bench, device, client } = await start()
+  const wide = await device().connect('wide')
+  const narrow = await device().connect('narrow')
+  expect(await wide.subscribe('#')).toEqual([1])
+  expect(await narrow.subscribe('cars/v1/+', 'kafka/plain')).toEqual([1, 1])
+  const one = await device().connect('one')
+  one.publish('cars/v1/obd', 'a')
+  one.publish('cars/v2/obd', 'b')
+  one.publish('nowhere', 'c')
+  // The header of a message that another bridge has written counts in topics of our routes only.
+  const headers = [{ key: 'mqtt.topic', value: Buffer.from('cars/v1/obd') }]
+  const record = { key: null, value: Buffer.from('d'), headers }
+  await passing(bench, produce(client, 'plain', [record]))
+  await until(bench, () => wide.messages.length === 4 && narrow.messages.length === 2)
+  expect(wide.messages.toSorted()).toEqual([
+    'cars/v1/obd a',
+    'cars/v2/obd b',
+    'kafka/dead c',
+    'kafka/plain d',
+  ])
+  expect(narrow.messages.toSorted()).toEqual(['cars/v1/obd a', 'kafka/plain d'])
+})
+
+test.each([
+  ['at once', 0],
+  ['after a while', 2000],
+])('who subscribes %s when the last subscriber has left gets what comes', async (_when, ms) => {
+  const { bench, device } = await start()
+  const one = await device().connect('one')
+  for (const name of ['first', 'second', 'third']) {
+    const reader = await device().connect(name)
+    await reader.subscribe('cars/#')
+    one.publish('cars/a/obd', name)
+    await until(bench, () => reader.messages.length === 1)
+    expect(reader.messages).toEqual([`cars/a/obd ${name}`])
+    reader.link.send({ cmd: 'disconnect' })
+    await until(bench, () => reader.isClosed)
+    bench.advance(ms)
+  }
+})
+
+test('a subscription while Kafka is away counts from then on, not for what was there', async () => {
+  const { bench, device, client } = await start()
+  const one = await device().connect('one')
+  one.publish('cars/a/obd', 'old')
+  await until(bench, () => one.acknowledged().length === 1)
+  await (await device().connect('other')).subscribe('kafka/other')
+  await bench.stop()
+  const reader = await device().connect('reader')
+  const subscribed = reader.subscribe('cars/#')
+  await passing(bench, client.sleep(3000))
+  await bench.start()
+  expect(await subscribed).toEqual([1])
+  one.publish('cars/a/obd', 'new')
+  await until(bench, () => reader.messages.length > 0)
+  bench.advance(3000)
+  expect(reader.messages).toEqual(['cars/a/obd new'])
+})
+
+test.each([
+  ['mqtt-retained', 'holds the retained messages'],
+  ['dead', 'holds the refused messages'],
+  ['__consumer_offsets', "is one of Kafka's own topics"],
+])('no device writes into %s by a wildcard', async (topic, why) => {
+  const { bench, device, said, values, port } = await start(['site/+/# => {1}'])
+  const one = await device().connect('one')
+  one.publish(`site/${topic}/x`, 'forged')
+  await until(bench, () => one.acknowledged().length === 1)
+  expect(port.traffic()).toMatchObject({ delivered: 0, refused: 1 })
+  expect(said.at(-1)).toBe(`site/${topic}/x goes to dead: '${topic}' ${why}`)
+  expect(await values('dead')).toEqual(['forged'])
+  expect(await values('mqtt-retained')).toEqual([])
+})
+
+test('a fast stream reaches a subscriber whole and in order', async () => {
+  const { bench, device } = await start()
+  const reader = await device().connect('reader')
+  await reader.subscribe('cars/#')
+  const one = await device().connect('one')
+  for (let i = 0; i < 2500; i++) one.publish('cars/a/obd', `${i}`)
+  await until(bench, () => reader.messages.length === 2500)
+  expect(reader.messages).toEqual(Array.from({ length: 2500 }, (_, i) => `cars/a/obd ${i}`))
+})
+
+test('a subscriber that takes nothing holds the others up for a while only', async () => {
+  const { bench, device } = await start()
+  const [stuck, reader] = [await device().connect('stuck'), await device().connect('reader')]
+  stuck.acknowledges = false
+  await stuck.subscribe('cars/#')
+  await reader.subscribe('cars/#')
+  const one = await device().connect('one')
+  for (let i = 0; i < 3000; i++) one.publish('cars/a/obd', `${i}`)
+  await until(bench, () => reader.messages.length === 3000)
+  expect(stuck.messages).toHaveLength(100)
+})
+
+test('a kept session gets what came while it was away, and what it did not acknowledge', async () => {
+  const { bench, device } = await start()
+  const first = await device().connect('reader', { clean: false })
+  expect(await first.packet('connack')).toMatchObject({ sessionPresent: false })
+  await first.subscribe('cars/#')
+  first.acknowledges = false
+  const one = await device().connect('one')
+  one.publish('cars/a/obd', '1')
+  await until(bench, () => first.messages.length === 1)
+  first.link.destroy(null)
+  one.publish('cars/a/obd', '2')
+  await until(bench, () => one.acknowledged().length === 2)
+  bench.advance(1000)
+  const second = await device().connect('reader', { clean: false })
+  expect(await second.packet('connack')).toMatchObject({ sessionPresent: true })
+  await until(bench, () => second.messages.length === 2)
+  expect(second.messages).toEqual(['cars/a/obd 1', 'cars/a/obd 2'])
+  const third = await device().connect('reader')
+  expect(await third.packet('connack')).toMatchObject({ sessionPresent: false })
+  await until(bench, () => second.isClosed)
+  one.publish('cars/a/obd', '3')
+  await until(bench, () => one.acknowledged().length === 3)
+  bench.advance(1000)
+  expect(third.messages).toEqual([])
+})
+
+test('retained messages and wills outlast a restart, and an empty message ends them', async () => {
+  const { bench, device, port, restart, values } = await start()
+  const one = await device().connect('one', {
+    will: { topic: 'cars/one/obd', payload: 'lost', qos: 1, retain: true },
+  })
+  one.publish('cars/a/obd', 'first', 1, true)
+  one.publish('cars/a/obd', 'last', 1, true)
+  one.publish('cars/b/obd', 'gone', 1, true)
+  one.publish('cars/b/obd', '', 1, true)
+  await until(bench, () => one.acknowledged().length === 4)
+  one.link.destroy(null)
+  await until(bench, () => port.traffic().delivered === 5)
+  const again = await restart(port)
+  const reader = await device().connect('reader')
+  await reader.subscribe('cars/+/obd')
+  await until(bench, () => reader.messages.length === 2)
+  expect(reader.messages).toEqual(['cars/a/obd last', 'cars/one/obd lost'])
+  expect(reader.received.at(-1)).toMatchObject({ retain: true })
+  expect((await values('obd')).toSorted()).toEqual(['', 'first', 'gone', 'last', 'lost'])
+  await passing(bench, again.stop())
+})
+
+const RETAINED = Array.from({ length: 5000 }, (_, i) => `home/${i}`)
+
+/** 2 MB in 5,000 topics, as a start of Samsa finds them. */
+function retain(bench: BrokerBench, client: Client): Promise<unknown> {
+  const value = Buffer.from('x'.repeat(400))
+  const records = RETAINED.map((topic) => ({ key: Buffer.from(topic), value, partition: 0 }))
+  return passing(bench, produce(client, 'mqtt-retained', records))
+}
+
+test.each([0, 1] as const)('a subscriber gets all retained messages, QoS %i', async (qos) => {
+  const { bench, device } = await start(undefined, retain)
+  const reader = await device().connect('reader')
+  await reader.subscribe({ topic: '#', qos })
+  await until(bench, () => reader.messages.length >= RETAINED.length)
+  bench.advance(1000)
+  expect(reader.messages.map((message) => message.split(' ')[0])).toEqual(RETAINED)
+})
+
+test('live messages pass retained ones, but not that of their own topic', async () => {
+  const { bench, device } = await start(['# => all'], retain)
+  const [reader, one] = [await device().connect('reader'), await device().connect('one')]
+  reader.acknowledges = false
+  await reader.subscribe('#')
+  await until(bench, () => reader.messages.length === 100)
+  one.publish('home/4000', 'live')
+  one.publish('home/50', 'live')
+  await until(bench, () => one.acknowledged().length === 2)
+  bench.advance(1000)
+  reader.acknowledgeAll()
+  await until(bench, () => reader.messages.length === RETAINED.length + 2)
+  const next = reader.messages.slice(100, 103).map((message) => message.slice(0, 14))
+  expect(next).toContain('home/50 live')
+  expect(next.filter((message) => message.includes('4000'))).toEqual([
+    'home/4000 xxxx',
+    'home/4000 live',
+  ])
+  expect(new Set(reader.messages).size).toBe(RETAINED.length + 2)
+})
+
+test('a will is not sent after DISCONNECT, nor when the port is closed', async () => {
+  const { bench, device, port } = await start()
+  const will = { topic: 'cars/x/obd', payload: 'lost', qos: 1 as const, retain: false }
+  const [one, two] = [
+    await device().connect('one', { will }),
+    await device().connect('two', { will }),
+  ]
+  one.link.send({ cmd: 'disconnect' })
+  await until(bench, () => one.isClosed)
+  await passing(bench, port.stop())
+  await until(bench, () => two.isClosed)
+  expect(port.traffic().received).toBe(0)
+})
+
+test('QoS 2 is taken once, however often the device sends it before it is released', async () => {
+  const { bench, device, values } = await start()
+  const one = await device().connect('one')
+  const messageId = one.publish('cars/a/obd', 'x', 2)
+  await one.packet('pubrec')
+  const again = { topic: 'cars/a/obd', payload: 'x', qos: 2 as const, retain: false, dup: true }
+  one.link.send({ cmd: 'publish', messageId, ...again })
+  await until(bench, () => one.acknowledged().length === 2)
+  one.link.send({ cmd: 'pubrel', messageId })
+  expect(await one.packet('pubcomp')).toMatchObject({ messageId })
+  expect(await values('obd')).toEqual(['x'])
+})
+
+test.each([
+  ['a first packet that is no CONNECT', (one: TestDevice) => one.link.send({ cmd: 'pingreq' })],
+  [
+    'bytes that are no MQTT',
+    (one: TestDevice) => one.link.sendBytes(Buffer.from('GET / HTTP/1.1')),
+  ],
+  ['no packet at all', () => undefined],
+])('%s ends the connection, and no other', async (_what, send) => {
+  const { bench, device } = await start()
+  const [one, other] = [device(), await device().connect('other')]
+  send(one)
+  await until(bench, () => one.isClosed)
+  other.link.send({ cmd: 'pingreq' })
+  await other.packet('pingresp')
+})
+
+test('a silent device is disconnected after its keep-alive, a talking one is not', async () => {
+  const { bench, device } = await start()
+  const silent = await device().connect('silent', { keepalive: 10 })
+  const talking = await device().connect('talking', { keepalive: 10 })
+  for (let i = 0; i < 4; i++) {
+    talking.link.send({ cmd: 'pingreq' })
+    bench.advance(8000)
+  }
+  expect([silent.isClosed, talking.isClosed]).toEqual([true, false])
+})
+
+test('filters that are not legal are refused, the others of the packet are not', async () => {
+  const { device } = await start()
+  const one = await device().connect('one')
+  expect(await one.subscribe('a/#/b', 'a/+', '$share/g')).toEqual([128, 1, 128])
+})
+
+test('an empty payload is a null value where the route says so', async () => {
+  const { bench, device, values } = await start([
+    'n/+ => nulls value=$.x empty=null',
+    'e/+ => empties',
+  ])
+  const one = await device().connect('one')
+  await one.subscribe('n/#')
+  one.publish('n/a', '{"x":1}')
+  for (const topic of ['n/a', 'e/a']) one.publish(topic, '')
+  await until(bench, () => one.acknowledged().length === 3 && one.messages.length === 2)
+  expect([await values('nulls'), await values('empties')]).toEqual([['1', 'null'], ['']])
+  expect(one.messages).toEqual(['n/a 1', 'n/a '])
+})
+
+test('a route that continues gives a message to the next one too, and to subscribers once', async () => {
+  const routes = [
+    'cars/# => raw continue',
+    'other => no',
+    'cars/+ => speeds value=$.v',
+    '# => rest',
+  ]
+  const { bench, device, values, pass } = await start(routes)
+  const one = await device().connect('one')
+  await one.subscribe('cars/#')
+  for (const payload of ['{"v":90}', 'text']) one.publish('cars/a', payload)
+  await until(bench, () => one.acknowledged().length === 2)
+  const found = [await values('raw'), await values('speeds'), await values('dead')]
+  expect(found).toEqual([['{"v":90}', 'text'], ['90'], ['text']])
+  await expect(values('rest')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
+  await pass(1500)
+  expect(one.messages).toEqual(['cars/a {"v":90}', 'cars/a text'])
+})

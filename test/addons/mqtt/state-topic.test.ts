@@ -1,0 +1,29 @@
+// The topic in which the port keeps sessions.
+import { expect, test } from 'vitest'
+import { Producer } from '../../../src/client/index.ts'
+import { StateTopic } from '../../../src/addons/mqtt/state-topic.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
+
+test('the first save waits until the own node has heard of the new topic', async () => {
+  const bench = await BrokerBench.start()
+  const client = await clientOf(bench)
+  const heardAt = bench.clock.monotonic() + 300
+  const metadata = client.metadata.bind(client)
+  client.metadata = async (names, ...more) => {
+    if (!names?.length || bench.clock.monotonic() >= heardAt) return metadata(names, ...more)
+    const reply = await metadata(['unknown'])
+    return { ...reply, topics: [{ ...reply.topics[0]!, name: names[0]! }] }
+  }
+  const warnings: string[] = []
+  const state = new StateTopic({
+    client,
+    producer: new Producer({ client }),
+    nodeId: 1,
+    snapshot: () => new Map([['key', 'text']]),
+    warn: (line) => warnings.push(line),
+  })
+  await passing(bench, state.save())
+  expect(warnings).toEqual([])
+  expect(await passing(bench, recordsOf(client, '__mqtt_sessions'))).toHaveLength(1)
+})

@@ -1,0 +1,32 @@
+// What the tests of the normative statements share, for both versions of MQTT.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import type { start } from './own-port.ts'
+
+export type On = Awaited<ReturnType<typeof start>>
+export type Show = (on: On) => Promise<unknown>
+
+export function text(value: string | Buffer): number[] {
+  const bytes = Buffer.from(value)
+  return [bytes.length >> 8, bytes.length & 255, ...bytes]
+}
+
+export const packet = (head: number, ...body: number[]): Buffer =>
+  Buffer.of(head, body.length, ...body)
+
+/** The numbers of all statements, sorted, from the count of each section. */
+export function statementsOf(sections: Record<string, number>): string[] {
+  return Object.entries(sections)
+    .flatMap(([section, count]) => Array.from({ length: count }, (_, i) => `${section}-${i + 1}`))
+    .toSorted()
+}
+
+/** The statements of a version that docs/mqtt.md names as not kept, sorted. */
+export function documented(version: '3.1.1' | '5'): string[] {
+  const page = readFileSync(path.resolve(import.meta.dirname, '../../../docs/mqtt.md'), 'utf8')
+  const section = page
+    .split(/^#+ /m)
+    .find((one) => one.startsWith(`Where it differs from MQTT ${version}`))
+  const found = [...section!.matchAll(/\[MQTT-(\d+\.\d+\.\d+-\d+)\]/g)].map((match) => match[1]!)
+  return [...new Set(found)].toSorted()
+}

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import { below, seededRandom } from '../../../base/random.ts'
+import { SubscriptionTree } from '../../../src/addons/mqtt/subscription-tree.ts'
+import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
+
+test('the tree finds whom a comparison with every filter finds', () => {
+  const random = seededRandom(11)
+  const tree = new SubscriptionTree<number>()
+  const held = new Map<string, { filter: string; subscriber: number; qos: 0 | 1 }>()
+  const levels = (choice: readonly string[]): string =>
+    Array.from({ length: 1 + below(random, 4) }, () => choice[below(random, choice.length)]).join(
+      '/',
+    )
+  for (let step = 0; step < 600; step++) {
+    const rest = below(random, 4) === 0 ? '/#' : ''
+    const filter = below(random, 30) === 0 ? '#' : levels(['a', 'b', '+', '', '$x']) + rest
+    const subscriber = below(random, 5)
+    const qos = below(random, 2) as 0 | 1
+    const name = `${filter} ${subscriber}`
+    if (below(random, 3) === 0) {
+      tree.remove(filter, subscriber)
+      held.delete(name)
+    } else {
+      tree.add(filter, subscriber, qos)
+      held.set(name, { filter, subscriber, qos })
+    }
+    const topic = levels(['a', 'b', '', '$x'])
+    const expected = new Map<number, number>()
+    for (const { filter, subscriber, qos } of held.values()) {
+      if (matchTopic(filter.split('/'), topic.split('/')) === undefined) continue
+      expected.set(subscriber, Math.max(qos, expected.get(subscriber) ?? 0))
+    }
+    expect(tree.match(topic), `${step} ${topic}`).toEqual(expected)
+  }
+  expect([...tree.filters()].toSorted()).toEqual(
+    [...new Set([...held.values()].map(({ filter }) => filter))].toSorted(),
+  )
+})

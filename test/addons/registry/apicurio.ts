@@ -1,0 +1,38 @@
+// Apicurio's registry in memory, at its interface for Confluent's clients.
+import { readdirSync } from 'node:fs'
+import path from 'node:path'
+import { stablePort } from '../../apache/port.ts'
+import { type Program, runProgram, startProgram } from '../../apache/program.ts'
+import { fetched } from '../../interop/fetched.ts'
+import { mavenLibs } from '../../interop/maven.ts'
+
+const POM = 'test/addons/registry/verdicts/pom-apicurio.xml'
+
+/** Fetches it; the function starts it. */
+export async function apicurio(
+  home: string,
+): Promise<{ url: string; start: (java: string[]) => Program }> {
+  const inside = (folder: string, end: string): string =>
+    path.join(
+      folder,
+      readdirSync(folder).find((name) => name.endsWith(end)),
+    )
+  const unpacked = fetched('apicurio-unpacked', [POM], (fresh) => {
+    runProgram('tar', ['xzf', inside(mavenLibs('apicurio', POM), '.gz'), '-C', fresh])
+  })
+  const port = await stablePort()
+  const words = [
+    '-Dquarkus.http.host=127.0.0.1',
+    `-Dquarkus.http.port=${port}`,
+    '-jar',
+    inside(unpacked, 'runner.jar'),
+  ]
+  return {
+    url: `http://127.0.0.1:${port}/apis/ccompat/v6`,
+    start: (java) =>
+      startProgram('java', [...java, ...words], {
+        logFile: path.join(home, 'apicurio.log'),
+        cwd: home,
+      }),
+  }
+}

@@ -1,0 +1,22 @@
+import path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { ExaminerThread } from '../../../src/addons/registry/index.ts'
+
+test('a job that fails or never ends is refused, and those behind it are done', async () => {
+  const clock = new VirtualClock()
+  const thread = new ExaminerThread(path.join(import.meta.dirname, 'examiner.cjs'), clock)
+  onTestFinished(() => thread.close())
+  const [thrown, first, hung, last] = ['throw', 'a', 'hang', 'b'].map((form) =>
+    thread
+      .examine({ kind: 'spell', form, source: { type: 'AVRO', text: '' } })
+      .catch((error) => error.message),
+  )
+  expect(await thrown).toContain('a fault')
+  expect(await first).toEqual({ texts: ['a'] })
+  await setImmediate()
+  clock.advance(60_000)
+  expect(await hung).toContain('more than 60 seconds')
+  expect(await last).toEqual({ texts: ['b'] })
+})

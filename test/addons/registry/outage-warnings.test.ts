@@ -1,0 +1,26 @@
+// The registry logs why it cannot use Kafka.
+import { expect, test } from 'vitest'
+import { ClientError } from '../../../src/client/index.ts'
+import { passed } from '../../net/rest/played.ts'
+import { failRequests } from '../../support/failing-requests.ts'
+import { onKafka } from './bench.ts'
+
+test('logs once that the broker is too old for the election', async () => {
+  const { clock, lines, start } = await onKafka()
+  await start()
+  failRequests('Heartbeat', new ClientError('UNSUPPORTED_VERSION', 'the broker is too old'))
+  await passed(clock, 5000)
+  expect(lines.filter((line) => line.includes('cannot elect'))).toEqual([
+    expect.stringContaining('the broker is too old'),
+  ])
+})
+
+test('warns once when it cannot read new schemas', async () => {
+  const { clock, lines, start } = await onKafka()
+  await (await start()).register('a', { schema: '"string"' })
+  failRequests('Fetch')
+  await passed(clock, 15_000)
+  expect(lines.filter((line) => line.includes('cannot read new schemas'))).toEqual([
+    expect.stringContaining('Fetch failed'),
+  ])
+})

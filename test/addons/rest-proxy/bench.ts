@@ -1,0 +1,100 @@
+// A proxy, a broker and a registry on virtual time, asked over HTTP.
+import { seededRandom } from '../../../base/random.ts'
+import { Client } from '../../../src/client/index.ts'
+import { examine } from '../../../src/addons/registry/bundled-formats.ts'
+import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'
+import { openProxyPort, RestProxy } from '../../../src/addons/rest-proxy/index.ts'
+import { loadFormats } from '../../../src/addons/rest-proxy/schemas.ts'
+import { callRest } from '../../../src/net/rest/call.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { passed, played } from '../../net/rest/played.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { recordsOf } from '../../support/broker-client.ts'
+
+export const PROXY = { host: 'localhost', port: 8082 }
+export const typeOf = (format: string) => `application/vnd.kafka.${format}.v2+json`
+export const base64 = (text: string) => Buffer.from(text).toString('base64')
+
+/** Callers are who they say they are. `ask('GET /topics')` resolves with the answer, or with the
+ * error's code; `whole` with status, type and text too. `~` stands for the cluster of version 3.
+ * `running` is a broker to use in place of a new one, with its own registry on port 8081. */
+export async function proxied({
+  set = [] as string[],
+  hasRegistry = true,
+  protobufJson = undefined as 'standard' | undefined,
+  running = undefined as BrokerBench | undefined,
+} = {}) {
+  await loadFormats()
+  const bench =
+    running ?? (await BrokerBench.start({ set: ['group.initial.rebalance.delay.ms=0', ...set] }))
+  const { clock, network } = bench
+  const faults = []
+  const log = { ...silentLogger, error: (_, facts) => faults.push(facts.error) }
+  const seams = { network, clock, log }
+  if (running === undefined) {
+    const examiner = { examine, close: () => undefined }
+    const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1.2.3')
+    const address = { host: '127.0.0.1', port: 8081 }
+    ;(await openRegistryPort({ ...seams, address })).serve((request) => registry.serve(request))
+  }
+  const kafka = { network, bootstrap: [{ host: 'localhost', port: 9092 }] }
+  const access = () => ({
+    kafka,
+    registry: hasRegistry ? { url: 'http://localhost:8081', network } : undefined,
+  })
+  const identify = ({ username: name = '' }) => ({ name, key: name, access })
+  const proxy = new RestProxy({
+    clock,
+    log,
+    random: seededRandom(1),
+    instanceTimeoutMs: 20_000,
+    protobufJson,
+  })
+  const port = await openProxyPort({ ...seams, address: PROXY, guard: { identify } })
+  port.serve((request) => proxy.serve(request, 'http'))
+  const cluster = `/v3/clusters/${bench.broker().clusterId}`
+  const play = <Value>(work: Promise<Value>) => played(clock, work)
+  const begin = async (route: string, given?, headers = {}, timeoutMs = 100_000) => {
+    const [method, path] = route.split(' ')
+    const body = typeof given === 'object' ? JSON.stringify(given) : given
+    const target = path.replace('http://localhost:8082', '').replace(/^~/, cluster)
+    const reply = await callRest(seams, { to: PROXY, method, target, body, headers, timeoutMs })
+    if (faults.length > 0) throw new Error(faults[0])
+    const lines = reply.body.split('\r\n').filter((line) => line !== '')
+    const all = lines.map((line) => JSON.parse(line))
+    return { ...reply, text: reply.body, body: all[0], all }
+  }
+  const whole = (...asked: Parameters<typeof begin>) => play(begin(...asked))
+  const ask = async (...asked: Parameters<typeof begin>) => {
+    const { status, body } = await whole(...asked)
+    return status >= 400 ? body.error_code : (body ?? status)
+  }
+  const client = new Client({ ...kafka, clock })
+  return {
+    bench,
+    client,
+    proxy,
+    port,
+    cluster,
+    play,
+    begin,
+    whole,
+    ask,
+    pass: (ms: number) => passed(clock, ms),
+    stored: (topic: string) => play(recordsOf(client, topic)),
+    /** JSON values to a partition. */
+    send: (topic: string, partition: number, ...values) =>
+      ask(
+        `POST /topics/${topic}/partitions/${partition}`,
+        { records: values.map((value) => ({ value })) },
+        { 'content-type': typeOf('json') },
+      ),
+    /** The URL of a new instance in the group `g`, subscribed to these topics. */
+    async instance(settings = {}, ...topics: string[]): Promise<string> {
+      const usual = { format: 'json', 'auto.offset.reset': 'earliest' }
+      const { base_uri: url } = await ask('POST /consumers/g', { ...usual, ...settings })
+      if (topics.length > 0) await ask(`POST ${url}/subscription`, { topics })
+      return url
+    },
+  }
+}

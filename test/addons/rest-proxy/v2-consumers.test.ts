@@ -1,0 +1,240 @@
+import { describe, expect, test } from 'vitest'
+import { committedOffsets, describeGroup } from '../../../src/client/index.ts'
+import { MOST_WAITING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
+import { MOST_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
+import type { Socket } from '../../../src/net/network.ts'
+import { halfCloser } from '../../net/rest/played.ts'
+import { base64, proxied, PROXY, typeOf } from './bench.ts'
+
+const T0 = { topic: 't', partition: 0 }
+
+async function start() {
+  const parts = await proxied()
+  const { ask, client, play } = parts
+  return {
+    ...parts,
+    read: async (url, query = '') => {
+      const records = await ask(`GET ${url}/records${query}`)
+      return Array.isArray(records) ? records.map(({ value }) => value) : records
+    },
+    committed: async () => (await play(committedOffsets(client, 'g'))).get('t')?.get(0),
+    members: async () => (await play(describeGroup(client, 'g'))).members.length,
+  }
+}
+
+describe('an instance', () => {
+  test('is made, subscribes, reads and is deleted; the next goes on behind it', async () => {
+    const { ask, whole, send, read, instance, members } = await start()
+    await send('t', 0, 'a', 'b')
+    const made = await ask('POST /consumers/g', { name: 'a/1', 'auto.offset.reset': 'earliest' })
+    const url = 'http://localhost:8082/consumers/g/instances/a%2F1'
+    expect(made).toEqual({ instance_id: 'a/1', base_uri: url })
+    expect(await ask('POST /consumers/g', { name: 'a/1' })).toBe(40902)
+    expect(await ask(`GET ${url}/records`)).toBe(40903)
+    expect(await ask(`POST ${url}/subscription`, { topics: ['t'] })).toBe(204)
+    expect(await ask(`GET ${url}/subscription`)).toEqual({ topics: ['t'] })
+    expect(await ask(`GET ${url}/records`, undefined, { accept: typeOf('json') })).toBe(40601)
+    await ask(`HEAD ${url}/records`)
+    expect(await whole(`GET ${url}/records`)).toMatchObject({
+      type: typeOf('binary'),
+      body: ['"a"', '"b"'].map((text, offset) => ({
+        ...T0,
+        key: null,
+        value: base64(text),
+        offset,
+      })),
+    })
+    expect((await ask(`GET ${url}/assignments`)).partitions).toHaveLength(2)
+    expect([await ask(`DELETE ${url}`), await ask(`DELETE ${url}`)]).toEqual([204, 40403])
+    expect(await members()).toBe(0)
+    await send('t', 0, 'c')
+    expect(await read(await instance({}, 't'))).toEqual(['c'])
+  })
+
+  test('refuses settings that it does not have', async () => {
+    const { ask } = await start()
+    for (const bad of [{ format: 'xml' }, { 'auto.offset.reset': 'smallest' }, { nam: 'a' }]) {
+      expect(await ask('POST /consumers/g', bad)).toBe(42204)
+    }
+    expect((await ask('POST /consumers/g')).instance_id).toMatch(/^rest-consumer-[\da-f-]{36}$/)
+  })
+
+  test('belongs to the user who has made it', async () => {
+    const { ask, instance } = await start()
+    const url = await instance({ name: 'a' })
+    const other = { authorization: `Basic ${base64('bob:secret')}` }
+    expect(await ask(`DELETE ${url}`, undefined, other)).toBe(40403)
+    expect(await ask(`DELETE ${url}`)).toBe(204)
+  })
+
+  test('that is forgotten commits and leaves; one that is used stays', async () => {
+    const { ask, send, read, instance, committed, members, pass } = await start()
+    await send('t', 0, 'a')
+    const [used, forgotten] = [await instance(), await instance()]
+    await ask(`POST ${forgotten}/assignments`, { partitions: [T0] })
+    expect(await read(forgotten)).toEqual(['a'])
+    for (let i = 0; i < 2; i++) {
+      await pass(15_000)
+      expect(await ask(`GET ${used}/subscription`)).toEqual({ topics: [] })
+    }
+    expect(await read(forgotten)).toBe(40403)
+    expect([await committed(), await members()]).toEqual([1, 0])
+  })
+
+  test('there are only so many, and so many requests wait for one', async () => {
+    const { ask, begin, play, instance, proxy } = await start()
+    const url = await instance({}, 't')
+    const asked = Array.from({ length: MOST_WAITING_CALLS + 1 }, () => begin(`GET ${url}/records`))
+    expect((await play(Promise.race(asked))).status).toBe(429)
+    expect(await ask(`DELETE ${url}`)).toBe(204)
+    const statuses = (await play(Promise.all(asked))).map(({ status }) => status)
+    expect(new Set(statuses)).toEqual(new Set([200, 404, 429]))
+    const access = () => ({ kafka: { network: undefined, bootstrap: [] }, registry: undefined })
+    const user = { name: 'a', key: 'a', access }
+    const request = { method: 'POST', target: '', path: ['consumers', 'g'], headers: {}, user }
+    const whole = { ...request, query: new URLSearchParams(), body: Buffer.alloc(0) }
+    for (let i = 0; i < MOST_INSTANCES; i++) await proxy.serve(whole, 'http')
+    expect(await ask('POST /consumers/g')).toBe(429)
+  })
+
+  test('two share the partitions of their group', async () => {
+    const { ask, begin, play, instance } = await start()
+    const urls = [await instance({}, 't'), await instance({}, 't')]
+    await play(Promise.all(urls.map((url) => begin(`GET ${url}/records?timeout=5000`))))
+    const all = []
+    for (const url of urls) all.push(...(await ask(`GET ${url}/assignments`)).partitions)
+    expect(all.map(({ partition }) => partition).toSorted((a, b) => a - b)).toEqual([0, 1])
+  })
+})
+
+describe('subscriptions and assignments', () => {
+  test("a pattern is Java's, fits whole names, and excludes the other two ways", async () => {
+    const { ask, send, read, instance } = await start()
+    for (const topic of ['t1', 't1x']) await send(topic, 0, topic)
+    const url = await instance()
+    const subscribe = (body) => ask(`POST ${url}/subscription`, body)
+    expect(await subscribe({ topic_pattern: '(' })).toBe(400)
+    expect(await subscribe({ topic_pattern: 't', topics: ['t'] })).toBe(40903)
+    await subscribe({ topic_pattern: '(?i)T\\p{Digit}' })
+    expect(await read(url)).toEqual(['t1'])
+    expect(await ask(`GET ${url}/subscription`)).toEqual({ topics: ['t1'] })
+    expect(await subscribe({ topics: ['t1x'] })).toBe(40903)
+    expect(await ask(`POST ${url}/assignments`, { partitions: [T0] })).toBe(40903)
+    await ask(`DELETE ${url}/subscription`)
+    await subscribe({ topics: ['t1x'] })
+    expect(await read(url)).toEqual(['t1x'])
+  })
+
+  test('a pattern that would take for ever is given up', async () => {
+    const { ask, send, read, instance } = await start()
+    await send('a'.repeat(40), 0, 1)
+    const url = await instance()
+    await ask(`POST ${url}/subscription`, { topic_pattern: '(a|a)*b' })
+    expect([await read(url), await read(url)]).toEqual([[], 40903])
+  })
+
+  test('positions: an offset, a time, the beginning, the end as it is now', async () => {
+    const { ask, send, read, instance } = await start()
+    for (const second of [1, 2, 3]) {
+      const value = { type: 'JSON', data: second }
+      const timestamp = `2001-01-01T00:00:0${second}Z`
+      await ask('POST ~/topics/t/records', { partition_id: 0, value, timestamp })
+    }
+    const url = await instance()
+    const seek = (path, body) => ask(`POST ${url}/positions${path}`, body)
+    expect(await seek('', { offsets: [{ ...T0, offset: 2 }] })).toBe(40903)
+    await ask(`POST ${url}/assignments`, { partitions: [T0] })
+    expect([await seek('', { offsets: [{ ...T0, offset: 2 }] }), await read(url)]).toEqual([
+      204,
+      [3],
+    ])
+    await seek('', { timestamps: [{ ...T0, timestamp: '2001-01-01T01:00:02+01:00' }] })
+    expect(await read(url)).toEqual([2, 3])
+    await seek('/beginning', { partitions: [T0] })
+    expect([await read(url, '?max_bytes=1'), await read(url, '?max_bytes=1')]).toEqual([[1], [2]])
+    await seek('/end', { partitions: [] })
+    await send('t', 0, 4)
+    expect(await read(url)).toEqual([4])
+  })
+
+  test('a commit names the last record that is done, or means the positions', async () => {
+    const { ask, send, read, instance, committed } = await start()
+    await send('t', 0, 'a', 'b', 'c')
+    const url = await instance({ 'auto.commit.enable': 'false' }, 't')
+    await read(url)
+    await ask(`POST ${url}/offsets`, { offsets: [{ ...T0, offset: 0, metadata: 'm' }] })
+    expect(await ask(`GET ${url}/offsets`, { partitions: [T0, { ...T0, partition: 1 }] })).toEqual({
+      offsets: [{ ...T0, offset: 1, metadata: 'm' }],
+    })
+    await ask(`POST ${url}/offsets`)
+    await send('t', 0, 'd')
+    await read(url)
+    await ask(`DELETE ${url}`)
+    expect(await committed()).toBe(3)
+  })
+})
+
+describe('no record is skipped', () => {
+  test('behind one that cannot be decoded, until the user says so', async () => {
+    const { ask, whole, send, read, instance, committed } = await start()
+    const records = ['1', 'no JSON', '3'].map((text) => ({ value: base64(text) }))
+    await ask('POST /topics/t/partitions/0', { records })
+    const url = await instance({}, 't')
+    expect(await read(url)).toEqual([1])
+    expect((await whole(`GET ${url}/records`)).body).toEqual({
+      error_code: 40801,
+      message: expect.stringContaining('offset 1 of t-0'),
+    })
+    await ask(`POST ${url}/offsets`)
+    expect(await committed()).toBe(1)
+    await ask(`POST ${url}/positions`, { offsets: [{ ...T0, offset: 2 }] })
+    await send('t', 0, 4)
+    expect(await read(url)).toEqual([3, 4])
+  })
+
+  test('for a caller who has gone', async () => {
+    const { whole, send, read, instance } = await start()
+    const url = await instance({}, 't')
+    const impatient = whole(`GET ${url}/records?timeout=30000`, undefined, {}, 2000)
+    await expect(impatient).rejects.toThrow('no answer')
+    await send('t', 0, 'a')
+    expect(await read(url)).toEqual(['a'])
+  })
+})
+
+test('a consumer that closes its connection while it waits loses no records', async () => {
+  const { bench, instance, ask, send, play, pass, port } = await proxied()
+  await send('t', 0, 1)
+  const url = await instance({}, 't')
+  expect(await ask(`GET ${url}/records?timeout=10000`)).toMatchObject([{ value: 1 }])
+  const halfClose = halfCloser(port)
+  let text = ''
+  const events = {
+    bytes: (chunk) => void (text += chunk),
+    drained: () => undefined,
+    closed: () => undefined,
+  }
+  const socket = (await play(
+    new Promise<Socket | Error>((done) => bench.network.connect(PROXY, events, done)),
+  )) as Socket
+  socket.send([Buffer.from(`GET ${url}/records?timeout=10000 HTTP/1.1\r\nhost: localhost\r\n\r\n`)])
+  await pass(100)
+  // The proxy cannot distinguish this from a client that has exited.
+  halfClose()
+  await send('t', 0, 2)
+  await pass(1000)
+  expect(text).toMatch(/^HTTP\/1.1 400 .*closed its side of the connection/s)
+  expect(await ask(`GET ${url}/records?timeout=10000`)).toMatchObject([{ value: 2 }])
+})
+
+test.each([
+  [undefined, { first_name: 't', n: 5 }],
+  ['standard', { firstName: 't', n: '5' }],
+] as const)('Protobuf records are returned in the JSON form %s', async (protobufJson, expected) => {
+  const { instance, ask } = await proxied({ protobufJson })
+  const schema = 'syntax = "proto3"; message A { string first_name = 1; int64 n = 2; }'
+  const body = { value_schema: schema, records: [{ value: expected }] }
+  await ask('POST /topics/t', body, { 'content-type': typeOf('protobuf') })
+  const url = await instance({ format: 'protobuf' }, 't')
+  expect((await ask(`GET ${url}/records?timeout=10000`))[0].value).toEqual(expected)
+})

@@ -1,0 +1,256 @@
+import { request } from 'node:http'
+import { describe, expect, test } from 'vitest'
+import { Budget, MOST_WAITING_BYTES } from '../../../src/addons/rest-proxy/sender.ts'
+import { ObjectSplitter } from '../../../src/addons/rest-proxy/v3/object-splitter.ts'
+import { SocketStream } from '../../../src/net/rest/socket-stream.ts'
+import { base64, PROXY, proxied } from './bench.ts'
+
+const AUTHORIZER = [
+  'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users=User:ANONYMOUS',
+]
+const text = (data) => ({ value: { type: 'STRING', data } })
+const lines = (...records) => records.map((record) => JSON.stringify(record)).join('\n')
+
+describe('resources', () => {
+  test('every link leads to a resource that names itself by it', async () => {
+    const { ask, send, instance } = await proxied({ set: AUTHORIZER })
+    await send('t', 0, 'a')
+    const url = await instance({ name: 'a b' }, 't')
+    await ask(`GET ${url}/records`)
+    await ask(`POST ${url}/offsets`)
+    await ask('PUT ~/broker-configs/log.retention.ms', { value: 5000 })
+    const [kinds, seen] = [new Set(), new Set()]
+    const visit = async (link) => {
+      if (seen.has(link) || /\d\/reassignment$|__consumer/.test(link)) return
+      seen.add(link)
+      const found = await ask(`GET ${link}`)
+      expect([link, found.metadata?.self]).toEqual([link, link])
+      kinds.add(found.kind.replace('Kafka', ''))
+      const links = Object.values(found).map((value) => (value as { related })?.related)
+      for (const next of [...links, found.data?.at(-1)?.metadata.self]) if (next) await visit(next)
+    }
+    await visit('http://localhost:8082/v3/clusters')
+    const listed = ['Cluster', 'Broker', 'BrokerConfig', 'ClusterConfig', 'Topic', 'TopicConfig']
+    listed.push('Partition', 'Replica', 'ConsumerGroup', 'Consumer', 'ConsumerAssignment')
+    const others = ['AclList', 'ReassignmentList', 'ConsumerGroupLagSummary', 'ConsumerLag']
+    expect(kinds).toEqual(new Set([...listed.flatMap((one) => [one, `${one}List`]), ...others]))
+  })
+
+  test('what is not there', async () => {
+    const { ask, send } = await proxied()
+    await send('t', 0, 'a')
+    const paths = ['brokers/7', 'brokers/x/configs', 'topics/t/partitions/2', 'topics/t/configs/x']
+    paths.push('topics/t/partitions/0/replicas/7', 'topics/t/partitions/0/reassignment')
+    paths.push('consumer-groups/g', 'consumer-groups/g/lags')
+    for (const path of paths) expect([path, await ask(`GET ~/${path}`)]).toEqual([path, 404])
+    expect(await ask('GET /v3/clusters/other/topics')).toBe(404)
+    expect([await ask('GET ~/topics/u'), await ask('GET ~/topics/u/configs')]).toEqual([
+      40403, 40403,
+    ])
+  })
+
+  test('a topic is tried, made, grown, set and deleted', async () => {
+    const { ask, whole, bench } = await proxied()
+    const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+    const wish = { topic_name: 't', partitions_count: 3, configs }
+    expect((await whole('POST ~/topics', { ...wish, validate_only: true })).status).toBe(200)
+    expect(await whole('POST ~/topics', wish)).toMatchObject({
+      status: 201,
+      type: 'application/json',
+      body: {
+        metadata: { resource_name: `crn:///kafka=${bench.broker().clusterId}/topic=t` },
+        partitions_count: 3,
+        replication_factor: 1,
+      },
+    })
+    expect(await ask('POST ~/topics', wish)).toBe(40002)
+    expect(await ask('POST ~/topics', { topic_name: 'a b' })).toBe(422)
+    const placed = { topic_name: 'u', replicas_assignments: { 0: [1] } }
+    expect((await ask('POST ~/topics', placed)).partitions_count).toBe(1)
+    expect((await ask('PATCH ~/topics/t', { partitions_count: 4 })).partitions_count).toBe(4)
+    expect(await ask('PATCH ~/topics/t', { partitions_count: 2 })).toBe(40002)
+    const rights = await ask('GET ~/topics/t?include_authorized_operations=true')
+    expect(rights.authorized_operations).toContain('WRITE')
+    const setting = (name) => ask(`GET ~/topics/t/configs/${name}`)
+    const data = [
+      { name: 'cleanup.policy', operation: 'DELETE' },
+      { name: 'retention.ms', value: 1000 },
+    ]
+    await ask('POST ~/topics/t/configs:alter', { data, validate_only: true })
+    expect(await setting('cleanup.policy')).toMatchObject({ source: 'DYNAMIC_TOPIC_CONFIG' })
+    expect(await ask('POST ~/topics/t/configs:alter', { data })).toBe(204)
+    expect(await setting('cleanup.policy')).toMatchObject({ value: 'delete', is_default: true })
+    expect(await setting('retention.ms')).toMatchObject({ value: '1000', topic_name: 't' })
+    expect(await ask('PUT ~/topics/t/configs/retention.ms', { value: 'long' })).toBe(40002)
+    const all = (await ask('GET ~/topics/-/configs')).data
+    expect(new Set(all.map((one) => one.topic_name))).toEqual(new Set(['t', 'u']))
+    expect([await ask('DELETE ~/topics/t'), await ask('DELETE ~/topics/t')]).toEqual([204, 40403])
+  })
+
+  test('ACLs are made, found, and deleted only by a whole filter', async () => {
+    const { ask, whole } = await proxied({ set: AUTHORIZER })
+    const acl = {
+      resource_type: 'TOPIC',
+      resource_name: 'orders-',
+      pattern_type: 'PREFIXED',
+      principal: 'User:alice',
+      host: '*',
+      operation: 'READ',
+      permission: 'ALLOW',
+    }
+    expect(await ask('POST ~/acls', acl)).toBe(201)
+    expect(await ask('POST ~/acls:batch', { data: [{ ...acl, principal: 'User:bob' }] })).toBe(204)
+    expect(await ask('POST ~/acls', { ...acl, operation: 'ANY' })).toBe(400)
+    const found = (await ask('GET ~/acls?pattern_type=match&resource_name=orders-1')).data
+    expect(found).toMatchObject([acl, { principal: 'User:bob' }])
+    expect((await whole('DELETE ~/acls?principal=User:bob')).status).toBe(400)
+    expect((await ask(`DELETE ${found[0].metadata.self}`)).data).toMatchObject([acl])
+    expect((await ask('GET ~/acls')).data).toHaveLength(1)
+  })
+
+  test('lags, the largest first, also of a group without members', async () => {
+    const { ask, send, instance } = await proxied()
+    await send('t', 0, 1, 2)
+    await send('t', 1, 1, 2, 3, 4)
+    const url = await instance({ name: 'a', 'auto.commit.enable': false }, 't')
+    await ask(`GET ${url}/records`)
+    const offsets = [0, 1].map((partition) => ({ topic: 't', partition, offset: 0 }))
+    await ask(`POST ${url}/offsets`, { offsets })
+    expect((await ask('GET ~/consumer-groups')).data).toMatchObject([
+      { state: 'STABLE', type: 'CLASSIC', partition_assignor: 'range', is_simple: false },
+    ])
+    expect((await ask('GET ~/consumer-groups/g/lags')).data).toMatchObject([
+      { partition_id: 1, current_offset: 1, log_end_offset: 4, lag: 3, client_id: 'a' },
+      { partition_id: 0, lag: 1 },
+    ])
+    await ask(`DELETE ${url}`)
+    expect(await ask('GET ~/consumer-groups/g/lag-summary')).toMatchObject({
+      max_lag: 3,
+      total_lag: 4,
+      max_lag_partition_id: 1,
+      max_lag_consumer_id: '',
+    })
+  })
+})
+
+describe('records', () => {
+  test('one, with all that it can have', async () => {
+    const { ask, stored, bench } = await proxied()
+    const record = {
+      partition_id: 1,
+      headers: [{ name: 'a', value: base64('x') }, { name: 'a' }],
+      key: { type: 'BINARY', data: base64('key') },
+      value: { type: 'JSON', data: { a: 1 } },
+      timestamp: '2001-09-09T01:46:40Z',
+    }
+    expect(await ask('POST ~/topics/t/records', record)).toEqual({
+      error_code: 200,
+      cluster_id: bench.broker().clusterId,
+      topic_name: 't',
+      partition_id: 1,
+      offset: 0,
+      timestamp: record.timestamp,
+      key: { type: 'BINARY', size: 3 },
+      value: { type: 'JSON', size: 7 },
+    })
+    const [{ key, value, headers, timestamp }] = await stored('t')
+    expect([key, value, ...headers.map((one) => one.value)].join()).toBe('key,{"a":1},x,')
+    expect(timestamp).toBe(1e12)
+    expect(await ask('POST ~/topics/t/records', ' ')).toBe(422)
+  })
+
+  test('each of a stream has its answer, in order; bad JSON ends the stream', async () => {
+    const { whole, stored } = await proxied({ set: ['num.partitions=1'] })
+    const post = async (body) =>
+      (await whole('POST ~/topics/t/records', body)).all.map((one) => one.offset ?? one.error_code)
+    const mixed = lines(text('}"{\\'), text(1), { partition: 0 }, { partition_id: 5 }, text('b'))
+    expect(await post(mixed)).toEqual([0, 400, 400, 40403, 1])
+    expect(await post(`${lines(text('c'))},${lines(text('d'))}`)).toEqual([2, 400])
+    expect(await post(`${lines(text('e'))} {"value"`)).toEqual([3, 400])
+    expect((await stored('t')).map(({ value }) => `${value}`)).toEqual(['}"{\\', 'b', 'c', 'e'])
+  })
+
+  test('a stream is answered while it is open, also after a long pause', async () => {
+    const { bench, cluster, play } = await proxied({ set: ['num.partitions=1'] })
+    const stream = new SocketStream()
+    await play(
+      new Promise((resolve) =>
+        bench.network.connect(PROXY, stream.events, (socket) => {
+          resolve(stream.connected(socket as never))
+        }),
+      ),
+    )
+    const path = `${cluster}/topics/t/records`
+    const sent = request({ ...PROXY, method: 'POST', path, createConnection: () => stream })
+    let heard
+    sent.on('response', (response) => response.on('data', (line) => heard(JSON.parse(line))))
+    for (const offset of [0, 1]) {
+      sent.write(lines(text('a')))
+      expect(await play(new Promise((resolve) => (heard = resolve)))).toMatchObject({ offset })
+      bench.advance(310_000)
+    }
+    sent.destroy()
+  })
+
+  test('a schema by its text, id, version, or the latest of a subject', async () => {
+    const { whole } = await proxied()
+    const schema = '{"type":"record","name":"a.Order","fields":[{"name":"id","type":"int"}]}'
+    const values = [
+      { type: 'AVRO', schema },
+      { schema_id: 1 },
+      { schema_version: 1 },
+      {},
+      { type: 'AVRO', schema, subject_name_strategy: 'TOPIC_RECORD_NAME' },
+      { subject: 'none' },
+      { schema_id: 1, subject: 'none' },
+      { subject_name_strategy: 'RECORD_NAME' },
+      { schema_id: 1, schema_version: 1 },
+      { schema },
+      { type: 'JSON', schema_id: 1 },
+    ]
+    const records = values.map((value) => ({ value: { ...value, data: { id: 1 } } }))
+    const { all } = await whole('POST ~/topics/t/records', lines(...records))
+    const shown = { type: 'AVRO', subject: 't-value', schema_id: 1, schema_version: 1, size: 6 }
+    const answers = all.map((one) => one.value ?? one.error_code)
+    expect(answers.slice(0, 5)).toEqual([
+      shown,
+      shown,
+      shown,
+      shown,
+      { ...shown, subject: 't-a.Order' },
+    ])
+    expect(answers.slice(5)).toEqual([422, 422, 400, 400, 400, 400])
+  })
+
+  test('a batch names its successes and failures', async () => {
+    const { ask, whole } = await proxied()
+    const entries = ['a', 1].map((data, id) => ({ id: `${id}`, ...text(data) }))
+    expect(await whole('POST ~/topics/t/records:batch', { entries })).toMatchObject({
+      status: 207,
+      body: { successes: [{ id: '0', offset: 0 }], failures: [{ id: '1', error_code: 400 }] },
+    })
+    const twice = { entries: [entries[0], entries[0]] }
+    expect(await ask('POST ~/topics/t/records:batch', twice)).toBe(422)
+  })
+
+  test('objects are found wherever the chunks end', () => {
+    const objects = ['{"a":"\\\\"}', '{"ä":{"b":"}\\"{"}}', '{}']
+    const bytes = Buffer.from(objects.join('\r\n '))
+    for (let size = 1; size < bytes.length; size++) {
+      const [splitter, found] = [new ObjectSplitter(), []]
+      for (let at = 0; at < bytes.length; at += size) {
+        found.push(...splitter.take(bytes.subarray(at, at + size)))
+      }
+      expect([found.map(String), splitter.heldBytes]).toEqual([objects, 0])
+    }
+  })
+
+  test('only so many bytes wait for Kafka', () => {
+    const budget = new Budget()
+    budget.take(MOST_WAITING_BYTES)
+    expect(() => budget.take(1)).toThrow('Too many')
+    budget.give(1)
+    budget.take(1)
+  })
+})

@@ -1,0 +1,37 @@
+// The same topologies and the same records as in Apache Kafka Streams' own TopologyTestDriver, whose
+// answers `npm run golden` wrote into test/golden/streams: every record, store, topic and drop.
+import { readdirSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { topologies } from './topologies.ts'
+import { transcriptFor } from './transcript.ts'
+
+const GOLDEN = path.resolve(import.meta.dirname, '../../golden/streams')
+
+test('every topology of Apache Kafka Streams is compared', () => {
+  const names = readdirSync(GOLDEN).map((name) => path.basename(name, '.txt'))
+  expect(Object.keys(topologies).sort()).toEqual(names.sort())
+})
+
+for (const name of Object.keys(topologies)) {
+  test(`${name}: what comes out is what comes out of Kafka Streams`, () => {
+    const expected = readFileSync(path.join(GOLDEN, `${name}.txt`), 'utf8')
+      .trimEnd()
+      .split('\n')
+    expect(transcriptFor(name, expected)).toEqual(expected)
+  })
+}
+
+test('no sliding window opens behind a record that came too late for its own', () => {
+  const records = ['0\t-\tk', '19\t-\tk', '27\t-\tx', '26\t-\tk', '45\t-\tk']
+  const input = records.map((record) => `> a\t${record}`)
+  const lines = transcriptFor('sliding-count', input)
+  expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t45\tk@20..45\t2'])
+})
+
+test('two waiting records of one key and time count as two for the next look of an outer join', () => {
+  const records = ['a\t142\tx\tl', 'a\t144\tl\tz', 'b\t145\tk\tl', 'b\t145\tk\tx', 'a\t153\ty\ty']
+  const input = [...records, 'a\t154\tl\tk', 'a\t159\tl\tk'].map((record) => `> ${record}`)
+  const lines = transcriptFor('stream-outer-join', input)
+  expect(lines.slice(-3, -1)).toEqual([input.at(-1), '< out\t144\tl\tz/null'])
+})

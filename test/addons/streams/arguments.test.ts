@@ -1,0 +1,211 @@
+// What only programs in plain JavaScript can write, and async functions, which types let through.
+import { expect, test } from 'vitest'
+import {
+  JoinWindows,
+  KafkaStreams,
+  type KStream,
+  type KTable,
+  type ProcessorContext,
+  Serdes,
+  SessionWindows,
+  StreamsBuilder,
+  Suppressed,
+  TopologyTestDriver,
+} from '../../../src/addons/streams/index.ts'
+
+const text = { key: Serdes.string, value: Serdes.string }
+type Stream = KStream<string, string>
+type Table = KTable<string, string>
+
+/** Every place of an operator that takes a function and uses what it returns. */
+const PLACES: Record<string, (stream: Stream, work: never, table: Table) => unknown> = {
+  filter: (stream, work) => stream.filter(work),
+  filterNot: (stream, work) => stream.filterNot(work),
+  map: (stream, work) => stream.map(work, text),
+  mapValues: (stream, work) => stream.mapValues(work, Serdes.json()).to('out'),
+  flatMap: (stream, work) => stream.flatMap(work, text),
+  flatMapValues: (stream, work) => stream.flatMapValues(work, Serdes.string),
+  selectKey: (stream, work) => stream.selectKey(work, Serdes.string),
+  groupBy: (stream, work) => stream.groupBy(work, text).count(),
+  branch: (stream, work) => stream.split().branch(work, 'a').noDefaultBranch(),
+  to: (stream, work) => stream.to(work),
+  reduce: (stream, work) => stream.groupByKey().reduce(work),
+  aggregate: (stream, work) => stream.groupByKey().aggregate(() => 'a', work, text),
+  'aggregate ': (stream, work) => stream.groupByKey().aggregate(work, () => 'a', text),
+  'aggregate  ': (stream, work) =>
+    stream
+      .groupByKey()
+      .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(10))
+      .aggregate(
+        () => 'a',
+        () => 'a',
+        work,
+        text,
+      ),
+  join: (stream, work, table) => stream.join(table, work),
+  leftJoin: (stream, work, table) => stream.leftJoin(table, work),
+  outerJoin: (stream, work) =>
+    stream.outerJoin(stream, work, JoinWindows.ofTimeDifferenceWithNoGrace(5)),
+  cogroup: (stream, work) =>
+    stream
+      .groupByKey()
+      .cogroup<string>(work)
+      .aggregate(() => 'a', text),
+  'leftJoin ': (_stream, work, table) => table.leftJoin(table, work, String),
+  'filter ': (_stream, work, table) => table.filter(work),
+  'filterNot ': (_stream, work, table) => table.filterNot(work),
+  'mapValues ': (_stream, work, table) => table.mapValues(work),
+  'groupBy ': (_stream, work, table) => table.groupBy(work, text).count(),
+  'join ': (_stream, work, table) => table.join(table.mapValues(String), work),
+  'outerJoin ': (_stream, work, table) => table.outerJoin(table.mapValues(String), work),
+}
+
+function run(build: (stream: Stream, table: Table) => unknown): void {
+  const builder = new StreamsBuilder()
+  build(builder.stream('in', text), builder.table('table', { ...text, as: 'table' }))
+  // A policy for single records does not hide it.
+  const driver = new TopologyTestDriver(builder.build(), {
+    failedRecords: 'skip',
+    unreadableRecords: 'skip',
+  })
+  driver.createInputTopic('table', text.key, text.value).pipeInput('a', '1', 1)
+  const input = driver.createInputTopic('in', text.key, text.value)
+  input.pipeInput('a', '2', 2)
+  input.pipeInput('a', '3', 3)
+}
+
+for (const [place, build] of Object.entries(PLACES)) {
+  const operator = place.trim()
+  test(`${place} refuses async functions, promises and what is no function`, () => {
+    const refused = `${operator} got an async function, but operators are synchronous`
+    expect(() => run((stream, table) => build(stream, (async () => 'a') as never, table))).toThrow(
+      refused,
+    )
+    const compiled = () => Promise.reject(new Error('later'))
+    expect(() => run((stream, table) => build(stream, compiled as never, table))).toThrow(refused)
+    const nothing = () => run((stream, table) => build(stream, { a: 1 } as never, table))
+    expect(nothing).toThrow(`${operator} needs a function, not Object`)
+  })
+}
+
+test('a serde that returns promises is refused, whatever happens to single records', () => {
+  const late = { serialize: async () => Buffer.of(1), deserialize: async () => 'a' } as never
+  expect(() => run((stream) => stream.to('out', { value: late }))).toThrow(
+    'serialize of a serde returned a promise',
+  )
+  const builder = new StreamsBuilder()
+  builder.stream('in', { key: Serdes.string, value: late }).to('out', text)
+  const driver = new TopologyTestDriver(builder.build(), { unreadableRecords: 'skip' })
+  expect(() => driver.createInputTopic('in', text.key, text.value).pipeInput('a', 'b')).toThrow(
+    'deserialize of a serde returned a promise',
+  )
+})
+
+test('foreach and peek may start something that goes on by itself', () => {
+  const seen: string[] = []
+  run((stream) => stream.peek(async (key) => void seen.push(key)).foreach(async () => undefined))
+  expect(seen).toEqual(['a', 'a'])
+})
+
+test('a processor cannot forward a record when its turn is over', async () => {
+  let context: ProcessorContext<string, string> | undefined
+  run((stream) =>
+    stream.process<string, string>((given) => {
+      context = given
+      return (record) => given.forward(record)
+    }),
+  )
+  const record = { key: 'a', value: 'b', timestamp: 0, headers: [] }
+  expect(() => context!.forward(record)).toThrow(
+    'KSTREAM-PROCESSOR-0000000003 forwarded a record after its turn',
+  )
+})
+
+const windows = { sizeMs: 10 } as never
+const near = JoinWindows.ofTimeDifferenceWithNoGrace(5)
+const byKey = (value: string) => value
+const options = { applicationId: 'a', bootstrapServers: 'a:1' }
+const topology = () => new StreamsBuilder().build()
+
+/** What a compiler would refuse, and the sentence that says so. */
+const REFUSED: [string, (stream: Stream, table: Table, builder: StreamsBuilder) => unknown][] = [
+  ['join of two streams needs JoinWindows, not undefined', (a) => a.join(a as never, byKey)],
+  ['leftJoin of two streams needs JoinWindows', (a) => a.leftJoin(a as never, byKey)],
+  [
+    'outerJoin of a stream takes another KStream, not KTable',
+    (a, b) => a.outerJoin(b as never, String, near),
+  ],
+  ['the size of a join window is -1', () => near.before(-6)],
+  ['suppress takes Suppressed.untilWindowCloses()', (_a, table) => table.suppress(5 as never)],
+  [
+    'untilWindowCloses needs the table of an aggregation after windowedBy()',
+    (_a, table) => table.suppress(Suppressed.untilWindowCloses()),
+  ],
+  [
+    "whenFull is 'fail' for final results",
+    () => Suppressed.untilWindowCloses({ whenFull: 'emit' }),
+  ],
+  ['maxRecords of suppress is 0', () => Suppressed.untilTimeLimit(1, { maxRecords: 0 })],
+  [
+    'cogroup takes what groupByKey() or groupBy() returns, not KStream',
+    (a) =>
+      a
+        .groupByKey()
+        .cogroup(byKey)
+        .cogroup(a as never, byKey),
+  ],
+  [
+    "topic in is read with reset 'earliest' and 'latest'",
+    (_a, _b, all) => all.stream(/i./, { ...text, reset: 'latest' }),
+  ],
+  [
+    'two streams go through one-repartition',
+    (a) => a.repartition({ name: 'one' }).repartition({ name: 'one' }),
+  ],
+  ['join takes a table or a stream, not undefined', (a) => a.join(undefined as never, byKey)],
+  [
+    'join with a GlobalKTable takes (table, select, joiner)',
+    (a, _table, builder) => a.join(builder.globalTable('all', text) as never, byKey),
+  ],
+  [
+    'join with a KTable takes (table, joiner)',
+    (a, table) => a.join(table as never, byKey, {} as never),
+  ],
+  ['outerJoin takes no foreign key', (_a, table) => table.outerJoin(table, String, byKey as never)],
+  [
+    'leftJoin of a table takes another KTable, not KStream',
+    (a, b) => b.leftJoin(a as never, byKey),
+  ],
+  ['merge takes a stream, not KTable', (a, table) => a.merge(table as never)],
+  [
+    'windowedBy takes TimeWindows, SlidingWindows or Sess',
+    (a) => a.groupByKey().windowedBy(windows),
+  ],
+  ['not RegExp: a pattern stands alone', (_a, _b, all) => all.stream([/a.*/] as never, text)],
+  ['value: Serdes.string }: key is undefined', (_a, _b, all) => all.stream('x', {} as never)],
+  ['stream needs serdes', (_a, _b, all) => all.stream('x', undefined as never)],
+  ['table takes one topic, not several', (_a, _b, all) => all.table(['x', 'y'] as never, text)],
+  [
+    'KafkaStreams takes what builder.build() returns, not StreamsBuilder',
+    (_a, _b, builder) => new KafkaStreams(builder as never, options),
+  ],
+  [
+    'KafkaStreams needs the option bootstrapServers as text, not Array',
+    () => new KafkaStreams(topology(), { ...options, bootstrapServers: ['a:1'] as never }),
+  ],
+  [
+    "processingGuarantee is 'at_least_once' or 'exactly_once_v2', not 'exactly_once'",
+    () =>
+      new KafkaStreams(topology(), { ...options, processingGuarantee: 'exactly_once' as never }),
+  ],
+  [
+    "failedRecords is 'fail', 'skip' or { deadLetterTopic }, not 'ignore'",
+    () => new TopologyTestDriver(topology(), { failedRecords: 'ignore' as never }),
+  ],
+]
+
+test.each(REFUSED)('%s', (sentence, write) => {
+  const builder = new StreamsBuilder()
+  const [stream, table] = [builder.stream('in', text), builder.table('table', text)]
+  expect(() => write(stream, table, builder)).toThrow(sentence)
+})

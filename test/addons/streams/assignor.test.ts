@@ -1,0 +1,110 @@
+import { array, assert, integer, nat, property, record } from 'fast-check'
+import kafkajs from 'kafkajs'
+import { expect, test } from 'vitest'
+import { assignmentBytes, subscriberOf, subscriptionBytes } from '../../../src/client/assignor.ts'
+import {
+  assignStandbys,
+  assignTasks,
+  taskAssignor,
+} from '../../../src/addons/streams/runtime/assignor.ts'
+
+test('one more member takes its share of every sub-topology, the others keep the rest', () => {
+  const tasks = ['0_0', '0_1', '1_0', '1_1']
+  const alone = assignTasks(tasks, [{ id: 'a', has: [] }])
+  expect(alone.get('a')).toEqual(tasks)
+  const both = assignTasks(tasks, [
+    { id: 'a', has: tasks },
+    { id: 'b', has: [] },
+  ])
+  expect(both).toEqual(
+    new Map([
+      ['a', ['0_0', '1_0']],
+      ['b', ['0_1', '1_1']],
+    ]),
+  )
+  expect(
+    assignTasks(
+      tasks,
+      Array.from(both, ([id, has]) => ({ id, has })),
+    ),
+  ).toEqual(both)
+})
+
+test('each task has one member, and no two members differ by more than one in a sub-topology', () => {
+  const counts = array(integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 4 })
+  const shape = record({ counts, members: integer({ min: 1, max: 5 }), seed: nat() })
+  assert(
+    property(shape, ({ counts, members, seed }) => {
+      const tasks = counts.flatMap((count, part) =>
+        Array.from({ length: count }, (_, partition) => `${part}_${partition}`),
+      )
+      // Several may believe that a task is theirs.
+      const all = Array.from({ length: members }, (_, i) => ({
+        id: `m${i}`,
+        has: tasks.filter((_task, at) => (seed >> ((at + i) % 20)) % 2 === 1),
+      }))
+      const given = assignTasks(tasks, all)
+      expect([...given.values()].flat().sort()).toEqual(tasks.toSorted())
+      for (const part of counts.keys()) {
+        const sizes = Array.from(
+          given.values(),
+          (mine) => mine.filter((task) => task.startsWith(`${part}_`)).length,
+        )
+        expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1)
+      }
+    }),
+    { seed: 1, numRuns: 200 },
+  )
+})
+
+test('members speak in the bytes of earlier releases, which kafkajs wrote', async () => {
+  const { MemberAssignment, MemberMetadata } = kafkajs.AssignerProtocol
+  const topics = ['left', 'right']
+  const tasks = new Map(
+    [0, 1].map((partition) => [`0_${partition}`, { topics, partition, part: { stores: [{}] } }]),
+  )
+  const assignor = taskAssignor(
+    async () => ({ tasks }) as never,
+    () => ['0_0'],
+  )
+  const old = (owned) => MemberMetadata.encode({ version: 1, topics, userData: Buffer.from(owned) })
+  expect(assignor.name).toBe('samsa-streams')
+  expect(subscriptionBytes(assignor, topics)).toEqual(old('["0_0"]'))
+  const members = [subscriberOf('a', old('["0_1"]')), subscriberOf('b', old('[]'))]
+  const shares = await assignor.assign(members, new Map())
+  const assignment = { left: [1], right: [1] }
+  expect(assignmentBytes(assignor, shares.get('a')!)).toEqual(
+    MemberAssignment.encode({ version: 1, assignment, userData: Buffer.alloc(0) }),
+  )
+})
+
+test('the task of a member that has gone goes to its standby, and gets another', () => {
+  const tasks = ['0_0', '0_1', '0_2']
+  const members = [
+    { id: 'b', has: ['0_1'], warm: ['0_2'], standbys: 1 },
+    { id: 'c', has: ['0_2'], warm: ['0_0'], standbys: 1 },
+  ]
+  const active = assignTasks(tasks, members)
+  expect(Object.fromEntries(active)).toEqual({ b: ['0_1'], c: ['0_2', '0_0'] })
+  const standbys = assignStandbys(tasks, members, active)
+  expect(Object.fromEntries(standbys)).toEqual({ b: ['0_0', '0_2'], c: ['0_1'] })
+})
+
+test('a member of an earlier release is told nothing of standbys', async () => {
+  const part = { stores: [{}] }
+  const tasks = new Map(
+    [0, 1].map((partition) => [`0_${partition}`, { topics: ['in'], partition, part }]),
+  )
+  const copies = { standbys: 1, warm: () => ['0_1'], assigned: () => {} }
+  const assignor = taskAssignor(
+    async () => ({ tasks }) as never,
+    () => ['0_0'],
+    copies,
+  )
+  const old = { memberId: 'old', topics: ['in'], userData: Buffer.from('["0_1"]') }
+  await assignor.assign(
+    [old, { ...old, memberId: 'new', userData: assignor.userData() }],
+    new Map(),
+  )
+  expect(['old', 'new'].map((id) => String(assignor.userDataFor!(id)))).toEqual(['', '["0_1"]'])
+})

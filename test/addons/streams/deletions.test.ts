@@ -1,0 +1,111 @@
+// Topics that are deleted, or made anew, under an application that runs.
+import { describe, expect, test, vi } from 'vitest'
+import { deleteTopics } from '../../../src/client/admin.ts'
+import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
+import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
+import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+
+const CHANGELOG = 'app-counts-changelog'
+const soon = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
+const gone = (topic) =>
+  expect.objectContaining({ code: 'MISSING_TOPIC', message: expect.stringContaining(topic) })
+
+async function counting(options = {}) {
+  const staged = await stage({ in: 2, out: 1 })
+  const builder = new StreamsBuilder()
+  const counts = builder.stream('in', text).groupByKey().count({ as: 'counts' })
+  counts.mapValues(String, Serdes.string).toStream().to('out')
+  const failed = vi.fn()
+  const streams = await staged.run(builder, { failed, ...options })
+  const count = () => staged.kafka.produce('in', { key: 'a', value: '', partition: 1 })
+  await count()
+  await staged.kafka.waitForNoLag('app', PATIENT)
+  return { ...staged, builder, streams, failed, count }
+}
+
+test.each([
+  { processingGuarantee: 'at_least_once', groupProtocol: 'classic' },
+  { processingGuarantee: 'exactly_once_v2', groupProtocol: 'streams' },
+] as const)(
+  'a reset of the cluster stops it before old state makes a result (%o)',
+  async (options) => {
+    const { kafka, run, results, builder, streams, failed, count } = await counting(options)
+    await kafka.reset()
+    await count()
+    await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone(CHANGELOG)))
+    expect(streams.state).toBe('ERROR')
+    await run(builder, options)
+    expect(await results(1)).toEqual(['a=1'])
+  },
+)
+
+test.each(GUARANTEES)(
+  'a deleted changelog stops it, and is not made again with the defaults of the broker (%s)',
+  async (processingGuarantee) => {
+    const { client, failed, count } = await counting({ processingGuarantee })
+    await deleteTopics(client, [CHANGELOG])
+    await count()
+    await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone(CHANGELOG)))
+    expect((await client.metadata(null)).topics.map(({ name }) => name)).not.toContain(CHANGELOG)
+  },
+)
+
+test('a source that is made anew is read from its start, and the state stays', async () => {
+  const { kafka, client, results, failed, count } = await counting()
+  await deleteTopics(client, ['in'])
+  await kafka.createTopic('in', 2)
+  await count()
+  expect(await results(2)).toEqual(['a=1', 'a=2'])
+  expect(failed).not.toHaveBeenCalled()
+})
+
+test('a source that is made anew during a rebalance is read from its start', async () => {
+  const { kafka, client, run, results } = await stage({ in: 1, out: 1 })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  const streams = await run(builder)
+  await kafka.produce('in', { key: 'k', value: 'old' })
+  await kafka.waitForNoLag('app', PATIENT)
+  const held = kafka.faults.add({ api: 'JoinGroup', then: { error: 'COORDINATOR_NOT_AVAILABLE' } })
+  kafka.faults.add({ api: 'Heartbeat', then: { error: 'REBALANCE_IN_PROGRESS' }, times: 1 })
+  await soon(() => expect(streams.state).toBe('REBALANCING'))
+  await deleteTopics(client, ['in'])
+  await kafka.createTopic('in', 1)
+  await kafka.produce('in', { key: 'k', value: 'first' }, { key: 'k', value: 'second' })
+  held.remove()
+  await kafka.waitFor('out', ({ value }) => value === 'second', PATIENT)
+  expect(await results(1)).toEqual(['k=old', 'k=first', 'k=second'])
+})
+
+test('a global table whose topic is made anew stops it, although no record comes', async () => {
+  const { kafka, client, run } = await stage({ in: 1, rows: 1 })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text)
+  builder.globalTable('rows', text)
+  const failed = vi.fn()
+  await run(builder, { failed, metadataMaxAgeMs: 50 })
+  await deleteTopics(client, ['rows'])
+  await kafka.createTopic('rows', 1)
+  await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone('rows')))
+})
+
+describe('among several brokers', () => {
+  const [THERE, UNKNOWN] = [
+    { errorCode: 0, topicId: 'one' },
+    { errorCode: 3, topicId: '' },
+  ]
+  const check = async (...answers) => {
+    const client = {
+      topic: async () => THERE,
+      metadata: async () => ({ brokers: [1, 2], topics: [{ name: 't', ...answers[0] }] }),
+      askAnother: () => answers.length > 1 && answers.shift(),
+      sleep: async () => {},
+    }
+    return (await TopicWatch.open(client as never, ['t'])).check()
+  }
+
+  test('one that does not know a new topic yet stops nothing', async () => {
+    await expect(check(UNKNOWN, THERE)).resolves.toBeUndefined()
+    await expect(check(UNKNOWN, UNKNOWN)).rejects.toEqual(gone('t'))
+  })
+})

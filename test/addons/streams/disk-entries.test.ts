@@ -1,0 +1,185 @@
+// Entries in memory and on disk beside a Map, while processes die and the power fails.
+import assert from 'node:assert'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { below, seededRandom } from '../../../base/random.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { DiskEntries } from '../../../src/addons/streams/state/disk/disk-entries.ts'
+import { Page, PageCache } from '../../../src/addons/streams/state/disk/page.ts'
+import { type Entries, MemoryEntries } from '../../../src/addons/streams/state/entries.ts'
+import { TimedEntries } from '../../../src/addons/streams/state/timed-entries.ts'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { memoryFiles } from '../../support/memory-files.ts'
+
+const DIRECTORY = '/state'
+const entry = (number: number, bytes = 8) => ({
+  value: new Uint8Array(bytes).fill(number),
+  timestamp: number,
+})
+const placeAt = (offset: number) => ({ topicId: 't', offsets: [[0, offset]] as const, savedAt: 0 })
+
+function machine() {
+  const clock = new VirtualClock()
+  const memory = memoryFiles({
+    defer: (run) => clock.endOfTurn(run),
+    now: () => 0,
+    crashable: true,
+  })
+  memory.mkdir(DIRECTORY)
+  memory.syncDirectory('/')
+  const open = (fs = new FaultyFileSystem(memory)) =>
+    new DiskEntries({ fs, clock, cache: new PageCache(30_000) }, DIRECTORY)
+  return { clock, memory, open }
+}
+
+/** Changes both at random, and compares what a few reads find. */
+function play(entries: Entries, model: Map<string, number>, random, steps: number): void {
+  const anyKey = () =>
+    ['', '\0', '\xff'][below(random, 3)]! + String(below(random, 400)).slice(below(random, 2))
+  for (let step = 0; step < steps; step++) {
+    const [key, number] = [anyKey(), below(random, 250)]
+    if (below(random, 3) === 0) model.delete(key)
+    else model.set(key, number)
+    entries.set(key, model.has(key) ? entry(number, number === 0 ? 100_000 : number) : null)
+    const other = anyKey()
+    assert.equal(entries.get(other)?.timestamp, model.get(other))
+  }
+  const [from, before] = [anyKey(), below(random, 2) === 0 ? null : anyKey()]
+  assertSame(entries, model, from, before)
+}
+
+function assertSame(
+  entries: Entries,
+  model: Map<string, number>,
+  from = '',
+  before: string | null = null,
+): void {
+  const keys = [...model.keys()].filter((key) => key >= from && (before === null || key < before))
+  const found = Array.from(
+    entries.range(from, before),
+    ([key, { value, timestamp }]) => `${key} ${value.at(-1)} ${timestamp}`,
+  )
+  assert.deepEqual(
+    found,
+    keys.sort().map((key) => `${key} ${model.get(key)} ${model.get(key)}`),
+  )
+  assert.equal(entries.size, model.size)
+}
+
+test('entries in memory are a sorted map', () => {
+  const [entries, model, random] = [new MemoryEntries(), new Map(), seededRandom(1)]
+  for (let round = 0; round < 40; round++) play(entries, model, random, 100)
+  expect(model.size).toBeGreaterThan(300)
+})
+
+test.each([1, 2, 3])(
+  'after any crash entries are those of the place that they name (seed %i)',
+  (seed) => {
+    const { clock, memory, open } = machine()
+    const random = seededRandom(seed)
+    const saved = [new Map<string, number>()]
+    let [sure, mostRuns] = [0, 0]
+    for (let life = 0; life < 25; life++) {
+      const fs = new FaultyFileSystem(memory)
+      const entries = open(fs)
+      const offset = entries.place?.offsets[0]![1] ?? 0
+      assert.ok(offset >= sure, 'a save that has returned is kept')
+      const model = new Map(saved[offset])
+      assertSame(entries, model)
+      let left = below(random, 60)
+      fs.decide(({ kind }) =>
+        kind !== 'read' && left-- === 0 ? { kind: 'die', bytes: 9 } : undefined,
+      )
+      expect(() => {
+        for (;;) {
+          play(entries, model, random, 40)
+          entries.save(placeAt(saved.push(new Map(model)) - 1))
+          sure = saved.length - 1
+          for (let turns = below(random, 3); turns > 0; turns--) clock.runTurn()
+        }
+      }).toThrow(`the state in ${DIRECTORY} failed`)
+      clock.settle()
+      memory.crash(() => (['synced', 'written', 'torn'] as const)[below(random, 3)]!)
+      mostRuns = Math.max(mostRuns, memory.readdir(DIRECTORY).length)
+    }
+    expect(saved.length).toBeGreaterThan(50)
+    expect(mostRuns).toBeLessThan(16)
+  },
+)
+
+test.each(['memory', 'disk'])(
+  'an iteration in %s skips what is deleted meanwhile, and what is new',
+  (kind) => {
+    const entries = kind === 'disk' ? machine().open() : new MemoryEntries()
+    for (const key of 'ace') entries.set(key, entry(1))
+    if (entries instanceof DiskEntries) entries.save(placeAt(1))
+    for (const key of 'bd') entries.set(key, entry(1))
+    const seen: string[] = []
+    for (const [key, { timestamp }] of entries.range('', null)) {
+      seen.push(key + String(timestamp))
+      for (const gone of 'bc') entries.set(gone, null)
+      entries.set('e', entry(2))
+      entries.set(`${key}+`, entry(1))
+    }
+    expect(seen).toEqual(['a1', 'd1', 'e2'])
+  },
+)
+
+test('an iteration goes on when its runs were merged, and deleted entries leave the disk', () => {
+  const { clock, memory, open } = machine()
+  const entries = open()
+  const keys = Array.from({ length: 300 }, (_, i) => `${1000 + i}`)
+  for (const key of keys) entries.set(key, entry(1, 1000))
+  entries.save(placeAt(1))
+  const iteration = entries.range('', null)
+  iteration.next()
+  for (const part of [1, 2, 3]) {
+    for (const key of keys.slice(100 * part - 99, 100 * part - 1)) entries.set(key, null)
+    entries.save(placeAt(1 + part))
+  }
+  clock.settle()
+  expect(Array.from(iteration, ([key]) => key)).toEqual(['1099', '1100', '1199', '1200', '1299'])
+  expect(memory.readdir(DIRECTORY)).toEqual(['5.run', 'checkpoint'])
+  expect(memory.stat(`${DIRECTORY}/5.run`)!.size).toBeLessThan(7000)
+})
+
+test('damage is no missing entry, and the next start begins anew', () => {
+  const { memory, open } = machine()
+  const first = open()
+  first.set('a', entry(1))
+  first.save(placeAt(1))
+  first.close()
+  memory.open(`${DIRECTORY}/1.run`, 'read-write').write(Buffer.from('b'), 0, 1, 16)
+  expect(() => open().get('a')).toThrow('is damaged: a page has the wrong checksum; the next start')
+  memory.kill()
+  expect([open().place, memory.readdir(DIRECTORY)]).toEqual([null, []])
+})
+
+test('old windows are deleted, and keys that begin alike stay apart', () => {
+  const entries = new MemoryEntries()
+  const timed = new TimedEntries(entries, 10)
+  const ids = ['a', 'a\0', 'a\0\0', 'a\x01']
+  for (let time = -20; time <= 1000; time++) {
+    for (const id of ids) timed.set({ id, time, tie: 0 }, entry(1))
+  }
+  expect(entries.size).toBeLessThan(2 * ids.length * 14)
+  expect(Array.from(timed.ofKey('a', -Infinity, 991.5), ([{ time }]) => time)).toEqual([990, 991])
+  expect([...new Set(Array.from(timed.byKey(), ([{ id }]) => id))]).toEqual(ids)
+})
+
+test('entries that are taken from the front are not passed over again and again', () => {
+  const entries = machine().open()
+  const keys = Array.from({ length: 100 }, (_, i) => `${1000 + i}`)
+  for (const key of keys) entries.set(key, entry(1))
+  entries.save(placeAt(1))
+  const looks = vi.spyOn(Page.prototype, 'key')
+  onTestFinished(() => looks.mockRestore())
+  const take = () => {
+    const [first] = entries.range('', null)
+    entries.set(first![0], null)
+    return first![0]
+  }
+  expect(keys.slice(1).map(take)).toEqual(keys.slice(0, -1))
+  expect(looks.mock.calls.length).toBeLessThan(10 * keys.length)
+  entries.set('0', entry(1))
+  expect([take(), take()]).toEqual(['0', '1099'])
+})

@@ -1,0 +1,37 @@
+import { spawnSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
+import { ClientError, isPassing, KafkaError } from '../../../src/client/index.ts'
+import { PeerError } from '../../../src/net/peer.ts'
+import { LoginRefused } from '../../../src/net/session.ts'
+
+test('the only broker dies while it is asked for the coordinator: it may come back', () => {
+  expect(isPassing(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
+  expect(isPassing(new ClientError('NO_BROKER', 'why'))).toBe(true)
+  expect(isPassing(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'why'))).toBe(true)
+})
+
+test('what no wait can mend ends the application', () => {
+  expect(isPassing(new PeerError('CONNECT_FAILED', 'why', new LoginRefused('why')))).toBe(false)
+  expect(isPassing(new KafkaError(errors.GROUP_AUTHORIZATION_FAILED, 'why'))).toBe(false)
+  expect(isPassing(new Error('why'))).toBe(false)
+})
+
+test('a process without a connection lives on while something is tried again', () => {
+  const program = `
+    import { systemClock } from './base/clock.ts'
+    import { PeerError } from './src/net/peer.ts'
+    import { persist } from './src/addons/streams/runtime/failures.ts'
+    const clock = systemClock()
+    let tries = 0
+    const work = async () => {
+      if (++tries < 3) throw new PeerError('gone')
+      return tries
+    }
+    const again = () => new Promise((resolve) => clock.at(clock.monotonic() + 1, resolve))
+    persist(work, again).then((all) => console.log('tries', all))
+  `
+  const words = ['--import', 'tsx', '--input-type=module', '--eval', program]
+  const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+  expect([stdout, stderr]).toEqual(['tries 3\n', ''])
+})

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import {
+  Serdes,
+  SessionWindows,
+  StreamsBuilder,
+  TimeWindows,
+} from '../../../src/addons/streams/index.ts'
+import { Names, planOf } from '../../../src/addons/streams/runtime/plan.ts'
+
+const text = { key: Serdes.string, value: Serdes.string }
+const DAY = 86_400_000
+
+test('topics that the application makes are named and configured as those of Kafka Streams', () => {
+  const builder = new StreamsBuilder()
+  const grouped = builder.stream('in', text).groupBy((_key, value) => value, text)
+  grouped.count({ as: 'all' })
+  grouped.windowedBy(TimeWindows.ofSizeAndGrace(1000, 500)).count({ as: 'windows' })
+  grouped
+    .windowedBy(SessionWindows.ofInactivityGapWithNoGrace(300))
+    .count({ as: 'sessions', retentionMs: 9000 })
+  const topology = builder.build()
+  const { internalTopics } = planOf(topology, new Names(topology, 'app'), new Map([['in', 3]]))
+  const time = { 'message.timestamp.type': 'CreateTime' }
+  const passage = { 'cleanup.policy': 'delete', 'segment.bytes': '52428800', 'retention.ms': '-1' }
+  const kept = (ms: number) => ({ 'cleanup.policy': 'compact,delete', 'retention.ms': String(ms) })
+  const expected = {
+    'app-all-repartition': passage,
+    'app-windows-repartition': passage,
+    'app-sessions-repartition': passage,
+    'app-all-changelog': { 'cleanup.policy': 'compact' },
+    'app-windows-changelog': kept(1500 + DAY),
+    'app-sessions-changelog': kept(9000 + DAY),
+  }
+  expect(Object.fromEntries(internalTopics.map(({ name, configs }) => [name, configs]))).toEqual(
+    Object.fromEntries(Object.entries(expected).map(([name, own]) => [name, { ...time, ...own }])),
+  )
+  expect(internalTopics.every(({ partitions }) => partitions === 3)).toBe(true)
+})
+
+test('a topic made for a join has the partitions of the other side', () => {
+  const builder = new StreamsBuilder()
+  const table = builder.table('five', text)
+  const moved = builder.stream('two', text).selectKey((_key, value) => value, Serdes.string)
+  moved.join(table, (a, b) => a + b).to('out', text)
+  moved.repartition({ ...text, name: 'own', partitions: 7 }).to('out')
+  const topology = builder.build()
+  const counts = new Map([
+    ['two', 2],
+    ['five', 5],
+  ])
+  const { internalTopics, tasks } = planOf(topology, new Names(topology, 'app'), counts)
+  const found = Object.fromEntries(internalTopics.map(({ name, partitions }) => [name, partitions]))
+  expect(found).toMatchObject({
+    'app-KSTREAM-KEY-SELECT-0000000004-repartition': 5,
+    'app-own-repartition': 7,
+  })
+  expect([...tasks.keys()].filter((id) => id.startsWith('0_'))).toHaveLength(5)
+})

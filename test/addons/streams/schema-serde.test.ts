@@ -1,0 +1,132 @@
+// schemaSerde with a real broker and registry in this process.
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  KafkaStreams,
+  schemaSerde,
+  Serdes,
+  StreamsBuilder,
+} from '../../../src/addons/streams/index.ts'
+import { preparation } from '../../../src/addons/streams/runtime/preparation.ts'
+import { changeSerde } from '../../../src/addons/streams/serdes.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+
+const order = (...more) =>
+  JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }, ...more] })
+const note = { name: 'note', type: 'string', default: 'none' }
+
+async function started(options = {}) {
+  const kafka = await startKafka({ schemaRegistry: true, ...options })
+  onTestFinished(() => kafka.stop())
+  const serde = (schema?: string, more = {}) =>
+    schemaSerde({
+      url: kafka.schemaRegistryUrl,
+      subject: 'orders-value',
+      ...(schema && { schema }),
+      ...more,
+    })
+  return { kafka, serde }
+}
+
+test('a running topology reads records of a schema that was registered after its start', async () => {
+  const { kafka, serde } = await started({ topics: { orders: 1, seen: 1 } })
+  const own = await serde(order(note))
+  const [ofStream, ofTable] = [await serde(order(note)), await serde(order(note))]
+  await kafka.produce('seen', { key: 'a', value: (await serde(order())).serialize({ id: 7 }) })
+  const builder = new StreamsBuilder()
+  builder.globalTable('seen', { key: Serdes.string, value: ofTable, as: 'seen' })
+  const values: unknown[] = []
+  const both = new Promise((resolve) => {
+    builder.stream('orders', { key: Serdes.string, value: ofStream }).foreach((_, value) => {
+      if (values.push(value) === 2) resolve(values)
+    })
+  })
+  const streams = new KafkaStreams(builder.build(), {
+    applicationId: 'app',
+    bootstrapServers: kafka.bootstrapServers,
+  })
+  onTestFinished(() => streams.close())
+  await streams.start()
+  const newer = await serde(order(note, { name: 'more', type: 'int', default: 0 }))
+  await kafka.produce(
+    'orders',
+    { value: own.serialize({ id: 1 }) },
+    { value: newer.serialize({ id: 2n ** 60n, note: 'n', more: 3 }) },
+  )
+  expect(await both).toEqual([
+    { id: 1, note: 'none' },
+    { id: 2n ** 60n, note: 'n' },
+  ])
+  expect(streams.getKeyValueStore('seen', Serdes.string, ofTable).get('a')).toEqual({
+    id: 7,
+    note: 'none',
+  })
+})
+
+test('values keep their digits, and take bytes and dates', async () => {
+  const { serde } = await started()
+  const exact = { type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2 }
+  const types = {
+    a: exact,
+    b: exact,
+    raw: 'bytes',
+    at: { type: 'long', logicalType: 'timestamp-millis' },
+    ['__proto__']: 'double',
+  }
+  const of = await serde(order(...Object.entries(types).map(([name, type]) => ({ name, type }))))
+  const same = { id: 1, a: 12.5, b: '12345678901234567890.12', ['__proto__']: 1e20 }
+  const read = of.deserialize(of.serialize({ ...same, raw: Uint8Array.of(255), at: new Date(0) }))
+  expect(read).toEqual({ ...same, raw: '/w==', at: '1970-01-01T00:00:00.000Z' })
+})
+
+test('an unknown schema makes a record unreadable, and is not registered if that is forbidden', async () => {
+  const { serde } = await started()
+  await expect(serde(order(), { autoRegister: false })).rejects.toMatchObject({ status: 404 })
+  const of = await serde(order())
+  const bytes = Uint8Array.of(0, 0, 0, 0, 99, 0)
+  await of.prepare(bytes)
+  expect(() => of.deserialize(bytes)).toThrow('answers 404')
+})
+
+test('the registry is reached over https with a login', async () => {
+  const { kafka, serde } = await started({ tls: true, users: { alice: 'secret' } })
+  const ca = kafka.clientSettings().kafkajs.ssl.ca[0]
+  const url = kafka.schemaRegistryUrl.replace('//', '//alice:secret@')
+  await expect(serde(order(), { ca })).rejects.toThrow('Put USER:PASSWORD@ into its URL.')
+  await expect(serde(order(), { url })).rejects.toThrow('does not answer')
+  expect((await serde(order(), { url, ca })).serialize({ id: 1 })).toEqual(
+    Buffer.of(0, 0, 0, 0, 1, 2),
+  )
+})
+
+test('a serde that cannot prepare is asked again, for both values of a change', async () => {
+  const [asked, waits]: [number[], unknown[]] = [[], []]
+  const prepare = (bytes) =>
+    asked.push(bytes[0]) === 1 ? Promise.reject(new Error('away')) : undefined
+  const value = changeSerde({ ...Serdes.bytes, prepare })
+  const change = value.serialize({ newValue: Uint8Array.of(7), oldValue: Uint8Array.of(8) })
+  await preparation(async (error) => void waits.push(error))({ key: Serdes.string, value }, [
+    { key: null, value: change },
+  ])
+  expect([asked, waits.length]).toEqual([[7, 8, 7, 8], 1])
+})
+
+test.each([
+  ['syntax = "proto3"; message A {}', 'PROTOBUF'],
+  ['{"type": "object"}', 'JSON'],
+])('a schema without its schemaType is told of it: %s', async (schema, type) => {
+  const { serde } = await started()
+  await expect(serde(schema)).rejects.toThrow(`It may need "schemaType": "${type}".`)
+})
+
+test('avroLengthPrefix reads and writes "bytes" values with their length', async () => {
+  const { serde } = await started()
+  const [plain, prefixed] = [
+    await serde('"bytes"'),
+    await serde('"bytes"', { avroLengthPrefix: true }),
+  ]
+  const hello = Buffer.from('hello')
+  const released = Buffer.from('00000000010a68656c6c6f', 'hex')
+  expect(plain.serialize(hello)).toEqual(Buffer.from('000000000168656c6c6f', 'hex'))
+  expect(prefixed.serialize(hello)).toEqual(released)
+  expect(prefixed.deserialize(released)).toBe(hello.toString('base64'))
+})

@@ -1,0 +1,54 @@
+// Errors that a healthy cluster returns for new topics and coordinators are not worth a warning.
+import { expect, test, vi } from 'vitest'
+import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
+import { PATIENT, skippingClock, stage, text } from './stage.ts'
+
+function copying(): StreamsBuilder {
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  return builder
+}
+
+test('warns if the dead letter topic is also a source', async () => {
+  const { run } = await stage({ in: 1, out: 1 })
+  const warn = vi.fn()
+  await run(copying(), { failedRecords: { deadLetterTopic: 'in' }, warn })
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('also a source topic')]])
+})
+
+test('a first start is silent while its coordinator and leaders become ready', async () => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  const faults = [
+    kafka.faults.add({ api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' }, times: 8 }),
+    kafka.faults.add({
+      api: 'Produce',
+      topic: 'out',
+      then: { error: 'NOT_LEADER_OR_FOLLOWER' },
+      times: 2,
+    }),
+  ]
+  const [clock, warn] = [skippingClock(), vi.fn()]
+  await run(copying(), { processingGuarantee: 'exactly_once_v2', clock, warn })
+  await kafka.produce('in', { key: 'a', value: '1' })
+  await results(1)
+  clock.skip(10_000)
+  expect([faults.map(({ fired }) => fired), warn.mock.calls]).toEqual([[8, 2], []])
+})
+
+test.each([
+  { api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' } },
+  { api: 'Produce', topic: 'out', then: { error: 'NOT_LEADER_OR_FOLLOWER' } },
+] as const)('$then.error is reported when it lasts', async (rule) => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  await kafka.produce('in', { key: 'a', value: '1' })
+  const fault = kafka.faults.add(rule)
+  const [clock, warn] = [skippingClock(), vi.fn()]
+  const starting = run(copying(), { processingGuarantee: 'exactly_once_v2', clock, warn })
+  await vi.waitFor(() => {
+    clock.skip(10_000)
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining(rule.then.error))
+  }, PATIENT.timeoutMs)
+  fault.remove()
+  await starting
+  expect(await results(1)).toEqual(['a=1'])
+})

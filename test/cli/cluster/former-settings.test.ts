@@ -1,0 +1,237 @@
+// What a broker that ran alone would lose of its settings as a node.
+import { expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { cluster } from '../../../src/cli/cluster/command.ts'
+import { moveIntoNode } from '../../../src/cli/cluster/grow.ts'
+import { retentionChangeFindings, startFindings } from '../../../src/cli/cluster/new-settings.ts'
+import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { AclBench, WITH_ACLS } from '../../support/acl-bench.ts'
+import { BrokerBench, DATA } from '../../support/broker-bench.ts'
+import { codecs, START_TIME } from '../../support/batches.ts'
+import { BROKER, changeConfig } from '../../support/configs.ts'
+import { createTopic, produced, produceDraft } from '../../support/requests.ts'
+import { fakeContext } from '../fake-context.ts'
+
+/** The findings of a check, and how it ends. --host needs no Java. */
+async function checked(bench: BrokerBench, words: string[], environment = {}) {
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock, environment })
+  const goal = ['hand-over', '--host', '127.0.0.1', '--dry-run', '--data-dir', DATA]
+  const end = await cluster(context, [...goal, ...words]).catch((error) => error.message)
+  return `${context.printed.out}${end}`
+}
+
+const set = (...settings: string[]) => settings.flatMap((one) => ['--set', one])
+
+test('ACLs without an authorizer stop it, also with --force', async () => {
+  const bench = await AclBench.start()
+  bench.allow('alice', ['READ', 'TOPIC', 'orders'])
+  const text = await checked(bench.broker, ['--force'])
+  expect(text).toMatch(/^obstacle +The broker has ACLs, and the node has no authorizer/m)
+  expect(text).toMatch(/^risk +The broker listened with SASL_PLAINTEXT, and the node would not/m)
+  expect(text).toContain('No node has moved')
+  await bench.broker.stop()
+  for (const authorizer of [WITH_ACLS[4]!, 'authorizer.class.name=']) {
+    expect(await checked(bench.broker, ['--force', ...set(authorizer)])).toContain('Nothing stands')
+  }
+})
+
+test('a broker that asked everybody for a login does not become an open one', async () => {
+  const logins = [
+    'sasl.enabled.mechanisms=SCRAM-SHA-256',
+    'sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256',
+    ...['plaintext', 'controller'].map(
+      (listener) =>
+        `listener.name.${listener}.scram-sha-256.sasl.jaas.config=` +
+        'org.apache.kafka.common.security.scram.ScramLoginModule required username=a password=b;',
+    ),
+    'inter.broker.listener.name=PLAINTEXT',
+    'listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
+  ]
+  const bench = await BrokerBench.start({ set: logins })
+  await bench.stop()
+  expect(await checked(bench, ['--force'])).toMatch(
+    /^obstacle +The broker listened with SASL_PLAINTEXT.*No node has moved/ms,
+  )
+  expect(await checked(bench, ['--force', ...set(...logins)])).toMatch(
+    /^obstacle +.*--command-config/m,
+  )
+  writeFile(bench.memory, '/client.properties', Buffer.from(''))
+  const client = ['--command-config', '/client.properties']
+  expect(await checked(bench, [...client, ...set(...logins)])).toMatch(
+    /^risk +The broker may have had super users.*--force takes the risks/ms,
+  )
+  expect(await checked(bench, [...client, ...set(...logins, 'authorizer.class.name=')])).toContain(
+    'Nothing stands',
+  )
+})
+
+test('variables and log directories that would be left behind are named', async () => {
+  const bench = await BrokerBench.start({ set: [`log.dirs=${DATA},/more`] })
+  await bench.stop()
+  expect(await checked(bench, [])).toMatch(/^obstacle +The broker had 2 log directories/m)
+  const both = set(`log.dirs=${DATA}/node1,/more`)
+  const environment = { KAFKA_LOG_RETENTION_MS: '-1', KAFKA_HEAP_OPTS: '-Xmx1G', KAFKA_HOME: '/k' }
+  expect(await checked(bench, both, environment)).toMatch(
+    /^risk +The node does not read KAFKA_LOG_RETENTION_MS: --set gives it log.retention.ms\.$/m,
+  )
+  expect(await checked(bench, [...both, ...set('log.retention.ms=-1')], environment)).toMatch(
+    /^note +The node listens at localhost:9092 .*\nNothing stands/m,
+  )
+})
+
+const DAY_MS = 86_400_000
+
+/** A stopped broker without a retention limit, whose records are 30 days old. */
+async function brokerWithOldRecords(prepare = (_link) => {}) {
+  const bench = await BrokerBench.start({
+    epoch: START_TIME + 30 * DAY_MS,
+    set: ['log.retention.ms=-1'],
+  })
+  const link = bench.link()
+  const topics = {
+    orders: {},
+    audit: {},
+    unlimited: { 'retention.ms': '-1' },
+    compacted: { 'cleanup.policy': 'compact' },
+    recent: {},
+    empty: {},
+  }
+  for (const [name, configs] of Object.entries(topics)) {
+    createTopic(link, name, { configs })
+    if (name === 'empty') continue
+    const timestamp = name === 'recent' ? bench.clock.now() : START_TIME
+    const batch = buildBatch([{ timestamp, key: Buffer.from('k'), value: null }], {}, codecs)
+    expect(produced(link.ask(Produce, 9, produceDraft(name, batch))).errorCode).toBe(0)
+  }
+  prepare(link)
+  await bench.stop()
+  return bench
+}
+
+test('stops a hand-over and names the topics that the default retention would delete from', async () => {
+  const bench = await brokerWithOldRecords()
+  expect(await checked(bench, ['--force'])).toMatch(
+    /^obstacle +The node would delete records of audit, orders right after.*No node has moved/ms,
+  )
+  for (const keep of [
+    'log.retention.ms=-1',
+    'log.retention.hours=1000',
+    'log.cleanup.policy=compact',
+  ]) {
+    expect(await checked(bench, set(keep))).toContain('Nothing stands')
+  }
+})
+
+test('requires --force if the retention from --set would delete records', async () => {
+  const bench = await brokerWithOldRecords()
+  const week = set('log.retention.hours=168')
+  expect(await checked(bench, week)).toMatch(
+    /^risk +.* of audit, orders right.*No node has moved/ms,
+  )
+  expect(await checked(bench, [...week, '--force'])).toContain('Nothing stands')
+  expect(await checked(bench, set('log.retention.ms=-1', 'log.retention.bytes=0'))).toMatch(
+    /^risk +.* of audit, orders, recent, unlimited right/m,
+  )
+})
+
+test('accepts a retention that is stored as a dynamic broker config', async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    expect(changeConfig(link, '', 'log.retention.ms', { type: BROKER, text: '-1' })).toBe(0)
+  })
+  expect(await checked(bench, [])).toContain('Nothing stands')
+})
+
+test('cluster start leaves a single broker unchanged if it would delete records', async () => {
+  const bench = await brokerWithOldRecords()
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  const before = bench.memory.readdir(DATA)
+  await expect(cluster(context, ['start', '--data-dir', DATA])).rejects.toThrow(
+    'would delete records of audit, orders',
+  )
+  expect(bench.memory.readdir(DATA)).toEqual(before)
+})
+
+/** A stopped cluster of one node with old records, whose stored settings are `settings`. */
+async function clusterWithOldRecords(...settings) {
+  const bench = await brokerWithOldRecords()
+  const { memory: fs } = bench
+  const wishes = { voters: 1, port: undefined, set: settings }
+  const plan = planFor(undefined, wishes, seededRandom(1))
+  await bench.settled(moveIntoNode(fs, DATA, plan, () => writePlan(fs, DATA, plan)))
+  return bench
+}
+
+test('rejects a --set that drops the stored retention of a cluster', async () => {
+  const bench = await clusterWithOldRecords('log.retention.ms=-1')
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  await expect(
+    cluster(context, ['start', '--data-dir', DATA, ...set('num.partitions=3')]),
+  ).rejects.toThrow('would delete records of audit, orders')
+  expect(readPlan(bench.memory, DATA)!.set).toEqual(['log.retention.ms=-1'])
+  expect(await checked(bench, set('num.partitions=3'))).toMatch(/^obstacle +.*audit, orders/m)
+  expect(await checked(bench, set('num.partitions=3', 'log.retention.ms=-1'))).toContain(
+    'Nothing stands',
+  )
+})
+
+test('reports records that only samsa.record.age=arrival keeps, which Apache Kafka lacks', async () => {
+  const bench = await clusterWithOldRecords('samsa.record.age=arrival')
+  const before = readPlan(bench.memory, DATA)!
+  const after = { ...before, set: [...before.set, 'samsa.record.age=timestamp'] }
+  const context = fakeContext({ fs: bench.memory, clock: bench.clock })
+  expect(retentionChangeFindings(context, DATA, before, after)).toEqual([
+    { kind: 'obstacle', text: expect.stringContaining('audit, orders') },
+  ])
+  expect(retentionChangeFindings(context, DATA, after, before)).toEqual([])
+})
+
+test('checks the retention of a cluster with several voters', async () => {
+  const { memory: fs, clock } = await clusterWithOldRecords('log.retention.ms=-1')
+  const currentVoters = [1, 2, 3].map((voterId) => ({ voterId }))
+  const state = { leaderId: 1, leaderEpoch: 1, votedId: -1, currentVoters, data_version: 0 }
+  const file = `${DATA}/node1/__cluster_metadata-0/quorum-state`
+  writeFile(fs, file, Buffer.from(JSON.stringify(state)))
+  const before = { ...readPlan(fs, DATA)!, voters: 3, nodes: 3 }
+  const findingsOf = (...settings) =>
+    retentionChangeFindings(fakeContext({ fs, clock }), DATA, before, { ...before, set: settings })
+  expect(findingsOf('log.retention.hours=1000')).toEqual([])
+  expect(findingsOf('num.partitions=3')).toEqual([
+    { kind: 'obstacle', text: expect.stringContaining('audit, orders') },
+  ])
+})
+
+test('does not blame the default retention time for a loss to log.retention.bytes', async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    for (const topic of ['orders', 'audit'])
+      changeConfig(link, topic, 'retention.ms', { text: '-1' })
+  })
+  const text = await checked(bench, set('log.retention.bytes=0'))
+  expect(text).toMatch(/^risk +.*log\.retention\.bytes=0/m)
+  expect(text).not.toContain('obstacle')
+})
+
+test("reports records that exceed their topic's own retention.ms unless they age by arrival", async () => {
+  const bench = await brokerWithOldRecords((link) => {
+    expect(changeConfig(link, 'orders', 'retention.ms', { text: String(DAY_MS) })).toBe(0)
+  })
+  const unlimited = 'log.retention.ms=-1'
+  expect(await checked(bench, set(unlimited))).toMatch(
+    /^obstacle +.* of orders right.*samsa\.record\.age/m,
+  )
+  expect(await checked(bench, set(unlimited, 'samsa.record.age=timestamp'))).toMatch(
+    /^risk +.* of orders right/m,
+  )
+  expect(await checked(bench, set(unlimited, 'samsa.record.age=arrival'))).toContain(
+    'Nothing stands',
+  )
+})
+
+test('accepts the settings of a start that resumes an interrupted conversion', async () => {
+  const { memory: fs, clock } = await clusterWithOldRecords('num.partitions=3')
+  const plan = { ...readPlan(fs, DATA)!, growing: 'files' as const }
+  writePlan(fs, DATA, plan)
+  expect(startFindings(fakeContext({ fs, clock }), DATA, plan)).toEqual([])
+})

@@ -1,0 +1,306 @@
+// Hand-overs in place, with a real launcher and real nodes on virtual time. Samsa plays Apache Kafka's part too:
+// what differs is how the launcher starts, finds and stops a node.
+import { afterEach, expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
+import { installationIn } from '../../../src/cli/cluster/hand-over/apache-folder.ts'
+import { toApache, toSamsa } from '../../../src/cli/cluster/hand-over/goals.ts'
+import {
+  reportNodesLeft,
+  untilInterrupted,
+} from '../../../src/cli/cluster/hand-over/interruption.ts'
+import { reassignmentSteps } from '../../../src/cli/cluster/hand-over/reassignments.ts'
+import { clusterFindings, roll } from '../../../src/cli/cluster/hand-over/rolling.ts'
+import { standingOf, surveyOf } from '../../../src/cli/cluster/hand-over/survey.ts'
+import { Launcher, type LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
+import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
+import { drawn } from '../../../src/cli/cluster/view.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const WISHES = { voters: 3, port: 9001, set: [], host: '127.0.0.1' }
+const APACHE = 'Apache Kafka 4.4.0'
+const LOOK_MS = 20
+let bench
+
+afterEach(async () => {
+  for (const id of [1, 2, 3]) if (bench.node(id) !== undefined) await bench.kill(id)
+})
+
+async function scene() {
+  bench = new ClusterBench({})
+  const { clock } = bench
+  const after = (ms, run) => clock.at(clock.monotonic() + ms, run)
+  const when = (isTrue, run) => (isTrue() ? run() : after(LOOK_MS, () => when(isTrue, run)))
+  const context = fakeContext({ clock })
+  const state = {
+    starts: [] as string[],
+    /** Whether every replica was in sync, at each orderly stop. */
+    stops: [] as boolean[],
+    told: [] as string[],
+    /** Why Apache Kafka does not start that node. */
+    failures: new Map(),
+    byHand: new Set(),
+    isFull: (_path) => false,
+  }
+  const fs = new Proxy(context.fs, {
+    get:
+      (target, name) =>
+      (path, ...rest) => {
+        if (name === 'open' && rest[0] !== 'read' && state.isFull(path)) {
+          throw Object.assign(new Error('full'), { code: 'ENOSPC' })
+        }
+        return target[name](path, ...rest)
+      },
+  })
+  const processOf = (id, events, apache?) => {
+    const signal = (name) => {
+      if (name === 'SIGKILL') bench.killNow(id)
+      else {
+        state.stops.push(
+          bench.partitions().every(({ isr, replicas }) => isr.length === replicas.length),
+        )
+        bench.stopLater(id)
+      }
+      after(0, () =>
+        when(
+          () => bench.node(id) === undefined,
+          () => events.ended(name, ''),
+        ),
+      )
+    }
+    return { pid: id, signal, ask: async () => undefined, end: () => signal('SIGKILL'), apache }
+  }
+  const start = (program, apache?) => (id, events) => {
+    state.starts.push(`${program} ${id}`)
+    const failure = apache && state.failures.get(id)
+    if (failure !== undefined) after(100, () => events.ended('exit code 1', failure))
+    else {
+      bench.boot(id)
+      const node = bench.node(id)
+      after(0, () => when(() => node.state !== 'starting', events.ready))
+    }
+    return processOf(id, events, apache)
+  }
+  const ofApache = { isByHand: false, wasPaused: false, release() {} }
+  const processes = {
+    samsa: start('samsa'),
+    apache: start('apache', ofApache),
+    find: (id, events) =>
+      state.byHand.has(id) ? processOf(id, events, { ...ofApache, isByHand: true }) : undefined,
+  }
+  const plan = planFor(undefined, WISHES, seededRandom(1))
+  writePlan(fs, '/c', plan)
+  const console = { 'console-port': undefined, 'no-console': true }
+  const options = { ...WISHES, directory: '/c', json: false, console }
+  const launcher = new Launcher({ ...context, fs }, options, plan, processes)
+  await done(launcher.startAll())
+  await bench.createTopic('orders', [1, 2, 3], [2, 3, 1])
+  state.starts.length = 0
+  const on = {
+    fs,
+    clock,
+    directory: '/c',
+    network: bench.wires.shared,
+    pause: (ms) => new Promise<void>((resolve) => after(ms, resolve)),
+    send: (command) => launcher.obey(command),
+    tell: (_event, text) => state.told.push(text),
+  }
+  context.addFile('/kafka/libs/kafka_2.13-4.4.0.jar', '')
+  const tools = { run: async () => undefined, freeMemory: () => Infinity }
+  const goal = toApache(on, tools, installationIn(fs, '/kafka', {}), '--to /kafka')
+  const status = () => launcher.obey({ name: 'status' }) as Promise<LauncherStatus>
+  const programs = async () => (await status()).nodes.map((node) => `${node.program} ${node.state}`)
+  return { state, on, goal, status, programs, text: (name) => readFile(fs, name)?.toString() }
+}
+
+async function done(work) {
+  let isOver = false
+  work.then(
+    () => (isOver = true),
+    () => (isOver = true),
+  )
+  await bench.until(() => isOver, 120_000)
+  return work
+}
+
+const activeController = () => [1, 2, 3].find((id) => bench.node(id).parts.metadata.isActive())
+
+test('nodes go to Apache Kafka and back one by one, each when all are in sync', async () => {
+  const { state, on, goal, programs, text } = await scene()
+  const active = activeController()
+  expect(await done(clusterFindings(on, goal, [1, 2, 3]))).toEqual([])
+  await done(roll(on, goal, []))
+  expect(state.starts.toSorted()).toEqual(['apache 1', 'apache 2', 'apache 3'])
+  expect(state.starts.at(-1)).toBe(`apache ${active}`)
+  expect(await programs()).toEqual(Array(3).fill(`${APACHE} running`))
+  expect(readPlan(on.fs, '/c')!.apache![2]).toEqual({ folder: '/kafka', release: '4.4.0' })
+  expect(text('/c/node2.apache.sh')).toContain('kafka.Kafka /c/node2.apache.properties')
+  expect(text('/c/node2.apache.properties')).toContain('group.min.session.timeout.ms=100\n')
+  await done(roll(on, toSamsa(on), []))
+  expect(await programs()).toEqual(Array(3).fill('Samsa running'))
+  expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
+  expect(text('/c/node2.apache.sh')).toBeUndefined()
+  expect(state.stops).toEqual(Array(6).fill(true))
+})
+
+test('both programs live together: status, kill and restart know who has a node', async () => {
+  const { state, on, goal, status } = await scene()
+  await done(roll(on, goal, [2]))
+  for (const node of [2, 3]) {
+    await done(on.send({ name: 'kill', node }))
+    await done(on.send({ name: 'restart', node }))
+  }
+  expect(state.starts).toEqual(['apache 2', 'apache 2', 'samsa 3'])
+  const lines = drawn({ status: await status(), controller: null, partitions: [] }, { height: 24 })
+  expect(lines.slice(2).map((line) => line.split(/ {2,}/).at(-1))).toEqual([
+    'program',
+    'Samsa',
+    APACHE,
+    'Samsa',
+  ])
+  await expect(on.send({ name: 'leave' })).rejects.toThrow('need their launcher')
+  // A node that has ended goes back at once, without waiting for itself.
+  await done(on.send({ name: 'kill', node: 2 }))
+  expect(await done(clusterFindings(on, toSamsa(on), [2]))).toEqual([])
+  await done(roll(on, toSamsa(on), []))
+  expect(state.starts.at(-1)).toBe('samsa 2')
+})
+
+test('a node that Apache Kafka does not start is put back, and the command goes on later', async () => {
+  const { state, on, goal, programs, text } = await scene()
+  const id = activeController()
+  state.failures.set(id, 'no memory.')
+  await expect(done(roll(on, goal, []))).rejects.toThrow(
+    `Node ${id} did not start with ${APACHE}: no memory. It runs with Samsa again.\n` +
+      `Left to move: node ${id}. This goes on from there:\n  samsa cluster hand-over --to /kafka`,
+  )
+  expect((await programs())[id! - 1]).toBe('Samsa running')
+  expect(Object.keys(readPlan(on.fs, '/c')!.apache!)).not.toContain(`${id}`)
+  expect(text(`/c/node${id}.apache.sh`)).toBeUndefined()
+  state.failures.clear()
+  state.starts.length = 0
+  await done(roll(on, goal, []))
+  expect(state.starts).toEqual([`apache ${id}`])
+})
+
+test.each([
+  ['before the node stops', '.apache.properties', /the disk is full\); node 1 runs as before/, []],
+  [
+    'while it is down',
+    'cluster.json',
+    /the disk is full\)\. It runs with Samsa again/,
+    ['samsa 1'],
+  ],
+])('a disk that is full %s leaves it with Samsa', async (_when, file, sentence, starts) => {
+  const { state, on, goal, programs } = await scene()
+  state.isFull = (path) => path.includes(file)
+  await expect(done(roll(on, goal, [1]))).rejects.toThrow(sentence)
+  expect(state.starts).toEqual(starts)
+  expect(await programs()).toEqual(Array(3).fill('Samsa running'))
+  expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
+})
+
+test('a node that was put back on a full disk is written down when there is room', async () => {
+  const { state, on, goal, status } = await scene()
+  state.failures.set(1, 'no room.')
+  state.isFull = () => state.starts.length > 0
+  await expect(done(roll(on, goal, [1]))).rejects.toThrow('It runs with Samsa again')
+  expect(readPlan(on.fs, '/c')).toHaveProperty('apache')
+  state.isFull = () => false
+  await status()
+  expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
+})
+
+test('no node stops while another is dead: the command says for whom it waits', async () => {
+  const { state, on, goal } = await scene()
+  const victim = activeController()
+  const rolling = roll(on, goal, [])
+  await bench.until(() => state.starts.length === 1)
+  await done(on.send({ name: 'kill', node: victim }))
+  const waiting = `  waiting: node ${victim} does not run: samsa cluster restart ${victim} starts it.`
+  await bench.until(() => state.told.includes(waiting))
+  expect(state.stops).toHaveLength(1)
+  expect(await done(clusterFindings(on, goal, [victim!]))).toMatchObject([{ kind: 'obstacle' }])
+  await done(on.send({ name: 'restart', node: victim }))
+  await done(rolling)
+  expect(state.stops).toEqual([true, true, true])
+})
+
+test('an Apache Kafka that was started by hand counts as running, and gets no second program', async () => {
+  const { state, on, goal, programs } = await scene()
+  await done(on.send({ name: 'stop', node: 2 }))
+  bench.boot(2)
+  state.byHand.add(2)
+  expect(await programs()).toEqual(['Samsa running', 'Apache Kafka running', 'Samsa running'])
+  await expect(on.send({ name: 'restart', node: 2 })).rejects.toThrow('started by hand (pid 2)')
+  expect(await done(clusterFindings(on, goal, [1]))).toMatchObject([{ kind: 'obstacle' }])
+  await done(on.send({ name: 'stop' }))
+  expect(state.starts).toEqual([])
+  expect([1, 2, 3].filter((id) => bench.node(id) !== undefined)).toEqual([2])
+})
+
+test('a voter has arrived at localhost when the others know it at 127.0.0.1', async () => {
+  const { on, status } = await scene()
+  const found = await status()
+  const at = (host) => {
+    const nodes = found.nodes.map((node) =>
+      node.id === 3 ? { ...node, address: `${host}:9003` } : node,
+    )
+    return done(standingOf(on, { ...found, nodes }, host))
+  }
+  await bench.pass(1000)
+  expect(await at('localhost')).toHaveProperty('controller')
+  expect(await at('127.0.0.2')).toEqual({ lack: expect.stringContaining('address of node 3') })
+})
+
+test('topics that clients would miss are named before any node stops', async () => {
+  const { on, goal } = await scene()
+  await bench.createTopic('alone', [2])
+  await bench.pass(100)
+  expect(await done(clusterFindings(on, goal, [1]))).toEqual([])
+  expect(await done(clusterFindings(on, goal, [2]))).toEqual([
+    { kind: 'risk', text: expect.stringContaining('offline while their node moves: alone.') },
+  ])
+})
+
+test('a plan counts the replicas that a running reassignment leaves, and keeps its goal', async () => {
+  const { on, status } = await scene()
+  await bench.createTopic('moving', [1, 2])
+  await done(on.send({ name: 'kill', node: 3 }))
+  const topics = [{ name: 'moving', partitions: [{ partitionIndex: 0, replicas: [3, 2] }] }]
+  const asked = bench.link(1).send(AlterPartitionReassignments, 1, { timeoutMs: 30_000, topics })
+  await bench.until(() => asked.reply !== undefined)
+  await bench.pass(100)
+  const { partitions } = await done(surveyOf(on, await status()))
+  const moving = partitions.filter(({ topic }) => topic === 'moving')
+  const goalsOn = (...ids) =>
+    reassignmentSteps(moving, ids).map((step) => step.partitions[0]!.replicas)
+  expect(goalsOn(101, 102, 103)).toEqual([[101, 102]])
+  expect(goalsOn(2, 3)).toEqual([[3, 2]])
+})
+
+test('Ctrl-C finishes the current node, then reports the state and how to resume', async () => {
+  const { state, on, goal, programs } = await scene()
+  let interrupt
+  const signal = new Promise((resolve) => (interrupt = resolve))
+  const send = (command) => {
+    if (command.name === 'swap') interrupt('SIGINT')
+    return on.send(command)
+  }
+  const resumption = { goal, chosen: [], command: 'samsa cluster hand-over --to /kafka' }
+  const work = (through) => roll(through, goal, [])
+  expect(await done(untilInterrupted({ ...on, send }, signal, resumption, work))).toBe(false)
+  expect((await programs()).toSorted()).toEqual([
+    `${APACHE} running`,
+    'Samsa running',
+    'Samsa running',
+  ])
+  expect(reportNodesLeft(on, resumption)).toBe(true)
+  expect(state.told.at(-1)).toMatch(
+    /nodes \d and \d did not move.*node \d {2}Apache Kafka 4.4.0.*To resume, run: samsa cluster hand-over --to \/kafka$/s,
+  )
+  await done(roll(on, goal, []))
+  expect(reportNodesLeft(on, resumption)).toBe(false)
+})

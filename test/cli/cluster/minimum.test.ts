@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { alterMinimum } from '../../../src/cli/cluster/minimum.ts'
+import { minimumOf, namesMinimum, planFor } from '../../../src/cli/cluster/plan.ts'
+import { seededRandom } from '../../../base/random.ts'
+import { BrokerBench } from '../../support/broker-bench.ts'
+import { clientOf, passing } from '../../support/broker-client.ts'
+
+test('the minimum of a start is what its settings say', () => {
+  const wishes = { voters: undefined, port: undefined, set: [] }
+  const minimum = (set: string[]) =>
+    minimumOf(planFor(undefined, { ...wishes, set }, seededRandom(1)), '/c')
+  expect(minimum([])).toBe('2')
+  expect(minimum(['min.insync.replicas = 3'])).toBe('3')
+  expect(namesMinimum(['num.partitions=3', 'min.insync.replicas = 3'])).toBe(true)
+  expect(namesMinimum(['transaction.state.log.min.isr=2'])).toBe(false)
+})
+
+test('the minimum is altered in the metadata only where it lies there', async () => {
+  const bench = await BrokerBench.start({
+    set: ['min.insync.replicas=1', 'samsa.release.version=3.9'],
+  })
+  const { network, clock } = bench
+  const bootstrap = [{ host: 'localhost', port: 9092 }]
+  const alter = (minimum: string) =>
+    passing(bench, alterMinimum({ network, clock }, bootstrap, minimum))
+  expect(await alter('2')).toBeUndefined()
+  const client = await clientOf(bench)
+  const featureUpdates = [
+    { feature: 'metadata.version', maxVersionLevel: 23 },
+    { feature: 'eligible.leader.replicas.version', maxVersionLevel: 1 },
+  ]
+  const raised = await passing(bench, client.send(UpdateFeatures, { featureUpdates }))
+  expect(raised.errorCode).toBe(0)
+  expect(await alter('2')).toBe('1')
+  expect(await alter('2')).toBeUndefined()
+  await passing(bench, client.close())
+  await bench.stop()
+})

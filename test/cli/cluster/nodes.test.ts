@@ -1,0 +1,103 @@
+import { beforeEach, expect, test } from 'vitest'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { ClusterNodes, type ProcessEvents } from '../../../src/cli/cluster/nodes.ts'
+
+interface Fake {
+  readonly id: number
+  readonly events: ProcessEvents
+  readonly signals: string[]
+}
+
+let clock: VirtualClock
+let started: Fake[]
+let lost: string[]
+let nodes: ClusterNodes
+
+beforeEach(() => {
+  clock = new VirtualClock()
+  started = []
+  lost = []
+  nodes = new ClusterNodes({
+    clock,
+    start(id, events) {
+      const signals: string[] = []
+      started.push({ id, events, signals })
+      return {
+        ask: () => Promise.resolve(undefined),
+        pid: 100 + started.length,
+        signal: (name) => void signals.push(name),
+        end: () => void signals.push('end'),
+      }
+    },
+    lost: (id, how, why) => void lost.push(`${id} ${how} ${why}`),
+  })
+})
+
+async function running(id: number): Promise<Fake> {
+  const ready = nodes.start(id)
+  started.at(-1)!.events.ready()
+  await ready
+  return started.at(-1)!
+}
+
+test('a node is killed, and started again as another process', async () => {
+  const first = await running(1)
+  const killed = nodes.kill(1)
+  expect(first.signals).toEqual(['SIGKILL'])
+  first.events.ended('SIGKILL', '')
+  await killed
+  expect(nodes.list()).toEqual([{ id: 1, state: 'killed', pid: undefined }])
+  await expect(nodes.kill(1)).rejects.toThrow('samsa cluster restart 1 starts it')
+  const again = nodes.restart(1)
+  started[1]!.events.ready()
+  await again
+  expect(nodes.list()).toEqual([{ id: 1, state: 'running', pid: 102 }])
+  expect(lost).toEqual([])
+})
+
+test('a node that runs is stopped before it starts again', async () => {
+  const first = await running(1)
+  const again = nodes.restart(1)
+  expect(first.signals).toEqual(['SIGTERM'])
+  expect(started).toHaveLength(1)
+  first.events.ended('exit code 0', '')
+  await Promise.resolve()
+  await Promise.resolve()
+  await Promise.resolve()
+  started[1]!.events.ready()
+  await again
+})
+
+test('a node that does not start says why', async () => {
+  const ready = nodes.start(2)
+  started[0]!.events.ended('exit code 1', 'Port 9093 is taken.')
+  await expect(ready).rejects.toThrow('Node 2 did not start: Port 9093 is taken.')
+})
+
+test('a node that ends by itself is told of', async () => {
+  const node = await running(1)
+  node.events.ended('exit code 1', 'the controller failed')
+  expect(lost).toEqual(['1 exit code 1 the controller failed'])
+  expect(nodes.list()[0]!.state).toBe('ended')
+})
+
+test('a paused node goes on before it stops, and one that does not stop is killed', async () => {
+  const [one, two] = [await running(1), await running(2)]
+  nodes.pause(1)
+  expect(() => nodes.pause(1)).toThrow('paused already')
+  expect(() => nodes.resume(2)).toThrow('not paused')
+  const stopped = nodes.stopAll()
+  expect([one.signals, two.signals]).toEqual([['SIGSTOP', 'end', 'SIGCONT'], ['end']])
+  one.events.ended('exit code 0', '')
+  clock.advance(4000)
+  expect(two.signals).toEqual(['end', 'SIGKILL'])
+  two.events.ended('SIGKILL', '')
+  await stopped
+  expect(() => nodes.pause(1)).toThrow('The cluster is stopping')
+})
+
+test('an unknown node is refused with those there are', async () => {
+  await running(1)
+  await running(2)
+  await expect(nodes.kill(3)).rejects.toThrow('There is no node 3: there are 1, 2.')
+})

@@ -1,0 +1,129 @@
+import path from 'node:path'
+import { beforeEach, expect, test } from 'vitest'
+import { seededRandom } from '../../../base/random.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { moveIntoNode } from '../../../src/cli/cluster/grow.ts'
+import {
+  checkPlan,
+  type ClusterPlan,
+  planFor,
+  planOfNode,
+  readPlan,
+  settingsFile,
+  settingsOf,
+  withPlace,
+  writePlan,
+} from '../../../src/cli/cluster/plan.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { refuseUnsupported } from '../../../src/config/supported.ts'
+import { formatDirectory } from '../../../src/broker/controller/format.ts'
+import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+
+const NOTHING = { voters: undefined, port: undefined, set: [] }
+const random = seededRandom(1)
+let clock: VirtualClock
+let fs: MemoryFileSystem
+
+beforeEach(() => {
+  clock = new VirtualClock()
+  fs = new MemoryFileSystem({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+})
+
+function configOf(id: number) {
+  const text = readFile(fs, settingsFile('/c', id))!.toString()
+  const config = loadConfig({ file: { name: 'node', text }, strict: true })
+  refuseUnsupported(config)
+  expect(config.warnings).toEqual([])
+  return config
+}
+
+test('three nodes by default, each with settings that start, and three copies of a topic', () => {
+  const plan = planFor(undefined, { ...NOTHING, set: ['num.partitions=6'] }, random)
+  writePlan(fs, '/c', plan)
+  expect(readPlan(fs, '/c')).toEqual(plan)
+  const ports = [1, 2, 3].map((id) => configOf(id).listeners.map(({ port }) => port))
+  expect(ports).toEqual([
+    [9092, 9192],
+    [9093, 9193],
+    [9094, 9194],
+  ])
+  const config = configOf(2)
+  expect(config.get('default.replication.factor')).toBe(3)
+  expect(config.get('offsets.topic.replication.factor')).toBe(3)
+  expect(config.get('min.insync.replicas')).toBe(2)
+  expect(config.get('num.partitions')).toBe(6)
+})
+
+test('a node that was added is a broker without a vote, and stays at the next start', () => {
+  const plan: ClusterPlan = { ...planFor(undefined, { ...NOTHING, port: 5000 }, random), nodes: 4 }
+  writePlan(fs, '/c', planFor(plan, NOTHING, random))
+  expect(configOf(4).get('process.roles')).toEqual(['broker'])
+  expect(configOf(4).get('controller.quorum.voters')).toHaveLength(3)
+  expect(configOf(4).listeners.map(({ port }) => port)).toEqual([5003])
+})
+
+test('the voters of a cluster stay, and ports have room for all nodes', () => {
+  const plan = planFor(undefined, NOTHING, random)
+  expect(() => planFor(plan, { ...NOTHING, voters: 5 }, random)).toThrow('samsa cluster add')
+  expect(() => planFor(plan, { ...NOTHING, port: 65_500 }, random)).toThrow('--port')
+  writeFile(fs, '/cluster.json', Buffer.from('{"nodes": 3'))
+  expect(() => readPlan(fs, '/')).toThrow('does not say what nodes there are')
+})
+
+test('a setting that no node starts with is refused before it is written, and a slip is named', () => {
+  const planned = (set: string) => planFor(undefined, { ...NOTHING, set: [set] }, random)
+  expect(() => checkPlan(planned('num.partitions=x'), '/c')).toThrow(
+    "num.partitions is 'x' (--set)",
+  )
+  expect(() => checkPlan(planned('num.partitions'), '/c')).toThrow('expected key=value')
+  expect(checkPlan(planned('num.partition=3'), '/c')).toEqual([
+    expect.stringContaining('did you mean num.partitions?'),
+  ])
+  expect(checkPlan(planned('num.partitions=3'), '/c')).toEqual([])
+})
+
+test('a sentence names the directory of its cluster, as a shell takes it', () => {
+  const text = 'Node 2 does not run: samsa cluster restart 2 starts it.'
+  expect(withPlace(text, './samsa-cluster')).toBe(text)
+  expect(withPlace(text, "it's/ü 1")).toBe(
+    "Node 2 does not run: samsa cluster restart 2 --data-dir 'it'\\''s/ü 1' starts it.",
+  )
+})
+
+test('a value keeps its backslashes in the settings of a node', () => {
+  const set = ['samsa.log.format=text', 'broker.rack=a\\b']
+  writePlan(fs, '/c', planFor(undefined, { ...NOTHING, set }, random))
+  expect(configOf(1).get('broker.rack')).toBe('a\\b')
+})
+
+test('the directory of one node becomes that of the first, wherever the move is interrupted', async () => {
+  const clusterId = 'MkU3OEVBNTcwNTJENDM2Qk'
+  formatDirectory({ fs, clock, random, directory: '/c', clusterId, nodeId: 7 })
+  fs.mkdir('/c/orders-0')
+  writeFile(fs, '/c/orders-0/00000000000000000000.log', Buffer.from('x'))
+  const plan = { ...planFor(undefined, NOTHING, random), ...planOfNode(fs, '/c')! }
+  expect(plan).toMatchObject({ first: 7, clusterId, growing: 'files' })
+  const before = fs.readdir('/c').toSorted()
+  // As a crash after the first name has moved leaves it.
+  fs.mkdir('/c/node7')
+  fs.rename('/c/meta.properties', '/c/node7/meta.properties')
+  await moveIntoNode(fs, '/c', plan, () => writePlan(fs, '/c', plan))
+  expect(fs.readdir('/c/node7').toSorted()).toEqual(before)
+  expect(readFile(fs, '/c/node7/orders-0/00000000000000000000.log')!.toString()).toBe('x')
+  expect(configOf(8).listeners[0]!.port).toBe(9093)
+})
+
+test.each(['/Doe, John/p', 'C:\\new\\temp\\u0041', '/a%2Cb', '/100%2C, or so', '/a\rb', '/Jürgen'])(
+  'a node of the cluster in %j stores its data in that directory',
+  (directory) => {
+    const text = settingsOf(planFor(undefined, NOTHING, random), directory, 1)
+    const { logDirectories } = loadConfig({ file: { name: 'node1.properties', text } })
+    expect(logDirectories).toEqual([path.resolve(directory, 'node1')])
+  },
+)
+
+test('only a file: entry of log.dirs with an encoded comma is decoded', () => {
+  const set = ['log.dirs=file:/a%2C b, file:/c%25,/d%2Ce', 'cordoned.log.dirs=file:/a%2C b']
+  expect(loadConfig({ set }).logDirectories).toEqual(['/a, b', 'file:/c%25', '/d%2Ce'])
+})

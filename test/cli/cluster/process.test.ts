@@ -1,0 +1,60 @@
+import { spawn } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { pause } from '../../../base/clock.ts'
+import { runningApache } from '../../../src/cli/cluster/apache-process.ts'
+import { pidFile, settingsFile } from '../../../src/cli/cluster/plan.ts'
+import { endLeftovers, reasonIn } from '../../../src/cli/cluster/process.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { skipWithout } from '../../support/platform.ts'
+
+const directory = mkdtempSync(path.join(tmpdir(), 'samsa-cluster-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+test('a paused node that a killed launcher has left goes on and ends', async (context) => {
+  skipWithout(context, 'signals')
+  const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
+  const words = ['-e', program, settingsFile(directory, 2)]
+  const node = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
+  await new Promise((resolve) => node.once('message', resolve))
+  const ended = new Promise((resolve) => node.once('exit', resolve))
+  node.kill('SIGSTOP')
+  node.disconnect()
+  writeFileSync(pidFile(directory, 2), `${node.pid}\n${settingsFile(directory, 2)}\n`)
+  // The pid of a node that ended long ago is another program's now: here that of this test.
+  writeFileSync(pidFile(directory, 3), `${process.pid}\n${settingsFile(directory, 3)}\n`)
+  await endLeftovers({ fs: nodeFileSystem(), pause }, directory, [1, 2, 3])
+  expect(await ended).toBe(7)
+})
+
+test('an Apache Kafka is found by its settings file, and no pid file gets it killed', async (context) => {
+  skipWithout(context, '/proc')
+  const program = "process.on('disconnect', () => process.exit(7)); process.send('ready')"
+  const words = ['-e', program, 'kafka.Kafka', 'node4.properties']
+  const node = spawn(process.execPath, words, {
+    cwd: directory,
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+  })
+  await new Promise((resolve) => node.once('message', resolve))
+  const ended = new Promise((resolve) => node.once('exit', resolve))
+  writeFileSync(pidFile(directory, 4), `${node.pid}\nnode4.properties\n`)
+  await endLeftovers({ fs: nodeFileSystem(), pause: () => Promise.resolve() }, directory, [4])
+  const found = [4, 5].map((id) => runningApache(directory, id))
+  node.disconnect()
+  expect(await ended).toBe(7)
+  expect(found).toEqual([{ pid: node.pid, isByHand: true, wasPaused: false }, undefined])
+})
+
+test.each([
+  ['samsa: Port 9093 is taken: choose another.\n', /^Port 9093 is taken: .* another --port\.$/],
+  ['samsa: num.partitions is x.\n', /^num\.partitions is x\.$/],
+  [
+    'x\nError: ENOTSUP\n    at f (a.js:1)\n\nNode.js v20.1.0\n',
+    /^Error: ENOTSUP; see node2\.log\.$/,
+  ],
+  ['12:00:00.000 INFO  started\n', /^see node2\.log\.$/],
+])('what a process wrote last says why it ended: %j', (text, reason) => {
+  expect(reasonIn(text, 'node2.log')).toMatch(reason)
+})

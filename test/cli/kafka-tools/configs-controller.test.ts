@@ -1,0 +1,29 @@
+// kafka-configs --bootstrap-controller, the only way to the settings of a node that is no broker.
+import { expect, test } from 'vitest'
+import { configs, configsTool } from '../../../src/cli/kafka-tools/configs.ts'
+import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
+import { controllerPort } from '../../../src/simulation/cluster.ts'
+import { ClusterBench } from '../../support/cluster-bench.ts'
+import { fakeContext } from '../fake-context.ts'
+
+test('any controller leads to the active one for a change, and to a node for its settings', async () => {
+  const bench = await ClusterBench.start()
+  await bench.until(() => bench.metadata.controllers.size === 3)
+  const active = bench.node(1).parts.quorum.driver.quorum.leaderId
+  const [asked, altered] = [1, 2, 3].filter((id) => id !== active)
+  const run = async (...words) => {
+    await bench.pass(100)
+    const context = fakeContext({ network: async () => bench.wires.shared, clock: bench.clock })
+    const at = ['--bootstrap-controller', `127.0.0.1:${controllerPort(asked)}`]
+    const options = parseToolOptions(configsTool, [...at, '--broker', `${altered}`, ...words])
+    let outcome
+    void configs(context, options)
+      .catch(String)
+      .then((ended) => (outcome = ended))
+    await bench.until(() => outcome !== undefined)
+    expect(outcome).toBe(0)
+    return context.printed.out
+  }
+  expect(await run('--alter', '--add-config', 'max.connections=77')).toContain('Completed')
+  expect(await run('--describe')).toContain('max.connections=77')
+})

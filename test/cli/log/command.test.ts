@@ -1,0 +1,249 @@
+// `samsa log` on files in memory: what it prints of a sound directory and of damage, its exit codes,
+// and that it knows a running broker. The directory is the one of the storage tests.
+import { describe, expect, test } from 'vitest'
+import { buildBatch } from '../../../protocol/records/builder.ts'
+import { OffsetCommitKey, OffsetCommitValue } from '../../../protocol/state/offsets.ts'
+import { encodePrefixed, encodeVersioned } from '../../../protocol/state/prefixed.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { writeMetaProperties } from '../../../storage/directory/identity.ts'
+import { runCommand } from '../../../src/cli/commands.ts'
+import { FIRST, Planted, SECOND, THIRD } from '../../storage/inspect/planted.ts'
+import { type FakeContext, fakeContext } from '../fake-context.ts'
+
+const PARTITION = '/logs/a-0'
+
+interface Ran {
+  readonly code: number
+  readonly out: string
+  readonly error: string
+  readonly context: FakeContext
+}
+
+async function run(words: string, plant: (planted: Planted) => void = () => {}): Promise<Ran> {
+  const planted = new Planted()
+  const identity = { clusterId: 'c', nodeId: 1, directoryId: undefined }
+  writeMetaProperties(planted.kit.memory, '/logs', identity)
+  plant(planted)
+  const context = fakeContext({ fs: planted.kit.memory })
+  const code = await runCommand(context, ['log', ...words.split(' ')])
+  return { code, context, ...context.printed }
+}
+
+function objects(out: string): Record<string, unknown>[] {
+  return out
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Record<string, unknown>)
+}
+
+describe('verify', () => {
+  test('of a sound data directory is one line and exit code 0', async () => {
+    const { code, out, error } = await run('verify /logs --deep')
+    expect(out).toMatch(
+      /^\/logs: 1 partition, 3 segments, 116\.\d KB, 126 batches, 366 records in [\d.]+ s: all is sound\n$/,
+    )
+    expect([code, error]).toEqual([0, ''])
+  })
+
+  test('of a folder without logs is refused, with the log directories that are in it', async () => {
+    const plant = ({ kit: { memory } }: Planted): void => {
+      for (const path of ['/disks/disk-1', '/disks/disk-2']) {
+        memory.mkdir(path)
+        writeMetaProperties(memory, path, { clusterId: 'c', nodeId: 1, directoryId: undefined })
+      }
+      memory.mkdir('/other/empty')
+    }
+    for (const action of ['verify', 'dump', 'repair']) {
+      expect(await run(`${action} /disks`, plant)).toMatchObject({
+        code: 2,
+        out: '',
+        error: 'samsa: /disks has no logs itself: name one of /disks/disk-1, /disks/disk-2.\n',
+      })
+    }
+    expect((await run('verify /', plant)).error).toContain('name one of /logs.')
+    expect(await run('verify /other', plant)).toMatchObject({
+      code: 2,
+      error: 'samsa: /other is neither a data directory nor a partition: it has no logs.\n',
+    })
+  })
+
+  test('names file, byte and what to do, and exits with 1', async () => {
+    const { code, out } = await run('verify /logs', (planted) => {
+      planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
+      planted.change(`${SECOND}.index`, (bytes) => void (bytes[3]! ^= 1))
+    })
+    expect(code).toBe(1)
+    const [first, second] = out.split('\n')
+    expect(first).toBe(`error    a-0/${FIRST}.log, byte 0`)
+    expect(second).toMatch(/^ {9}the checksum of the batch \(offsets 0 to 2\) does not match; /)
+    expect(out).toContain(`error    a-0/${SECOND}.index, byte 0\n         entry 0 says offset 138`)
+    expect(out).toContain('2 errors, 0 warnings')
+    expect(out).toContain('samsa log repair')
+    expect(out).toContain('The next start makes it anew from the log.')
+  })
+
+  test('prints notes only when asked', async () => {
+    const plant = (planted: Planted) => planted.write(`${FIRST}.log.deleted`, '')
+    const quiet = await run(`verify ${PARTITION}`, plant)
+    expect(quiet.out).toMatch(/: all is sound \(1 note: --notes\)\n$/)
+    const shown = await run(`verify ${PARTITION} --notes`, plant)
+    expect(shown.out).toContain(`note     ${FIRST}.log.deleted\n         waits for its removal\n`)
+    expect([quiet.code, shown.code]).toEqual([0, 0])
+  })
+
+  test('as JSON is a line per finding and one of the sum', async () => {
+    const { code, out } = await run(`verify ${PARTITION} --json`, (planted) => {
+      planted.change(`${FIRST}.log`, (bytes) => void (bytes[100]! ^= 1))
+    })
+    const [finding, sum] = objects(out)
+    expect(code).toBe(1)
+    expect(finding).toMatchObject({
+      file: `${PARTITION}/${FIRST}.log`,
+      position: 0,
+      severity: 'error',
+      remedy: 'restore',
+    })
+    expect(sum).toMatchObject({ kind: 'summary', partitions: 1, segments: 3, errors: 1 })
+  })
+
+  test('says that a broker has the directory open, and takes a torn tail for its writing', async () => {
+    const planted = new Planted()
+    writeMetaProperties(planted.kit.memory, '/logs', {
+      clusterId: 'c',
+      nodeId: 1,
+      directoryId: undefined,
+    })
+    planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
+    const lock = await planted.kit.memory.lock('/logs')
+    for (const path of ['/logs', PARTITION]) {
+      const context = fakeContext({ fs: planted.kit.memory })
+      expect(await runCommand(context, ['log', 'verify', path])).toBe(0)
+      expect(context.printed.error).toBe(
+        'samsa: a broker has /logs open; what it is writing is not judged.\n',
+      )
+    }
+    lock?.release()
+    const context = fakeContext({ fs: planted.kit.memory })
+    expect(await runCommand(context, ['log', 'verify', '/logs'])).toBe(1)
+  })
+})
+
+describe('dump', () => {
+  test('of a data directory lists its partitions', async () => {
+    const { code, out } = await run('dump /logs')
+    expect(out).toMatch(/^\s+3\s+116\.\d KB\s+0\s+366 {2}a-0$/m)
+    expect(code).toBe(0)
+  })
+
+  test('shows batches in columns, and markers by what they say', async () => {
+    const { out } = await run('dump /logs --topic a --max 21')
+    expect(out.split('\n')[0]).toMatch(/^\/logs\/a-0\/0{20}\.log {2}\d+\.\d KB$/)
+    expect(out).toMatch(/^ +0-2 +0 +991 +3 {2}2023-11-14T22:13:20.002Z +0 {2}none +1000\/0 seq 0$/m)
+    expect(out).toMatch(/^ +3-5 .* 1001\/0 seq 0 {2}transaction$/m)
+    expect(out).toMatch(/^ +60 .* 1001\/0 {2}abort$/m)
+    expect(out.trimEnd().split('\n')).toHaveLength(23)
+  })
+
+  test('begins with the batch that holds --from, and shows its records', async () => {
+    const { out } = await run(`dump ${PARTITION} --from 244 --max 2 --json --records`)
+    const [batch, record] = objects(out)
+    expect(batch).toMatchObject({ kind: 'batch', baseOffset: 244, codec: 'none', records: 3 })
+    expect(record).toMatchObject({ kind: 'record', offset: 244, key: 'k', sequence: 120 })
+  })
+
+  test('names damage and goes on behind it', async () => {
+    const { code, out } = await run(`dump ${PARTITION}/${FIRST}.log`, (planted) => {
+      planted.change(`${FIRST}.log`, (bytes) => void (bytes[1100]! ^= 1))
+    })
+    expect(out).toContain('DAMAGE at byte 991, up to byte 1982: the checksum of the batch')
+    expect(out).toMatch(/^ +6-8 +1982 /m)
+    expect(code).toBe(1)
+  })
+
+  test('decodes the records of committed offsets', async () => {
+    const key = encodePrefixed(
+      OffsetCommitKey,
+      { prefix: 1, version: 0 },
+      { group: 'g', topic: 't', partition: 2 },
+    )
+    const value = encodeVersioned(OffsetCommitValue, 3, {
+      offset: 17,
+      leaderEpoch: 4,
+      metadata: 'm',
+      commitTimestamp: 5,
+    })
+    const batch = buildBatch([
+      { timestamp: 1, key, value },
+      { timestamp: 1, key, value: null },
+      { timestamp: 1, key: Buffer.from([0, 99]), value: null },
+    ])
+    const plant = (planted: Planted) => {
+      planted.kit.memory.mkdir('/logs/__consumer_offsets-3')
+      writeFile(planted.kit.memory, `/logs/__consumer_offsets-3/${FIRST}.log`, batch)
+    }
+    const { out } = await run('dump /logs/__consumer_offsets-3 --records', plant)
+    const commit = 'OffsetCommit v3 {"group":"g","topic":"t","partition":2} = {"offset":17,'
+    expect(out).toContain(commit)
+    expect(out).toContain('OffsetCommit {"group":"g","topic":"t","partition":2} = null')
+    expect(out).toContain('unknown type 99 null')
+  })
+
+  test('shows producer snapshots and text files too', async () => {
+    const snapshot = await run(`dump ${PARTITION}/${SECOND}.snapshot`)
+    expect(snapshot.out).toMatch(/^ +1000\/0 +59 +117 {2}2023-11-14T22:13:20.382Z +-1$/m)
+    const epochs = await run(`dump ${PARTITION}/leader-epoch-checkpoint`)
+    expect(epochs.out).toBe(
+      '       0  0\n       2  3\n       4  0 0\n       8  1 152\n      14  2 305\n',
+    )
+    const damaged = await run(`dump ${PARTITION}/${SECOND}.snapshot`, (planted) => {
+      planted.change(`${SECOND}.snapshot`, (bytes) => void (bytes[20]! ^= 1))
+    })
+    expect(damaged.out).toBe('DAMAGE at byte 2: the checksum does not match\n')
+    expect([snapshot.code, epochs.code, damaged.code]).toEqual([0, 0, 1])
+  })
+})
+
+describe('index', () => {
+  test('shows each entry with the batch that it leads to', async () => {
+    const { code, out } = await run(`index ${PARTITION}`)
+    expect(out).toMatch(/^ +0 +0 +17 +4955 {2}15-17 at byte 4955$/m)
+    expect(out).toMatch(/^ +0 +0 {2}2023-11-14T22:13:20.052Z +17 {2}15-17 at byte 4955$/m)
+    expect(out).toMatch(/^ +0 +0 +1001 +3 +60 +61 {2}60 at byte \d+$/m)
+    expect(code).toBe(0)
+  })
+
+  test('says where an entry leads astray', async () => {
+    const { code, out } = await run(`index ${PARTITION}/${FIRST}.index --json`, (planted) => {
+      planted.change(`${FIRST}.index`, (bytes) => void (bytes[7]! ^= 1))
+    })
+    expect(objects(out)[0]).toMatchObject({ position: 4954, fault: 'no batch begins there' })
+    expect(code).toBe(1)
+  })
+})
+
+test.each([
+  ['verify /nowhere', 'There is no /nowhere.'],
+  ['look /logs', "samsa log does not know 'look': allowed is dump, verify, index or repair."],
+  ['verify', 'samsa log needs PATH: see bin/samsa log --help.'],
+  ['dump /logs --topic nothing', '/logs has no partition of topic nothing.'],
+  ['dump /logs/a-0 --topic a', '--topic and --partition choose from a data directory; '],
+  ['dump /logs --max many', "--max is 'many': allowed is a whole number from 0."],
+  [`index ${PARTITION}/${FIRST}.log`, 'is no index: allowed is .index, .timeindex or .txnindex.'],
+  [`verify ${PARTITION}/${FIRST}.log`, 'name its directory.'],
+])('samsa log %s is a sentence and exit code 2', async (words, sentence) => {
+  const { code, error } = await run(words)
+  expect(error).toContain(sentence)
+  expect(code).toBe(2)
+})
+
+test('nothing of the directory changes', async () => {
+  const { context } = await run('verify /logs')
+  const names = context.fs.readdir(PARTITION)
+  const content = names.map((name) => readFile(context.fs, join(PARTITION, name)))
+  for (const words of ['dump /logs -t a -r', 'index /logs', 'verify /logs --deep', 'dump /logs']) {
+    await runCommand(context, ['log', ...words.split(' ')])
+  }
+  expect(context.fs.readdir(PARTITION)).toEqual(names)
+  expect(names.map((name) => readFile(context.fs, join(PARTITION, name)))).toEqual(content)
+})

@@ -1,0 +1,120 @@
+import { expect, test } from 'vitest'
+import {
+  readOffsetCheckpoint,
+  writeOffsetCheckpoint,
+} from '../../../storage/directory/checkpoint.ts'
+import { writeMetaProperties } from '../../../storage/directory/identity.ts'
+import { runCommand } from '../../../src/cli/commands.ts'
+import { DIRECTORY, FIRST, Planted, SECOND, THIRD } from '../../storage/inspect/planted.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const END = 366
+const RECOVERY_POINTS = '/logs/recovery-point-offset-checkpoint'
+
+/** The sound log in a data directory that was stopped cleanly. */
+function stopped(): Planted {
+  const planted = new Planted()
+  const { memory } = planted.kit
+  writeMetaProperties(memory, '/logs', { clusterId: 'c', nodeId: 1, directoryId: undefined })
+  const other = { topic: 'b', partition: 0, offset: 9 }
+  writeOffsetCheckpoint(memory, RECOVERY_POINTS, [{ topic: 'a', partition: 0, offset: END }, other])
+  return planted
+}
+
+async function run({ kit }: Planted, words: string) {
+  const context = fakeContext({ fs: kit.memory })
+  const code = await runCommand(context, ['log', ...words.split(' ')])
+  return { code, ...context.printed }
+}
+
+function everything({ kit }: Planted): Record<string, string> {
+  const names = kit.memory.readdir(DIRECTORY)
+  const planted = (name: string) => new TextDecoder('latin1').decode(bytesOf(kit, name))
+  return Object.fromEntries(names.map((name) => [name, planted(name)]))
+}
+
+function bytesOf(kit: Planted['kit'], name: string): Uint8Array {
+  const file = kit.memory.open(`${DIRECTORY}/${name}`, 'read')
+  const bytes = new Uint8Array(file.size())
+  file.read(bytes, 0, bytes.length, 0)
+  file.close()
+  return bytes
+}
+
+test('a sound log is left as it is', async () => {
+  const planted = stopped()
+  const before = everything(planted)
+  const { code, out } = await run(planted, 'repair /logs --cut')
+  expect([code, out]).toEqual([0, '/logs: no log is damaged, nothing was changed\n'])
+  expect(everything(planted)).toEqual(before)
+})
+
+test('a last batch that was cut off is told, and changes nothing until it is asked for', async () => {
+  const planted = stopped()
+  const last = planted.batches(`${THIRD}.log`).at(-1)!
+  planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
+  const { length } = planted.bytes(`${THIRD}.log`)
+  const before = everything(planted)
+  const told = await run(planted, `repair ${DIRECTORY}`)
+  expect(told.code).toBe(1)
+  expect(told.out).toContain(` at byte ${last} of ${THIRD}.log\n`)
+  expect(told.out).toMatch(
+    new RegExp(
+      `The log would be cut at offset (\\d+): ${length - last} bytes behind that byte would be lost, ` +
+        `offset \\1, none of it readable\\.`,
+    ),
+  )
+  expect(told.out).toContain(`cut with: bin/samsa log repair ${DIRECTORY} --cut\n`)
+  expect(everything(planted)).toEqual(before)
+  const end = END - 1
+  expect(told.out).toContain(`offset ${end}:`)
+  expect((await run(planted, `repair ${DIRECTORY} --cut`)).code).toBe(0)
+  expect(readOffsetCheckpoint(planted.kit.memory, RECOVERY_POINTS)).toEqual([
+    { topic: 'a', partition: 0, offset: end },
+    { topic: 'b', partition: 0, offset: 9 },
+  ])
+  // As the next start does.
+  const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: end })
+  expect(log.logEndOffset).toBe(end)
+  log.close()
+  expect((await run(planted, `verify ${DIRECTORY}`)).out).toMatch(/: all is sound/)
+})
+
+test.each([FIRST, SECOND, THIRD])('what is told of damage inside %s is what goes', async (name) => {
+  for (const number of [0, 7]) {
+    const planted = stopped()
+    const position = planted.batches(`${name}.log`)[number]!
+    planted.change(`${name}.log`, (bytes) => void (bytes[position + 65]! ^= 1))
+    const told = await run(planted, `repair ${DIRECTORY} --json`)
+    const loss = JSON.parse(told.out) as Record<string, number>
+    expect(loss).toMatchObject({ position, lostEnd: END, cut: false })
+    expect(loss['readableRecords']).toBeGreaterThan(0)
+    expect((await run(planted, `repair ${DIRECTORY} --cut`)).code).toBe(0)
+    const log = planted.kit.open({ directory: DIRECTORY, recoveryPoint: loss['endOffset']! })
+    expect(log.logEndOffset).toBe(loss['endOffset'])
+    log.close()
+  }
+})
+
+test('a log that ends before what was synced is served again from its end', async () => {
+  const planted = stopped()
+  const last = planted.batches(`${THIRD}.log`).at(-1)!
+  planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, last))
+  const told = await run(planted, `repair ${DIRECTORY} --cut`)
+  expect([told.code, told.out]).toEqual([0, expect.stringContaining('the log ends too early')])
+  const rows = readOffsetCheckpoint(planted.kit.memory, RECOVERY_POINTS)
+  if (rows === 'garbled') throw new Error(rows)
+  const recoveryPoint = rows[0]!.offset
+  expect(recoveryPoint).toBeLessThan(END)
+  expect(planted.kit.open({ directory: DIRECTORY, recoveryPoint }).logEndOffset).toBe(recoveryPoint)
+})
+
+test('while a broker has the directory open nothing is cut', async () => {
+  const planted = stopped()
+  planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
+  await planted.kit.memory.lock('/logs')
+  const before = everything(planted)
+  const { code, error } = await run(planted, `repair ${DIRECTORY} --cut`)
+  expect([code, error]).toEqual([1, expect.stringContaining('A broker has /logs open: stop it')])
+  expect(everything(planted)).toEqual(before)
+})

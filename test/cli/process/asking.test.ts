@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { answerTo, Asker } from '../../../src/cli/process/asking.ts'
+
+test('questions are answered each by its own, in any order, and others are not heard', async () => {
+  const sent: object[] = []
+  const asker = new Asker((message) => sent.push(message))
+  const answers = [asker.ask({ about: 'clients' }), asker.ask({ about: 'metrics' })]
+  const told = async ({ about }) => `told of ${about}`
+  for (const message of sent.toReversed()) {
+    await answerTo(message, told, (answer) => asker.heard(answer))
+  }
+  asker.heard('ready')
+  asker.heard({ taken: 1 })
+  expect(await Promise.all(answers)).toEqual(['told of clients', 'told of metrics'])
+})
+
+test('what fails while it answers says nothing, and harms nobody', async () => {
+  const sent: object[] = []
+  const failing = () => Promise.reject(new Error('broken'))
+  await answerTo({ ask: 7, question: { about: 'clients' } }, failing, (one) => sent.push(one))
+  await answerTo('ready', failing, (one) => sent.push(one))
+  expect(sent).toEqual([{ answered: 7, answer: undefined }])
+})

@@ -1,0 +1,126 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import type { Readable } from 'node:stream'
+import { afterAll, expect, test } from 'vitest'
+import { isWaitingShell } from '../../../src/cli/process/process-life.ts'
+import { skipWithout } from '../../support/platform.ts'
+import { ended, sourceProgram, startSource } from '../../support/source-process.ts'
+
+const home = mkdtempSync(path.join(tmpdir(), 'samsa-life-'))
+afterAll(() => rmSync(home, { recursive: true }))
+
+/** Logs lines for ever, and tells of each turn on descriptor 3; ends by a signal, with code 7. */
+const LOGGER = `
+  import { logLine, outliveTerminal, stopSignal, watchOutput } from './src/cli/process-life.ts'
+  import { writeSync } from 'node:fs'
+  watchOutput()
+  outliveTerminal()
+  stopSignal().then((signal) => {
+    logLine('stopping\\n')
+    writeSync(3, signal)
+    process.exit(7)
+  })
+  setInterval(() => {
+    logLine('line\\n')
+    writeSync(3, '.')
+  }, 1)`
+
+test('a command that logs lives on when its reader has gone, and stops in order', async (context) => {
+  skipWithout(context, 'signals')
+  const child = await startSource(LOGGER, ['ignore', 'pipe', 'inherit', 'pipe'])
+  const turns = child.stdio[3]!
+  await once(child.stdout!, 'data')
+  child.stdout!.destroy()
+  await once(child.stdout!, 'close')
+  for (let i = 0; i < 3; i++) await once(turns, 'data')
+  let told = ''
+  turns.on('data', (text) => (told += String(text)))
+  child.kill('SIGINT')
+  expect(await ended(child)).toBe(7)
+  expect(told).toMatch(/SIGINT$/)
+})
+
+test('without a terminal the end of one is ignored, as nohup has it', async (context) => {
+  skipWithout(context, 'signals')
+  const file = path.join(home, 'nohup.out')
+  const out = openSync(file, 'w')
+  const child = await startSource(LOGGER, ['ignore', out, out, 'pipe'])
+  closeSync(out)
+  const turns = child.stdio[3]!
+  await once(turns, 'data')
+  child.kill('SIGHUP')
+  for (let i = 0; i < 3; i++) await once(turns, 'data')
+  child.kill('SIGTERM')
+  expect(await ended(child)).toBe(7)
+  expect(readFileSync(file, 'utf8')).toMatch(/line\nstopping\n$/)
+})
+
+test('a log on a full disk is lost, the output of another command is an error', async (context) => {
+  skipWithout(context, '/dev/full')
+  const full = openSync('/dev/full', 'w')
+  const child = await startSource(LOGGER, ['ignore', full, 'inherit', 'pipe'])
+  for (let i = 0; i < 3; i++) await once(child.stdio[3]!, 'data')
+  child.kill('SIGTERM')
+  expect(await ended(child)).toBe(7)
+  const printer = `import { watchOutput } from './src/cli/process-life.ts'
+      watchOutput()
+      process.stdout.write('record')`
+  const other = await startSource(printer, ['ignore', full, 'pipe'])
+  closeSync(full)
+  let said = ''
+  other.stderr!.on('data', (text) => (said += String(text)))
+  await once(other, 'close')
+  expect(other.exitCode).toBe(1)
+  expect(said).toBe('samsa: the output cannot be written: ENOSPC: no space left on device, write\n')
+})
+
+test('a command ends with the shell in which npm runs it, but outlives its terminal under nohup', async (context) => {
+  skipWithout(context, '/proc')
+  const file = path.join(home, 'logger.cjs')
+  writeFileSync(file, await sourceProgram(LOGGER))
+  // The second command keeps shells other than dash from taking the place of the first.
+  const script = `"${process.execPath}" "${file}"; exit`
+  const startAsNpm = async () => {
+    const shell = spawn('sh', ['-c', script], {
+      stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+      env: { ...process.env, npm_lifecycle_script: script },
+      detached: true,
+    })
+    const turns = shell.stdio[3] as Readable
+    await once(turns, 'data')
+    return { shell, turns }
+  }
+  const killed = await startAsNpm()
+  killed.shell.kill('SIGTERM')
+  let told = ''
+  for await (const text of killed.turns) told += String(text)
+  expect(told).toMatch(/the end of npm$/)
+
+  const closed = await startAsNpm()
+  const group = -closed.shell.pid!
+  process.kill(group, 'SIGHUP')
+  told = ''
+  for await (const text of closed.turns) {
+    const wasSignalled = told.length >= 1000
+    told += String(text)
+    // A turn takes a millisecond or more: by now the shell has been missed several times. Once
+    // only, because a second SIGTERM ends the process at once.
+    if (told.length >= 1000 && !wasSignalled) process.kill(group, 'SIGTERM')
+  }
+  expect(told).toMatch(/SIGTERM$/)
+})
+
+test.each([
+  ['node bin/samsa start --port 9092', true],
+  ['node bin/samsa start && echo done 2>&1', true],
+  ['node bin/samsa start & wait', false],
+  ['nohup node bin/samsa start &', false],
+  ['node other.js', false],
+])('npm waits for the command in `%s`: %s', (text, waits) => {
+  const script = text.startsWith('nohup') ? 'nohup node bin/samsa start &' : 'node bin/samsa start'
+  expect(isWaitingShell(['sh', '-c', text, ''], script)).toBe(waits)
+  expect(isWaitingShell(['sh', './start.sh', ''], script)).toBe(false)
+})

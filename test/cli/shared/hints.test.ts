@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { asTyped, bootstrapOption } from '../../../src/cli/shared/hints.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+
+/** The option for a broker on which port 0 became 41111. */
+function option(...set: string[]): string {
+  const config = loadConfig({ set })
+  const bound = config.listeners.map(({ name, host, port }) => {
+    return { name, host, port: port === 0 ? 41_111 : port }
+  })
+  return bootstrapOption(config, bound)
+}
+
+const NAMES = 'listener.security.protocol.map=CONTROLLER:PLAINTEXT,IN:PLAINTEXT,OUT:PLAINTEXT'
+
+test.each([
+  [[], ''],
+  [['listeners=PLAINTEXT://:0'], ' --bootstrap-server localhost:41111'],
+  [['listeners=PLAINTEXT://192.0.2.1:9092'], ' --bootstrap-server 192.0.2.1:9092'],
+  [['listeners=PLAINTEXT://[2001:db8::1]:5'], ' --bootstrap-server [2001:db8::1]:5'],
+  [['listeners=CONTROLLER://:9093,IN://:9092', 'controller.listener.names=CONTROLLER', NAMES], ''],
+  [
+    ['listeners=IN://:5,OUT://:6', 'advertised.listeners=IN://broker:5,OUT://localhost:6', NAMES],
+    ' --bootstrap-server localhost:6',
+  ],
+])('with %j clients here add %j', (set, expected) => {
+  expect(option(...set)).toBe(expected)
+})
+
+test.each([
+  ['start one with samsa start, or', 'start one with npx samsa start, or'],
+  ['`samsa log verify x`', '`npx samsa log verify x`'],
+  [
+    '/opt/samsa start, ./samsa-data, samsa is ready',
+    '/opt/samsa start, ./samsa-data, samsa is ready',
+  ],
+])('%j can be typed where npx started it', (text, typed) => {
+  expect(asTyped(text, 'npx samsa')).toBe(typed)
+})

@@ -1,0 +1,215 @@
+// `samsa produce` and `samsa consume` with a real broker and registry in this process.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { consume } from '../../../src/cli/consume/command.ts'
+import { produce } from '../../../src/cli/produce/command.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const order = (...more) =>
+  JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }, ...more] })
+const FILES = {
+  '/order.avsc': order(),
+  '/wrong.json': order({ name: 'note', type: 'string' }),
+  '/saved.json': JSON.stringify({ subject: 'other', version: 1, id: 1, schema: order() }),
+  '/request.json': JSON.stringify({
+    schemaType: 'PROTOBUF',
+    schema: 'message A { optional int32 a = 1; }',
+  }),
+  '/lonely.proto': 'syntax = "proto3"; import "far.proto"; message A { Far far = 1; }',
+  '/shop.desc': '\n\x03\0\x01\x02',
+  '/bytes.avsc': '"bytes"',
+  '/item.avsc': '{"type":"record","name":"Item","fields":[{"name":"n","type":"int"}]}',
+  '/cart.avsc': '{"type":"record","name":"Cart","fields":[{"name":"item","type":"Item"}]}',
+  '/cart.json': '{"properties":{"n":{"$ref":"count.json"}}}',
+  '/key.json': '{"type":"integer"}',
+  '/money.proto': 'syntax = "proto3"; message Money { int64 cents = 1; }',
+  '/pay.proto':
+    'syntax = "proto3"; import "money.proto"; message First {} message Pay { Money sum = 1; }',
+}
+
+let kafka: Awaited<ReturnType<typeof startKafka>>
+beforeAll(async () => {
+  kafka = await startKafka({ schemaRegistry: true })
+})
+afterAll(() => kafka.stop())
+
+/** `@` stands for the registry. */
+async function run(line: string, input: string | Uint8Array = '') {
+  const [name, ...words] = line
+    .replace('@', `--schema-registry ${kafka.schemaRegistryUrl}`)
+    .split(' ')
+  const context = fakeContext({
+    network: async () => tcpNetwork(),
+    clock: systemClock(),
+    isInteractive: name === 'consume',
+    input: async function* () {
+      yield Buffer.from(input)
+    },
+  })
+  for (const [path, text] of Object.entries(FILES)) context.addFile(path, text)
+  const all = [
+    ...words,
+    '-b',
+    kafka.bootstrapServers,
+    ...(name === 'consume' ? ['--from-beginning'] : []),
+  ]
+  const code = await (name === 'consume' ? consume : produce)(context, all).catch((error) => {
+    if (!(error instanceof StartFailure)) throw error
+    context.printed.error += error.sentence
+    return error.exitCode
+  })
+  return { code, ...context.printed }
+}
+
+test('lines of JSON become Avro, and one that does not fit costs the others nothing', async () => {
+  expect((await run('produce orders @')).error).toContain(
+    'no subject orders-value: --value-schema FILE registers one',
+  )
+  expect(
+    await run(
+      'produce orders @ --value-schema /order.avsc',
+      '{"id":9007199254740993}\n{"id":"x"}\n',
+    ),
+  ).toMatchObject({
+    code: 1,
+    error:
+      'samsa: line 2 was not sent: Order.id must be a whole number (long) and is "x".\n1 record sent to orders\n',
+  })
+  await run('produce orders @ -k : --key-schema /key.json', '7:{"id":2}\n7:null\n')
+  expect(await run('consume orders @ -k =')).toEqual({
+    code: 0,
+    error: '',
+    out: '={"id":9007199254740993}\n7={"id":2}\n7=\n',
+  })
+  expect((await run('consume orders @ --json -n 1')).out).toMatch(
+    /"key":null,"value":\{"id":9007199254740993\},"headers":\[\],"valueSchema":\{"id":\d+,"type":"AVRO","name":"Order"\}\}\n$/,
+  )
+  expect((await run('consume orders')).error).toContain('--schema-registry URL prints them as JSON')
+  expect((await run('produce orders @ --value-schema /wrong.json')).error).toMatch(
+    /answers 409: .*Order\.note has no default/,
+  )
+})
+
+test("Protobuf's imports are the subjects of their names", async () => {
+  await run('produce money @ --value-schema /money.proto --value-subject money.proto')
+  await run('produce pay @ --value-schema /pay.proto --value-message Pay', '{"sum":{"cents":5}}')
+  expect((await run('consume pay @')).out).toBe('{"sum":{"cents":5}}\n')
+})
+
+test('a file alone gives records without a prefix', async () => {
+  await run('produce bare --value-schema /money.proto', '{"cents":65}')
+  expect((await run('consume bare')).out).toBe('\bA\n')
+  expect((await run('consume bare --value-schema /money.proto')).out).toBe('{"cents":65}\n')
+  expect((await run('consume bare --value-schema /none.desc')).error).toContain(
+    'there is no such file',
+  )
+})
+
+test('text stays text, an unknown id is named, and a registry that is away ends the command', async () => {
+  await run('produce mixed', Buffer.from('plain\n\0\x7f\x7f\x7f\x7fx\n', 'latin1'))
+  const read = await run('consume mixed @')
+  expect(read).toMatchObject({ code: 1, out: 'plain\n\0\x7f\x7f\x7f\x7fx\n' })
+  expect(read.error).toMatch(
+    /^samsa: the value at offset 1 of partition 0 is shown as it is\. .* answers 404/,
+  )
+  const away = await startKafka({ schemaRegistry: true })
+  const url = away.schemaRegistryUrl
+  await away.stop()
+  expect((await run(`consume mixed --schema-registry ${url}`)).error).toContain('does not answer')
+})
+
+test('empty lines are no records, and the other lines keep their numbers', async () => {
+  expect(await run('produce gaps @ --value-schema /order.avsc', '{"id":1}\n\n \n')).toMatchObject({
+    code: 0,
+    error: '1 record sent to gaps\n',
+  })
+  expect((await run('produce gaps @', '\n{}\n')).error).toContain('line 2 was not sent')
+})
+
+test.each([
+  ['a:{"id":1}', 'Its key does not fit. The text is not JSON: expected a value at column 1.'],
+  ['{"a":1}:{"id":1}', 'The key ends at the first ":": choose a separator that it does not have.'],
+  ['1:', 'Its value is empty: a tombstone is written as null.'],
+])('the refusal of %s tells key from value', async (line, sentence) => {
+  const options = '-k : --key-schema /key.json --value-schema /order.avsc'
+  expect((await run(`produce keyed @ ${options}`, line)).error).toContain(sentence)
+})
+
+test("a registry's answer or request in a file stands for the schema in it", async () => {
+  const saved = await run('produce saved @ --value-schema /saved.json', '{"id":1}\n{"ib":1}')
+  expect(saved.error).toContain('Order has no field "ib"')
+  await run('produce request --value-schema /request.json', '{"a":65}')
+  expect((await run('consume request')).out).toBe('\bA\n')
+})
+
+test('with a registry and a file, the file reads the records that name no schema', async () => {
+  await run('produce both @ --value-schema /order.avsc', '{"id":1}')
+  await run('produce both --value-schema /order.avsc', '{"id":2}')
+  expect(await run('consume both @ --value-schema /order.avsc')).toEqual({
+    code: 0,
+    error: '',
+    out: '{"id":1}\n{"id":2}\n',
+  })
+})
+
+test.each([
+  ['@ --value-schema /lonely.proto', '--value-schema far.proto --value-subject far.proto'],
+  ['--value-schema /lonely.proto', 'protoc --include_imports'],
+  ['@ --value-schema /shop.desc', '/shop.desc cannot be registered'],
+  ['--value-schema 7', '--value-schema 7 needs --schema-registry'],
+])('a schema that cannot be used comes with advice: %s', async (options, advice) => {
+  expect((await run(`produce advised ${options}`)).error).toContain(advice)
+})
+
+test('https to a registry without TLS is called that', async () => {
+  const url = kafka.schemaRegistryUrl.replace('http:', 'https:')
+  expect((await run(`produce advised --schema-registry ${url}`)).error).toMatch(
+    /does not answer: it does not speak TLS, so its URL may begin with http:\/\/\.$/,
+  )
+})
+
+test('a schema is registered with the references that the options name', async () => {
+  await run('produce carts @ --value-schema /item.avsc --value-subject :.eu:item')
+  const line = 'produce carts @ --value-schema /cart.avsc'
+  expect((await run(line)).error).toContain('--value-reference NAME=SUBJECT')
+  expect(await run(`${line} --value-reference Item=:.eu:item`, '{"item":{"n":1}}\n')).toMatchObject(
+    { code: 0 },
+  )
+  expect((await run('consume carts @')).out).toBe('{"item":{"n":1}}\n')
+  expect((await run(`${line} --value-reference Item=nothing`)).error).toContain(
+    "Subject 'nothing' not found",
+  )
+
+  await run('produce counts @ --value-schema /key.json --value-subject count')
+  const json = 'produce counts @ --value-schema /cart.json --value-reference count.json=count:1'
+  expect((await run(json, '{"n":"x"}\n')).error).toContain('$.n must be integer')
+
+  await run('produce sums @ --value-schema /money.proto --value-subject lib-money')
+  const proto =
+    'produce sums @ --value-schema /pay.proto --value-message Pay --value-reference money.proto=lib-money'
+  expect(await run(proto, '{"sum":{"cents":1}}\n')).toMatchObject({ code: 0 })
+})
+
+test.each([
+  ['@ --value-schema /cart.avsc --value-reference Item', 'expected NAME=SUBJECT'],
+  [
+    '@ --value-reference Item=item',
+    '--value-reference needs --schema-registry and --value-schema FILE',
+  ],
+  ['--key-schema /cart.avsc --key-reference Item=item', '--key-reference needs --schema-registry'],
+])('a reference is rejected in %s', async (words, message) => {
+  expect(await run(`produce carts ${words}`)).toMatchObject({
+    code: 2,
+    error: expect.stringContaining(message),
+  })
+})
+
+test('--avro-length-prefix reads the "bytes" records of earlier releases', async () => {
+  // "\nhello", which is how "hello" used to be written.
+  await run('produce blobs @ --value-schema /bytes.avsc', '"CmhlbGxv"\n')
+  expect((await run('consume blobs @')).out).toBe('"CmhlbGxv"\n')
+  expect((await run('consume blobs @ --avro-length-prefix')).out).toBe('"aGVsbG8="\n')
+})

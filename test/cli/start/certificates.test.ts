@@ -1,0 +1,253 @@
+// Real handshakes on the loopback: what the ports of a broker show and accept, and what commands that
+// stay connected show and trust after their files have changed.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { connect } from 'node:tls'
+import { expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+// Loaded with this file, not while a test waits.
+import '../../../src/broker/assembly/listener-security.ts'
+import '../../../src/cli/start/own-broker.ts'
+import '../../../src/cli/start/mqtt.ts'
+import { withCommandConfig } from '../../../src/cli/shared/command-config.ts'
+import { withClient } from '../../../src/cli/shared/connection.ts'
+import { OtherPorts } from '../../../src/cli/start/other-ports.ts'
+import { readyNetwork } from '../../../src/cli/ready/network.ts'
+import { connectClient } from '../../../src/client/index.ts'
+import { loadConfig } from '../../../src/config/load.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { clientOptions } from '../../../src/net/tls-network.ts'
+import { wayTo } from '../../../src/addons/streams/runtime/login.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { issue } from '../../support/authority.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const [OLD, NEW] = ['old authority', 'new authority'].map((name) => issue(name))
+const [old, next] = [OLD, NEW].map((by) => issue('node', { by }))
+const clock = systemClock()
+const context = fakeContext({ network: async () => tcpNetwork(), clock, fs: nodeFileSystem() })
+
+/** Returns a function that writes a file and gives its path. */
+function folder() {
+  const directory = mkdtempSync(path.join(tmpdir(), 'samsa-certificates-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  return (name, text?) => {
+    if (text !== undefined) writeFileSync(path.join(directory, name), text)
+    return path.join(directory, name)
+  }
+}
+
+/** A broker with a plain listener, OUT with TLS, and the MQTT port. */
+async function start(file, { set = [], memory = true } = {}) {
+  const config = loadConfig({
+    set: [
+      `log.dirs=${file('data')}`,
+      'listeners=PLAINTEXT://127.0.0.1:0,OUT://127.0.0.1:0',
+      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:SSL',
+      `ssl.keystore.location=${file('own.pem')}`,
+      `ssl.truststore.location=${file('trust.pem')}`,
+      'ssl.client.auth=required',
+      ...set,
+    ],
+  })
+  const options = { route: [], routes: undefined, 'dead-letter-topic': undefined }
+  const wished = { ...options, 'mqtt-port': '0', 'control-port': undefined }
+  const ports = await OtherPorts.take({ context, config, log: silentLogger }, wished)
+  const broker = await ports.startBroker({ config, memory, log: silentLogger, failed() {} })
+  const [plain, out] = broker.listeners
+  await ports.serve(plain)
+  let stopped
+  const stop = () => (stopped ??= ports.stop().then(() => broker.stop()))
+  onTestFinished(stop)
+  const alter = async (values) => {
+    const client = await connectClient({
+      network: tcpNetwork(),
+      clock,
+      bootstrap: [plain],
+      clientId: 'test',
+    })
+    const configs = Object.entries<string>(values).map(([name, value]) => {
+      return { name: `listener.name.out.${name}`, value, configOperation: 0 }
+    })
+    const resources = [{ resourceType: 4, resourceName: `${broker.nodeId}`, configs }]
+    const { responses } = await client.send(IncrementalAlterConfigs, {
+      resources,
+      validateOnly: false,
+    })
+    await client.close()
+    expect(responses[0].errorMessage).toBeNull()
+  }
+  return { config, plain, out, mqtt: ports.mqtt, alter, stop }
+}
+
+/** 'served', or why not. */
+function visit(network, address) {
+  return connectClient({ network, clock, bootstrap: [address], clientId: 'test' }).then(
+    (client) => client.close().then(() => 'served'),
+    ({ code, message }) => `${code}: ${message}`,
+  )
+}
+
+function networkOf(file, own, trusted) {
+  const lines = [
+    'security.protocol=SSL',
+    `ssl.truststore.location=${file('client-trust.pem', trusted)}`,
+    ...(own === undefined ? [] : [`ssl.keystore.location=${file('client.pem', own.store)}`]),
+  ]
+  return withCommandConfig(context, file('client.properties', lines.join('\n'))).network()
+}
+
+/** The issuer of the certificate that a port shows. */
+function issuerAt({ port }, options = {}) {
+  return new Promise((resolve, reject) => {
+    const given = Object.assign({ port, host: '127.0.0.1', rejectUnauthorized: false }, options)
+    const socket = connect(given, () => {
+      resolve(socket.getPeerCertificate().issuer.CN)
+      socket.destroy()
+    })
+    socket.on('error', reject)
+  })
+}
+
+test('listener, MQTT port and samsa ready have the altered stores, also after a restart', async () => {
+  const file = folder()
+  file('own.pem', old.store)
+  file('trust.pem', OLD.certificate)
+  const first = await start(file, { memory: false })
+  expect(await issuerAt(first.mqtt)).toBe(OLD.name)
+  await first.alter({
+    'ssl.keystore.location': file('next.pem', next.store),
+    'ssl.truststore.location': file('next-trust.pem', NEW.certificate),
+  })
+  expect([await issuerAt(first.out), await issuerAt(first.mqtt)]).toEqual([NEW.name, NEW.name])
+  const ready = await readyNetwork(context, first.config, first.config.listeners[1])
+  expect(await visit(ready, first.out)).toBe('served')
+  await first.stop()
+  rmSync(file('own.pem'))
+  const second = await start(file, { memory: false })
+  expect([await issuerAt(second.out), await issuerAt(second.mqtt)]).toEqual([NEW.name, NEW.name])
+})
+
+test('an altered ssl.client.auth counts for the next connection', async () => {
+  const file = folder()
+  file('own.pem', old.store)
+  file('trust.pem', OLD.certificate)
+  const { out, alter } = await start(file, { set: ['ssl.client.auth=none'] })
+  const network = await networkOf(file, undefined, OLD.certificate)
+  expect(await visit(network, out)).toBe('served')
+  await alter({ 'ssl.client.auth': 'required' })
+  expect(await visit(network, out)).not.toBe('served')
+})
+
+test('a command whose security does not fit the listener is not told to start a broker', async () => {
+  const file = folder()
+  file('own.pem', old.store)
+  file('trust.pem', OLD.certificate)
+  const { out, plain } = await start(file)
+  const tls = await networkOf(file, undefined, OLD.certificate)
+  for (const [network, { port }] of [
+    [tcpNetwork(), out],
+    [tls, out],
+    [tls, plain],
+  ] as const) {
+    const using = withClient(
+      { ...context, network: async () => network },
+      `127.0.0.1:${port}`,
+      async () => 0,
+    )
+    await expect(using).rejects.toThrow(/--command-config|Authentication with .* failed/)
+  }
+})
+
+test('a command takes the stores that its files have when it connects', async () => {
+  const file = folder()
+  file('own.pem', next.store)
+  file('trust.pem', NEW.certificate)
+  const { out } = await start(file)
+  const network = await networkOf(file, old, OLD.certificate)
+  expect(await visit(network, out)).toMatch(/^LOGIN_REFUSED.*SELF_SIGNED_CERT_IN_CHAIN/)
+  file('client-trust.pem', NEW.certificate)
+  expect(await visit(network, out)).not.toMatch(/served|SELF_SIGNED/)
+  file('client.pem', next.store)
+  expect(await visit(network, out)).toBe('served')
+  file('client.pem', old.store.slice(0, -100))
+  file('client.properties', '# half written')
+  expect(await visit(network, out)).toBe('served')
+  const other = `ssl.truststore.location=${file('other.pem', OLD.certificate)}`
+  file('client.properties', `security.protocol=SSL\n${other}`)
+  expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
+})
+
+test('the connections of samsa/streams follow the files', async () => {
+  const file = folder()
+  file('own.pem', next.store)
+  file('trust.pem', NEW.certificate)
+  const { out } = await start(file)
+  const security = {
+    'security.protocol': 'SSL',
+    'ssl.truststore.location': file('client-trust.pem', OLD.certificate),
+    'ssl.keystore.location': file('client.pem', next.store),
+  }
+  const network = await wayTo(tcpNetwork(), security, clock)
+  expect(await visit(network, out)).toMatch('SELF_SIGNED_CERT_IN_CHAIN')
+  file('client-trust.pem', NEW.certificate)
+  expect(await visit(network, out)).toBe('served')
+})
+
+test('a trust store that has become empty does not give way to the authorities of Node', async () => {
+  const emptyJks = Buffer.concat([Buffer.from('feedfeed0000000200000000', 'hex'), Buffer.alloc(20)])
+  const authorities = async (more) => {
+    const security = { 'security.protocol': 'SSL', ...more }
+    let given
+    const noting = { connect: (...words) => (given = words[3]) } as never
+    const network = await wayTo(noting, security, clock)
+    network.connect({ host: 'localhost', port: 1 }, {} as never, () => undefined)
+    return clientOptions(given).ca
+  }
+  const file = folder()
+  expect(await authorities({})).toBeUndefined()
+  expect(await authorities({ 'ssl.truststore.location': file('empty.jks', emptyJks) })).toEqual([])
+  file('own.pem', old.store)
+  file('trust.pem', emptyJks)
+  const { out } = await start(file)
+  expect(await visit(await networkOf(file, old, OLD.certificate), out)).not.toBe('served')
+})
+
+test('a chain may end at an authority that is no root, as in Java', async () => {
+  const file = folder()
+  const between = issue('between', { by: OLD, isAuthority: true })
+  const own = issue('node', { by: between })
+  file('own.pem', own.store)
+  file('trust.pem', between.certificate)
+  const { out } = await start(file)
+  expect(await visit(await networkOf(file, own, between.certificate), out)).toBe('served')
+  expect(await visit(await networkOf(file, old, between.certificate), out)).not.toBe('served')
+})
+
+test.each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
+  'stores of SHA-1 accept what Java accepts, with %j',
+  async (set) => {
+    const file = folder()
+    const by = issue('authority', { bits: 1024, digest: 'sha1' })
+    const [sha1, md5] = (['sha1', 'md5'] as const).map((digest) => issue('node', { by, digest }))
+    file('own.pem', sha1.store)
+    file('trust.pem', by.certificate)
+    const { out, alter } = await start(file, { set })
+    expect(await visit(await networkOf(file, sha1, by.certificate), out)).toBe('served')
+    expect(await visit(await networkOf(file, md5, by.certificate), out)).not.toBe('served')
+    await alter({ 'ssl.keystore.location': file('md5.pem', md5.store) })
+    expect(await visit(await networkOf(file, sha1, by.certificate), out)).toMatch('signed with MD5')
+  },
+)
+
+test('stores of today accept no SHA-1', async () => {
+  const file = folder()
+  file('own.pem', old.store)
+  file('trust.pem', OLD.certificate)
+  const { out } = await start(file)
+  const sha1 = issue('client', { by: OLD, digest: 'sha1' })
+  expect(await visit(await networkOf(file, sha1, OLD.certificate), out)).not.toBe('served')
+})

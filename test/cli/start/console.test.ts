@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest'
+import type { DoorOptions } from '../../../src/cli/console/door.ts'
+import { OF_CLUSTER } from '../../../src/cli/process/process-life.ts'
+import { start, type StartBroker } from '../../../src/cli/start/command.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const startBroker: StartBroker = async ({ config }) => ({
+  listeners: config.listeners.map(({ name }, i) => ({ name, host: 'localhost', port: 7000 + i })),
+  nodeId: 1,
+  dataDirectory: '/data',
+  clusterId: 'MkU3OEVBNTcwNTJENDM2Qk',
+  startedInMs: 5,
+  stop: () => Promise.resolve(),
+})
+
+/** Starts with these words and stops. `taken`: another program has every port. */
+async function started(words: readonly string[], { taken = false, environment = {} } = {}) {
+  const doors: DoorOptions[] = []
+  const closed: number[] = []
+  const context = fakeContext({
+    environment,
+    openConsole: async (options) => {
+      if (taken)
+        throw new StartFailure("The console's port cannot be used: another program has it.")
+      doors.push(options)
+      return { port: options.port ?? 8092, close: () => void closed.push(1) }
+    },
+  })
+  const running = start(context, words, startBroker)
+  context.signal('SIGTERM')
+  await running
+  expect(closed).toHaveLength(doors.length)
+  return { doors, out: context.printed.out }
+}
+
+test('a broker offers the console of its own data, and says where', async () => {
+  const { doors, out } = await started([])
+  expect(out).toContain('  console    http://localhost:8092\n')
+  expect(doors).toEqual([
+    {
+      host: '127.0.0.1',
+      port: undefined,
+      bootstrap: 'localhost:7000',
+      askNodes: expect.any(Function),
+    },
+  ])
+})
+
+test.each([
+  [['--no-console'], {}],
+  [['--set', 'samsa.profile=kafka'], {}],
+  [[], { environment: { [OF_CLUSTER]: 'x' } }],
+  [[], { taken: true }],
+])('with %j %j there is none, and the broker runs', async (words, options) => {
+  const { doors, out } = await started(words, options)
+  expect(doors).toEqual([])
+  expect(out).toContain('is ready')
+  expect(out).not.toContain('console')
+})
+
+test('a port that was asked for is taken, or the start fails', async () => {
+  const words = ['--console-port', '9000', '--set', 'samsa.profile=kafka']
+  expect((await started(words)).doors).toMatchObject([{ port: 9000 }])
+  await expect(started(words, { taken: true })).rejects.toThrow("The console's port cannot be used")
+  await expect(started([...words, '--no-console'])).rejects.toThrow('exclude each other')
+})
+
+test('where others than this machine reach it, it has a password, which is printed once', async () => {
+  const container = ['--set', 'samsa.container=true']
+  const { doors, out } = await started(container)
+  const [, password] = /^ {2}password {3}(\S+) /m.exec(out) ?? []
+  expect(doors).toMatchObject([{ host: '', token: password }])
+  expect(password).toMatch(/^[\w-]{24}$/)
+  const own = await started(container, { environment: { SAMSA_TOKEN: 'geheim' } })
+  expect(own.doors).toMatchObject([{ token: 'geheim' }])
+  expect(own.out).not.toContain('geheim')
+})

@@ -1,0 +1,36 @@
+// Promises on virtual time, where Node's streams and HTTP take turns of their own in between.
+import assert from 'node:assert'
+import { setImmediate } from 'node:timers/promises'
+import type { VirtualClock } from '../../../base/virtual-clock.ts'
+import type { Socket, SocketEvents } from '../../../src/net/network.ts'
+
+/** Time moves only while nothing else does, and for ten minutes at most. */
+export async function played<Value>(clock: VirtualClock, promise: Promise<Value>): Promise<Value> {
+  const state = { isDone: false }
+  const finish = () => (state.isDone = true)
+  promise.then(finish, finish)
+  const end = clock.monotonic() + 600_000
+  for (let idle = 0; !state.isDone;) {
+    await setImmediate()
+    idle = clock.runTurn() ? 0 : idle + 1
+    if (idle < 2 || state.isDone) continue
+    assert(clock.monotonic() < end && clock.fireNext(), 'the promise never settles')
+    idle = 0
+  }
+  return promise
+}
+
+export function passed(clock: VirtualClock, ms: number): Promise<void> {
+  return played(clock, new Promise((resolve) => clock.at(clock.monotonic() + ms, resolve)))
+}
+
+/**
+ * The in-memory network has no half-close. Returns a function that tells the port that the client of
+ * its newest connection has closed its sending side.
+ */
+export function halfCloser(port: { accept(socket: Socket): SocketEvents }): () => void {
+  const accept = port.accept.bind(port)
+  let newest: SocketEvents
+  port.accept = (socket) => (newest = accept(socket))
+  return () => newest.ended()
+}

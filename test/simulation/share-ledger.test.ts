@@ -1,0 +1,143 @@
+// What the simulation holds against a cluster whose share group breaks a promise.
+import { beforeEach, expect, test } from 'vitest'
+import { ShareLedger, type ShareLedgerOptions } from '../../src/simulation/checks/share-ledger.ts'
+
+const LOCK_MS = 1000
+const partition = { leaderEpoch: 1, log: { logEndOffset: 8 } }
+const node = { parts: { partitions: { held: () => partition } } }
+const image = { leader: 1, leaderEpoch: 1 }
+
+let now: number
+let complaints: string[]
+let ledger: ShareLedger
+
+beforeEach(() => {
+  now = 0
+  complaints = []
+  Object.assign(partition, { leaderEpoch: 1 })
+  Object.assign(image, { leader: 1, leaderEpoch: 1 })
+  const cluster = {
+    clock: { monotonic: () => now },
+    node: () => node,
+    wellSince: () => 0,
+    metadata: { topicsByName: new Map([['t', { partitions: [image] }]]) },
+  }
+  ledger = new ShareLedger({
+    cluster: cluster as unknown as ShareLedgerOptions['cluster'],
+    topic: 't',
+    lockMs: LOCK_MS,
+    deliveryCountLimit: 3,
+    onlyCommitted: true,
+    beginsAtEnd: false,
+    broken: (what) => complaints.push(what),
+  })
+})
+
+/** Record 7 comes to a member. */
+function give(stay, count = 1): void {
+  const question = ledger.asks(stay, [0])
+  now += 10
+  ledger.delivered(question, [{ partition: 0, offset: 7, count, isRecord: true }])
+}
+
+function say(stay, said): void {
+  const fates = [{ partition: 0, offset: 7, said }]
+  ledger.speaks(stay, fates)
+  ledger.settled(fates, new Set([0]))
+  now += 10
+}
+
+test('a record is free again when its lock has run out, or its member is gone', () => {
+  const [a, b, c] = [ledger.begin(1), ledger.begin(1), ledger.begin(1)]
+  give(a)
+  now += LOCK_MS
+  give(b, 2)
+  ledger.end(b)
+  give(c, 3)
+  expect(complaints).toEqual([])
+})
+
+test('a record has one owner', () => {
+  const [a, b] = [ledger.begin(1), ledger.begin(1)]
+  give(a)
+  give(b, 2)
+  expect(complaints).toEqual(['t-0: record 7 has two owners'])
+})
+
+test.each(['accept', 'reject'])('after a confirmed %s a record never comes again', (said) => {
+  const a = ledger.begin(1)
+  give(a)
+  say(a, said)
+  partition.leaderEpoch = image.leaderEpoch = 2
+  give(ledger.begin(1), 2)
+  expect(complaints).toEqual(['t-0: record 7 comes again, though it was accepted or rejected'])
+})
+
+test('a former leader may still give it out', () => {
+  const a = ledger.begin(1)
+  give(a)
+  say(a, 'accept')
+  image.leaderEpoch = 2
+  give(ledger.begin(1), 2)
+  expect(complaints).toEqual([])
+})
+
+test('each delivery counts, up to the limit; what a leader did not write down is forgotten', () => {
+  const a = ledger.begin(1)
+  give(a)
+  say(a, 'release')
+  partition.leaderEpoch = image.leaderEpoch = 2
+  give(a)
+  say(a, 'release')
+  expect(complaints).toEqual([])
+  give(a)
+  say(a, 'release')
+  give(a, 4)
+  expect(complaints).toEqual([
+    't-0: record 7 is delivered twice as number 1',
+    't-0: record 7 is delivery 4 of 3',
+  ])
+})
+
+const storedAt = (offset) => [[{ offset, key: 'k', value: 'v', isAborted: false }]]
+const startsAt = (startOffset) => ledger.written(0, { startOffset, stateBatches: [] })
+
+function loseAnswers(count): void {
+  for (let i = 0; i < count; i++) {
+    const stay = ledger.begin(1)
+    ledger.asks(stay, [0])
+    ledger.end(stay)
+  }
+}
+
+test('a record that nobody has accepted is missing, unless it came as often as it may', () => {
+  give(ledger.begin(1))
+  loseAnswers(1)
+  startsAt(8)
+  const complaint = 'v (t-0, offset 7) was delivered 1x, and accepted by nobody'
+  expect(ledger.missing(storedAt(7))).toBe(complaint)
+})
+
+test('answers that were lost may have held a record, but no earlier or later one', () => {
+  startsAt(7)
+  loseAnswers(3)
+  now += 10_000
+  give(ledger.begin(1))
+  startsAt(9)
+  expect([6, 7, 8].map((offset) => ledger.missing(storedAt(offset)))).toEqual([
+    'v (t-0, offset 6) was delivered 0x, and accepted by nobody',
+    undefined,
+    'v (t-0, offset 8) was delivered 0x, and accepted by nobody',
+  ])
+})
+
+test('a record whose acknowledgement was refused is missing until it is written as done', () => {
+  const a = ledger.begin(1)
+  give(a)
+  ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])
+  startsAt(7)
+  expect(ledger.missing(storedAt(7))).toBe('v (t-0, offset 7) is not done, and nobody gets it')
+  const batch = { firstOffset: 7, lastOffset: 7, deliveryState: 2, deliveryCount: 1 }
+  ledger.written(0, { startOffset: 7, stateBatches: [batch] })
+  expect(ledger.missing(storedAt(7))).toBeUndefined()
+})

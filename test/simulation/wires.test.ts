@@ -1,0 +1,39 @@
+// The simulated network where it has to behave as sockets of an operating system do.
+import { expect, test } from 'vitest'
+import { VirtualClock } from '../../base/virtual-clock.ts'
+import { NodeNetwork, Wires } from '../../src/simulation/wires.ts'
+
+const [CLIENT, SERVER, PORT] = [100, 1, 9001]
+
+test('a connection that is given up is closed, though the news of its end is still on its way', async () => {
+  const clock = new VirtualClock()
+  const wires = new Wires(clock)
+  const told: string[] = []
+  const events = (who) => ({
+    bytes: () => told.push(`${who} hears something`),
+    drained: () => undefined,
+    closed: () => told.push(`${who} is closed`),
+  })
+  let server
+  await new NodeNetwork(wires, SERVER, clock).listen({ host: 'a', port: PORT }, (socket) => {
+    server = socket
+    // As of a broker that does not serve yet.
+    socket.pause()
+    return events('server')
+  })
+  let client
+  new NodeNetwork(wires, CLIENT, clock).connect(
+    { host: 'a', port: PORT },
+    events('client'),
+    (result) => (client = result),
+  )
+  while (clock.runTurn());
+  client.destroy()
+  wires.cut(CLIENT, SERVER)
+  server.send([Buffer.from('nobody hears that')])
+  while (clock.runTurn());
+  expect(told).toEqual(['client is closed'])
+  server.destroy()
+  while (clock.runTurn());
+  expect(told).toEqual(['client is closed', 'server is closed'])
+})
