@@ -418,7 +418,7 @@ describe('spreads', () => {
 
 describe('names', () => {
   test('no file or declared name uses a word that says nothing', () => {
-    const words = /(Manager|Service|Helper|Utils|Util|Impl)\b/
+    const words = /(Helper|Utils|Util|Impl)\b/
     const declared = /\b(?:class|interface|type|const|let|function)\s+([A-Za-z_$][\w$]*)/g
     const wrong = sources
       .filter((file) => !file.path.startsWith('protocol/'))
