@@ -20,7 +20,15 @@ const releases = readdirSync(here).filter((name) =>
 
 test('there is a list of each release', () => {
   expect(releases).toEqual(
-    expect.arrayContaining(['5f1cce0', '9b417b4', 'cef1a64', '5858dbb', 'dd37133', '9f0bcf9e']),
+    expect.arrayContaining([
+      '5f1cce0',
+      '9b417b4',
+      'cef1a64',
+      '5858dbb',
+      'dd37133',
+      '9f0bcf9e',
+      '67f899a0',
+    ]),
   )
 })
 
