@@ -11,7 +11,7 @@ import type { Trial } from '../trial.ts'
 
 const DOCUMENT = 'docs/moving.md'
 /** The stories before it have clusters: test/interop/hand-over and mirror.ts play them. */
-const FIRST = '\n## One data directory, by hand'
+const FIRST = '\n## Move a data directory manually'
 const TOOLS = 'org.apache.kafka.tools'
 /** The script takes a minute on a machine of its own. */
 const PATIENCE_MS = 600_000
