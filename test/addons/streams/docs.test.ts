@@ -1,19 +1,13 @@
 // The examples of docs/streams.md, as they stand there.
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
-import { compileFunction } from 'node:vm'
 import { expect, test } from 'vitest'
 import * as streams from '../../../src/addons/streams/index.ts'
+import { docExamples, runExample } from '../../support/doc-examples.ts'
 
-const page = readFileSync(path.resolve(import.meta.dirname, '../../../docs/streams.md'), 'utf8')
-const examples = [...page.matchAll(/```js\n(.*?)```/gs)].map((match) => match[1]!)
+const examples = docExamples('streams.md')
 
-/** Runs code of the page, without its imports, and returns what `result` is in the end. */
+/** Runs an example with the exports of samsa/streams and the values in `given` in scope. */
 function run(code: string, result: string, given: object = {}): unknown {
-  const names = { ...streams, ...given }
-  const body = `${code.replaceAll(/^import .*$/gm, '')}\nreturn ${result}`
-  const compiled = compileFunction(body, Object.keys(names)) as (...all: unknown[]) => unknown
-  return compiled(...Object.values(names))
+  return runExample(code, result, { ...streams, ...given })
 }
 
 test('the word count of the first example counts what the last one says', () => {
