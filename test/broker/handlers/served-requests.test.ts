@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { controllerRequests, PAGE, servedRequests } from '../../interop/matrix/page.ts'
 
 test('the page on compatibility lists the requests that are served, with their versions', () => {
-  const head = '| key | request | versions |\n| ---: | --- | --- |\n'
+  const head = '| API key | Request | Versions |\n| ---: | --- | --- |\n'
   const [, ...tables] = readFileSync(PAGE, 'utf8').split(head)
   const rows = tables.map((text) => text.split('\n\n')[0].split('\n'))
   expect(rows).toEqual([servedRequests(), controllerRequests()])

@@ -17,7 +17,8 @@ const SHARED = [`${MODULE}/go.mod`, `${MODULE}/go.sum`, ...filesOf('lines')]
 export const go: readonly ClientProgram[] = [
   {
     ...program('kafka-go', 'segmentio kafka-go 0.4.51', 'segmentio'),
-    remark: 'shares no group with librdkafka, at Apache Kafka neither (its issues 1128, 1196)',
+    remark:
+      'Cannot share a consumer group with librdkafka clients, even on Apache Kafka (kafka-go issues 1128 and 1196)',
   },
   program('franz-go', 'franz-go 1.22.2', 'franz'),
   program('sarama', 'sarama 1.61.1', 'sarama'),
