@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { handlers } from '../src/broker/handlers/index.ts'
 import { differencesIn, readDifferences } from './oracle/differences.ts'
 
-const HEAD = '| api | versions | scenario | path | kind | why |\n|---|---|---|---|---|---|\n'
+const HEAD = '| API | Versions | Scenario | Path | Kind | Reason |\n|---|---|---|---|---|---|\n'
 const ROW = '| `Fetch` | `4+` | `*` | `sessionId` | id | drawn by chance |\n'
 
 test('the oracle reads its rows, and each names an API and versions', () => {

@@ -17,7 +17,7 @@ export interface Difference {
   used: boolean
 }
 
-const HEAD = '| api | versions | scenario | path | kind | why |'
+const HEAD = '| API | Versions | Scenario | Path | Kind | Reason |'
 
 export function readDifferences(file = path.resolve('docs', 'differences.md')): Difference[] {
   return differencesIn(readFileSync(file, 'utf8'))
