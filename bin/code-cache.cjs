@@ -1,6 +1,6 @@
-// Loads a CommonJS file with the code that V8 compiled in earlier runs, and keeps that code for the
-// next one: docs/decisions/0006. Node's own cache (from 22 on) is written when a program ends, and
-// a broker that is killed never does.
+// Loads a CommonJS file with the code that V8 compiled in earlier runs, and saves the compiled code
+// for the next run (see docs/decisions/0006). Node 22 and later have their own compile cache, but
+// it is written only on exit, so a broker that is killed would never write it.
 'use strict'
 const { isAscii } = require('node:buffer')
 const { createHash } = require('node:crypto')
@@ -21,29 +21,31 @@ const path = require('node:path')
 const { getHeapCodeStatistics } = require('node:v8')
 const vm = require('node:vm')
 
-/** Programs of other versions and checkouts may want theirs too. */
-const MOST_FILES = 16
+/** Several files are kept because other Samsa versions and checkouts share the directory. */
+const MAX_FILES = 16
 const DIGEST_BYTES = 32
-/** Of the number behind the digest: how much the process that kept the code had compiled. */
+/** Size of the field after the digest, which records how much bytecode the writer had compiled. */
 const COMPILED_BYTES = 8
-const HEAD_BYTES = DIGEST_BYTES + COMPILED_BYTES
-/** A run that has compiled so much more than the one whose code was kept has seen more of the
- * program, as a first start after kill -9 does: what it kept is worth more. */
-const WORTH_KEEPING = 1.05
+const HEADER_BYTES = DIGEST_BYTES + COMPILED_BYTES
+/**
+ * The cache is rewritten if this run compiled this many times as much bytecode as the run that
+ * wrote it. Such a run executed more of the program, as the first start after kill -9 does.
+ */
+const REWRITE_RATIO = 1.05
 const OPENING = '(function (exports, require, module, __filename, __dirname) { '
 const CLOSING = '\n})'
 
 /**
- * Runs `file` and returns its exports, and `keep`, which writes its compiled code into `directory` unless it
- * came from there and little was added. What goes wrong with the cache is no error: the file is compiled
- * as usual.
+ * Runs `file` and returns its exports and a `keep` function. `keep` saves the compiled code in
+ * `directory`, unless the code came from the cache and little more was compiled. Cache errors are
+ * ignored, and the file is then compiled as usual.
  */
 function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
   const { size, mtimeMs } = statSync(file)
-  // V8 itself checks its version, its flags and the length of the source.
+  // V8 also checks its own version, its flags and the source length before it uses cached code.
   const name = `${path.basename(file)}-${size}-${Math.round(mtimeMs)}-${process.version}-${process.arch}`
-  const kept = path.join(directory, name)
-  const found = readIntact(kept)
+  const cacheFile = path.join(directory, name)
+  const found = readIntact(cacheFile)
   const script = new vm.Script(wrappedText(file, size), {
     filename: file,
     cachedData: found?.code,
@@ -61,27 +63,27 @@ function loadWithCodeCache(file, directory, compiledBytes = bytecodeOfProcess) {
       const compiled = compiledBytes()
       // Bun has no V8 and reports 0. Its cached data covers the whole file, and slows every command.
       if (compiled === 0) return
-      if (isFromCache && compiled < found.compiled * WORTH_KEEPING) return
+      if (isFromCache && compiled < found.compiled * REWRITE_RATIO) return
       try {
         mkdirSync(directory, { recursive: true, mode: 0o700 })
-        replace(kept, sealed(script.createCachedData(), compiled))
-        forgetOldest(directory)
+        replace(cacheFile, withDigest(script.createCachedData(), compiled))
+        evictOldest(directory)
       } catch {
-        // A read-only home: every start compiles.
+        // The home directory may be read-only. Every start then compiles the file again.
       }
     },
   }
 }
 
-/** Another process may read or write the same name now. */
+/** Replaces the file atomically, because another process may be reading or writing it. */
 function replace(file, bytes) {
-  const fresh = `${file}.${process.pid}`
+  const temporary = `${file}.${process.pid}`
   try {
-    writeFileSync(fresh, bytes)
-    renameSync(fresh, file)
+    writeFileSync(temporary, bytes)
+    renameSync(temporary, file)
   } catch (error) {
-    // On a full disk each command would leave a part of a file.
-    rmSync(fresh, { force: true })
+    // Otherwise, every command would leave a partial file on a full disk.
+    rmSync(temporary, { force: true })
     throw error
   }
 }
@@ -90,8 +92,11 @@ function bytecodeOfProcess() {
   return getHeapCodeStatistics().bytecode_and_metadata_size
 }
 
-/** The file as a function of a module. It is wrapped as bytes: joined as text, V8 would copy its megabytes
- * to the heap. As the bundle is ASCII nothing has to be decoded. */
+/**
+ * Returns the file's source inside a CommonJS wrapper function. The wrapper is added as bytes,
+ * because string concatenation would make V8 copy megabytes of source to the heap. The bundle is
+ * ASCII, so it needs no decoding.
+ */
 function wrappedText(file, size) {
   const bytes = Buffer.allocUnsafe(OPENING.length + size + CLOSING.length)
   let end = bytes.write(OPENING)
@@ -103,15 +108,15 @@ function wrappedText(file, size) {
   } finally {
     closeSync(descriptor)
   }
-  const whole = bytes.subarray(0, end + bytes.write(CLOSING, end))
-  return isAscii(whole) ? whole.latin1Slice() : whole.utf8Slice()
+  const source = bytes.subarray(0, end + bytes.write(CLOSING, end))
+  return isAscii(source) ? source.latin1Slice() : source.utf8Slice()
 }
 
-/** A SHA-256, and what it is of: V8 does not notice a byte that changed, it runs it. */
-function sealed(code, compiled) {
-  const bytes = Buffer.allocUnsafe(HEAD_BYTES + code.length)
+/** Prefixes the data with its SHA-256, because V8 runs corrupted cached code without noticing. */
+function withDigest(code, compiled) {
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + code.length)
   bytes.writeDoubleLE(compiled, DIGEST_BYTES)
-  code.copy(bytes, HEAD_BYTES)
+  code.copy(bytes, HEADER_BYTES)
   digest(bytes.subarray(DIGEST_BYTES)).copy(bytes)
   return bytes
 }
@@ -121,7 +126,7 @@ function readIntact(file) {
     const bytes = readFileSync(file)
     const isIntact = digest(bytes.subarray(DIGEST_BYTES)).equals(bytes.subarray(0, DIGEST_BYTES))
     if (!isIntact) return undefined
-    return { code: bytes.subarray(HEAD_BYTES), compiled: bytes.readDoubleLE(DIGEST_BYTES) }
+    return { code: bytes.subarray(HEADER_BYTES), compiled: bytes.readDoubleLE(DIGEST_BYTES) }
   } catch {
     return undefined
   }
@@ -131,11 +136,11 @@ function digest(code) {
   return createHash('sha256').update(code).digest()
 }
 
-function forgetOldest(directory) {
+function evictOldest(directory) {
   const files = readdirSync(directory).map((name) => path.join(directory, name))
   const byAge = files.map((file) => ({ file, at: statSync(file).mtimeMs }))
   byAge.sort((left, right) => right.at - left.at)
-  for (const { file } of byAge.slice(MOST_FILES)) rmSync(file, { force: true })
+  for (const { file } of byAge.slice(MAX_FILES)) rmSync(file, { force: true })
 }
 
 module.exports = { loadWithCodeCache }

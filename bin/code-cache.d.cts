@@ -1,12 +1,12 @@
 export interface Loaded {
   readonly exports: unknown
-  /** V8 took the code that was kept. */
+  /** True if V8 accepted the cached code. */
   readonly isFromCache: boolean
-  /** Writes the compiled code, unless it came from the cache and little was added. */
+  /** Saves the compiled code, unless it came from the cache and little more was compiled. */
   keep(): void
 }
 
-/** `compiledBytes` tells how much the process has compiled so far. */
+/** `compiledBytes` returns the size of the bytecode that the process has compiled so far. */
 export function loadWithCodeCache(
   file: string,
   directory: string,

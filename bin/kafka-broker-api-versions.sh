@@ -1,5 +1,6 @@
 #!/bin/sh
-# Prints the versions of each API that the brokers speak, as Apache Kafka's script of this name does.
+# Prints the API versions that each broker supports.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka broker-api-versions "$@"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Subscriptions to the metrics of clients, with the options and the text of Apache Kafka's script.
+# Manages client metrics subscriptions.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka client-metrics "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the id and the endpoints of the cluster, and forgets a broker, with the options and the
-# text of Apache Kafka's script of this name.
+# Prints the cluster ID and endpoints, and unregisters brokers.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka cluster "$@"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Prints the records of a topic, with the options and the text of Apache Kafka's script.
+# Prints the records of a topic.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka console-consumer "$@"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Sends each line of standard input as a record, with the options of Apache Kafka's script.
+# Sends each line of standard input as a record.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka console-producer "$@"

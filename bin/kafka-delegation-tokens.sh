@@ -1,5 +1,6 @@
 #!/bin/sh
-# Creates, renews, ends and lists delegation tokens, with the options and the text of Apache Kafka's script of this name.
+# Creates, renews, expires and lists delegation tokens.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka delegation-tokens "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Deletes the records below an offset, with the options and the text of Apache Kafka's script of
-# this name.
+# Deletes the records before a given offset.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka delete-records "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Shows, raises and lowers the feature levels of a cluster, with the options and the text of Apache
-# Kafka's script of this name.
+# Describes, upgrades and downgrades the cluster's feature levels.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka features "$@"

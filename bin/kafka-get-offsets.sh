@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the first, last or any offset of partitions, with the options and the text of Apache
-# Kafka's script of this name.
+# Prints partition offsets, such as the earliest or the latest.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka get-offsets "$@"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Lists groups of all kinds, with the options and the text of Apache Kafka's script.
+# Lists groups of all types.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka groups "$@"

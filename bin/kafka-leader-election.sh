@@ -1,6 +1,6 @@
 #!/bin/sh
-# Lets the preferred replicas lead again, with the options and the text of Apache Kafka's script of
-# this name.
+# Triggers leader elections, for example to restore the preferred leaders.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka leader-election "$@"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Describes the controllers, with the options and the text of Apache Kafka's script of this name.
+# Describes the controller quorum.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka metadata-quorum "$@"

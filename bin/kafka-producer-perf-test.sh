@@ -1,6 +1,6 @@
 #!/bin/sh
-# Sends records and prints how many a second, with the options and the text of Apache Kafka's script
-# of this name.
+# Measures producer throughput.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka producer-perf-test "$@"

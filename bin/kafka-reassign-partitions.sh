@@ -1,6 +1,6 @@
 #!/bin/sh
-# Moves replicas to other brokers, with the options and the text of Apache Kafka's script of this
-# name.
+# Moves replicas to other brokers.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka reassign-partitions "$@"

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Starts a Samsa broker the way Apache Kafka's script of this name starts Kafka:
+# Starts a Samsa broker. The usage is the same as for Apache Kafka's script:
 #   kafka-server-start.sh [-daemon] server.properties [--override key=value]...
-# With -daemon the broker runs in the background; its output goes to LOG_DIR (default: logs/ beside
-# this directory), file kafkaServer.out. Other options are those of `samsa start`.
+# With -daemon, the broker runs in the background and writes its output to kafkaServer.out in
+# LOG_DIR (default: the logs/ directory next to bin/). Other options are passed to `samsa start`.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 

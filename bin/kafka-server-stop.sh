@@ -1,9 +1,9 @@
 #!/bin/sh
-# Cleanly stops the Samsa brokers that kafka-server-start.sh of this directory started. SIGNAL
-# (default TERM) is the signal that is sent. A broker started by hand is stopped with Ctrl-C.
+# Gracefully stops the Samsa brokers that were started by this directory's kafka-server-start.sh.
+# Set SIGNAL to choose the signal (default: TERM). Stop any other broker with Ctrl-C.
 set -u
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-# Passed in the environment: among its arguments awk would find itself.
+# The pattern is passed in the environment. As an argument, it would also match the awk process.
 pids=$(ps -A -o pid= -o args= |
   OWN=" $bin/samsa start " awk 'index($0 " ", ENVIRON["OWN"]) { print $1 }')
 if [ -z "$pids" ]; then

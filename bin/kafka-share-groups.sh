@@ -1,5 +1,6 @@
 #!/bin/sh
-# Lists, describes, resets and deletes share groups, with the options and the text of Apache Kafka's script.
+# Lists, describes and deletes share groups, and resets their offsets.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka share-groups "$@"

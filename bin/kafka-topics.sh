@@ -1,6 +1,6 @@
 #!/bin/sh
-# Lists, creates, describes, alters and deletes topics, with the options and the text of Apache Kafka's
-# script of this name.
+# Lists, creates, describes, alters and deletes topics.
+# The options and the output follow Apache Kafka's script of the same name.
 set -eu
 bin=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 exec node "$bin/samsa" kafka topics "$@"

@@ -1,17 +1,20 @@
-// How large V8's young generation is: docs/decisions/0004. It stays at 1 MB, so that a burst of garbage
-// costs no memory for good; where collections follow each other closely it grows once, to 2 MB, because
-// then each of them finds less that still lives. Knows nothing of the broker.
+// Controls the size of V8's young generation (see docs/decisions/0004). Each semi-space stays at 1
+// MB, so that a burst of garbage does not increase memory use permanently. If collections are
+// frequent, it grows once, to 2 MB, so that fewer objects survive each collection. This module is
+// independent of the broker.
 'use strict'
 const { getHeapSpaceStatistics, setFlagsFromString } = require('node:v8')
 
-/** Both halves, each of 2 MB. */
-const LARGEST_BYTES = 4 * 1024 * 1024
-/** So many collections within a second are worth the memory. */
-const MANY = 20
-const WITHIN_MS = 1000
+/** Total size of the two semi-spaces, at 2 MB each. */
+const MAX_BYTES = 4 * 1024 * 1024
+/** The young generation may grow when this many collections occur within `WINDOW_MS`. */
+const MIN_COLLECTIONS = 20
+const WINDOW_MS = 1000
 
-/** Nobody looks before `afterMs`: a start has no time for it, and the code that it compiles is kept
- * under the flags that stand then. */
+/**
+ * Stops the young generation from growing, and starts monitoring collections after `afterMs`. The
+ * delay keeps startup fast, and keeps the V8 flags unchanged until the code cache has been saved.
+ */
 function limitYoungGeneration(afterMs) {
   grow(false)
   setTimeout(watch, afterMs).unref()
@@ -24,13 +27,13 @@ function watch() {
   let mayGrow = false
   const observer = new PerformanceObserver((list) => {
     for (const { startTime } of list.getEntries()) {
-      if (startTime - since > WITHIN_MS) {
+      if (startTime - since > WINDOW_MS) {
         since = startTime
         count = 0
       }
       count++
     }
-    const wanted = count >= MANY && youngBytes() < LARGEST_BYTES
+    const wanted = count >= MIN_COLLECTIONS && youngBytes() < MAX_BYTES
     if (wanted === mayGrow) return
     mayGrow = wanted
     grow(mayGrow)

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Tutorials start ZooKeeper before the broker. Here there is nothing to start.
+# Older tutorials start ZooKeeper before the broker. Samsa needs no ZooKeeper, so this script only
+# prints a message.
 bin=$(dirname -- "$0")
-echo 'ZooKeeper is not needed: the broker keeps its metadata itself.'
+echo 'ZooKeeper is not needed: the broker stores its own metadata.'
 echo "Start the broker: $bin/kafka-server-start.sh config/server.properties"

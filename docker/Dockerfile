@@ -1,9 +1,9 @@
-# A broker in a container, also in place of apache/kafka, confluentinc/cp-kafka and bitnami/kafka:
+# The Samsa container image. It can also replace apache/kafka, confluentinc/cp-kafka and bitnami/kafka.
 #   docker build -f docker/Dockerfile -t samsa .
 #   docker run --rm -p 9092:9092 samsa
-# Configure it with the variables of those images: KAFKA_NUM_PARTITIONS=3 is num.partitions=3.
-# With those of confluentinc/cp-schema-registry it is a schema registry (docs/schema-registry.md),
-# and with those of confluentinc/cp-kafka-rest a REST proxy (docs/rest-proxy.md).
+# Configure it with the environment variables of those images: KAFKA_NUM_PARTITIONS=3 sets num.partitions=3.
+# With the variables of confluentinc/cp-schema-registry, it runs a schema registry (docs/schema-registry.md).
+# With the variables of confluentinc/cp-kafka-rest, it runs a REST proxy (docs/rest-proxy.md).
 ARG NODE_IMAGE=node:22-bookworm-slim
 FROM ${NODE_IMAGE} AS build
 WORKDIR /build

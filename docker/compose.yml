@@ -1,6 +1,6 @@
-# One broker for the services of a compose file and for programs on the host.
+# Runs one broker that both Compose services and applications on the host can use.
 #   docker compose -f docker/compose.yml up
-# Other containers connect to samsa:9092, programs on the host to localhost:9092.
+# Other containers connect to samsa:9092. Applications on the host connect to localhost:9092.
 services:
   samsa:
     build:
