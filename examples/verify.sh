@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Runs every demo with --verify; names those that fail, and those that cannot run on this machine.
+# Runs every example with --verify. Lists the examples that failed, and those that cannot run on this machine.
 cd "$(dirname "$0")" || exit 1
 failed=()
-left_out=()
+skipped=()
 for demo in */run.sh; do
   echo "${demo%/run.sh}:"
   "./$demo" --verify
   case $? in
   0) ;;
-  77) left_out+=("${demo%/run.sh}") ;;
+  77) skipped+=("${demo%/run.sh}") ;;
   *) failed+=("${demo%/run.sh}") ;;
   esac
 done
-[ ${#left_out[@]} -eq 0 ] || echo "LEFT OUT: ${left_out[*]}"
+[ ${#skipped[@]} -eq 0 ] || echo "SKIPPED: ${skipped[*]}"
 [ ${#failed[@]} -eq 0 ] || { echo "FAILED: ${failed[*]}"; exit 1; }

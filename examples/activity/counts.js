@@ -1,4 +1,4 @@
-// Counts the activity of all visitors, and keeps the latest comments of each article.
+// Counts the activity of all visitors, and keeps the latest comments on each article.
 import { Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 
@@ -6,13 +6,14 @@ const json = { key: Serdes.string, value: Serdes.json() }
 const builder = new StreamsBuilder()
 const comments = builder.stream('comments', json)
 
-// The records are keyed by visitor. To be counted together, those with the same new key travel to the same partition.
+// The records are keyed by visitor. groupBy repartitions them by activity, so that equal activities are counted
+// together.
 const views = builder.stream('page-views', json).mapValues(({ article }) => `read ${article}`, Serdes.string)
 const searches = builder.stream('searches', json).mapValues(({ words }) => `searched for ${words}`, Serdes.string)
 views
   .merge(searches)
   .merge(comments.mapValues(({ article }) => `commented on ${article}`, Serdes.string))
-  .groupBy((_visitor, what) => what, { key: Serdes.string })
+  .groupBy((_visitor, activity) => activity, { key: Serdes.string })
   .count({ as: 'counts' })
   .toStream()
   .to('activity-counts', { key: Serdes.string, value: Serdes.long })

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# A web site that writes what its visitors do to Kafka, and shows the counts:
-#   run.sh            the site, until Ctrl-C
-#   run.sh --verify   200 visits; compares topics and counts with them
+# A website that tracks its visitors' activity in Kafka and shows the counts.
+#   run.sh            Run the site until Ctrl-C
+#   run.sh --verify   Simulate 200 visits, then check the topics and the counts
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 stop_if_missing
@@ -13,10 +13,10 @@ start_broker
 create_topics page-views searches comments --partitions 3
 create_topics activity-counts latest-comments --config cleanup.policy=compact
 start_services counts site
-wait_for 'the site' 20 says site 'HTTP server runs'
+wait_for 'the site' 20 log_contains site 'HTTP server is running'
 
 if [ -z "$verify" ]; then
-  echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
+  echo "Open http://localhost:$PAGE_PORT. Press Ctrl-C to stop."
   wait "$(pid_of site)"
 fi
 node "$here/verify.js"

@@ -1,4 +1,5 @@
-// Five visitors read, search and comment. Each topic must have what they did, and the site must show the counts.
+// Simulates five visitors who read, search and comment. Checks that each topic contains their events, and that the site
+// shows the correct counts.
 import { check, summary } from '../lib/checks.js'
 import { readTopic } from '../lib/samsa.js'
 import { seeded } from '../lib/seeded.js'
@@ -12,14 +13,14 @@ const counts = new Map()
 for (let i = 0; i < 200; i++) {
   const [visitor, topic] = [pick(['a', 'b', 'c', 'd', 'e']), pick(['page-views', 'page-views', 'searches', 'comments'])]
   const [article, words, text] = [pick(['topics', 'partitions', 'groups']), pick(['log', 'key', 'größe']), `comment ${i}`]
-  const [event, what, path, options] = {
+  const [event, activity, path, options] = {
     'page-views': [{ article }, `read ${article}`, `/${article}`],
     searches: [{ words }, `searched for ${words}`, `/search?q=${words}`],
     comments: [{ article, text }, `commented on ${article}`, `/${article}`, { method: 'POST', body: new URLSearchParams({ text }) }],
   }[topic]
   await visit(path, visitor, options)
   done[topic].push(`${visitor} ${JSON.stringify(event)}`)
-  counts.set(what, (counts.get(what) ?? 0) + 1)
+  counts.set(activity, (counts.get(activity) ?? 0) + 1)
 }
 
 const inOrder = (a, b) => (a < b ? -1 : 1)
@@ -27,10 +28,10 @@ for (const [topic, events] of Object.entries(done)) {
   const look = async () => (await readTopic(topic)).map(({ key, value }) => `${key} ${JSON.stringify(value)}`).toSorted(inOrder)
   await check(`${topic} has each of its events once`, look, events.toSorted(inOrder))
 }
-const shown = async () => new Map(Array.from((await visit('/', 'a')).matchAll(/<li>(\d+) × (.*?)</g), ([, count, what]) => [what, Number(count)]))
+const shown = async () => new Map(Array.from((await visit('/', 'a')).matchAll(/<li>(\d+) × (.*?)</g), ([, count, activity]) => [activity, Number(count)]))
 await check('the site shows the counts', shown, counts)
 
 await visit('/topics', 'a', { method: 'POST', body: new URLSearchParams({ text: '<b>bold</b>' }) })
-await check('a comment is shown, as text', async () => (await visit('/topics', 'b')).includes('&#60;b&#62;bold'), true)
-await check('search words stay text', async () => (await visit('/search?q=<b>', 'b')).includes('<b>'), false)
+await check('HTML in a comment is escaped', async () => (await visit('/topics', 'b')).includes('&#60;b&#62;bold'), true)
+await check('HTML in a search query is escaped', async () => (await visit('/search?q=<b>', 'b')).includes('<b>'), false)
 summary()

@@ -1,19 +1,20 @@
-// One node of a replicated key-value store. It has no disk and knows no other node: Kafka is its commit log. A write
-// goes to the log first, and every node applies the log in its order. So all nodes agree, and a node that has lost
-// everything reads the log again.
-//   GET /    POST / {"key": "a", "value": 1}    a value of null deletes the key
+// One node of a replicated key-value store that uses Kafka as its commit log. The node stores nothing on disk and never
+// contacts the other nodes. Every write goes to the log first, and every node applies the log in order. All nodes
+// therefore reach the same state, and a node that has lost its state reads the log again.
+//   GET /                            Returns the state
+//   POST / {"key": "a", "value": 1}  Sets a key, or deletes it if the value is null
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { readBody, Refusal, serveJson } from '../lib/http.js'
+import { readBody, HttpError, serveJson } from '../lib/http.js'
 import { connectConsumer, connectProducer, kafka } from '../lib/kafka.js'
 
 const LOG = 'commit-log'
-const APPLY_MS = 30_000
+const CATCH_UP_TIMEOUT_MS = 30_000
 const state = new Map()
-/** The state has all records before this offset. */
+/** All records before this offset have been applied to the state. */
 let applied = 0
 
-// A group of its own, so that this node gets every record.
+// Each node has its own consumer group, so that it receives every record.
 const consumer = await connectConsumer(randomUUID(), [LOG])
 await consumer.run({
   autoCommit: false,
@@ -25,13 +26,13 @@ await consumer.run({
 })
 
 async function catchUp(offset) {
-  const deadline = Date.now() + APPLY_MS
+  const deadline = Date.now() + CATCH_UP_TIMEOUT_MS
   const isBehind = () => applied < offset
   while (isBehind() && Date.now() < deadline) await sleep(5)
-  if (isBehind()) throw new Error(`this node is at offset ${applied}, and the log at ${offset}`)
+  if (isBehind()) throw new Error(`timed out catching up to offset ${offset}; this node is at offset ${applied}`)
 }
 
-// The node answers nothing before it has all that was written until now.
+// Catch up to the end of the log before serving requests.
 const admin = kafka.admin()
 await admin.connect()
 const [{ high }] = await admin.fetchTopicOffsets(LOG)
@@ -42,10 +43,10 @@ const producer = await connectProducer()
 serveJson('the node', process.argv[2], async (request) => {
   if (request.method === 'GET') return [200, { applied, state: Object.fromEntries(state) }]
   const { key, value } = await readBody(request)
-  if (typeof key !== 'string' || value === undefined) throw new Refusal(400, 'a write has a key, which is text, and a value')
+  if (typeof key !== 'string' || value === undefined) throw new HttpError(400, 'the body must have a string "key" and a "value"')
   const messages = [{ key, value: value === null ? null : JSON.stringify(value) }]
   const [{ baseOffset }] = await producer.send({ topic: LOG, messages })
-  // Then a reader of this node sees the write.
+  // Wait until the write is applied, so that a later read from this node sees it.
   await catchUp(Number(baseOffset) + 1)
   return [200, { offset: Number(baseOffset) }]
 })

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# A key-value store of three nodes, whose only storage is a compacted topic:
-#   run.sh            three nodes to write to and read from, until Ctrl-C
-#   run.sh --verify   kills a node, writes on, and compares it with the others when it is back
+# A three-node key-value store whose only storage is a compacted topic.
+#   run.sh            Run three nodes until Ctrl-C
+#   run.sh --verify   Kill a node, keep writing, restart the node and compare its state with the others
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 stop_if_missing
@@ -12,9 +12,10 @@ export KAFKA=localhost:$KAFKA_PORT
 start_nodes() { # PORT...
   local at
   for at in "$@"; do start "node-$at" node "$here/node.js" "$at"; done
-  for at in "$@"; do wait_for "the node at $at" 60 says "node-$at" 'runs'; done
+  for at in "$@"; do wait_for "the node at $at" 60 log_contains "node-$at" 'is running'; done
 }
-# One partition gives all writes one order. Compaction is set to be seen within seconds; by default it takes days.
+# A single partition puts all writes in one order. These settings make compaction visible within seconds. With the
+# defaults, it takes days.
 start_broker --set log.cleaner.backoff.ms=500
 create_topics commit-log --partitions 1 --config cleanup.policy=compact --config segment.ms=1000 --config min.cleanable.dirty.ratio=0.01
 start_nodes "$a" "$b" "$c"
@@ -26,7 +27,7 @@ In a second terminal, write to one node and read from another:
   curl localhost:$a -d '{"key":"colour","value":"blue"}'
   curl localhost:$c
 
-Ctrl-C ends everything.
+Press Ctrl-C to stop.
 TEXT
   wait "$(pid_of broker)"
 fi

@@ -1,15 +1,15 @@
-// Notifies a user once when some exchange has a pair below the price that the user has named. Alarms and best prices
-// have the same keys and equally many partitions, so one task sees both.
+// Notifies a user once when any exchange offers a pair below the user's alarm price. The alarm and best-price topics
+// are co-partitioned (same keys and partition count), so one task sees both for a given pair.
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 import { TOPICS } from './market.js'
 
 const INBOX_SIZE = 20
 const json = { key: Serdes.string, value: Serdes.json() }
-/** By pair: a list of { user, below }, with one alarm at most for each user. */
+/** Maps each pair to its pending alarms, a list of { user, below } with at most one entry per user. */
 const waitingStore = keyValueStoreBuilder('waiting', json)
 
-function ring(context) {
+function triggerAlarms(context) {
   const store = context.getStateStore(waitingStore)
   return (record) => {
     const { key: pair, value: { alarm, best } } = record
@@ -29,7 +29,7 @@ const alarms = builder.stream(TOPICS.alarms, json).mapValues((alarm) => ({ alarm
 const prices = builder.stream(TOPICS.best, json).mapValues((best) => ({ best }), json.value)
 alarms
   .merge(prices)
-  .process(ring, { ...json, stores: [waitingStore] })
+  .process(triggerAlarms, { ...json, stores: [waitingStore] })
   .groupByKey()
   .aggregate(() => [], (_user, note, inbox) => [note, ...inbox].slice(0, INBOX_SIZE), { as: 'inboxes', value: json.value })
   .toStream()

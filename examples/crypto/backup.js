@@ -1,6 +1,6 @@
-// Backs the database up at once and then every day, into a directory named after the day; keeps seven.
-//   DAY/influxdb/               all of it, for `influxd restore -portable`
-//   DAY/BTC-USD/BlueCoin.csv    the last 24 hours of one pair at one exchange
+// Backs up the database at startup and then daily, into a directory named after the date. Keeps seven backups.
+//   DAY/influxdb/               The full database, for `influxd restore -portable`
+//   DAY/BTC-USD/BlueCoin.csv    The last 24 hours of prices for one pair on one exchange
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { DATABASE, query } from '../lib/influx.js'
 import { EXCHANGES, PAIRS } from './market.js'
 
 const DAY_MS = 86_400_000
-const KEPT = 7
+const MAX_BACKUPS = 7
 const folder = process.env.BACKUPS ?? 'backups'
 
 async function exportPair(pair, target) {
@@ -25,10 +25,10 @@ async function backUp() {
   rmSync(target, { recursive: true, force: true })
   mkdirSync(target, { recursive: true })
   const host = process.env.INFLUX_BACKUP ?? '127.0.0.1:8088'
-  const whole = path.join(target, 'influxdb')
-  execFileSync('influxd', ['backup', '-portable', '-host', host, '-db', DATABASE, whole], { stdio: 'pipe' })
+  const fullBackup = path.join(target, 'influxdb')
+  execFileSync('influxd', ['backup', '-portable', '-host', host, '-db', DATABASE, fullBackup], { stdio: 'pipe' })
   for (const pair of Object.keys(PAIRS)) await exportPair(pair, path.join(target, pair.replace('/', '-')))
-  for (const old of readdirSync(folder).toSorted().slice(0, -KEPT)) {
+  for (const old of readdirSync(folder).toSorted().slice(0, -MAX_BACKUPS)) {
     rmSync(path.join(folder, old), { recursive: true })
   }
   console.log(`backed up into ${target}`)

@@ -1,10 +1,11 @@
-// The lowest and the highest price of each pair, and who has it. A price that changes is taken out of its pair and
-// the new one put in, so each result is right at once, also when an exchange closes.
+// Computes the lowest and highest price of each pair, and the exchanges that offer them. When a price changes, the old
+// price is removed from the aggregate and the new one is added. The result is therefore always current, even when an
+// exchange closes.
 import { Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 import { TOPICS } from './market.js'
 
-/** The cheapest and the dearest of prices by exchange; equal ones in the order of their names. */
+/** Returns the cheapest and the most expensive exchange. Ties are broken by exchange name. */
 function bestOf(prices) {
   const sorted = Object.entries(prices).toSorted(([a, x], [b, y]) => x - y || (a < b ? -1 : 1))
   const [lowExchange, low] = sorted[0]

@@ -1,6 +1,7 @@
-// Asks every exchange for its prices every two seconds and writes them to Kafka, all in one form, with the mean of
-// each pair. A round is one transaction: readers get all of it or nothing. The key of a price is exchange and pair,
-// so that the topic is a table. The prices of an exchange that has failed three times are deleted from it.
+// Polls every exchange every two seconds, and writes the normalized prices and the mean price of each pair to Kafka.
+// Each polling round is one transaction, so consumers see all of it or none of it. Prices are keyed by exchange and
+// pair, so the topic can be read as a table. After an exchange fails three times in a row, its prices are deleted from
+// the table.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectProducer } from '../lib/kafka.js'
 import { EXCHANGES, PAIRS, ROUND_MS, TOPICS } from './market.js'
@@ -8,20 +9,20 @@ import { EXCHANGES, PAIRS, ROUND_MS, TOPICS } from './market.js'
 const url = process.env.EXCHANGES ?? 'http://localhost:8082'
 const bySymbol = new Map(Object.keys(PAIRS).map((pair) => [pair.replace('/', ''), pair]))
 
-/** Prices by pair, whatever form the answer has. */
-function read(answer) {
-  if (Array.isArray(answer)) return answer.map((each) => [bySymbol.get(each.symbol), Number(each.lastPrice)])
-  if ('result' in answer) return Object.entries(answer.result).map(([pair, { c }]) => [pair, Number(c[0])])
-  return answer.tickers.map(({ market, last }) => [market.join('/').toUpperCase(), last])
+/** Converts any of the three response formats into [pair, price] entries. */
+function parsePrices(response) {
+  if (Array.isArray(response)) return response.map((each) => [bySymbol.get(each.symbol), Number(each.lastPrice)])
+  if ('result' in response) return Object.entries(response.result).map(([pair, { c }]) => [pair, Number(c[0])])
+  return response.tickers.map(({ market, last }) => [market.join('/').toUpperCase(), last])
 }
 
 const failures = new Map()
-/** A price of null deletes the last one. */
-async function ask(exchange) {
+/** Returns the prices of one exchange. A null price becomes a tombstone, which deletes the previous price. */
+async function poll(exchange) {
   try {
-    const answer = await fetch(`${url}/${exchange}`, { signal: AbortSignal.timeout(ROUND_MS) })
-    if (!answer.ok) throw new Error(`${exchange} answers ${answer.status}`)
-    const prices = read(await answer.json())
+    const response = await fetch(`${url}/${exchange}`, { signal: AbortSignal.timeout(ROUND_MS) })
+    if (!response.ok) throw new Error(`${exchange} responded with ${response.status}`)
+    const prices = parsePrices(await response.json())
     failures.delete(exchange)
     return prices.map(([pair, price]) => ({ exchange, pair, price }))
   } catch {
@@ -38,7 +39,7 @@ function meansOf(prices, time) {
 }
 
 let producer = null
-/** Whether Kafka has taken them. */
+/** Writes one round in a transaction, and returns whether the transaction was committed. */
 async function write(prices, means, time) {
   const ofPrice = (each) => ({
     key: `${each.exchange} ${each.pair}`,
@@ -54,22 +55,22 @@ async function write(prices, means, time) {
     await transaction.commit()
     return true
   } catch (error) {
-    // The next producer with this transactional id aborts what this one has left open.
-    console.error(`a round is left out: ${error.message}`)
+    // The next producer with this transactional ID aborts any transaction that this producer left open.
+    console.error(`skipping this round: ${error.message}`)
     await producer?.disconnect()
     producer = null
     return false
   }
 }
 
-// The prediction learns from the past hour first.
+// Send the past hour's prices first, so that the prediction model can train on them.
 const history = await (await fetch(`${url}/history`)).json()
 while (!(await write([], history))) await sleep(ROUND_MS)
-console.log('the collector runs')
+console.log('the collector is running')
 
 for (;;) {
   const time = Date.now()
-  const prices = (await Promise.all(EXCHANGES.map(ask))).flat()
+  const prices = (await Promise.all(EXCHANGES.map(poll))).flat()
   await write(prices, meansOf(prices, time), time)
   await sleep(Math.max(0, time + ROUND_MS - Date.now()))
 }

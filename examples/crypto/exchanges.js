@@ -1,6 +1,8 @@
-// 45 exchanges behind one port, each with prices of its own, in three forms of answers as real ones have them. Some
-// are slow, some are down for a while. /history has the mean prices of the hour before the start. What the exchanges
-// know themselves is at /truth; POST /freeze stops the prices and closes three exchanges for good.
+// Simulates 45 exchanges on one port. Each has its own prices and uses one of three realistic response formats. Some
+// exchanges are slow, and some are temporarily unavailable.
+//   GET /history   Returns the mean prices of the hour before startup
+//   GET /truth     Returns the current prices of all open exchanges
+//   POST /freeze   Freezes the prices and closes three exchanges permanently
 import { setTimeout as sleep } from 'node:timers/promises'
 import { serveJson } from '../lib/http.js'
 import { seeded } from '../lib/seeded.js'
@@ -8,18 +10,18 @@ import { EXCHANGES, PAIRS, ROUND_MS } from './market.js'
 
 const { below, next, pick } = seeded(Number(process.env.SEED ?? 1))
 const digits = (price) => (price < 10 ? 4 : 2)
-const FORMS = [
+const FORMATS = [
   (prices) => Object.entries(prices).map(([pair, price]) => ({ symbol: pair.replace('/', ''), lastPrice: String(price) })),
   (prices) => ({ result: Object.fromEntries(Object.entries(prices).map(([pair, price]) => [pair, { c: [String(price)] }])) }),
   (prices) => ({ tickers: Object.entries(prices).map(([pair, last]) => ({ market: pair.toLowerCase().split('/'), last })) }),
 ]
 const exchanges = new Map(EXCHANGES.map((name, i) => {
   const bias = 1 + (next() - 0.5) / 200
-  return [name, { bias, form: FORMS[i % FORMS.length], delay: below(40), downUntil: 0, prices: {} }]
+  return [name, { bias, format: FORMATS[i % FORMATS.length], delay: below(40), downUntil: 0, prices: {} }]
 }))
 const STEP_MS = 250
 const middle = { ...PAIRS }
-/** These pairs have a trend that changes slowly, so there is something to predict. The others move by chance alone. */
+/** These pairs have a slowly changing trend, which makes them predictable. The other pairs are random walks. */
 const trends = { 'SOL/USD': 0, 'XRP/USD': 0, 'ADA/USD': 0 }
 let isFrozen = false
 
@@ -64,5 +66,5 @@ serveJson('the market', process.env.EXCHANGES_PORT ?? 8082, async (request) => {
   if (exchange === undefined) return [404, { error: 'no such exchange' }]
   await sleep(exchange.delay)
   if (exchange.downUntil > Date.now()) return [503, { error: 'maintenance' }]
-  return [200, exchange.form(exchange.prices)]
+  return [200, exchange.format(exchange.prices)]
 })

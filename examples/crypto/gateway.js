@@ -1,17 +1,17 @@
-// The one door to the system. It asks three questions of each request before routes.js sees it: whose key is this
-// (401), is that user within the limit (429), and has the user the role (403).
-import { Refusal, serveJson } from '../lib/http.js'
+// The single entry point to the system. Before a request reaches routes.js, the gateway checks the API key (401), the
+// user's rate limit (429) and the user's role (403).
+import { HttpError, serveJson } from '../lib/http.js'
 import { ROUTES, tables } from './routes.js'
 import { hasRole, isKeyOf } from './users.js'
 
 function userOf(request) {
   const key = request.headers['x-api-key'] ?? ''
   const user = tables.users.get(key.split('.')[0])
-  if (user === null || !isKeyOf(user, key)) throw new Refusal(401, 'the header X-Api-Key has no valid key')
+  if (user === null || !isKeyOf(user, key)) throw new HttpError(401, 'the X-Api-Key header is missing or invalid')
   return user
 }
 
-/** A bucket of tokens for each user. A request takes one, and an empty bucket fills up within a minute. */
+/** One token bucket per user. Each request takes a token, and an empty bucket refills in one minute. */
 const buckets = new Map()
 function takeToken({ name, perMinute }) {
   const now = performance.now()
@@ -19,7 +19,7 @@ function takeToken({ name, perMinute }) {
   const tokens = Math.min(perMinute, last.tokens + ((now - last.time) * perMinute) / 60_000)
   if (tokens < 1) {
     const seconds = Math.ceil(((1 - tokens) * 60) / perMinute)
-    throw new Refusal(429, `${name} may send ${perMinute} requests a minute`, { 'retry-after': seconds })
+    throw new HttpError(429, `rate limit exceeded: ${name} may send ${perMinute} requests per minute`, { 'retry-after': seconds })
   }
   buckets.set(name, { tokens: tokens - 1, time: now })
 }
@@ -28,7 +28,7 @@ serveJson('the HTTP server', process.env.GATEWAY_PORT ?? 8081, (request) => {
   const user = userOf(request)
   takeToken(user)
   const route = ROUTES[`${request.method} ${request.url}`]
-  if (route === undefined) throw new Refusal(404, `the routes are ${Object.keys(ROUTES).join(', ')}`)
-  if (!hasRole(user, route.role)) throw new Refusal(403, `that needs the role ${route.role}, and ${user.name} is a ${user.role}`)
-  return route.answer(user, request)
+  if (route === undefined) throw new HttpError(404, `unknown route; expected one of ${Object.keys(ROUTES).join(', ')}`)
+  if (!hasRole(user, route.role)) throw new HttpError(403, `this request requires the role ${route.role}, but ${user.name} has the role ${user.role}`)
+  return route.handle(user, request)
 })

@@ -1,10 +1,10 @@
-// What the services agree on: pairs, topics, and the names of the 45 exchanges. They are made up, as the prices are.
+// Definitions shared by all services: the currency pairs, the topics and the names of the 45 fictional exchanges.
 export const PAIRS = { 'BTC/USD': 64_000, 'ETH/USD': 3400, 'SOL/USD': 150, 'XRP/USD': 0.6, 'ADA/USD': 0.45, 'LTC/USD': 82 }
 export const COINS = Object.keys(PAIRS).map((pair) => pair.split('/')[0])
-/** The collector asks for prices so often, and a prediction looks so far ahead. */
+/** The collector's polling interval, which is also how far ahead a prediction looks. */
 export const ROUND_MS = 2000
 
-/** Each with its key. */
+/** The comment after each topic gives its record key. */
 export const TOPICS = {
   prices: 'prices', // 'EXCHANGE PAIR'
   means: 'mean-prices', // pair
@@ -23,15 +23,18 @@ const FIRST = ['North', 'Blue', 'Iron', 'Delta', 'Lumen', 'Cedar', 'Quartz', 'Ha
 const LAST = ['Trade', 'Coin', 'Market', 'X', 'Exchange']
 export const EXCHANGES = FIRST.flatMap((first) => LAST.map((last) => first + last))
 
-/** Deposits come from this account, the only one that may be below zero. So the balances of a coin add up to zero. */
+/** The account that deposits come from. Only its balance may be negative, so the balances of a coin add up to zero. */
 export const BANK = 'bank'
 export const isName = (value) => typeof value === 'string' && /^[\w-]{1,40}$/.test(value)
 
-/** A transfer as the wallets may rely on it. Amounts are whole numbers of a coin's smallest unit: fractions would round. */
+/**
+ * Validates a transfer and returns its known fields. Amounts are integers in the coin's smallest unit, to avoid
+ * rounding errors.
+ */
 export function checkTransfer({ id, from, to, amount }) {
-  if (![id, from, to].every(isName)) throw new TypeError('id, from and to have 1 to 40 letters, digits or dashes')
-  if (from === to) throw new TypeError('sender and receiver are the same')
-  if (!Number.isSafeInteger(amount) || amount <= 0) throw new TypeError('amount is a whole number above 0')
+  if (![id, from, to].every(isName)) throw new TypeError('"id", "from" and "to" must be 1 to 40 letters, digits, underscores or hyphens')
+  if (from === to) throw new TypeError('the sender and the recipient must be different')
+  if (!Number.isSafeInteger(amount) || amount <= 0) throw new TypeError('"amount" must be a positive integer')
   return { id, from, to, amount }
 }
 export const receiptKey = (coin, { from, id }) => `${coin} ${from} ${id}`

@@ -1,4 +1,4 @@
-// The price board: the latest best prices and predictions, and the spread of the last minutes, out of InfluxDB.
+// Serves the price board. It reads the latest best prices, the predictions and the recent price range from InfluxDB.
 import { query } from '../lib/influx.js'
 import { servePage } from '../lib/page.js'
 

@@ -1,20 +1,20 @@
-// Predicts the mean price of each pair in the next round, and keeps count of its own error beside that of the naive
-// guess, "the price stays as it is". The errors are honest: each guess is published before its price exists, and
-// scored before the model learns from that price.
+// Predicts the mean price of each pair in the next round. It also tracks its own error and the error of the naive
+// forecast, which assumes that the price does not change. The errors are out-of-sample: each prediction is published
+// before the real price exists, and is scored before the model trains on that price.
 //
-// The model is a line through the past: next change = slope * last change, with the slope of least squares.
+// The model is a least-squares linear regression: next change = slope * last change.
 import { Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 import { TOPICS } from './market.js'
 
-/** The slope of fewer rounds is mostly chance, so the model guesses naively until then. */
+/** With fewer rounds than this, the slope is mostly noise, so the model uses the naive forecast. */
 const WARM_UP_ROUNDS = 30
 
 const untrained = () => ({ rounds: 0, change: 0, sumXY: 0, sumXX: 0, error: 0, naiveError: 0 })
 
 function learn(_pair, { time, price }, model) {
   if (model.time === undefined) return { ...model, time, price, predicted: price }
-  // A collector that starts again sends the history again.
+  // Skip duplicates. A restarted collector sends the history again.
   if (time <= model.time) return model
 
   const rounds = model.rounds + 1

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Prices of 45 simulated exchanges through Kafka onto a price board, with predictions, wallets and a gateway:
-#   run.sh            a page that is alive and a gateway to try, until Ctrl-C
-#   run.sh --verify   10,000 transfers while wallets and broker are killed; then gateway, predictions, prices and backup
+# Streams the prices of 45 simulated exchanges through Kafka to a price board, with predictions, wallets and a gateway.
+#   run.sh            Run the live price board and the gateway until Ctrl-C
+#   run.sh --verify   Send 10,000 transfers while killing the wallet service and the broker, then check the
+#                     gateway, the predictions, the prices and the backup
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
@@ -13,7 +14,7 @@ PAGE_PORT=$(port PAGE_PORT 8080) GATEWAY_PORT=$(port GATEWAY_PORT 8081)
 export PAGE_PORT EXCHANGES_PORT GATEWAY_PORT BACKUPS=$work/backups
 export KAFKA=localhost:$KAFKA_PORT EXCHANGES=http://localhost:$EXCHANGES_PORT GATEWAY=http://localhost:$GATEWAY_PORT
 
-# At its control port, --verify tells the broker to let a request hang.
+# --verify uses the broker's control port to make a request hang.
 control=()
 if [ -n "$verify" ]; then
   CONTROL_PORT=$(port CONTROL_PORT 9094) && export CONTROL_PORT
@@ -30,7 +31,7 @@ export ADMIN_KEY
 start_services exchanges wallets
 start_others() {
   start_services collector best predict alarms gateway sink page
-  wait_for 'the gateway' 20 says gateway 'HTTP server runs'
+  wait_for 'the gateway' 20 log_contains gateway 'HTTP server is running'
   start backup node "$here/backup.js"
 }
 
@@ -38,7 +39,7 @@ if [ -z "$verify" ]; then
   start_others
   echo 'BTC {"id":"welcome","from":"bank","to":"ann","amount":100}' | samsa produce transfers -k ' ' 2>"$work/deposit.log"
   cat <<TEXT
-Open http://localhost:$PAGE_PORT. In a second terminal, let ann pay the admin:
+Open http://localhost:$PAGE_PORT. In a second terminal, send a payment from ann to the admin:
 
   ANN='X-Api-Key: $(node "$here/users.js" ann trader)'
   ADMIN='X-Api-Key: $ADMIN_KEY'
@@ -46,7 +47,7 @@ Open http://localhost:$PAGE_PORT. In a second terminal, let ann pay the admin:
     -d '{"id":"rent","to":"admin","coin":"BTC","amount":30}'
   curl -H "\$ADMIN" localhost:$GATEWAY_PORT/wallet
 
-Ctrl-C ends everything.
+Press Ctrl-C to stop.
 TEXT
   watch_programs collector
 fi
@@ -56,7 +57,7 @@ verify() { # FILE ARGUMENT...
 }
 victims=('wallets' 'broker' 'wallets broker')
 for part in 0 1 2; do
-  # The other services have to live through the last kill of the broker.
+  # Start the other services before the last kill, to check that they survive a broker restart.
   [ "$part" != 2 ] || start_others
   echo "kill -9 in the middle of a transaction: ${victims[part]/ / and }"
   verify wallets send "$part" >/dev/null || { cat "$work/results"; exit 1; }
@@ -69,7 +70,7 @@ echo 'gateway:'
 verify gateway
 echo 'predictions:'
 verify prediction
-wait_for 'the first backup' 30 says backup 'backed up'
+wait_for 'the first backup' 30 log_contains backup 'backed up'
 echo 'prices:'
 verify prices
 total 82 "$work/results"

@@ -1,5 +1,5 @@
-// Writes every price, the best ones and the predictions to InfluxDB. A point replaces that of the same time and
-// exchange, so a batch that comes twice changes nothing.
+// Writes all prices, the best prices and the predictions to InfluxDB. A point overwrites any point with the same
+// timestamp and tags, so writing a redelivered batch is idempotent.
 import { name, write } from '../lib/influx.js'
 import { connectConsumer } from '../lib/kafka.js'
 import { TOPICS } from './market.js'
@@ -22,4 +22,4 @@ await consumer.run({
     if (all.length > 0) await write(all)
   },
 })
-console.log('the sink runs')
+console.log('the sink is running')

@@ -1,16 +1,16 @@
-// Keeps the balances and decides each transfer. One Kafka transaction holds all that a transfer changes: both
-// balances, both lines of the ledger, the receipt, and the offset that says "this transfer was read". So a crash at
-// any moment leaves a transfer done or not begun. That is `exactly_once_v2`, which runTopology asks for.
+// Maintains the balances and accepts or rejects each transfer. One Kafka transaction contains everything that a
+// transfer changes: both balances, both ledger entries, the receipt and the consumer offset. After a crash, a transfer
+// is therefore either fully applied or not applied at all. runTopology enables this with `exactly_once_v2`.
 //
-// The key of a transfer is its coin. All balances of a coin are then in one task, which takes one transfer after the
-// other: two transfers cannot spend the same money.
+// Transfers are keyed by coin, so one task holds all balances of a coin and processes its transfers in order. This
+// prevents two transfers from spending the same money.
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 import { BANK, checkTransfer, COINS, receiptKey, TOPICS } from './market.js'
 
 const HOUR_MS = 3_600_000
-/** A transfer that is sent again within this time is recognised. */
-const REMEMBERED_MS = 7 * 24 * HOUR_MS
+/** A transfer that is resent within this time is recognised as a duplicate. */
+const DEDUPLICATION_WINDOW_MS = 7 * 24 * HOUR_MS
 const balanceStore = keyValueStoreBuilder('balances', { key: Serdes.string, value: Serdes.long })
 const decidedStore = keyValueStoreBuilder('decided', { key: Serdes.string, value: Serdes.long })
 
@@ -30,7 +30,7 @@ function decide(context) {
 
   context.schedule(HOUR_MS, 'wall-clock-time', (now) => {
     for (const [key, time] of decidedAt.all()) {
-      if (time > now - REMEMBERED_MS) continue
+      if (time > now - DEDUPLICATION_WINDOW_MS) continue
       decidedAt.delete(key)
       context.forward({ key, value: null, timestamp: now, headers: [] })
     }
@@ -38,15 +38,15 @@ function decide(context) {
 
   return (record) => {
     const { key: coin, value: transfer } = record
-    if (!COINS.includes(coin) || transfer === null) throw new TypeError('no transfer of a coin')
-    // A transaction does not help a sender who got no answer and sends again. The transfer's id does.
+    if (!COINS.includes(coin) || transfer === null) throw new TypeError('expected a transfer whose key is a known coin')
+    // Transactions do not detect a sender who retries after getting no response, so deduplicate by transfer ID.
     const key = receiptKey(coin, transfer)
     if (decidedAt.putIfAbsent(key, context.currentSystemTimeMs()) !== null) return
     context.forward({ ...record, key, value: { ...transfer, coin, ...move(coin, transfer) } })
   }
 }
 
-const ledgerLines = (_key, { id, coin, from, to, amount, fromBalance, toBalance }) => [
+const ledgerEntries = (_key, { id, coin, from, to, amount, fromBalance, toBalance }) => [
   [`${from} ${coin}`, { id, other: to, change: -amount, balance: fromBalance }],
   [`${to} ${coin}`, { id, other: from, change: amount, balance: toBalance }],
 ]
@@ -59,8 +59,8 @@ const receipts = builder
 receipts.to(TOPICS.receipts)
 receipts
   .filter((_key, receipt) => receipt?.result === 'done')
-  .flatMap(ledgerLines, json)
+  .flatMap(ledgerEntries, json)
   .to(TOPICS.ledger)
 
-const aside = { deadLetterTopic: TOPICS.unreadable }
-await runTopology(builder.build(), 'wallets', { unreadableRecords: aside, failedRecords: aside })
+const toDeadLetters = { deadLetterTopic: TOPICS.unreadable }
+await runTopology(builder.build(), 'wallets', { unreadableRecords: toDeadLetters, failedRecords: toDeadLetters })

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Kafka's five APIs, one short program each, around the orders of a café:
-#   run.sh            the programs in JavaScript, one after the other; then it takes your orders
-#   run.sh java       the same in Java
-#   run.sh --verify   runs both, and compares what they print with expected.txt
+# Demonstrates Kafka's five APIs with one short program each. The programs process the orders of a café.
+#   run.sh            Run the JavaScript programs in turn, then take orders from the keyboard
+#   run.sh java       Do the same with the Java programs
+#   run.sh --verify   Run both, and compare their output with expected.txt
 here=$(cd "$(dirname "$0")" && pwd)
 language=
 case "$*" in
@@ -10,7 +10,7 @@ case "$*" in
 js | java | 'js --verify' | 'java --verify') language=$1 && shift ;;
 *) echo "Usage: $0 [js | java] [--verify]" >&2; exit 2 ;;
 esac
-# What is typed is for the last step alone.
+# Save standard input as descriptor 4, so that only the last step reads it.
 exec 4<&0 </dev/null
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
@@ -25,10 +25,10 @@ if [ -n "$verify" ] && [ -z "$language" ]; then
 fi
 
 if [ "$language" = java ]; then
-  { has_java 17 jdk && maven_jars clients 'Kafka Streams 4.4.0' 95 "$here/java/pom.xml"; } || leave_out 'the half in Java'
+  { has_java 17 jdk && maven_jars clients 'Kafka Streams 4.4.0' 95 "$here/java/pom.xml"; } || skip_example 'the Java programs'
 fi
 if ! { has_java 17 && maven_jars worker 'Kafka Connect 4.3.1' 35 "$here/worker/pom.xml"; }; then
-  without 'Connect'
+  skip_part 'Connect'
   worker=
 fi
 
@@ -40,7 +40,7 @@ start_worker() {
   { cat "$here/worker/worker.properties"; echo "bootstrap.servers=$KAFKA"; echo "listeners=$CONNECT"; } >"$work/worker.properties"
   start worker "${JAVA[@]}" -Xmx256m -cp "$worker/*" org.apache.kafka.connect.cli.ConnectDistributed "$work/worker.properties"
 }
-program() { # NAME ARGUMENT...: becomes js/name.js or java/Name.java, whose output goes to $work/NAME.txt
+program() { # NAME ARGUMENT...: execs js/name.js or java/Name.java, with its output in $work/NAME.txt
   if [ "$language" = java ]; then
     local class
     class=$(printf %s "${1:0:1}" | tr '[:lower:]' '[:upper:]')${1:1}
@@ -54,33 +54,33 @@ launch() { # NAME ARGUMENT...
   : >"$work/$1.txt"
   start "$1" program "$@"
 }
-run() { # NAME ARGUMENT...: to its end
+run() { # NAME ARGUMENT...: runs the program to completion and shows its output
   launch "$@"
-  wait "$(pid_of "$1")" || { echo "$name: $1 has failed:"; tail -n 20 "$work/$1.log"; exit 1; } >&2
+  wait "$(pid_of "$1")" || { echo "$name: $1 failed:"; tail -n 20 "$work/$1.log"; exit 1; } >&2
   show "$work/$1.txt"
 }
-follow() { # NAME FILE LINES: until that program has written so many, which are shown
+follow() { # NAME FILE LINES: waits until the program has written LINES lines to FILE, then shows the file
   wait_for "$3 lines in ${2##*/}" 90 has_lines "$@"
   show "$2"
 }
 has_lines() { # NAME FILE LINES
-  says "$1" '' || true # ends the demo if the program has ended
+  log_contains "$1" '' || true # exits if the program is no longer running
   [ "$(wc -l <"$2")" -ge "$3" ]
 }
-stop() { # NAME: as Ctrl-C does
+stop() { # NAME: stops the program gracefully
   kill "$(pid_of "$1")"
   wait "$(pid_of "$1")" || true
 }
-show() { # [FILE]: --verify collects it instead
+show() { # [FILE]: prints FILE or standard input; with --verify, saves it for comparison instead
   if [ -n "$verify" ]; then cat "$@" >>"$work/shown"; else cat "$@"; fi
 }
 step() { printf '\n== %s\n' "$1" | show; }
 
-end_by_force
+kill_on_exit
 start_broker
 [ -z "$worker" ] || start_worker
 
-step 'Admin makes the topics'
+step 'The admin client creates the topics'
 run admin
 
 step 'The producer sends six orders'
@@ -91,7 +91,7 @@ launch consumer
 follow consumer "$work/consumer.txt" 6
 stop consumer
 
-step 'Streams counts the drinks, and goes on running'
+step 'Streams counts the drinks and keeps running'
 launch streams
 follow streams "$work/streams.txt" 6
 
@@ -102,22 +102,22 @@ fi
 
 step 'Connect reads orders from phone.txt, and writes the counts to board.txt'
 printf '%s\n' tea cocoa >"$phone"
-wait_for 'the Connect worker' 90 says worker 'Kafka Connect started'
+wait_for 'the Connect worker' 90 log_contains worker 'Kafka Connect started'
 run connect "$phone" "$board"
 
-step 'board.txt has the counts, with the tea and the cocoa of phone.txt'
+step 'board.txt has the counts, including the tea and the cocoa from phone.txt'
 follow worker "$board" 8
 
-step 'Admin sees that the consumer is behind'
+step 'The admin client shows that the consumer is lagging'
 run admin
 
-step 'The consumer goes on where it was'
+step 'The consumer resumes from its committed offsets'
 launch consumer
 follow consumer "$work/consumer.txt" 2
 stop consumer
 
 if [ -z "$verify" ]; then
-  printf '\nType a drink. It goes to phone.txt, and its count comes back from board.txt.\nCtrl-C ends everything.\n'
+  printf '\nType a drink. It is appended to phone.txt, and its new count is read from board.txt.\nPress Ctrl-C to stop.\n'
   tail -n 0 -f "$board" &
   pids+=($!)
   cat <&4 >>"$phone" &
@@ -126,10 +126,10 @@ if [ -z "$verify" ]; then
   exit
 fi
 
-# The last step tries the worker and the broker, which are the same for both languages.
+# The last step tests only the worker and the broker, so it runs for only one of the languages.
 [ "$language" = js ] || { node "$here/verify.js" "$work/shown" 8; exit; }
-step 'board.txt after the worker was killed, and a lemonade was ordered meanwhile'
-wait_for 'the worker to save its progress' 30 node "$here/saved.js" "$phone" "$board"
+step 'board.txt after killing the worker, ordering a lemonade and restarting the worker'
+wait_for 'the worker to commit its offsets' 30 node "$here/saved.js" "$phone" "$board"
 kill_now worker
 echo lemonade >>"$phone"
 start_worker

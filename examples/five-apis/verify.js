@@ -1,4 +1,4 @@
-// Compares what the programs have printed with the first steps of expected.txt.
+// Compares the programs' output in FILE with the first STEPS steps of expected.txt.
 //   verify.js FILE STEPS
 import { readFileSync } from 'node:fs'
 
@@ -9,13 +9,13 @@ let failed = 0
 for (let i = 0; i < count; i++) {
   if (found[i] !== undefined && found[i] === expected[i]) continue
   failed++
-  console.log(`FAILED: step ${i + 1} is\n${found[i]}\nand not\n${expected[i]}`)
+  console.log(`FAILED: step ${i + 1} printed\n${found[i]}\nExpected:\n${expected[i]}`)
 }
 console.log(`${count - failed} passed, ${failed} failed`)
 process.exitCode = failed === 0 ? 0 : 1
 
-// Kafka keeps the order within a partition, and so within a key, but not between them. The first word of a line is its
-// partition or its key: lines are sorted by that word alone, and keep their order otherwise.
+// Kafka preserves order within a partition, and therefore for each key, but not across partitions. The first word of
+// each line is its partition or key, so a stable sort by that word makes the output comparable.
 function stepsOf(file) {
   const firstWord = (line) => line.split(' ')[0]
   const steps = readFileSync(file, 'utf8').split(/^== /m).slice(1)

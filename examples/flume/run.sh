@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Apache Flume carries the messages of a replicated topic into HDFS ("Flafka"):
-#   run.sh            sends twenty messages and then those that you type; prints the files, until Ctrl-C
-#   run.sh --verify   compares the files, also after the topic's leader and Flume were killed
+# Apache Flume copies the messages of a replicated topic into HDFS ("Flafka").
+#   run.sh            Send twenty messages and then the lines that you type, and print the files until Ctrl-C
+#   run.sh --verify   Check the files, including after killing the partition leader and Flume
 here=$(cd "$(dirname "$0")" && pwd)
-# What is typed is for the last producer alone.
+# Save standard input as descriptor 4, so that only the last producer reads it.
 exec 4<&0 </dev/null
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
@@ -11,15 +11,15 @@ stop_if_missing
 
 { has_java 17 &&
   maven_jars agent 'Flume 1.11.0 (1 of 2)' 110 "$here/agent/pom.xml" &&
-  maven_jars hdfs 'HDFS 3.5.0 (2 of 2)' 75 "$here/hdfs/pom.xml"; } || leave_out 'the demo'
+  maven_jars hdfs 'HDFS 3.5.0 (2 of 2)' 75 "$here/hdfs/pom.xml"; } || skip_example 'this example'
 
 topic=my-replicated-topic-SibinTest
 HDFS_PORT=$(port HDFS_PORT 9000) HDFS_PAGE_PORT=$(port HDFS_PAGE_PORT 9870)
 export HDFS_PORT HDFS_PAGE_PORT HDFS_DIR=$work/hdfs
-tell() { [ -n "$verify" ] || echo "$1"; }
+progress() { [ -n "$verify" ] || echo "$1"; }
 
-end_by_force
-tell 'Starting three brokers ...'
+kill_on_exit
+progress 'Starting three brokers ...'
 clients=() controllers=()
 for id in 0 1 2; do
   clients+=("localhost:$(port "KAFKA_PORT_$id" $((9092 + id)))")
@@ -31,7 +31,7 @@ for id in 0 1 2; do
     --set "listeners=PLAINTEXT://${clients[id]},CONTROLLER://${controllers[id]}" --set controller.listener.names=CONTROLLER \
     --set "controller.quorum.voters=0@${controllers[0]},1@${controllers[1]},2@${controllers[2]}"
 done
-for id in 0 1 2; do wait_for "broker $id" 60 says "broker-$id" 'KafkaServer id=[0-9]*\] started'; done
+for id in 0 1 2; do wait_for "broker $id" 60 log_contains "broker-$id" 'KafkaServer id=[0-9]*\] started'; done
 topics() { "$root/bin/kafka-topics.sh" --bootstrap-server "$KAFKA" --topic $topic "$@"; }
 producer=("$root/bin/kafka-console-producer.sh" --bootstrap-server "$KAFKA" --topic $topic)
 send() { seq "$1" "$2" | sed 's/^/message /' | "${producer[@]}" >/dev/null; } # FIRST LAST
@@ -43,23 +43,23 @@ hadoop=("${java[@]}" -cp "$here/hdfs:$hdfs/*")
 start_flume() {
   start flume "${java[@]}" -cp "$here/hdfs:$agent/*" org.apache.flume.node.Application \
     --conf-file "$here/kafkaflume.conf" --name a1
-  wait_for 'Flume' 90 says flume 'Kafka source r1 started'
+  wait_for 'Flume' 90 log_contains flume 'Kafka source r1 started'
 }
 
-tell 'Starting HDFS ...'
+progress 'Starting HDFS ...'
 start format "${hadoop[@]}" org.apache.hadoop.hdfs.server.namenode.NameNode -format
 wait "$(pid_of format)" || { tail -n 20 "$work/format.log" >&2; exit 1; }
 start namenode "${hadoop[@]}" org.apache.hadoop.hdfs.server.namenode.NameNode
 start datanode "${hadoop[@]}" org.apache.hadoop.hdfs.server.datanode.DataNode
-wait_for 'the NameNode' 90 says namenode 'NameNode RPC up'
-wait_for 'the DataNode' 90 says datanode 'Successfully sent block report'
+wait_for 'the NameNode' 90 log_contains namenode 'NameNode RPC up'
+wait_for 'the DataNode' 90 log_contains datanode 'Successfully sent block report'
 
-tell 'Starting Flume ...'
+progress 'Starting Flume ...'
 start_flume
 send 1 20
 
 if [ -z "$verify" ]; then
-  echo "Twenty messages are on their way. Type more, one a line. Ctrl-C ends everything."
+  echo "Sent twenty messages. Type more, one per line. Press Ctrl-C to stop."
   echo "Open http://127.0.0.1:$HDFS_PAGE_PORT/explorer.html#/KafkaFlumeDate"
   "${producer[@]}" <&4 >/dev/null &
   pids+=($!)

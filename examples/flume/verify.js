@@ -19,24 +19,25 @@ const committed = async () => {
 
 const step = process.argv[2]
 if (step === 'files') {
-  await check('two files of ten messages', contents, [messages(1, 10), messages(11, 20)])
-  // Swedes write dates as %Y-%m-%d. Midnight may have passed since the messages were sent.
+  await check('HDFS has two files of ten messages each', contents, [messages(1, 10), messages(11, 20)])
+  // The Swedish locale formats dates as %Y-%m-%d. Accept two dates, in case midnight passed after the messages were
+  // sent.
   const days = [Date.now(), Date.now() - 300_000].map((time) => new Date(time).toLocaleDateString('sv'))
   const named = new RegExp(`^/KafkaFlumeDate/${TOPIC}/(${days.join('|')})/test-kf-events\\.\\d+$`)
   const areNamed = (paths) => paths.length > 0 && paths.every((path) => named.test(path))
-  await check('directories of topic and day, and the prefix', closedFiles, areNamed)
-  await check("the offset of Flume's group", committed, 20)
+  await check('each path contains the topic, the date and the file prefix', closedFiles, areNamed)
+  await check("Flume's group has committed all messages", committed, 20)
   const page = async () => (await fetch(`http://127.0.0.1:${process.env.HDFS_PAGE_PORT}/explorer.html`)).text()
-  await check("the NameNode's page", page, (html) => html.includes('Browse Directory'))
+  await check("the NameNode serves its web UI", page, (html) => html.includes('Browse Directory'))
 } else if (step === 'leader') {
-  // Flume delivers at least once: messages come again if their commit fails with the broker.
+  // Flume delivers at least once, so messages are duplicated if the broker failure interrupts an offset commit.
   await check('no message is missing under the new leader', async () => [...new Set(await lines())], messages(1, 30))
-  await check("the offset of Flume's group", committed, 30)
+  await check("Flume's group has committed all messages", committed, 30)
 } else {
   const since = (found) => found.slice(found.indexOf('message 31'))
-  await check('what was sent while Flume was away', async () => since(await lines()), messages(31, 40))
+  await check('messages sent while Flume was down are stored', async () => since(await lines()), messages(31, 40))
   const firsts = async () => (await lines()).filter((line) => line === 'message 1').length
-  await check('Flume has not begun again', firsts, 1)
+  await check('Flume did not restart from the beginning', firsts, 1)
 }
 await admin.disconnect()
 summary()

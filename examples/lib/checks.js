@@ -1,23 +1,23 @@
-// Checks of a demo's --verify. Each waits up to a minute for its result, since services pass it on to each other.
+// Assertions for --verify. Results pass through several services, so each check retries for up to a minute by default.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 
 let passed = 0
 let failed = 0
 
-/** `expected` is a value, or a function that says whether what `look` found is right. */
-export async function check(what, look, expected, patienceMs = 60_000) {
-  const isRight = typeof expected === 'function' ? expected : (found) => isDeepStrictEqual(found, expected)
-  const deadline = Date.now() + patienceMs
+/** Calls `getActual` until its result matches `expected`, which is a value or a predicate. Returns the last result. */
+export async function check(title, getActual, expected, timeoutMs = 60_000) {
+  const matches = typeof expected === 'function' ? expected : (found) => isDeepStrictEqual(found, expected)
+  const deadline = Date.now() + timeoutMs
   for (;;) {
-    const found = await look()
-    if (isRight(found)) {
+    const found = await getActual()
+    if (matches(found)) {
       passed++
       return found
     }
     if (Date.now() >= deadline) {
       failed++
-      console.log(`FAILED: ${what}: ${difference(found, expected)}`)
+      console.log(`FAILED: ${title}: ${difference(found, expected)}`)
       return found
     }
     await sleep(200)
@@ -32,9 +32,10 @@ export function summary() {
 function difference(found, expected) {
   const text = (value) => JSON.stringify(value)?.slice(0, 300)
   if (!Array.isArray(found) || !Array.isArray(expected)) {
-    return typeof expected === 'function' ? text(found) : `${text(found)}, not ${text(expected)}`
+    return typeof expected === 'function' ? `got ${text(found)}` : `expected ${text(expected)}, got ${text(found)}`
   }
   const at = expected.findIndex((each, i) => !isDeepStrictEqual(each, found[i]))
-  const place = at === -1 ? expected.length : at
-  return `${found.length} of ${expected.length}; number ${place + 1} is ${text(found[place])}, not ${text(expected[place])}`
+  const index = at === -1 ? expected.length : at
+  const item = `item ${index + 1}: expected ${text(expected[index])}, got ${text(found[index])}`
+  return `expected ${expected.length} items, got ${found.length}; ${item}`
 }

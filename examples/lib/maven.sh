@@ -1,23 +1,23 @@
-# Java for the demos, and programs from Maven. A run.sh sources this after demo.sh:
-#   has_java 17 || leave_out 'The demo'
+# Checks for Java and downloads programs with Maven. A run.sh sources this file after demo.sh:
+#   has_java 17 || skip_example 'this example'
 #   maven_jars flume 'Flume 1.11.0' 70 "$here/flume/pom.xml"
 #   start flume "${JAVA[@]}" -Xmx128m -cp "$flume/*" ...
-# Maven does the fetching, so the mirrors, proxies and passwords of the user's settings.xml apply.
+# Maven does the downloading, so the mirrors, proxies and credentials in the user's settings.xml apply.
 
 cache=${TEST_CACHE_DIR:-$HOME/.cache/samsa}
-# Starts sooner and takes less memory than the defaults, which suit a server that runs for months.
+# These flags make the JVM start faster and use less memory than the defaults, which suit long-running servers.
 JAVA=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
-# has_java, maven_jars and maven_zip say here why they failed.
+# When has_java, maven_jars or maven_zip fails, it stores the reason in this variable.
 why=
 
-has_java() { # VERSION [jdk]: that one or a later; with jdk, one that can compile
+has_java() { # VERSION [jdk]: succeeds if that Java version or a later one is installed; "jdk" also requires a compiler
   local modules found package=default-jre-headless advice
   [ -z "${2:-}" ] || package=default-jdk-headless
   advice="apt-get install -y $package, or brew install --cask temurin@21"
   modules=$(java --list-modules 2>/dev/null) || modules=
   found=$(sed -n 's/^java\.base@\([0-9]*\).*/\1/p' <<<"$modules")
   if [ "${found:-0}" -lt "$1" ]; then
-    why="it needs Java $1 or later${found:+, and this is Java $found} ($advice)"
+    why="it needs Java $1 or later${found:+, but found Java $found} ($advice)"
   elif [ -n "${2:-}" ] && [[ $modules != *jdk.compiler@* ]]; then
     why="it needs Java's compiler ($advice)"
   else
@@ -26,27 +26,27 @@ has_java() { # VERSION [jdk]: that one or a later; with jdk, one that can compil
   return 1
 }
 
-# A Java client that is asked to stop waits up to a minute for a server that has stopped too. A demo whose programs
-# have no children calls this to have them killed at its end instead; their data is thrown away in any case.
-end_by_force() {
+# On shutdown, a Java client waits up to a minute for a server that has also stopped. An example whose programs have no
+# child processes can call this function to kill them with SIGKILL on exit instead. Their data is deleted anyway.
+kill_on_exit() {
   trap '{ kill -9 $(jobs -p) || true; finish; } 2>/dev/null' EXIT
 }
 
-without() { # PART [REASON]: the demo goes on without it
-  echo "$name: $1 is left out: ${2:-$why}." >&2
+skip_part() { # PART [REASON]: reports that the example continues without PART
+  echo "$name: skipping $1: ${2:-$why}." >&2
 }
-leave_out() { # WHAT [REASON]: ends the demo, with the status that examples/verify.sh lists as left out
-  without "$@"
+skip_example() { # PART [REASON]: exits with status 77, which examples/verify.sh reports as skipped
+  skip_part "$@"
   exit 77
 }
 
-# Both set VARIABLE to a directory of the cache, which is to be read only. They fail where Maven is missing, and end
-# the demo where Maven itself fails. WHAT and MEGABYTES are told before the download begins.
-maven_jars() { # VARIABLE WHAT MEGABYTES POM: the jars that the pom's dependencies need to run
+# maven_jars and maven_zip set VARIABLE to a cache directory, which callers must not modify. They return an error if
+# Maven is not installed, and exit if Maven fails. WHAT and MEGABYTES are shown before the download starts.
+maven_jars() { # VARIABLE WHAT MEGABYTES POM: downloads the POM's runtime dependencies
   from_maven "$1" "$2" "$3" "$name-$1-$(cksum <"$4" | cut -d ' ' -f 1)" \
     copy-dependencies -f "$4" -DincludeScope=runtime -Dmdep.prependGroupId=true
 }
-maven_zip() { # VARIABLE WHAT MEGABYTES GROUP:ARTIFACT:VERSION: the zip, unpacked
+maven_zip() { # VARIABLE WHAT MEGABYTES GROUP:ARTIFACT:VERSION: downloads and unpacks a zip artifact
   local artifact=${4#*:}
   from_maven "$1" "$2" "$3" "${artifact//:/-}" unpack -Dartifact="$4:zip"
 }
@@ -56,42 +56,41 @@ from_maven() { # VARIABLE WHAT MEGABYTES DIRECTORY GOAL OPTION...
   printf -v "$1" %s "$directory"
   shift 5
   [ ! -d "$directory" ] || return 0
-  command -v mvn >/dev/null || { why="it needs Maven to fetch $what (apt-get install -y maven, or brew install maven)"; return 1; }
-  echo "$name: fetching $what with Maven, about $megabytes MB." >&2
+  command -v mvn >/dev/null || { why="it needs Maven to download $what (apt-get install -y maven, or brew install maven)"; return 1; }
+  echo "$name: downloading $what with Maven (about $megabytes MB)." >&2
   [[ $cache != "$HOME"/* ]] || shown="~${cache#"$HOME"}"
-  echo "  This happens once; it is kept in $shown." >&2
-  # Maven keeps each file that has arrived, so an interrupted download goes on where it was. -U makes it ask again
-  # for a file that it could not get last time.
+  echo "  The download is cached in $shown." >&2
+  # Maven keeps every completed file, so an interrupted download resumes. -U makes it retry files that failed before.
   start maven run_maven "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:$goal" -B -U \
     -DoutputDirectory="$work/maven/fetched" "$@"
   show_download
   if ! wait "$(pid_of maven)"; then
-    echo "$name: Maven could not fetch $what. The next run goes on from here. Maven says:" >&2
+    echo "$name: Maven could not download $what. Run the example again to resume. Maven reported:" >&2
     { grep -m 1 '^\[ERROR\]' "$work/maven.log" || tail -n 5 "$work/maven.log"; } >&2
     exit 1
   fi
-  # The directory gets its name only when it is whole. Another run may have been quicker.
+  # Rename the directory only when it is complete. A concurrent run may have created it first.
   mkdir -p "$cache" && mv "$work/maven/fetched" "$directory.$$" || exit 1
   node -e 'fs.renameSync(...process.argv.slice(1))' "$directory.$$" "$directory" 2>/dev/null || rm -rf "$directory.$$"
   rm -rf "$work/maven"
 }
-run_maven() { # in a directory of its own, because Maven leaves files where it runs
+run_maven() { # runs in a separate directory, because Maven leaves files in its working directory
   mkdir -p "$work/maven" && cd "$work/maven" || exit
   MAVEN_OPTS=${MAVEN_OPTS:-${JAVA[*]:1}} exec mvn "$@"
 }
-show_download() { # until Maven has ended: one line that changes on a terminal, elsewhere a line every ten seconds
-  local began=$SECONDS told=$SECONDS line
+show_download() { # shows progress until Maven exits: one updating line on a terminal, otherwise a line every ten seconds
+  local started=$SECONDS last_report=$SECONDS line
   while kill -0 "$(pid_of maven)" 2>/dev/null; do
     sleep 0.5
-    line=$(awk -v seconds=$((SECONDS - began)) '
+    line=$(awk -v seconds=$((SECONDS - started)) '
       /Downloading from/ { now = $NF; sub(/.*\//, "", now) }
       /Downloaded from/ { files++; sub(/.*\(/, ""); megabytes += $1 / ($2 == "MB" ? 1 : $2 == "kB" ? 1e3 : 1e6) }
       END { printf "  %d s, %d files, %d MB  %.45s", seconds, files, megabytes, now }' "$work/maven.log")
     if [ -t 2 ]; then
       printf '\r%s\033[K' "$line" >&2
-    elif [ $((SECONDS - told)) -ge 10 ]; then
+    elif [ $((SECONDS - last_report)) -ge 10 ]; then
       echo "$line" >&2
-      told=$SECONDS
+      last_report=$SECONDS
     fi
   done
   [ ! -t 2 ] || printf '\r\033[K' >&2

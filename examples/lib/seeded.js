@@ -1,4 +1,4 @@
-// Chance that a seed repeats, for the generators of the demos.
+// A seeded random number generator, which makes the examples' simulated data reproducible.
 export function seeded(seed) {
   let state = seed >>> 0
   const next = () => {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Three processes report their CPU time and memory to Kafka, and a stream processor makes one feed of that:
-#   run.sh            prints the feed, until Ctrl-C
-#   run.sh --verify   computes the feed anew from the samples
+# Three processes report their CPU time and memory to Kafka, and a stream processor aggregates them into one feed.
+#   run.sh            Print the feed until Ctrl-C
+#   run.sh --verify   Recompute the feed from the samples and compare the two
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 stop_if_missing
@@ -18,6 +18,6 @@ start_services summaries
 if [ -n "$verify" ]; then
   node "$here/verify.js"
 else
-  echo 'A line for each service and every two seconds. Ctrl-C ends everything.'
+  echo 'Printing one summary per service every two seconds. Press Ctrl-C to stop.'
   samsa consume metrics-summaries --from-beginning --follow --committed -k $'\t'
 fi

@@ -1,5 +1,5 @@
-// `service.js NAME`: a process that reports its own CPU time and memory to Kafka four times a second. Its name says
-// what else it does: "busy" computes a tenth of the time, "hungry" fills 64 MB, any other does nothing.
+// `service.js NAME` reports its own CPU time and memory to Kafka four times per second. The name selects the workload:
+// "busy" computes for a tenth of the time, "hungry" allocates 64 MB, and any other name stays idle.
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectProducer } from '../lib/kafka.js'
@@ -12,12 +12,12 @@ function work() {
 }
 
 const producer = await connectProducer()
-console.log(`${name} runs`)
+console.log(`${name} is running`)
 for (let last = process.cpuUsage(); ; await sleep(250)) {
   work()
   const { user, system } = process.cpuUsage(last)
   last = process.cpuUsage()
   const sample = { cpuMs: Math.round((user + system) / 1000), memoryMb: Math.round(process.memoryUsage.rss() / 2 ** 20) }
-  // A service goes on when its metrics cannot be sent.
+  // A failure to send metrics must not stop the service.
   await producer.send({ topic: 'metrics', messages: [{ key: name, value: JSON.stringify(sample) }] }).catch(console.error)
 }

@@ -1,4 +1,4 @@
-// Makes one central feed of the samples of all services: a summary for each service and every two seconds.
+// Aggregates the samples of all services into one feed, with one summary per service every two seconds.
 import { Serdes, StreamsBuilder, Suppressed, TimeWindows } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 
@@ -10,7 +10,7 @@ const builder = new StreamsBuilder()
 builder
   .stream('metrics', json)
   .groupByKey()
-  // The broker stamps the samples as they arrive, so none is late and no window has to wait.
+  // The broker assigns the timestamps on arrival, so no sample is late and the windows need no grace period.
   .windowedBy(TimeWindows.ofSizeWithNoGrace(2000))
   .aggregate(() => ({ samples: 0, cpuMs: 0, mostMb: 0 }), add, { as: 'windows', value: json.value })
   .suppress(Suppressed.untilWindowCloses())

@@ -1,4 +1,4 @@
-// Computes the summaries anew from the samples, and looks whether they tell the services apart.
+// Recomputes the summaries from the samples, and checks that they reflect each service's workload.
 import { check, summary } from '../lib/checks.js'
 import { readTopic } from '../lib/samsa.js'
 

@@ -1,15 +1,15 @@
-// Service 1: takes reviews over HTTP and answers when Kafka has them.
+// Service 1: accepts reviews over HTTP, and responds after Kafka has acknowledged them.
 //   curl localhost:8081/reviews -d '{"course":"kafka","account":"ann","stars":5,"text":"Clear."}'
 import { randomUUID } from 'node:crypto'
-import { checked, readBody, Refusal, serveJson } from '../lib/http.js'
+import { checked, readBody, HttpError, serveJson } from '../lib/http.js'
 import { connectProducer } from '../lib/kafka.js'
-import { checkReview, reviewsOf, TOPICS } from './review.js'
+import { checkReview, reviewSerde, TOPICS } from './review.js'
 
 const producer = await connectProducer()
-const avro = await reviewsOf(TOPICS.reviews)
+const avro = await reviewSerde(TOPICS.reviews)
 
 serveJson('the API', process.env.API_PORT ?? 8081, async (request) => {
-  if (request.method !== 'POST' || request.url !== '/reviews') throw new Refusal(404, 'POST /reviews')
+  if (request.method !== 'POST' || request.url !== '/reviews') throw new HttpError(404, 'unknown route; expected POST /reviews')
   const review = checked(checkReview, { id: randomUUID(), writtenAt: Date.now(), text: '', ...(await readBody(request)) })
   const messages = [{ key: review.course, value: avro.serialize(review) }]
   const [{ partition, baseOffset }] = await producer.send({ topic: TOPICS.reviews, messages })

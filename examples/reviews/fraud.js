@@ -1,20 +1,20 @@
-// Service 2: lets valid reviews through and puts the others aside, with the reason. Two rules find copies and
-// links. The reviews with links teach a model, which finds advertisements that have none. A copy is known by another
-// id, so a review that is sent twice after a crash is no copy of itself.
+// Service 2: forwards valid reviews, and sends fraudulent ones to a separate topic with the reason. Two rules detect
+// copied text and links. Reviews with links also train a classifier, which detects advertisements without links. A
+// review counts as a copy only if its ID differs from the original's, so a retry after a crash is not flagged.
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { checkReview, course, reviewsOf, TOPICS } from './review.js'
+import { checkReview, course, reviewSerde, TOPICS } from './review.js'
 import { wordModel } from './words.js'
 
 const LINK = /https?:\/\/|www\./i
-const SUSPECT = 0.99
+const AD_THRESHOLD = 0.99
 const flagged = Serdes.json()
-const review = await reviewsOf(TOPICS.reviews)
-const validReview = await reviewsOf(TOPICS.valid)
+const review = await reviewSerde(TOPICS.reviews)
+const validReview = await reviewSerde(TOPICS.valid)
 
 function topology() {
   const builder = new StreamsBuilder()
-  // Which review of a course had a text first.
+  // Maps each course and review text to the ID of the first review that used the text.
   const texts = keyValueStoreBuilder('texts', { key: Serdes.string, value: Serdes.string })
   const words = keyValueStoreBuilder('words', { key: Serdes.string, value: Serdes.json() })
   const findFraud = (context) => {
@@ -27,8 +27,8 @@ function topology() {
       let reason = null
       if (LINK.test(text)) reason = 'advertises'
       else if (known !== null && known !== id) reason = 'copied'
-      else if (model.score(text) > SUSPECT) reason = 'reads like an ad'
-      // The model does not learn from its own verdicts: it would confirm its mistakes.
+      else if (model.score(text) > AD_THRESHOLD) reason = 'reads like an ad'
+      // Do not train the classifier on reviews that it flagged itself, because that would reinforce its mistakes.
       if (reason === null || reason === 'advertises') model.learn(text, reason !== null)
       context.forward({ ...record, value: { ...record.value, reason } })
     }

@@ -1,4 +1,4 @@
-// Writes reviews as people and cheats do, and knows which is which. The same seed writes the same reviews.
+// Generates honest and fraudulent reviews, and records which are which. The same seed produces the same reviews.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seeded } from '../lib/seeded.js'
 import { DAY_MS } from './review.js'
@@ -24,7 +24,7 @@ export function generate(count, seed, now = Date.now()) {
     let text = `${PARTS.map(pick).join(' ')}, says reader ${seed}-${i}.`
     if (kind === 'copied') text = pick(known)
     else if (kind === 'advertises') {
-      // After two tries with a link, cheats leave it out.
+      // After two advertisements with a link, the spammers omit the link.
       links.set(course, (links.get(course) ?? 0) + 1)
       text = `${pick(OFFERS)} from ${links.get(course) <= 2 ? 'https://example.com/' : 'seller '}${seed}-${i}`
     } else known.push(text)
@@ -34,24 +34,27 @@ export function generate(count, seed, now = Date.now()) {
       account: `reader-${below(200)}`,
       stars: kind === null ? Math.min(5, 2 + below(5)) : 5,
       text,
-      // Four months back, so that some are older than 90 days.
+      // Spread the reviews over four months, so that some are older than 90 days.
       writtenAt: now - below(120) * DAY_MS,
     }
     return { review, isFraud: kind !== null }
   })
 }
 
-/** Sends until the API has it: a review that was not stored is tried again. */
+/** Posts a review, and retries after a network error or a 503 response until the API has stored it. */
 export async function post(url, review) {
   for (;;) {
-    const answer = await fetch(`${url}/reviews`, { method: 'POST', body: JSON.stringify(review) }).catch(() => null)
-    if (answer?.status === 201) return
-    if (answer !== null && answer.status !== 503) throw new Error(await answer.text())
+    const response = await fetch(`${url}/reviews`, { method: 'POST', body: JSON.stringify(review) }).catch(() => null)
+    if (response?.status === 201) return
+    if (response !== null && response.status !== 503) throw new Error(await response.text())
     await sleep(200)
   }
 }
 
-/** The courses beside each other; those of one course in order, since a copy has to come after its original. */
+/**
+ * Posts the reviews of different courses concurrently. Each course's reviews stay in order, because a copy must arrive
+ * after its original.
+ */
 export async function postAll(url, reviews) {
   const posts = COURSES.map(async (course) => {
     for (const review of reviews) if (review.course === course) await post(url, review)

@@ -1,4 +1,4 @@
-// Service 5: shows what PostgreSQL has, as any web service could that knows nothing of Kafka.
+// Service 5: an ordinary web service that shows the data in PostgreSQL. It does not use Kafka.
 import { Pool } from 'pg'
 import { servePage } from '../lib/page.js'
 
@@ -13,5 +13,5 @@ const QUERY = `select json_build_object(
     select course, account, body, reason from frauds order by written_at desc, id desc limit 5) f)
 ) as state`
 
-const look = async () => (await database.query(QUERY)).rows[0].state
-await servePage(new URL('page.html', import.meta.url), look, 500)
+const getState = async () => (await database.query(QUERY)).rows[0].state
+await servePage(new URL('page.html', import.meta.url), getState, 500)

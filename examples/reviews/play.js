@@ -1,4 +1,4 @@
-// A stream of reviews to look at: a few each second, until the process ends.
+// Posts a few generated reviews per second until the process is stopped.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { generate, post } from './generator.js'
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Reviews of courses on their way from a REST service through Kafka into PostgreSQL and onto a page:
-#   run.sh            a page that is alive, until Ctrl-C
-#   run.sh --verify   compares every row, also after the aggregator and the broker were killed
+# Streams course reviews from a REST service through Kafka into PostgreSQL, and shows them on a web page.
+#   run.sh            Run the live page until Ctrl-C
+#   run.sh --verify   Check every row, including after killing the aggregator and the broker
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
@@ -19,7 +19,7 @@ export SCHEMA_REGISTRY_URL=http://localhost:$REGISTRY_PORT
 export API_PORT PAGE_PORT KAFKA=localhost:$KAFKA_PORT API=http://localhost:$API_PORT
 export PGHOST=$work/database PGUSER=demo PGDATABASE=postgres
 
-# A database of its own, on a socket in its directory. PostgreSQL refuses to run as root.
+# Start a private database server on a Unix socket in the work directory. PostgreSQL refuses to run as root.
 mkdir "$PGHOST"
 as=()
 if [ "$(id -u)" = 0 ]; then
@@ -32,21 +32,21 @@ start_broker --schema-registry-port "$REGISTRY_PORT"
 wait_for 'PostgreSQL' 30 "$postgres/pg_isready"
 "$postgres/../bin/psql" -qf "$here/schema.sql"
 
-# Statistics since ever need reviews that stay.
+# Retain the reviews forever, because the all-time statistics are computed from them.
 create_topics reviews reviews-valid reviews-fraud --partitions 3 --config retention.ms=-1
 create_topics statistics-all-time statistics-90-days --partitions 3 --config cleanup.policy=compact
 start_services api fraud statistics sink page
 
 if [ -z "$verify" ]; then
-  echo "Open http://localhost:$PAGE_PORT. Ctrl-C ends everything."
+  echo "Open http://localhost:$PAGE_PORT. Press Ctrl-C to stop."
   start play node "$here/play.js"
   wait "$(pid_of play)"
 fi
 
 node "$here/verify.js" exact | tee "$work/exact"
-# Again, and half-way the aggregator and the broker are killed as by a power cut.
+# Send more reviews, and kill the aggregator and the broker with SIGKILL halfway through.
 start crash node "$here/verify.js" crash
-wait_for 'half of the reviews' 60 says crash half
+wait_for 'half of the reviews' 60 log_contains crash half
 kill_now statistics broker
 start_broker --schema-registry-port "$REGISTRY_PORT"
 start statistics node "$here/statistics.js"

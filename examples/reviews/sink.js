@@ -1,9 +1,9 @@
-// Service 4: writes reviews and statistics to PostgreSQL. A row replaces that of the same key, so a record that
-// comes twice changes nothing.
+// Service 4: writes reviews and statistics to PostgreSQL. Each write is an upsert, so processing a record twice has no
+// effect.
 import { Pool } from 'pg'
 import { Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { reviewsOf, TOPICS } from './review.js'
+import { reviewSerde, TOPICS } from './review.js'
 
 const REVIEW = ['id', 'course', 'account', 'stars', 'body', 'written_at']
 const SUMS = ['course', 'reviews', 'stars']
@@ -11,7 +11,7 @@ const row = ({ id, course, account, stars, text, writtenAt }) =>
   [id, course, account, stars, text, new Date(writtenAt)]
 const sums = ({ reviews, stars }, course) => [course, reviews, stars]
 const TABLES = {
-  [TOPICS.valid]: { table: 'reviews', columns: REVIEW, row, serde: await reviewsOf(TOPICS.valid) },
+  [TOPICS.valid]: { table: 'reviews', columns: REVIEW, row, serde: await reviewSerde(TOPICS.valid) },
   [TOPICS.fraud]: {
     table: 'frauds',
     columns: [...REVIEW, 'reason'],
@@ -24,9 +24,9 @@ const TABLES = {
 const database = new Pool()
 const builder = new StreamsBuilder()
 for (const [topic, { table, columns, row: toRow, serde = Serdes.json() }] of Object.entries(TABLES)) {
-  const marks = columns.map((_column, i) => `$${i + 1}`)
+  const placeholders = columns.map((_column, i) => `$${i + 1}`)
   const changes = columns.slice(1).map((column) => `${column} = excluded.${column}`)
-  const upsert = `insert into ${table} (${columns.join()}) values (${marks.join()})
+  const upsert = `insert into ${table} (${columns.join()}) values (${placeholders.join()})
     on conflict (${columns[0]}) do update set ${changes.join()}`
   builder
     .stream(topic, { key: Serdes.string, value: serde })

@@ -1,9 +1,9 @@
-// Service 3: how many stars each course got, since ever and in the last 90 days (today and the 89 days before).
+// Service 3: totals each course's stars for all time and for the last 90 days (today and the previous 89 days).
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
-import { course, DAY_MS, reviewsOf, TOPICS } from './review.js'
+import { course, DAY_MS, reviewSerde, TOPICS } from './review.js'
 
-const review = await reviewsOf(TOPICS.valid)
+const review = await reviewSerde(TOPICS.valid)
 const sums = Serdes.json()
 const DAYS = 90
 
@@ -19,14 +19,14 @@ function topology() {
     .toStream()
     .to(TOPICS.allTime)
 
-  // Sums of one day each, which can be left out one by one when their time is over.
+  // Keep one total per day, so that each day can be removed when it leaves the 90-day window.
   const days = keyValueStoreBuilder('days', { key: Serdes.string, value: sums })
   const lastDays = (context) => {
     const store = context.getStateStore(days)
     const today = () => Math.floor(context.currentSystemTimeMs() / DAY_MS)
     const send = (key) => {
       let total = { reviews: 0, stars: 0 }
-      for (const [, { reviews, stars }] of store.range(place(key, today() - DAYS + 1), place(key, today()))) {
+      for (const [, { reviews, stars }] of store.range(dayKey(key, today() - DAYS + 1), dayKey(key, today()))) {
         total = { reviews: total.reviews + reviews, stars: total.stars + stars }
       }
       context.forward({ key, value: total, timestamp: context.currentSystemTimeMs(), headers: [] })
@@ -44,7 +44,7 @@ function topology() {
     return ({ key, value: { stars, writtenAt } }) => {
       const day = Math.floor(writtenAt / DAY_MS)
       if (day <= today() - DAYS) return
-      const at = place(key, day)
+      const at = dayKey(key, day)
       store.put(at, add(store.get(at) ?? { reviews: 0, stars: 0 }, stars))
       send(key)
     }
@@ -57,8 +57,8 @@ function add({ reviews, stars }, more) {
   return { reviews: reviews + 1, stars: stars + more }
 }
 
-/** Keys in the order of their days. */
-function place(key, day) {
+/** Returns the store key for a course and day. The day is zero-padded, so that the keys sort chronologically. */
+function dayKey(key, day) {
   return JSON.stringify([key, String(day).padStart(8, '0')])
 }
 

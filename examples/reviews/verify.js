@@ -1,6 +1,7 @@
-// Compares what arrived in PostgreSQL with the reviews that were written, and the statistics with what SQL
-// computes from the raw reviews. `verify.js exact` sends 1,000 reviews; `verify.js crash` sends 600 more, prints
-// "half" after half of them, and then doubles are counted instead of refused.
+// Compares the rows in PostgreSQL with the generated reviews, and the statistics with what SQL computes from the raw
+// reviews.
+//   verify.js exact   Send 1,000 reviews, and require exact statistics
+//   verify.js crash   Send 600 more and print "half" halfway through; duplicates are counted but allowed
 import { Pool } from 'pg'
 import { check, summary } from '../lib/checks.js'
 import { generate, postAll } from './generator.js'
@@ -19,7 +20,7 @@ if (isCrash) console.log('half')
 await postAll(url, reviews.slice(half))
 
 const inOrder = (a, b) => (a < b ? -1 : 1)
-/** The rows of a query, in order, as text. */
+/** Returns the rows of a query as strings. */
 const rows = async (sql) => (await database.query({ text: sql, rowMode: 'array' })).rows.map(String)
 const ids = (isFraud) =>
   all.filter((each) => each.isFraud === isFraud).map(({ review }) => review.id).toSorted(inOrder)
@@ -28,25 +29,28 @@ const idsIn = async (table) =>
 const SUMS = 'select course, count(*) as reviews, sum(stars) as stars from reviews'
 const RECENT = "where written_at >= date_trunc('day', now() at time zone 'UTC') at time zone 'UTC' - interval '89 days'"
 const raw = { all_time: `${SUMS} group by course`, '90_days': `${SUMS} ${RECENT} group by course` }
-/** Reviews that the statistics have more than the raw reviews; less than none when some are missing. */
+/**
+ * Returns each course's [reviews, stars] in the statistics minus those in the raw table. A negative number means that
+ * reviews are missing.
+ */
 const surplus = async (name) => {
   const sql = `select coalesce(s.reviews, 0) - r.reviews, coalesce(s.stars, 0) - r.stars
     from (${raw[name]}) r left join statistics_${name} s using (course) order by course`
   return (await rows(sql)).map((each) => each.split(',').map(Number))
 }
 
-await check('every valid review is in its table, and no other', () => idsIn('reviews'), ids(false))
-await check('every planted fraud is put aside, and no other', () => idsIn('frauds'), ids(true))
+await check('the reviews table contains exactly the valid reviews', () => idsIn('reviews'), ids(false))
+await check('the frauds table contains exactly the fraudulent reviews', () => idsIn('frauds'), ids(true))
 const learned = async () => Number(await rows(`select count(*) from frauds where id like '${seed}-%' and reason = 'reads like an ad'`))
 await check('the model finds advertisements that the rules miss', learned, (count) => count >= 10)
 for (const name of Object.keys(raw)) {
   const isRight = isCrash ? (each) => each >= 0 : (each) => each === 0
   const what = `statistics of ${name} ${isCrash ? 'miss nothing' : 'equal the raw reviews'}`
   const found = await check(what, () => surplus(name), (all) => all.length === 5 && all.flat().every(isRight))
-  if (isCrash) console.log(`doubles in ${name} after the crash: ${found.reduce((sum, [count]) => sum + count, 0)}`)
+  if (isCrash) console.log(`duplicates in ${name} after the crash: ${found.reduce((sum, [count]) => sum + count, 0)}`)
 }
 
-/** Offers the registry a review with one more field. */
+/** Tries to register the review schema with one additional field. */
 const register = async (field) => {
   const schema = JSON.parse(SCHEMA)
   schema.fields.push(field)
@@ -60,9 +64,9 @@ if (isCrash) {
   const versions = async () => (await fetch(`${REGISTRY}/subjects/reviews-value/versions`)).json()
   await check('the registry has both versions of the schema', versions, [1, 2])
 } else {
-  const isRefused = ({ status, message }) => status === 409 && message.includes('Review.language')
-  await check('a new field without a default gets 409', () => register(language), isRefused)
-  await check('with a default it is accepted', () => register({ ...language, default: 'en' }), ({ status }) => status === 200)
+  const isRejected = ({ status, message }) => status === 409 && message.includes('Review.language')
+  await check('a new field without a default gets 409', () => register(language), isRejected)
+  await check('a new field with a default is accepted', () => register({ ...language, default: 'en' }), ({ status }) => status === 200)
 }
 summary()
 await database.end()

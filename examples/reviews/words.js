@@ -1,10 +1,10 @@
-// A model that learns while it runs, as spam filters do (naive Bayes). For each course it counts in how many
-// advertisements and in how many other reviews each word stood. The counts are in a store, so they outlast a crash.
+// A naive Bayes classifier that learns as it runs, like a spam filter. For each course and word, it counts the
+// advertisements and the other reviews that contain the word. The counts are in a state store, so they survive a crash.
 const NONE = { ads: 0, others: 0 }
 const wordsOf = (text) => new Set(text.toLowerCase().match(/\p{L}+/gu))
 
 export function wordModel(store, course) {
-  // The empty word stands in every review.
+  // The empty string is counted once for every review, so its entry holds the totals.
   const countOf = (word) => store.get(`${course}/${word}`) ?? NONE
   return {
     learn(text, isAd) {
@@ -14,7 +14,7 @@ export function wordModel(store, course) {
       }
     },
 
-    /** From 0 to 1: how much the text reads like the advertisements so far. */
+    /** Returns a score from 0 to 1 for how closely the text resembles the advertisements seen so far. */
     score(text) {
       const all = countOf('')
       if (all.ads === 0 || all.others === 0) return 0
@@ -23,9 +23,9 @@ export function wordModel(store, course) {
         const seen = ads + others
         if (seen === 0) continue
         const share = ads / all.ads / (ads / all.ads + others / all.others)
-        // A word that was seldom seen says little, so its share is drawn towards one half.
-        const chance = (0.5 + seen * share) / (1 + seen)
-        logOdds += Math.log(chance / (1 - chance))
+        // A rare word is weak evidence, so its probability is smoothed towards 0.5.
+        const probability = (0.5 + seen * share) / (1 + seen)
+        logOdds += Math.log(probability / (1 - probability))
       }
       return 1 / (1 + Math.exp(-logOdds))
     },

@@ -1,4 +1,5 @@
-// Prints all that the topics have, from the beginning each time: its group has a new name at every start.
+// Prints all records of the three topics. It uses a new consumer group on every start, so it always reads from the
+// beginning.
 import { randomUUID } from 'node:crypto'
 import { connectConsumer } from '../lib/kafka.js'
 
@@ -7,10 +8,10 @@ await consumer.run({
   eachMessage: async ({ topic, message }) => {
     const [key, value] = [String(message.key), String(message.value)]
     if (topic === 'sma-kafka') return console.log(`Kafka: ${topic} / ${key} / ${value}`)
-    if (topic !== 'sma-quarters') return console.log(`Torn: ${value}`)
+    if (topic !== 'sma-quarters') return console.log(`Malformed: ${value}`)
     const { from, kWh } = JSON.parse(value)
     const time = new Date(from * 1000).toISOString().slice(0, 16).replace('T', ' ')
     console.log(`kWh: ${key} / ${time} / ${kWh.toFixed(3)} ${'█'.repeat(Math.round(kWh * 30))}`)
   },
 })
-console.log('the consumer runs')
+console.log('the consumer is running')

@@ -1,6 +1,6 @@
-// What the adapters of smart meters publish: counters by their OBIS codes, one JSON text a line.
-//   meter.js             one meter, from six in the morning; a second stands for a minute
-//   meter.js DAY PART    three meters, the first (0) or the second (1) half of a day at once, with faults
+// Simulates smart meter adapters. Prints one JSON message per line, with counters identified by their OBIS codes.
+//   meter.js             One meter, starting at 06:00, with one simulated minute per second
+//   meter.js DAY PART    Three meters for the first (0) or second (1) half of a day, without delays and with faults
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seeded } from '../lib/seeded.js'
 
@@ -14,12 +14,12 @@ const APPLIANCES = [
   { watts: 180, minutes: 120 },
 ]
 
-/** The minutes of a household: what the counter says, and the power that is used from then on. */
+/** Yields a household's reading for every minute: the energy counter, and the power used during the next minute. */
 function* household(name, midnight) {
   const { below, pick } = seeded(Number(name))
   let running = []
   let energy = 80_000 + below(10_000)
-  // Meters do not send at the same second, nor at the full minute.
+  // Offset each meter by 20 seconds, because real meters do not send at the same moment or exactly on the minute.
   for (let time = midnight + METERS.indexOf(name) * 20; ; time += 60) {
     const hour = ((time - midnight) / 3600) % 24
     if (below(60) < (hour < 6 ? 0 : hour < 17 ? 2 : 4)) running.push({ ...pick(APPLIANCES) })
@@ -36,13 +36,16 @@ function message({ name, time, energy, watts, uptime }) {
   return JSON.stringify({ ...counters, api_version: 'v1', name, sma_time: uptime })
 }
 
-/** The messages of half a day. Some readings get lost within a quarter, some come twice, some are torn. */
+/**
+ * Returns the messages for half a day. Some readings in the middle of an interval are dropped, some are duplicated, and
+ * some are followed by a truncated copy.
+ */
 export function messages(midnight, part) {
   const { below } = seeded(part)
   const [from, to] = [midnight + (part * DAY_S) / 2, midnight + ((part + 1) * DAY_S) / 2]
   const all = METERS.flatMap((name) => [...until(to, household(name, midnight))])
   const lines = []
-  const torn = []
+  const truncated = []
   for (const reading of all.toSorted((a, b) => a.time - b.time)) {
     if (reading.time < from) continue
     const line = message(reading)
@@ -51,13 +54,16 @@ export function messages(midnight, part) {
     lines.push(line)
     if (below(50) === 0) lines.push(line)
     if (below(100) > 0) continue
-    torn.push(line.slice(0, 60))
-    lines.push(torn.at(-1))
+    truncated.push(line.slice(0, 60))
+    lines.push(truncated.at(-1))
   }
-  return { lines, torn }
+  return { lines, truncated }
 }
 
-/** The truth, from the power and not from the counters: Wh of each quarter of an hour that a meter saw whole. */
+/**
+ * Returns the true consumption in Wh for each complete 15-minute interval, computed from the power instead of the
+ * counters.
+ */
 export function used(name, midnight, part) {
   const quarters = new Map()
   const readings = [...until(midnight + ((part + 1) * DAY_S) / 2, household(name, midnight))]

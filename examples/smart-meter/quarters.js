@@ -1,18 +1,18 @@
-// kWh for each quarter of an hour, from counters that only know a total. What a reading changes depends on the
-// readings and not on how often they came, so the sums are right also after a crash.
+// Computes the kWh for each 15-minute interval ("quarter") from cumulative meter counters. Processing a reading twice
+// gives the same result, so the totals stay correct after a crash.
 import { keyValueStoreBuilder, Serdes, StreamsBuilder } from 'samsa/streams'
 import { runTopology } from '../lib/application.js'
 import { QUARTER_S } from './meter.js'
 
-const KEPT_S = 7 * 86_400
+const RETENTION_S = 7 * 86_400
 const json = Serdes.json()
 const reading = Serdes.json((value) => {
   const counter = value['1-0:1.8.0']
-  if (!Number.isSafeInteger(counter?.time) || !Number.isFinite(counter.value)) throw new TypeError('no reading of 1-0:1.8.0')
+  if (!Number.isSafeInteger(counter?.time) || !Number.isFinite(counter.value)) throw new TypeError('the message has no valid 1-0:1.8.0 counter')
   return { time: counter.time, wh: counter.value }
 })
 
-// The first and the last reading of each meter and quarter.
+// Stores the first and the last reading for each meter and quarter.
 const ends = keyValueStoreBuilder('ends', { key: Serdes.string, value: json })
 
 function toQuarters(context) {
@@ -23,19 +23,22 @@ function toQuarters(context) {
     const { first, last } = store.get(at(quarter)) ?? { first: now, last: now }
     const isFirst = now.time <= first.time
     store.put(at(quarter), { first: isFirst ? now : first, last: now.time > last.time ? now : last })
-    // The first reading of a quarter ends the one before.
+    // The first reading of a quarter completes the previous quarter.
     const before = store.get(at(quarter - QUARTER_S))
     if (!isFirst || before === null) return
     const from = quarter - QUARTER_S
     const start = counterAt(from, store.get(at(from - QUARTER_S))?.last, before.first)
-    store.delete(at(quarter - KEPT_S))
+    store.delete(at(quarter - RETENTION_S))
     if (start === null) return
     const kWh = Math.round(counterAt(quarter, before.last, now) - start) / 1000
     context.forward({ key: meter, value: { from, kWh }, timestamp, headers })
   }
 }
 
-/** What the counter said at a time between two readings; null where there is none before it. */
+/**
+ * Interpolates the counter value at `time` between two readings. Returns null if the earlier reading is needed but
+ * missing.
+ */
 function counterAt(time, before, after) {
   if (after.time === time) return after.wh
   if (before === undefined) return null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Readings of a smart meter on their way through Mosquitto and Kafka, and the kWh of each quarter of an hour:
-#   run.sh            prints each reading as it passes, until Ctrl-C
-#   run.sh --verify   compares every line for a day of three meters, also after bridge and sums were killed
+# Streams smart meter readings through Mosquitto and Kafka, and computes the kWh for each 15-minute interval.
+#   run.sh            Print each reading as it passes through, until Ctrl-C
+#   run.sh --verify   Check a day of readings from three meters, including after killing the bridge and quarters.js
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 
@@ -21,9 +21,9 @@ start_bridge() {
 }
 start_bridge
 start quarters node "$here/quarters.js"
-wait_for 'the bridge' 30 says bridge 'Connected'
-wait_for 'quarters.js' 60 says quarters 'runs'
-# The MQTT client of the adapter: each line is a message.
+wait_for 'the bridge' 30 log_contains bridge 'Connected'
+wait_for 'quarters.js' 60 log_contains quarters 'is running'
+# The adapter's MQTT client. It publishes each input line as one message.
 publish() { mosquitto_pub -h 127.0.0.1 -p "$MQTT_PORT" -i sma_AAEA40 -t sma -q 1 -l; }
 
 if [ -z "$verify" ]; then
@@ -39,7 +39,7 @@ midnight=1697587200
 start consumer node "$here/consumer.js"
 node "$here/meter.js" "$midnight" 0 | publish
 node "$here/verify.js" "$midnight" 0 | tee "$work/morning"
-# The afternoon, and everything between Mosquitto and the consumer is killed in the middle of it.
+# Publish the afternoon's readings, and kill the bridge and the stream processor while they process them.
 node "$here/meter.js" "$midnight" 1 | publish
 kill_now bridge quarters
 start_bridge

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# The taxi app of a well-known tutorial, its four Python programs as printed, on a Samsa broker:
-#   run.sh            rides every five seconds, as printed (45 s)
-#   run.sh --fast     rides every 0.2 seconds
-#   run.sh --verify   counts messages and records at the end, and fails if one is missing
+# Runs the four unmodified Python programs of a well-known Kafka tutorial's taxi application against a Samsa broker.
+#   run.sh            Send a ride every five seconds, as in the tutorial (45 s)
+#   run.sh --fast     Send a ride every 0.2 seconds
+#   run.sh --verify   Count the output lines and records at the end, and fail if any are missing
 here=$(cd "$(dirname "$0")" && pwd)
 switches=(fast)
 . "$here/../lib/demo.sh"
@@ -17,12 +17,12 @@ stop_if_missing "python3.11 -m venv '$venv' && '$venv/bin/pip' install kafka-pyt
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 start_broker --log-level debug
-# The programs name localhost:9092, so they run from a copy with the port of this broker.
+# The programs hard-code localhost:9092, so run copies that use this broker's port.
 mkdir "$work/seed" && cd "$work/seed"
 for program in "$here"/seed/*.py; do sed "s/localhost:9092/localhost:$KAFKA_PORT/" "$program" >"${program##*/}"; done
 
-# The consumers read from the end: each has its place once it asked for the end of its topic.
-consumers_placed() { [ "$(grep -c ListOffsets "$work/broker.log")" -ge 3 ]; }
+# The consumers start at the end of their topics. A consumer is ready once it has sent a ListOffsets request.
+consumers_ready() { [ "$(grep -c ListOffsets "$work/broker.log")" -ge 3 ]; }
 lines() { grep -c "$1" "$work/$2.log" || true; }
 all_done() {
   [ "$(lines 'Transaction Completed' transaction)" -ge 9 ] &&
@@ -34,11 +34,11 @@ for program in transaction email analysis; do
   "$python" -u "$program.py" > >(tee "$work/$program.log") 2>&1 &
   pids+=($!)
 done
-wait_for 'the consumers' 20 consumers_placed
+wait_for 'the consumers' 20 consumers_ready
 
 if [ -n "$fast" ]; then
-  # The program as printed, with a shorter nap; it does not flush, so it needs some.
-  "$python" -u -c 'import time; nap = time.sleep; time.sleep = lambda s: nap(0.2)
+  # Run the unmodified program with a shorter sleep. It never flushes its producer, so the sleep cannot be zero.
+  "$python" -u -c 'import time; real_sleep = time.sleep; time.sleep = lambda s: real_sleep(0.2)
 exec(open("rides.py").read())' | tee "$work/rides.log"
 else
   "$python" -u rides.py | tee "$work/rides.log"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Fetches what the suites need and runs them, or those that are named: ./play.sh pytest junit go jest
+# Installs the dependencies of the test suites and runs them. Usage: ./play.sh [pytest] [junit] [go] [jest] (default:
+# all)
 set -eu
 cd "$(dirname "$0")"
 here=$PWD
@@ -8,7 +9,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 play() { # SUITE
-  cp -R "$here/$1" "$work/$1" # what is fetched and built does not stay
+  cp -R "$here/$1" "$work/$1" # work on a copy, so that downloads and build output are discarded
   cd "$work/$1"
   local run=("$samsa" run --topic orders --topic invoices --)
   case $1 in
@@ -23,12 +24,12 @@ play() { # SUITE
     "${run[@]}" go test -count=1 ./...
     ;;
   jest)
-    # The package as npm would fetch it.
+    # Pack Samsa, so that the suite installs it as it would from a registry.
     npm pack --silent --ignore-scripts --pack-destination "$work" "$here/../.." >/dev/null
     npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.2.0
     npx jest
     ;;
-  *) echo "There is no suite $1: pytest, junit, go or jest." >&2; return 2 ;;
+  *) echo "Unknown suite '$1': expected pytest, junit, go or jest." >&2; return 2 ;;
   esac
 }
 

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# The walkthrough of many Kafka tutorials: three brokers from three copies of server.properties, a replicated topic,
-# messages, and what happens when its leader is killed.
-#   run.sh            shows each command and what it prints
-#   run.sh --verify   does the same on free ports, and checks messages, leader and replicas
+# Runs the multi-broker walkthrough of many Kafka tutorials. It starts three brokers from copies of server.properties,
+# sends messages to a replicated topic, and kills the leader.
+#   run.sh            Show each command and its output
+#   run.sh --verify   Do the same on free ports, and check the messages, the leader and the in-sync replicas
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib/demo.sh"
 stop_if_missing
 bin=$root/bin
 topic=my-replicated-topic
 
-show() { # COMMAND...: as a person types it, and its output
+show() { # COMMAND...: prints the command as a user would type it, then runs it
   printf '\n$ bin/%s\n' "$*"
   "$bin/$1" "${@:2}"
 }
@@ -32,7 +32,7 @@ brokers=localhost:${ports[0]},localhost:${ports[2]},localhost:${ports[4]}
 
 files=(server server-1 server-2)
 for i in 0 1 2; do
-  # What a person edits in each copy: its id, its ports, its directory, and the voters, which are the same in all.
+  # Edit each copy as a user would. The node ID, ports and data directory differ, and the voters are the same.
   sed -E '/^#?(node\.id|listeners|controller\.[a-z.]+|log\.dirs)=/d' "$root/config/server.properties" >"$work/${files[i]}.properties"
   cat >>"$work/${files[i]}.properties" <<PROPERTIES
 node.id=$((i + 1))
@@ -43,13 +43,13 @@ log.dirs=$work/data-$i
 PROPERTIES
 done
 for file in "${files[@]}"; do start_server "$file"; done
-for file in "${files[@]}"; do wait_for "$file" 60 says "$file" 'KafkaServer id=[0-9]*\] started'; done
+for file in "${files[@]}"; do wait_for "$file" 60 log_contains "$file" 'KafkaServer id=[0-9]*\] started'; done
 
 show kafka-topics.sh --create --bootstrap-server "$brokers" --replication-factor 3 --partitions 1 --topic $topic
 show kafka-topics.sh --list --bootstrap-server "$brokers" | tee "$work/listed"
 expect_equal 'topics' 1 "$(grep -cx $topic "$work/listed")"
 describe && cat "$work/described"
-expect_equal 'replicas in sync' 1,2,3 "$(described Isr)"
+expect_equal 'in-sync replicas' 1,2,3 "$(described Isr)"
 produce 'my test message 1' 'my test message 2'
 show kafka-console-consumer.sh --bootstrap-server "$brokers" --from-beginning --max-messages 2 --topic $topic
 
@@ -59,7 +59,7 @@ kill_now "${files[leader - 1]}"
 has_other_leader() { describe && [[ $(described Leader) == [123] && $(described Leader) != "$leader" ]]; }
 wait_for 'another leader' 60 has_other_leader
 cat "$work/described"
-expect_equal 'replicas in sync without the leader' "$(seq 3 | grep -v "$leader" | paste -sd , -)" "$(described Isr)"
+expect_equal 'in-sync replicas after killing the leader' "$(seq 3 | grep -v "$leader" | paste -sd , -)" "$(described Isr)"
 produce 'my test message 3'
 
 printf '\n'
@@ -72,5 +72,5 @@ expect_equal 'messages' '1,2,3' "$(sed -n 's/^my test message //p' "$work/read" 
 
 echo
 summary=$(total 4 "$work/expected") || { echo "$summary"; exit 1; }
-echo "Broker $leader was killed, another one took over, and no message is lost."
+echo "Broker $leader was killed, another broker took over, and no message was lost."
 [ -z "$verify" ] || echo "$summary"

@@ -1,8 +1,8 @@
-# OpenSearch for run.sh: one node on this machine, in a copy of its zip that goes with the run.
+# Runs a single local OpenSearch node for run.sh, from a temporary copy of the distribution.
 
-fetch_opensearch() { # fails where it cannot run, and $why says why
+fetch_opensearch() { # fails if OpenSearch cannot run on this machine, and stores the reason in $why
   has_java 11 || return
-  if has_java 24; then why='OpenSearch 2 needs a Java before 24'; return 1; fi
+  if has_java 24; then why='OpenSearch 2 needs Java 23 or older'; return 1; fi
   maven_zip opensearch 'OpenSearch 2.19.6' 56 org.opensearch.distribution.integ-test-zip:opensearch:2.19.6
 }
 

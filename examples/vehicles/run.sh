@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# 50 cars send their OBD data by MQTT; services on Kafka tell the drivers when something is wrong, and know who may see what:
-#   run.sh            a page with a login, until Ctrl-C
-#   run.sh --verify   compares the services' results with what the cars did, and tries what nobody may do
-# NO_OPENSEARCH=1 leaves out the search of the logs, which needs Java and a download.
+# Fifty cars send OBD data over MQTT. Services built on Kafka alert the drivers and control who can see which data.
+#   run.sh            Run the web page until Ctrl-C
+#   run.sh --verify   Check the services' results against the simulation, and test access control
+# Set NO_OPENSEARCH=1 to skip log search, which needs Java and a download.
 here=$(cd "$(dirname "$0")" && pwd -P)
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
@@ -17,7 +17,7 @@ needs influxdb influxdb@1 command -v influxd
 needs iso-codes iso-codes test -r "$ISO_CODES/iso_3166-2.json"
 stop_if_missing
 if [ -d "$root/src" ] && [ ! -d "$root/node_modules/jose" ]; then
-  printf '%s: the library jose is missing. This brings it:\n  %s\n' "$name" "npm --prefix '$root' ci" >&2
+  printf '%s: the jose library is missing. To install it, run:\n  %s\n' "$name" "npm --prefix '$root' ci" >&2
   exit 1
 fi
 
@@ -30,7 +30,7 @@ address LOGIN 8180
 address USERS 8181
 address DEVICES 8182
 address PLACES 8183
-# So short that every service has to renew its login during the checks.
+# Use a short token lifetime, so that every service has to re-authenticate during the checks.
 [ -z "$verify" ] || export CLIENT_TOKEN_SECONDS=30
 
 export SEARCH_URL=
@@ -40,10 +40,10 @@ if [ -z "${NO_OPENSEARCH:-}" ] && fetch_opensearch; then
   address OPENSEARCH 9200 127.0.0.1
   start_opensearch
 else
-  without 'the search of the logs'
+  skip_part 'log search'
 fi
 
-# Each service has a secret of its own, in the properties that Java's clients, samsa/streams and the commands all take.
+# Each service gets its own client secret, in a properties file that Java clients, samsa/streams and the CLI all accept.
 secret() { od -An -N"$1" -tx1 /dev/urandom | tr -d ' \n'; }
 export PASSWORD=${PASSWORD:-$(secret 5)}
 mkdir -m 700 "$CLIENTS_DIRECTORY"
@@ -61,12 +61,12 @@ PROPERTIES
 done
 as_admin() { CLIENT_PROPERTIES=$CLIENTS_DIRECTORY/admin.properties node "$@"; }
 start_as() { start "$1" env CLIENT_PROPERTIES="$CLIENTS_DIRECTORY/$1.properties" node "$here/services/$1.js"; }
-start_command() { # CLIENT COMMAND...: of bin/samsa
+start_command() { # CLIENT COMMAND...: starts a bin/samsa command with that client's credentials
   start "$1" node "$root/bin/samsa" "${@:2}" --bootstrap-server "$KAFKA" --command-config "$CLIENTS_DIRECTORY/$1.properties"
 }
 wait_until() { # TEXT PROGRAM...
   local program
-  for program in "${@:2}"; do wait_for "$program" 120 says "$program" "$1"; done
+  for program in "${@:2}"; do wait_for "$program" 120 log_contains "$program" "$1"; done
 }
 
 echo 'Starting the login server, the broker and the databases.'
@@ -77,7 +77,7 @@ start broker node "$root/bin/samsa" start "$here/broker.properties" --data-dir "
   --set "listeners=SASL_PLAINTEXT://$KAFKA" \
   --set "sasl.oauthbearer.expected.issuer=$LOGIN_URL" --set "sasl.oauthbearer.jwks.endpoint.url=$LOGIN_URL/jwks"
 wait_until 'KafkaServer id=[0-9]*\] started' broker
-wait_until 'can log in' login
+wait_until 'can authenticate' login
 as_admin "$here/setup.js"
 
 echo 'Starting the services.'
@@ -90,8 +90,8 @@ start_command bridge mqtt --connect "mqtt://127.0.0.1:$MQTT_PORT" --client-id br
 for service in users places devices notify shipper page; do start_as "$service"; done
 wait_until 'Server started' registry
 for service in intake rules history health sink; do start_as "$service"; done
-wait_until 'API runs' users places devices
-wait_until 'runs$' login notify shipper page intake rules history health sink
+wait_until 'API is running' users places devices
+wait_until 'is running$' login notify shipper page intake rules history health sink
 wait_until Connected bridge
 node "$here/world/people.js"
 
@@ -99,27 +99,27 @@ if [ -n "$SEARCH_URL" ]; then
   echo 'Waiting for OpenSearch.'
   wait_until '\] started$' opensearch
   for service in indexer search; do start_as "$service"; done
-  wait_until 'runs$' indexer
-  wait_until 'API runs' search
+  wait_until 'is running$' indexer
+  wait_until 'API is running' search
 fi
 
 if [ -z "$verify" ]; then
   [ -d "$root/src" ] && command=bin/samsa || command='npx samsa'
   cat <<TEXT
 
-Open $PAGE_URL and log in with the password $PASSWORD as
+Open $PAGE_URL and log in with the password $PASSWORD as one of these users:
   ada   admin      sam   support
   olga  owner      dan   driver in Olga's family
-Read along at the broker, with the secret of an admin:
+To watch the alerts in Kafka with admin credentials, run:
   $command consume alerts --follow -b $KAFKA \\
     --command-config $CLIENTS_DIRECTORY/admin.properties
-Ctrl-C ends everything.
+Press Ctrl-C to stop.
 TEXT
   start fleet node "$here/world/fleet.js"
   watch_programs fleet
 fi
 
-echo 'Checking.'
+echo 'Running the checks.'
 start phones mosquitto_sub -h 127.0.0.1 -p "$MQTT_PORT" -i phones -q 1 -t 'drivers/#' -F '%t %p'
 wait_until 'as phones' mosquitto
 as_admin "$here/verify/main.js"

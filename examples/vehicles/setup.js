@@ -1,9 +1,9 @@
-// All topics of the system, and who may read and write them. The broker names a client after the claim `role` of its
-// token, so the ACLs are those of roles. `admin` is a super user; owners and drivers have no right at all.
+// Creates all topics and ACLs. The broker uses the token's `role` claim as the principal, so the ACLs are defined per
+// role. `admin` is a super user. Owners and drivers have no permissions on the broker.
 import kafkajs from 'kafkajs'
 import { kafka } from './shared/kafka.js'
 
-/** What has happened. Records go after a week. */
+/** Event topics. Their records are deleted after a week. */
 const STREAMS = [
   'obd',
   'obd-checkups',
@@ -16,7 +16,7 @@ const STREAMS = [
   'notifications',
   'logs',
 ]
-/** How things are. Compaction keeps the latest record of each key. */
+/** State topics. Compaction keeps the latest record for each key. */
 const TABLES = ['users', 'passwords', 'places', 'devices', 'trips', 'alert-history', 'health', 'predictions']
 
 const SERVICES = {
@@ -36,7 +36,7 @@ const SERVICES = {
   indexer: { reads: ['logs'] },
   search: { reads: ['users'] },
 }
-// An ACL knows topics and no keys, so only a role that may see every car reads a topic.
+// An ACL applies to a whole topic and not to individual keys, so only roles that may see every car get read access.
 const PEOPLE = { support: { reads: ['alerts', 'advice', 'logs'] } }
 
 const { AclOperationTypes: MAY, AclResourceTypes: ON, AclPermissionTypes, ResourcePatternTypes } = kafkajs
@@ -58,7 +58,8 @@ function aclsOf(role, { reads = [], writes = [] }) {
     allow(MAY.ALL, ON.GROUP, role),
   ]
   if (role in PEOPLE) return acls
-  // A streams application names its changelogs and transactions after itself: rules-cars-changelog, rules-0_1.
+  // A streams application prefixes its changelog topics and transactional IDs with its name, as in rules-cars-changelog
+  // and rules-0_1.
   return [
     ...acls,
     allow(MAY.ALL, ON.TOPIC, `${role}-`, PREFIXED),
@@ -76,6 +77,6 @@ await admin.createTopics({
   ],
 })
 await admin.createAcls({
-  acl: Object.entries({ ...SERVICES, ...PEOPLE }).flatMap(([role, rights]) => aclsOf(role, rights)),
+  acl: Object.entries({ ...SERVICES, ...PEOPLE }).flatMap(([role, permissions]) => aclsOf(role, permissions)),
 })
 await admin.disconnect()

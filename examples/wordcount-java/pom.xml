@@ -1,5 +1,4 @@
-<!-- Kafka Streams with its own examples, and where they log to. The newest examples that resolve are those
-     of 4.3.1. -->
+<!-- Kafka Streams, its example programs and a logger. Version 4.3.1 of the examples is the newest that resolves. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>samsa.examples</groupId>

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Apache Kafka Streams' own WordCountDemo, unchanged, on a Samsa broker:
-#   run.sh            type lines, see counts, until Ctrl-D
-#   run.sh --verify   counts the words of Samsa's LICENSE and compares them
+# Runs the unmodified WordCountDemo of Apache Kafka Streams against a Samsa broker.
+#   run.sh            Count the words in the lines that you type, until Ctrl-D
+#   run.sh --verify   Count the words in Samsa's LICENSE file and check the counts
 here=$(cd "$(dirname "$0")" && pwd)
-# What is typed is for the last program alone.
+# Save standard input as descriptor 4, so that only the last command reads it.
 exec 4<&0 </dev/null
 . "$here/../lib/demo.sh"
 . "$here/../lib/maven.sh"
 
 stop_if_missing
-has_java 17 && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || leave_out 'The demo'
+has_java 17 && maven_jars jars 'Kafka Streams 4.4.0' 100 "$here/pom.xml" || skip_example 'this example'
 
 KAFKA_PORT=$(port KAFKA_PORT 9092)
 export KAFKA=localhost:$KAFKA_PORT
@@ -21,14 +21,14 @@ state.dir=$work/state
 commit.interval.ms=200
 CONF
 start java "${JAVA[@]}" -Xmx256m -cp "$jars/*" org.apache.kafka.streams.examples.wordcount.WordCountDemo "$work/streams.properties"
-wait_for 'the Java program' 60 says java 'to RUNNING'
+wait_for 'the Java program' 60 log_contains java 'to RUNNING'
 
 if [ -n "$verify" ]; then
   samsa produce streams-plaintext-input <"$root/LICENSE"
   node "$here/verify.js" "$root/LICENSE"
   exit
 fi
-# Both ends are the console tools, as in the tutorial.
+# Print the output with the console consumer, as the tutorial does.
 "$root/bin/kafka-console-consumer.sh" --bootstrap-server "$KAFKA" --topic streams-wordcount-output --from-beginning \
   --formatter-property print.key=true --value-deserializer org.apache.kafka.common.serialization.LongDeserializer &
 pids+=($!)

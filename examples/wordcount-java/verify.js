@@ -1,10 +1,10 @@
-// `verify.js FILE`: compares the counts of the Java program, which got the lines of that file, with counts made here.
+// `verify.js FILE` counts the words in FILE, and compares the counts with those that the Java program produced.
 import { readFileSync } from 'node:fs'
 import { Serdes } from 'samsa/streams'
 import { check, summary } from '../lib/checks.js'
 import { connectConsumer } from '../lib/kafka.js'
 
-/** As Java splits: without what is empty at the end, unless there was nothing to split. */
+/** Splits a line as Java's String.split does, which drops trailing empty strings unless the line has no separator. */
 function wordsOf(line) {
   const words = line.toLowerCase().split(/\W+/)
   if (words.length === 1) return words

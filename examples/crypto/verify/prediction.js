@@ -1,5 +1,5 @@
-// Scores the published predictions anew, against the prices that came after them. A model that had seen the future
-// would win also where prices move by chance alone, so it must not win there.
+// Recomputes the error of the published predictions from the prices that followed them. The model must not beat the
+// naive forecast on a random walk, because that would mean that it had seen future prices.
 import { check, summary } from '../../lib/checks.js'
 import { readTopic } from '../../lib/samsa.js'
 import { PAIRS, TOPICS } from '../market.js'
@@ -16,13 +16,13 @@ for (const pair of Object.keys(PAIRS)) {
   const [guesses, prices] = [of(predictions), of(means).map(({ price }) => price)]
   const errorOf = (guess) => mean(prices.slice(1, guesses.length).map((price, i) => Math.abs(guess(i) - price) / price))
   const [error, naiveError] = [errorOf((i) => guesses[i].predicted), errorOf((i) => prices[i])]
-  const [told, ratio, hasTrend] = [guesses.at(-1), error / naiveError, WITH_TREND.includes(pair)]
-  const figures = `${String(told.rounds).padStart(7)}${percent(error)}${percent(naiveError)}   ${ratio.toFixed(2)}`
-  console.log(`${pair} ${figures}  ${hasTrend ? 'has a trend' : 'moves by chance'}`)
+  const [reported, ratio, hasTrend] = [guesses.at(-1), error / naiveError, WITH_TREND.includes(pair)]
+  const columns = `${String(reported.rounds).padStart(7)}${percent(error)}${percent(naiveError)}   ${ratio.toFixed(2)}`
+  console.log(`${pair} ${columns}  ${hasTrend ? 'has a trend' : 'random walk'}`)
 
-  const deviations = () => [told.error / error - 1, told.naiveError / naiveError - 1]
-  await check(`${pair} tells its true errors`, deviations, (all) => told.rounds >= 1800 && all.every((each) => Math.abs(each) < 1e-9))
-  if (hasTrend) await check(`${pair} beats the naive guess`, () => ratio, (found) => found < 0.9)
-  else await check(`${pair} is as good as the naive guess`, () => ratio, (found) => Math.abs(found - 1) < 0.02)
+  const deviations = () => [reported.error / error - 1, reported.naiveError / naiveError - 1]
+  await check(`${pair} reports the correct errors`, deviations, (all) => reported.rounds >= 1800 && all.every((each) => Math.abs(each) < 1e-9))
+  if (hasTrend) await check(`${pair} beats the naive forecast`, () => ratio, (found) => found < 0.9)
+  else await check(`${pair} is as good as the naive forecast`, () => ratio, (found) => Math.abs(found - 1) < 0.02)
 }
 summary()

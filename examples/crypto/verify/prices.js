@@ -1,5 +1,5 @@
-// Stops the prices, lets the last round arrive, and compares the board with what the exchanges know. Then the rounds,
-// retention, and a backup that is restored beside the original.
+// Freezes the prices, waits for the last round, and compares the best prices with the exchanges' true prices. Then
+// checks that rounds are atomic, that retention works, and that a restored backup matches the database.
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -32,8 +32,11 @@ const board = async () => {
 }
 await check('the page gets each pair with its prediction', board, Object.keys(PAIRS).length)
 
-/** Rounds that have prices but no means, or means but no prices. The last one may be under way. */
-async function halfRounds() {
+/**
+ * Returns the rounds that have prices but no means, or means but no prices. Skips the last round, which may still be in
+ * progress.
+ */
+async function partialRounds() {
   const withMeans = new Set((await readTopic(TOPICS.means)).map(({ timestamp }) => timestamp))
   const priced = (await readTopic(TOPICS.prices)).filter(({ value }) => value !== null)
   const withPrices = new Set(priced.map(({ timestamp }) => timestamp))
@@ -41,35 +44,35 @@ async function halfRounds() {
   const rounds = [...withMeans, ...withPrices].filter((time) => first <= time && time < last)
   return rounds.length === 0 ? 'no rounds' : rounds.filter((time) => withMeans.has(time) !== withPrices.has(time))
 }
-await check('no round is there in part', halfRounds, [])
+await check('no round is partly written', partialRounds, [])
 
 const policies = async () => (await query('show retention policies')).map(({ duration, default: isDefault }) => [duration, isDefault])
 await check('points are kept for a week', policies, [['168h0m0s', true]])
 const old = Date.now() - 8 * 86_400_000
-const refusal = await write([`best,pair=old low=1 ${old}`]).then(() => 'taken', ({ message }) => message)
-await check('a point from before is refused', () => /beyond retention policy/.test(refusal), true)
+const outcome = await write([`best,pair=old low=1 ${old}`]).then(() => 'taken', ({ message }) => message)
+await check('an older point is rejected', () => /beyond retention policy/.test(outcome), true)
 
 execFileSync('node', [path.join(import.meta.dirname, '../backup.js'), '--once'])
 const day = path.join(process.env.BACKUPS, readdirSync(process.env.BACKUPS).toSorted().at(-1))
 const from = path.join(day, 'influxdb')
 const restore = ['restore', '-portable', '-host', process.env.INFLUX_BACKUP, '-db', DATABASE, '-newdb', 'restored', from]
 execFileSync('influxd', restore, { stdio: 'pipe' })
-// A restored database opens a moment later.
+// A restored database takes a moment to become available.
 const last = () => query('select last(price) from kept.price', 'restored').catch(() => [])
 await check('a backup can be restored', async () => (await last()).length, 1)
-// Points of the last seconds may have come after the backup.
+// Ignore the last five seconds, whose points may have been written after the backup.
 const time = (await last())[0]?.time ?? 0
 const series = async (database) => {
   const sql = `select count(price) from kept.price where time < ${time - 5000}ms group by exchange, pair`
   return (await query(sql, database)).map(({ exchange, pair, count }) => `${exchange} ${pair} ${count}`)
 }
 const original = await series(DATABASE)
-await check('there are prices of every exchange', () => original.length, EXCHANGES.length * Object.keys(PAIRS).length)
-await check('a restored backup has each as often as the database', () => series('restored'), original)
+await check('the database has prices from every exchange', () => original.length, EXCHANGES.length * Object.keys(PAIRS).length)
+await check('the restored backup has as many prices as the database', () => series('restored'), original)
 const exported = () => original.map((each) => {
   const [exchange, pair] = each.split(' ')
   const lines = readFileSync(path.join(day, pair.replace('/', '-'), `${exchange}.csv`), 'utf8').split('\n')
   return `${exchange} ${pair} ${lines.filter((line) => Date.parse(line.split(',')[0]) < time - 5000).length}`
 })
-await check('so has the file of each pair and exchange', exported, original)
+await check('each exported file has as many prices as the database', exported, original)
 summary()

@@ -1,6 +1,6 @@
-// 10,000 transfers between 50 users, in three parts. run.sh kills something between these two commands:
-//   wallets.js send PART     sends a part, and leaves the wallets in the middle of a transaction
-//   wallets.js audit PART    compares ledger and receipts with books that are kept here
+// Sends 10,000 transfers between 50 users, in three parts. run.sh kills a process between these two commands:
+//   wallets.js send PART     Send one part, and leave the wallet service in the middle of a transaction
+//   wallets.js audit PART    Compare the ledger and the receipts with independently computed results
 import { check, summary } from '../../lib/checks.js'
 import { connectProducer } from '../../lib/kafka.js'
 import { readTopic, samsa } from '../../lib/samsa.js'
@@ -17,32 +17,32 @@ const payments = Array.from({ length: 10_000 }, (_, i) => {
 })
 const PARTS = [[...deposits, ...payments.slice(0, 3000)], payments.slice(3000, 6500), payments.slice(6500)]
 
-/** Asks the broker's control port. */
+/** Sends a request to the broker's control port. */
 async function control(path, body) {
   const options = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-  const answer = await fetch(`http://127.0.0.1:${process.env.CONTROL_PORT}${path}`, options)
-  if (!answer.ok) throw new Error(await answer.text())
-  return answer.text()
+  const response = await fetch(`http://127.0.0.1:${process.env.CONTROL_PORT}${path}`, options)
+  if (!response.ok) throw new Error(await response.text())
+  return response.text()
 }
 
 async function send(part) {
-  // The broker lets the wallets' next commit hang, so their transaction has written everything and stays open.
+  // Make the wallet service's next commit hang, so that its transaction stays open after writing all its records.
   await control('/faults', { api: 'EndTxn', clientId: 'wallets', times: 1, then: 'hang' })
 
-  // The last transfers of the part before come again, as from senders who got no answer.
-  const again = (PARTS[part - 1] ?? []).slice(-100)
-  const messages = [...PARTS[part], ...again].map(({ coin, ...transfer }) => ({ key: coin, value: JSON.stringify(transfer) }))
+  // Resend the last transfers of the previous part, as a sender would after getting no response.
+  const retries = (PARTS[part - 1] ?? []).slice(-100)
+  const messages = [...PARTS[part], ...retries].map(({ coin, ...transfer }) => ({ key: coin, value: JSON.stringify(transfer) }))
   const producer = await connectProducer()
   while (messages.length > 0) await producer.send({ topic: TOPICS.transfers, messages: messages.splice(0, 200) })
   await producer.disconnect()
 
   const isOpen = ({ transactionalId, transactionState }) => transactionalId.startsWith('wallets-') && transactionState === 'Ongoing'
   await check('a commit hangs', () => control('/faults'), (rules) => !rules.includes('"fired":0'))
-  await check('the wallets are in a transaction', () => samsa('transactions'), (all) => all.some(isOpen))
+  await check('the wallet service has an open transaction', () => samsa('transactions'), (all) => all.some(isOpen))
 }
 
-/** What has to come of the transfers, one after the other. */
-function keepBooks(transfers) {
+/** Computes the expected balances and results by applying the transfers in order. */
+function computeExpected(transfers) {
   const balances = {}
   const results = transfers.map(({ id, coin, from, to, amount }) => {
     const [payer, payee] = [`${from} ${coin}`, `${to} ${coin}`]
@@ -55,27 +55,27 @@ function keepBooks(transfers) {
 }
 
 async function audit(part) {
-  await control('/groups/wallets/wait', { timeoutMs: 180_000 }) // until they have read all transfers
+  await control('/groups/wallets/wait', { timeoutMs: 180_000 }) // Wait until the service has consumed all transfers.
   const transfers = PARTS.slice(0, part + 1).flat()
-  const books = keepBooks(transfers)
-  const done = books.results.filter((result) => result.endsWith('done')).length
+  const expected = computeExpected(transfers)
+  const done = expected.results.filter((result) => result.endsWith('done')).length
   const results = async () => (await readTopic(TOPICS.receipts)).map(({ value }) => `${value.coin} ${value.id} ${value.result}`).toSorted()
-  await check('each transfer is decided once, as in the books', results, books.results)
-  const ledger = await check('a transfer that is done has two lines', () => readTopic(TOPICS.ledger), (lines) => lines.length === 2 * done)
+  await check('each transfer is processed once, with the expected result', results, expected.results)
+  const ledger = await check('each successful transfer has two ledger entries', () => readTopic(TOPICS.ledger), (lines) => lines.length === 2 * done)
 
-  // Event sourcing: the balances are nothing but the sum of the ledger.
-  const [replayed, told] = [{}, {}]
+  // Event sourcing: each balance must equal the sum of its ledger entries.
+  const [replayed, recorded] = [{}, {}]
   for (const { key, value } of ledger) {
     replayed[key] = (replayed[key] ?? 0) + value.change
-    told[key] = value.balance
+    recorded[key] = value.balance
   }
-  await check('the ledger adds up to the books', () => replayed, books.balances)
-  await check('the last line of each account has its balance', () => told, books.balances)
-  const sums = COINS.map((coin) => USERS.reduce((sum, user) => sum + told[`${user} ${coin}`], 0))
-  await check('the sum of each coin stays', () => sums, COINS.map(() => USERS.length * DEPOSIT))
+  await check('the ledger adds up to the expected balances', () => replayed, expected.balances)
+  await check('the last entry of each account has its balance', () => recorded, expected.balances)
+  const sums = COINS.map((coin) => USERS.reduce((sum, user) => sum + recorded[`${user} ${coin}`], 0))
+  await check('the total of each coin is unchanged', () => sums, COINS.map(() => USERS.length * DEPOSIT))
 
   const aborted = (await samsa('consume', TOPICS.ledger, '--from-beginning')).length - ledger.length
-  console.log(`  ${transfers.length - deposits.length} transfers, ${transfers.length - done} refused; ${aborted} aborted lines in the ledger`)
+  console.log(`  ${transfers.length - deposits.length} transfers, ${transfers.length - done} rejected; ${aborted} aborted records in the ledger`)
   console.log(`  ${COINS.map((coin, i) => `${coin} ${sums[i]}`).join('  ')}`)
 }
 

@@ -1,4 +1,4 @@
-// The Admin API manages a cluster and watches it. This makes the topics that are missing, and says what is in each.
+// The Admin API manages and inspects a cluster. This program creates any missing topics and describes each topic.
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,11 +10,11 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
 public class Admin {
-  // Without a number of replicas, the broker's default applies.
+  // The replication factor is left empty, so the broker's default applies.
   static final List<NewTopic> TOPICS = List.of(
       new NewTopic("orders", Optional.of(3), Optional.empty()),
       new NewTopic("phone-orders", Optional.of(1), Optional.empty()),
-      // A compacted topic keeps the last record of each key for ever: here the last count of each drink.
+      // A compacted topic retains the latest record for each key. Here, that is the latest count for each drink.
       new NewTopic("sold", Optional.of(1), Optional.empty()).configs(Map.of("cleanup.policy", "compact")));
 
   public static void main(String[] args) throws Exception {
@@ -37,7 +37,7 @@ public class Admin {
     for (var each : admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions()) {
       latest.put(new TopicPartition(topic, each.partition()), OffsetSpec.latest());
     }
-    // The end offset of a partition counts the records that were written to it. A group's offset counts those it has read.
+    // Here, a partition's end offset is the number of records written, and the committed offset is the number read.
     var ends = admin.listOffsets(latest).all().get();
     var committed = admin.listConsumerGroupOffsets("kitchen").partitionsToOffsetAndMetadata().get();
     long written = 0;

@@ -1,5 +1,6 @@
-// The Connect API joins Kafka to other systems with connectors that exist already. They run in a worker, which is told
-// over REST what to do. Here a source reads the lines of one file into a topic, and a sink writes a topic to another.
+// The Connect API integrates Kafka with other systems through ready-made connectors. Connectors run in a worker, which
+// you configure over REST. Here, a source connector reads the lines of a file into a topic, and a sink connector writes
+// a topic to another file.
 //   Connect.java PHONE-FILE BOARD-FILE
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -26,33 +27,33 @@ public class Connect {
   }
 
   static void run(String name, Map<String, String> config) throws Exception {
-    // PUT makes the connector, or changes the one of this name.
-    ask("PUT", "/connectors/" + name + "/config", JSON.writeValueAsString(config));
-    // The work is done by the connector's tasks, which start a moment later.
+    // PUT creates the connector, or updates it if it already exists.
+    callWorker("PUT", "/connectors/" + name + "/config", JSON.writeValueAsString(config));
+    // Wait for the connector's task, which does the actual work and starts a moment later.
     for (int tries = 0; tries < 300; tries++) {
-      JsonNode status = ask("GET", "/connectors/" + name + "/status", "");
+      JsonNode status = callWorker("GET", "/connectors/" + name + "/status", "");
       JsonNode task = status.path("tasks").path(0);
       String state = task.path("state").asText();
       if (state.equals("FAILED")) throw new IllegalStateException(task.path("trace").asText());
       if (state.equals("RUNNING")) {
-        System.out.printf("%s: a %s, its task is %s%n", name, status.path("type").asText(), state);
+        System.out.printf("%s: %s connector, task is %s%n", name, status.path("type").asText(), state);
         return;
       }
       Thread.sleep(200);
     }
-    throw new IllegalStateException("The task of " + name + " has not started within a minute.");
+    throw new IllegalStateException("The task of " + name + " did not start within a minute.");
   }
 
-  static JsonNode ask(String method, String path, String body) throws Exception {
+  static JsonNode callWorker(String method, String path, String body) throws Exception {
     var request = HttpRequest.newBuilder(URI.create(WORKER + path))
         .header("content-type", "application/json")
         .method(method, BodyPublishers.ofString(body));
-    var answer = HTTP.send(request.build(), BodyHandlers.ofString());
+    var response = HTTP.send(request.build(), BodyHandlers.ofString());
     // A new connector has no status yet.
-    if (answer.statusCode() == 404 && method.equals("GET")) return JSON.missingNode();
-    if (answer.statusCode() >= 300) {
-      throw new IllegalStateException("The worker answers " + answer.statusCode() + ": " + answer.body());
+    if (response.statusCode() == 404 && method.equals("GET")) return JSON.missingNode();
+    if (response.statusCode() >= 300) {
+      throw new IllegalStateException("The worker responded with " + response.statusCode() + ": " + response.body());
     }
-    return JSON.readTree(answer.body());
+    return JSON.readTree(response.body());
   }
 }

@@ -1,5 +1,5 @@
-// The Consumer API reads topics, until Ctrl-C. The consumers of a group share the partitions, and the broker keeps the
-// group's offsets: the next start goes on where this one has ended.
+// The Consumer API reads records from topics. The consumers in a group share the partitions. The broker stores the
+// group's committed offsets, so a restarted consumer resumes where it stopped. This program runs until Ctrl-C.
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +14,9 @@ public class Consumer {
     Map<String, Object> config = Map.of(
         "bootstrap.servers", System.getenv().getOrDefault("KAFKA", "localhost:9092"),
         "group.id", "kitchen",
-        // This applies only where the group has no offset yet.
+        // This setting applies only to partitions for which the group has no committed offset.
         "auto.offset.reset", "earliest");
-    // At Ctrl-C, Java waits for close(). Leaving the group hands the partitions to the other members at once.
+    // On Ctrl-C, wait for close(). It leaves the group, so the partitions are reassigned to other members immediately.
     var closed = new CompletableFuture<Void>();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> {
       stopping = true;

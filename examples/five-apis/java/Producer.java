@@ -1,4 +1,5 @@
-// The Producer API writes records to a topic. The key chooses the partition, so a customer's orders stay in order.
+// The Producer API writes records to a topic. The key determines the partition, so each customer's orders stay in
+// order.
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -20,7 +21,7 @@ public class Producer {
       for (String[] order : ORDERS) {
         String customer = order[0];
         String drink = order[1];
-        // The answer comes when all in-sync replicas have the record. Where speed matters, do not wait for each.
+        // get() returns when all in-sync replicas have the record. For higher throughput, do not wait for each record.
         var stored = producer.send(new ProducerRecord<>("orders", customer, drink)).get();
         System.out.printf("orders/%d offset %d: %s for %s%n", stored.partition(), stored.offset(), drink, customer);
       }

@@ -1,5 +1,5 @@
-// The Streams API turns topics into other topics, until Ctrl-C. This counts the orders of each drink. The counts are
-// kept in a topic as well, so they survive a restart.
+// The Streams API transforms input topics into output topics. This program counts the orders for each drink until
+// Ctrl-C. The counts are backed by a changelog topic, so they survive a restart.
 import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
@@ -17,7 +17,7 @@ public class Streams {
     var builder = new StreamsBuilder();
     builder
         .stream(List.of("orders", "phone-orders"), Consumed.with(text, text))
-        // The drink becomes the key. Records go through a topic here, which brings equal drinks together.
+        // Use the drink as the key. A repartition topic sends all orders for a drink to the same partition.
         .groupBy((customer, drink) -> drink, Grouped.with(text, text))
         .count(Materialized.as(Stores.inMemoryKeyValueStore("counts")))
         .toStream()
@@ -28,7 +28,8 @@ public class Streams {
     var config = new Properties();
     config.put("application.id", "counter");
     config.put("bootstrap.servers", System.getenv().getOrDefault("KAFKA", "localhost:9092"));
-    // Passes on each new count at once. With the cache, only the last one of each 30 seconds would come.
+    // Disable the cache to emit every new count immediately. The cache would emit only the latest count every 30
+    // seconds.
     config.put("statestore.cache.max.bytes", 0);
     var streams = new KafkaStreams(builder.build(), config);
     Runtime.getRuntime().addShutdownHook(new Thread(streams::close));

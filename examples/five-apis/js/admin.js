@@ -1,10 +1,10 @@
-// The Admin API manages a cluster and watches it. This makes the topics that are missing, and says what is in each.
+// The Admin API manages and inspects a cluster. This program creates any missing topics and describes each topic.
 import kafkajs from 'kafkajs'
 
 const TOPICS = [
   { topic: 'orders', numPartitions: 3 },
   { topic: 'phone-orders', numPartitions: 1 },
-  // A compacted topic keeps the last record of each key for ever: here the last count of each drink.
+  // A compacted topic retains the latest record for each key. Here, that is the latest count for each drink.
   { topic: 'sold', numPartitions: 1, configEntries: [{ name: 'cleanup.policy', value: 'compact' }] },
 ]
 
@@ -23,7 +23,7 @@ for (const { topic } of TOPICS) {
   const resource = { type: kafkajs.ConfigResourceTypes.TOPIC, name: topic, configNames: ['cleanup.policy'] }
   const { resources } = await admin.describeConfigs({ resources: [resource] })
   const policy = resources[0].configEntries[0].configValue
-  // The end offset of a partition counts the records that were written to it. A group's offset counts those it has read.
+  // Here, a partition's end offset is the number of records written, and the committed offset is the number read.
   const ends = await admin.fetchTopicOffsets(topic)
   const [committed] = await admin.fetchOffsets({ groupId: 'kitchen', topics: [topic] })
   const [written, read] = [sum(ends), sum(committed.partitions)]
@@ -32,6 +32,6 @@ for (const { topic } of TOPICS) {
 await admin.disconnect()
 
 function sum(partitions) {
-  // The offset is -1 where a group has committed nothing.
+  // The offset is -1 if the group has not committed an offset for the partition.
   return partitions.reduce((total, { offset }) => total + Math.max(0, Number(offset)), 0)
 }

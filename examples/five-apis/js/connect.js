@@ -1,5 +1,6 @@
-// The Connect API joins Kafka to other systems with connectors that exist already. They run in a worker, which is told
-// over REST what to do. Here a source reads the lines of one file into a topic, and a sink writes a topic to another.
+// The Connect API integrates Kafka with other systems through ready-made connectors. Connectors run in a worker, which
+// you configure over REST. Here, a source connector reads the lines of a file into a topic, and a sink connector writes
+// a topic to another file.
 //   connect.js PHONE-FILE BOARD-FILE
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,24 +13,24 @@ await run('phone', { 'connector.class': 'FileStreamSource', file: phone, topic: 
 await run('board', { 'connector.class': 'FileStreamSink', file: board, topics: 'sold' })
 
 async function run(name, config) {
-  // PUT makes the connector, or changes the one of this name.
+  // PUT creates the connector, or updates it if it already exists.
   const headers = { 'content-type': 'application/json' }
-  await ask(`/connectors/${name}/config`, { method: 'PUT', headers, body: JSON.stringify(config) })
-  // The work is done by the connector's tasks, which start a moment later.
+  await callWorker(`/connectors/${name}/config`, { method: 'PUT', headers, body: JSON.stringify(config) })
+  // Wait for the connector's task, which does the actual work and starts a moment later.
   for (let tries = 0; tries < 300; tries++) {
-    const status = await ask(`/connectors/${name}/status`)
+    const status = await callWorker(`/connectors/${name}/status`)
     const task = status?.tasks[0]
     if (task?.state === 'FAILED') throw new Error(task.trace)
-    if (task?.state === 'RUNNING') return console.log(`${name}: a ${status.type}, its task is ${task.state}`)
+    if (task?.state === 'RUNNING') return console.log(`${name}: ${status.type} connector, task is ${task.state}`)
     await sleep(200)
   }
-  throw new Error(`The task of ${name} has not started within a minute.`)
+  throw new Error(`The task of ${name} did not start within a minute.`)
 }
 
-async function ask(path, request = { method: 'GET' }) {
-  const answer = await fetch(worker + path, request)
+async function callWorker(path, request = { method: 'GET' }) {
+  const response = await fetch(worker + path, request)
   // A new connector has no status yet.
-  if (answer.status === 404 && request.method === 'GET') return undefined
-  if (!answer.ok) throw new Error(`The worker answers ${answer.status}: ${await answer.text()}`)
-  return answer.json()
+  if (response.status === 404 && request.method === 'GET') return undefined
+  if (!response.ok) throw new Error(`The worker responded with ${response.status}: ${await response.text()}`)
+  return response.json()
 }

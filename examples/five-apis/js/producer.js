@@ -1,4 +1,5 @@
-// The Producer API writes records to a topic. The key chooses the partition, so a customer's orders stay in order.
+// The Producer API writes records to a topic. The key determines the partition, so each customer's orders stay in
+// order.
 import kafkajs from 'kafkajs'
 
 const ORDERS = [
@@ -12,15 +13,15 @@ const ORDERS = [
 
 const brokers = [process.env.KAFKA ?? 'localhost:9092']
 const producer = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING }).producer({
-  // The same hash of the key as in Java, so both languages choose the same partition.
+  // This partitioner hashes keys as the Java client does, so both languages choose the same partition.
   createPartitioner: kafkajs.Partitioners.DefaultPartitioner,
-  // The broker recognises a record that is sent again after a lost answer. Java does this by default.
+  // Lets the broker discard duplicates when a send is retried after a lost response. This is the default in Java.
   idempotent: true,
 })
 await producer.connect()
 
 for (const [customer, drink] of ORDERS) {
-  // The answer comes when all in-sync replicas have the record. Where speed matters, send many in one call.
+  // send() resolves when all in-sync replicas have the record. For higher throughput, send many records per call.
   const [stored] = await producer.send({ topic: 'orders', messages: [{ key: customer, value: drink }] })
   console.log(`orders/${stored.partition} offset ${stored.baseOffset}: ${drink} for ${customer}`)
 }

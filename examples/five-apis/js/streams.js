@@ -1,12 +1,12 @@
-// The Streams API turns topics into other topics, until Ctrl-C. This counts the orders of each drink. The counts are
-// kept in a topic as well, so they survive a restart.
+// The Streams API transforms input topics into output topics. This program counts the orders for each drink until
+// Ctrl-C. The counts are backed by a changelog topic, so they survive a restart.
 import { KafkaStreams, Serdes, StreamsBuilder } from 'samsa/streams'
 
 const text = { key: Serdes.string, value: Serdes.string }
 const builder = new StreamsBuilder()
 builder
   .stream(['orders', 'phone-orders'], text)
-  // The drink becomes the key. Records go through a topic here, which brings equal drinks together.
+  // Use the drink as the key. A repartition topic sends all orders for a drink to the same partition.
   .groupBy((customer, drink) => drink, text)
   .count({ as: 'counts' })
   .toStream()

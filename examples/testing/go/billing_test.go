@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// start resets the broker and runs the program under test until the test is over.
+// start resets the broker and runs the service under test until the test finishes.
 func start(t *testing.T) {
 	t.Helper()
 	samsa(t, "POST", "/reset", nil)
@@ -26,28 +26,28 @@ func TestAPaidOrderGetsAnInvoice(t *testing.T) {
 	samsa(t, "POST", "/topics/orders/records", fields{"value": order{ID: 7, Total: 30, Paid: true}})
 	found := samsa(t, "POST", "/topics/invoices/wait", fields{"key": "7", "timeoutMs": 20_000})
 	if value := found[0]["value"]; value != `{"order":7,"total":30}` {
-		t.Errorf("the invoice is %v", value)
+		t.Errorf("unexpected invoice: %v", value)
 	}
 }
 
-func TestAnUnpaidOrderGetsNone(t *testing.T) {
+func TestAnUnpaidOrderGetsNoInvoice(t *testing.T) {
 	start(t)
 	samsa(t, "POST", "/topics/orders/records", fields{"value": order{ID: 8, Total: 30}})
 	samsa(t, "POST", "/groups/billing/wait", fields{"timeoutMs": 20_000})
 	if found := samsa(t, "GET", "/topics/invoices/records", nil); len(found) != 0 {
-		t.Errorf("there are invoices: %v", found)
+		t.Errorf("expected no invoices, got %v", found)
 	}
 }
 
-func TestALostAnswerMakesNoSecondInvoice(t *testing.T) {
+func TestALostResponseDoesNotDuplicateTheInvoice(t *testing.T) {
 	start(t)
 	samsa(t, "POST", "/faults", fields{"api": "Produce", "topic": "invoices", "times": 1, "then": "dropReply"})
 	samsa(t, "POST", "/topics/orders/records", fields{"value": order{ID: 9, Total: 30, Paid: true}})
 	samsa(t, "POST", "/groups/billing/wait", fields{"timeoutMs": 20_000})
 	if found := samsa(t, "GET", "/topics/invoices/records", nil); len(found) != 1 {
-		t.Errorf("expected is one invoice: %v", found)
+		t.Errorf("expected one invoice, got %v", found)
 	}
 	if sent := samsa(t, "GET", "/requests?api=Produce", nil); len(sent) != 2 {
-		t.Errorf("expected are two Produce requests: %v", sent)
+		t.Errorf("expected two Produce requests, got %v", sent)
 	}
 }

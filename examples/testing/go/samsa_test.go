@@ -13,7 +13,8 @@ import (
 // fields is a JSON object.
 type fields = map[string]any
 
-// samsa calls the broker of `samsa run -- go test` and returns the lines of its answer.
+// samsa calls the control API of the broker that `samsa run -- go test` started.
+// It returns one JSON object for each line of the response.
 func samsa(t *testing.T, method, path string, body any) []fields {
 	t.Helper()
 	var sent io.Reader
@@ -29,13 +30,13 @@ func samsa(t *testing.T, method, path string, body any) []fields {
 		t.Fatal(err)
 	}
 	request.Header.Set("Content-Type", "application/json")
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 	var lines []fields
-	for decoder := json.NewDecoder(answer.Body); ; {
+	for decoder := json.NewDecoder(response.Body); ; {
 		var line fields
 		if err := decoder.Decode(&line); errors.Is(err, io.EOF) {
 			break
@@ -44,7 +45,7 @@ func samsa(t *testing.T, method, path string, body any) []fields {
 		}
 		lines = append(lines, line)
 	}
-	if answer.StatusCode >= 400 {
+	if response.StatusCode >= 400 {
 		t.Fatal(lines[0]["error"])
 	}
 	return lines

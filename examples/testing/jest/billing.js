@@ -1,7 +1,7 @@
 // Writes an invoice for each paid order.
 const { Kafka, logLevel } = require('kafkajs')
 
-/** Resolves with a function that stops it. */
+/** Starts the billing service, and returns a function that stops it. */
 async function startBilling(servers) {
   const kafka = new Kafka({
     clientId: 'billing',

@@ -1,7 +1,7 @@
 const { useKafka } = require('samsa/testing/jest')
 const { startBilling } = require('./billing')
 
-// Before useKafka: Jest runs these hooks from top to bottom, and the broker is to stop last.
+// Register this hook before useKafka. Jest runs these hooks from top to bottom, and the broker must stop last.
 let stopBilling
 afterAll(() => stopBilling())
 
@@ -16,13 +16,13 @@ test('a paid order gets an invoice', async () => {
   expect(invoice.json()).toEqual({ order: 7, total: 30 })
 })
 
-test('an unpaid order gets none', async () => {
+test('an unpaid order gets no invoice', async () => {
   await kafka.produce('orders', { value: { id: 8, total: 30, paid: false } })
   await kafka.waitForNoLag('billing')
   expect(await kafka.records('invoices')).toEqual([])
 })
 
-test('a lost answer makes no second invoice', async () => {
+test('a lost response does not duplicate the invoice', async () => {
   const fault = kafka.faults.add({ api: 'Produce', topic: 'invoices', times: 1, then: 'dropReply' })
   await kafka.produce('orders', { value: { id: 9, total: 30, paid: true } })
   await kafka.waitForNoLag('billing')

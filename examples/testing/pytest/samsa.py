@@ -1,4 +1,4 @@
-"""The broker of `samsa run -- pytest`, as tests control it."""
+"""Lets tests control the broker that `samsa run -- pytest` started."""
 
 import json
 import os
@@ -21,9 +21,9 @@ class Kafka:
     def records(self, topic):
         return self._call("GET", f"/topics/{quote(topic)}/records")
 
-    def wait_for(self, topic, **wanted):
-        """The first record that has this key, value or json."""
-        return self._call("POST", f"/topics/{quote(topic)}/wait", wanted)[0]
+    def wait_for(self, topic, **criteria):
+        """Waits for the first record that matches the given key, value or json, and returns it."""
+        return self._call("POST", f"/topics/{quote(topic)}/wait", criteria)[0]
 
     def wait_for_no_lag(self, group):
         self._call("POST", f"/groups/{quote(group)}/wait", {"timeoutMs": 20_000})
@@ -41,7 +41,7 @@ class Kafka:
         data = None if body is None else json.dumps(body).encode()
         headers = {} if body is None else {"Content-Type": "application/json"}
         try:
-            with urlopen(Request(self.url + path, data, headers, method=method)) as answer:
-                return [json.loads(line) for line in answer]
+            with urlopen(Request(self.url + path, data, headers, method=method)) as response:
+                return [json.loads(line) for line in response]
         except HTTPError as error:
             raise AssertionError(json.load(error)["error"]) from None

@@ -9,7 +9,7 @@ from samsa import Kafka
 
 @pytest.fixture(scope="session")
 def broker():
-    """The program under test runs all the time, as it would anywhere else."""
+    """Runs the service under test for the whole session, as it would run in production."""
     kafka = Kafka()
     billing = Billing(kafka.bootstrap_servers)
     thread = Thread(target=billing.run)
@@ -31,13 +31,13 @@ def test_a_paid_order_gets_an_invoice(kafka):
     assert json.loads(invoice["value"]) == {"order": 7, "total": 30}
 
 
-def test_an_unpaid_order_gets_none(kafka):
+def test_an_unpaid_order_gets_no_invoice(kafka):
     kafka.produce("orders", {"id": 8, "total": 30, "paid": False})
     kafka.wait_for_no_lag("billing")
     assert kafka.records("invoices") == []
 
 
-def test_a_lost_answer_makes_no_second_invoice(kafka):
+def test_a_lost_response_does_not_duplicate_the_invoice(kafka):
     kafka.fail(api="Produce", topic="invoices", times=1, then="dropReply")
     kafka.produce("orders", {"id": 9, "total": 30, "paid": True})
     kafka.wait_for_no_lag("billing")

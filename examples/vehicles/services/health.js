@@ -1,34 +1,35 @@
-// What to service, from the daily checkups: advice once for each episode, and the state of each car with the days to its
-// next oil change. Once a week that prediction is noted, and it is written to `predictions` when the truth is known.
+// Derives maintenance advice from the daily checkups, once per problem. It also publishes each car's health, including
+// the predicted days until its next oil change. One prediction per week is saved, and is written to `predictions` when
+// the real outcome is known.
 import { keyValueStoreBuilder, StreamsBuilder } from 'samsa/streams'
 import { JSON_RECORDS, run } from '../shared/kafka.js'
 import { avroRecords, DAY_S } from '../shared/obd.js'
 import { daysToOilChange, learn, NO_USE, OIL_DUE_PERCENT } from './prediction.js'
 
-// Sensors tremble, so advice holds until the value is well above the one at which it was given.
+// Sensor values are noisy, so advice stays active until the value is well above the threshold that triggered it.
 const ADVICE = {
   'change oil': ({ oilLife }, isOpen) => oilLife <= (isOpen ? 50 : OIL_DUE_PERCENT),
   'check oil': ({ oilLevel }, isOpen) => oilLevel < (isOpen ? 50 : 25),
   'check tyres': ({ tyres }, isOpen) => Math.min(...tyres) < (isOpen ? 2.2 : 1.9),
   'top up coolant': ({ coolantLevel }, isOpen) => coolantLevel < (isOpen ? 75 : 50),
 }
-/** Of a car that hardly moves, the older ones are forgotten. */
-const MOST_NOTED = 100
+/** Limits the saved predictions for a car that is rarely driven. The oldest are dropped. */
+const MAX_PENDING_PREDICTIONS = 100
 
 const cars = keyValueStoreBuilder('cars', JSON_RECORDS)
 
-/** The car's next state, and what follows from this checkup. */
+/** Returns the car's next state, and the health, advice and completed predictions that result from this checkup. */
 function examine(car, now) {
   const due = Object.keys(ADVICE).filter((kind) => ADVICE[kind](now, car.due.includes(kind)))
   const fresh = due.filter((kind) => !car.due.includes(kind))
   const use = learn(car.use, car.last, now)
   const predicted = daysToOilChange(use, now)
 
-  const withTruth = (each) => ({ ...each, actual: Math.round((now.time - each.time) / DAY_S) })
-  const predictions = fresh.includes('change oil') ? car.noted.map(withTruth) : []
-  // After an oil change that came early the truth will never be known.
+  const withOutcome = (each) => ({ ...each, actual: Math.round((now.time - each.time) / DAY_S) })
+  const predictions = fresh.includes('change oil') ? car.noted.map(withOutcome) : []
+  // If the oil was changed early, the real outcome will never be known, so the saved predictions are discarded.
   const isOver = due.includes('change oil') || now.oilLife > car.last.oilLife
-  const noted = isOver ? [] : car.noted.slice(1 - MOST_NOTED)
+  const noted = isOver ? [] : car.noted.slice(1 - MAX_PENDING_PREDICTIONS)
   const isWeekLater = now.time >= (noted.at(-1)?.time ?? 0) + 7 * DAY_S
   if (!isOver && isWeekLater && predicted !== null) noted.push({ time: now.time, predicted })
 

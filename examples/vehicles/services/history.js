@@ -1,14 +1,15 @@
-// Trips and alerts of each car, as compacted topics for devices.js. A trip is a session: readings without a longer
-// silence between them. Each reading writes its trip again under the same key, and compaction keeps the last record.
+// Writes each car's trips and alerts to compacted topics for devices.js. A trip is a session window: a series of
+// readings without a long gap. Each reading rewrites its trip under the same key, and compaction keeps the latest
+// version.
 import { SessionWindows, StreamsBuilder } from 'samsa/streams'
 import { JSON_RECORDS, run } from '../shared/kafka.js'
 import { avroRecords, DAY_S } from '../shared/obd.js'
 
-const SILENCE_MS = 30_000
-/** A car without a network sends its readings later. intake.js admits them for a day. */
+const INACTIVITY_GAP_MS = 30_000
+/** A car that is offline sends its readings later. intake.js accepts readings that are up to a day old. */
 const GRACE_MS = (DAY_S + 60) * 1000
 
-const nothing = () => ({ fromKm: Infinity, toKm: 0, topSpeed: 0 })
+const emptyTrip = () => ({ fromKm: Infinity, toKm: 0, topSpeed: 0 })
 const merge = (_car, a, b) => ({
   fromKm: Math.min(a.fromKm, b.fromKm),
   toKm: Math.max(a.toKm, b.toKm),
@@ -25,10 +26,11 @@ const builder = new StreamsBuilder()
 builder
   .stream('readings', { ...(await avroRecords('readings')), timestamp: (_car, { time }) => time * 1000 })
   .groupByKey()
-  .windowedBy(SessionWindows.ofInactivityGapAndGrace(SILENCE_MS, GRACE_MS))
-  .aggregate(nothing, add, merge, { as: 'sessions', value: JSON_RECORDS.value })
+  .windowedBy(SessionWindows.ofInactivityGapAndGrace(INACTIVITY_GAP_MS, GRACE_MS))
+  .aggregate(emptyTrip, add, merge, { as: 'sessions', value: JSON_RECORDS.value })
   .toStream()
-  // A session that grows is deleted and made anew. Its start stays, because a car's readings come in order.
+  // When a session grows, the old session is deleted and a new one is emitted. Skip the deletions: a car's readings
+  // arrive in order, so the session's start time, and therefore the trip's key, stays the same.
   .filter((_session, trip) => trip !== null)
   .map(toTrip)
   .to('trips', JSON_RECORDS)

@@ -1,5 +1,5 @@
-// From the topic `logs` into OpenSearch, which is the job of Logstash. The id of a document is the place of its line
-// in the file, so a line that comes twice is there once.
+// Indexes the `logs` topic in OpenSearch, as Logstash would. A document's ID is the service name and the line's
+// position in the log file, so a redelivered line is indexed only once.
 import { consumeBatches } from '../shared/kafka.js'
 import { openSearch, wordsOf } from '../shared/opensearch.js'
 
@@ -12,7 +12,10 @@ const FIELDS = {
   words: { type: 'text' },
 }
 
-/** Our services print JSON. Of other programs the level is looked for in the text, and the time is the shipper's. */
+/**
+ * Parses a log line. The example's services log JSON. For other programs, the level is inferred from the text, and the
+ * time is when the shipper read the line.
+ */
 function parse({ time, text }) {
   if (text.startsWith('{"time":')) {
     try {
@@ -20,7 +23,7 @@ function parse({ time, text }) {
       if (Number.isSafeInteger(own.time))
         return { time: own.time, level: String(own.level), message: String(own.message) }
     } catch {
-      // A piece of a line that was too long stays text.
+      // A fragment of an overlong line is not valid JSON, so it is indexed as plain text.
     }
   }
   const level = /\b(ERROR|Error|lvl=error)\b/.test(text)
@@ -40,9 +43,9 @@ await consumeBatches(['logs'], async ({ messages }) => {
     const document = { service, position: line.position, ...parse(line) }
     return [{ index: { _id: `${service}/${line.position}` } }, { ...document, words: wordsOf(document.message) }]
   })
-  // A bulk request is answered with 200 even where OpenSearch has refused some of its documents.
+  // A bulk request returns 200 even if OpenSearch rejected some of the documents, so check each item.
   const { items } = await openSearch('POST', '/logs/_bulk', ...actions)
-  const refused = items.find(({ index }) => index.error !== undefined)
-  if (refused !== undefined) throw new Error(`OpenSearch refuses ${refused.index._id}: ${refused.index.error.reason}`)
+  const rejected = items.find(({ index }) => index.error !== undefined)
+  if (rejected !== undefined) throw new Error(`OpenSearch rejected ${rejected.index._id}: ${rejected.index.error.reason}`)
 })
-console.log('the indexer runs')
+console.log('the indexer is running')

@@ -1,16 +1,17 @@
-// Words for each alert and each advice. The bridge publishes the topic `notifications` to the drivers' phones.
+// Turns each alert and each piece of advice into a notification text. The MQTT bridge publishes the `notifications`
+// topic to the drivers' phones.
 import { StreamsBuilder } from 'samsa/streams'
 import { JSON_RECORDS, run } from '../shared/kafka.js'
 import { log } from '../shared/log.js'
 
 const TEXTS = {
-  speeding: ({ speed, speedLimit }) => `You drive ${speed} km/h where ${speedLimit} are allowed.`,
-  'harsh braking': () => 'That was a hard brake. Keep more distance.',
-  'sudden acceleration': () => 'Easy on the pedal.',
-  'left the area': () => 'You have left the area of your contract.',
+  speeding: ({ speed, speedLimit }) => `You are driving at ${speed} km/h. Your limit is ${speedLimit} km/h.`,
+  'harsh braking': () => 'You braked hard. Keep a greater distance.',
+  'sudden acceleration': () => 'You accelerated sharply. Go easy on the pedal.',
+  'left the area': () => 'You have left your permitted area.',
   'change oil': () => 'The oil is worn out. Have it changed.',
   'check oil': () => 'The oil is low. Top it up.',
-  'check tyres': () => 'A tyre has too little air.',
+  'check tyres': () => 'The pressure in one tyre is low.',
   'top up coolant': () => 'The coolant is low. Top it up while the engine is cold.',
 }
 

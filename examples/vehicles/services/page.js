@@ -1,7 +1,7 @@
-// Serves the files of web/, and passes /api/... on to the service that has it. It has no token and no rights of its
-// own: each service checks the token that the browser sends.
+// Serves the files in web/, and proxies each /api/ request to the responsible service. This server has no token or
+// permissions of its own. Each service validates the token that the browser sends.
 import { readdirSync, readFileSync } from 'node:fs'
-import { createServer, request as ask } from 'node:http'
+import { createServer, request as httpRequest } from 'node:http'
 import { pipeline } from 'node:stream'
 import { AREA, COLUMNS, ROWS, toDegrees } from '../shared/city.js'
 
@@ -20,23 +20,23 @@ const files = new Map(readdirSync(web).map((file) => [`/${file}`, readFileSync(n
 const streets = { start: toDegrees([0, 0]), end: toDegrees([COLUMNS - 1, ROWS - 1]), columns: COLUMNS, rows: ROWS }
 files.set('/settings.json', JSON.stringify({ issuer: LOGIN_URL, streets, area: AREA }))
 
-function passOn(request, response, service) {
-  const away = (error) => response.writeHead(503, { 'content-type': TYPES.json }).end(JSON.stringify({ error }))
-  if (!service) return away('this run has no OpenSearch, and run.sh has said why')
+function proxy(request, response, service) {
+  const unavailable = (error) => response.writeHead(503, { 'content-type': TYPES.json }).end(JSON.stringify({ error }))
+  if (!service) return unavailable('OpenSearch is not running (see the output of run.sh for the reason)')
   const options = { method: request.method, headers: request.headers, path: request.url.slice('/api'.length) }
-  const asked = ask(service, options, (answer) =>
-    pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {}),
+  const upstream = httpRequest(service, options, (reply) =>
+    pipeline(reply, response.writeHead(reply.statusCode, reply.headers), () => {}),
   )
-  asked.on('error', () => response.headersSent || away(`the service at ${service} does not answer`))
-  request.pipe(asked)
+  upstream.on('error', () => response.headersSent || unavailable(`the service at ${service} is not responding`))
+  request.pipe(upstream)
 }
 
 const server = createServer((request, response) => {
   const route = SERVICES.find(([paths]) => paths.test(request.url))
-  if (route !== undefined) return passOn(request, response, route[1])
+  if (route !== undefined) return proxy(request, response, route[1])
   const path = request.url.split('?')[0].replace(/^\/$/, '/index.html')
   if (!files.has(path)) return response.writeHead(404).end()
   const type = `${TYPES[path.split('.').at(-1)]}; charset=utf-8`
   response.writeHead(200, { 'content-type': type, 'content-security-policy': POLICY }).end(files.get(path))
 })
-server.listen(Number(new URL(PAGE_URL).port), 'localhost', () => console.log('the page runs'))
+server.listen(Number(new URL(PAGE_URL).port), 'localhost', () => console.log('the page is running'))

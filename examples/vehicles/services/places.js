@@ -1,7 +1,7 @@
-// Static data for the other services and the page: the countries and states of ISO 3166, from the package iso-codes.
-// They are kept in the compacted topic `places`, so loading them again, or a newer list, replaces them key by key.
+// Serves static data: the ISO 3166 countries and states from the iso-codes package. They are stored in the compacted
+// topic `places`, so loading the same list again, or a newer one, overwrites the entries key by key.
 import { readFileSync } from 'node:fs'
-import { Refusal } from '../../lib/http.js'
+import { HttpError } from '../../lib/http.js'
 import { serveApi } from '../shared/api.js'
 import { connectSender, openTables, valuesOf } from '../shared/kafka.js'
 
@@ -18,12 +18,15 @@ await send(
 )
 const [places] = await openTables('places')
 
-/** A table is sorted by its keys, and no code has a letter behind ~. */
+/**
+ * Returns the places whose key starts with `prefix`. Tables are sorted by key, and "~" sorts after every character in a
+ * code.
+ */
 const beginningWith = (prefix) => valuesOf(places.range(prefix, `${prefix}~`))
 
 function find(kind, code) {
   const place = places.get(`${kind}/${code}`)
-  if (place === null) throw new Refusal(404, `there is no ${kind} ${code}`)
+  if (place === null) throw new HttpError(404, `unknown ${kind} ${code}`)
   return place
 }
 

@@ -1,10 +1,10 @@
-// Searches the logs for support and admins: GET /logs?words=car-07+speeding&service=notify&level=info
+// The log search API for support users and admins. Example: GET /logs?words=car-07+speeding&service=notify&level=info
 import { serveApi } from '../shared/api.js'
 import { openTables } from '../shared/kafka.js'
 import { openSearch, wordsOf } from '../shared/opensearch.js'
 import { requireRole } from '../shared/roles.js'
 
-const MOST_LINES = 50
+const MAX_LINES = 50
 
 async function search({ caller, query }) {
   requireRole(caller, 'support')
@@ -13,13 +13,13 @@ async function search({ caller, query }) {
     ...['service', 'level']
       .filter((field) => query.get(field))
       .map((field) => ({ term: { [field]: query.get(field) } })),
-    // `match` has no syntax, so whatever people type is words.
+    // A `match` query has no query syntax, so user input is always treated as plain words.
     ...(words ? [{ match: { words: { query: words, operator: 'and' } } }] : []),
   ]
   const { hits, aggregations } = await openSearch('POST', '/logs/_search?ignore_unavailable', {
     query: { bool: { filter } },
     sort: [{ time: 'desc' }, { position: 'desc' }],
-    size: MOST_LINES,
+    size: MAX_LINES,
     _source: ['time', 'service', 'level', 'message'],
     track_total_hits: true,
     aggs: { services: { terms: { field: 'service', size: 100, order: { _key: 'asc' } } } },

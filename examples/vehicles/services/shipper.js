@@ -1,5 +1,5 @@
-// Follows the log files of all programs, those of broker and databases too, and sends each line to the topic `logs`.
-// While Kafka is away the lines wait in their files.
+// Tails the log files of all programs, including the broker and the databases, and sends each line to the `logs` topic.
+// While Kafka is unavailable, the lines stay in the files and are sent later.
 import { createReadStream, readdirSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,17 +7,17 @@ import { connectSender } from '../shared/kafka.js'
 import { log } from '../shared/log.js'
 
 const directory = process.env.LOG_DIRECTORY
-/** Of one file at a time; with their JSON around them the lines still fit into one batch. */
-const MOST_BYTES = 32 * 1024
+/** The maximum to read from a file at once. It is small enough that the JSON-encoded lines fit into one batch. */
+const MAX_BYTES = 32 * 1024
 
 const send = await connectSender()
 const positions = new Map()
 
 async function ship(service) {
   const start = positions.get(service) ?? 0
-  const bytes = await buffer(createReadStream(`${directory}/${service}.log`, { start, end: start + MOST_BYTES - 1 }))
-  // A line that is being written waits for its end. One that is too long is cut into pieces.
-  const length = bytes.lastIndexOf('\n') + 1 || (bytes.length === MOST_BYTES ? MOST_BYTES : 0)
+  const bytes = await buffer(createReadStream(`${directory}/${service}.log`, { start, end: start + MAX_BYTES - 1 }))
+  // Leave an incomplete last line for the next read. Split a line that is longer than MAX_BYTES.
+  const length = bytes.lastIndexOf('\n') + 1 || (bytes.length === MAX_BYTES ? MAX_BYTES : 0)
   const records = []
   for (let at = 0; at < length;) {
     const end = bytes.indexOf('\n', at) + 1 || length
@@ -29,10 +29,10 @@ async function ship(service) {
   positions.set(service, start + length)
 }
 
-console.log('the shipper runs')
+console.log('the shipper is running')
 for (;;) {
   for (const file of readdirSync(directory).filter((each) => each.endsWith('.log'))) {
-    await ship(file.slice(0, -'.log'.length)).catch((error) => log.warn(`${file} waits: ${error.message}`))
+    await ship(file.slice(0, -'.log'.length)).catch((error) => log.warn(`could not ship ${file}, will retry: ${error.message}`))
   }
   await sleep(1000)
 }

@@ -1,5 +1,5 @@
-// Writes where the cars are, and the alerts, to InfluxDB. A point replaces that of the same car and second, so a batch
-// that comes twice changes nothing.
+// Writes the cars' readings and alerts to InfluxDB. A point overwrites any point with the same tags and timestamp, so
+// writing a redelivered batch is idempotent.
 import { name, write } from '../../lib/influx.js'
 import { consumeBatches } from '../shared/kafka.js'
 import { avroRecords } from '../shared/obd.js'
@@ -8,7 +8,7 @@ const { value: avro } = await avroRecords('readings')
 
 const toLine = {
   async readings(car, bytes) {
-    await avro.prepare(bytes) // fetches a schema that is new to this service
+    await avro.prepare(bytes) // Fetches the record's schema if it is not cached yet.
     const { time, ...fields } = avro.deserialize(bytes)
     const all = Object.entries(fields).map(([field, number]) => `${field}=${number}`)
     return `reading,car=${name(car)} ${all.join()} ${time * 1000}`
@@ -22,4 +22,4 @@ const toLine = {
 await consumeBatches(Object.keys(toLine), async ({ topic, messages }) => {
   await write(await Promise.all(messages.map(({ key, value }) => toLine[topic](String(key), value))))
 })
-console.log('the sink runs')
+console.log('the sink is running')

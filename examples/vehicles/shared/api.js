@@ -1,35 +1,37 @@
-// The REST side of a service: each request needs a token of login.js, which is checked with that server's public key.
+// The REST framework of the services. Every request needs a token from login.js, which is verified with that server's
+// public key.
 import { createRemoteJWKSet, errors, jwtVerify } from 'jose'
-import { readBody, Refusal, serveJson } from '../../lib/http.js'
+import { readBody, HttpError, serveJson } from '../../lib/http.js'
 import { log } from './log.js'
 
 const issuer = process.env.LOGIN_URL
 const keys = createRemoteJWKSet(new URL(`${issuer}/jwks`))
 
 /**
- * `routes` is such as { 'GET /devices/:id': ({ caller, id, query, body }) => value }. With the table `users` the
- * caller has to be a person, who is refused from the moment of being locked. Without it any valid token will do.
+ * Serves `routes`, an object such as { 'GET /devices/:id': ({ caller, id, query, body }) => value }.
+ * If the `users` table is given, the caller must be an active user, so locking a user takes effect immediately.
+ * Otherwise, any valid token is accepted.
  */
 export function serveApi(address, routes, users) {
   let lastChange = Promise.resolve()
-  // A change looks at a table and then writes to it. The next change waits, so that it sees this one.
-  const inTurn = (change) => (lastChange = lastChange.then(change, change))
+  // Run changes one at a time. Each reads a table and then writes to it, so it must see the previous change.
+  const serialize = (change) => (lastChange = lastChange.then(change, change))
 
   serveJson('the API', new URL(address).port, async (request) => {
     const { pathname, searchParams: query } = new URL(request.url, address)
     const [, kind, id, ...rest] = pathname.split('/')
     const route = routes[`${request.method} /${[kind, ...(id === undefined ? [] : [':id']), ...rest].join('/')}`]
-    let caller = { name: 'somebody' }
+    let caller = { name: 'anonymous' }
     try {
       caller = await callerOf(request, users)
-      if (route === undefined) throw new Refusal(404, `there are ${Object.keys(routes).join(', ')}`)
+      if (route === undefined) throw new HttpError(404, `unknown route; expected one of ${Object.keys(routes).join(', ')}`)
       if (request.method === 'GET') return [200, await route({ caller, id, query })]
       const body = await readBody(request)
-      const value = await inTurn(() => route({ caller, id, body }))
+      const value = await serialize(() => route({ caller, id, body }))
       return [request.method === 'POST' ? 201 : 200, value]
     } catch (error) {
-      const tell = error instanceof Refusal ? log.warn : log.error
-      tell(`refused ${request.method} ${pathname} of ${caller.name}: ${error.message}`)
+      const report = error instanceof HttpError ? log.warn : log.error
+      report(`rejected ${request.method} ${pathname} from ${caller.name}: ${error.message}`)
       throw error
     }
   })
@@ -38,19 +40,19 @@ export function serveApi(address, routes, users) {
 async function callerOf(request, users) {
   const token = /^Bearer (.+)$/i.exec(request.headers.authorization)?.[1] ?? ''
   const { payload } = await jwtVerify(token, keys, { issuer, audience: 'vehicles' }).catch((error) => {
-    // Keys that cannot be fetched are no fault of the token.
+    // A failure to fetch the keys is a server error, and does not mean that the token is invalid.
     if (!(error instanceof errors.JOSEError) || error instanceof errors.JWKSTimeout) throw error
-    throw new Refusal(401, `no valid token: ${error.message}`, { 'www-authenticate': 'Bearer' })
+    throw new HttpError(401, `invalid token: ${error.message}`, { 'www-authenticate': 'Bearer' })
   })
   if (users === undefined) return { name: payload.sub }
   const user = users.get(payload.sub)
-  if (!user?.isActive) throw new Refusal(403, `${payload.sub} is no active user`)
+  if (!user?.isActive) throw new HttpError(403, `${payload.sub} is not an active user`)
   return user
 }
 
-/** Throws a Refusal with the sentence unless the caller's input is right. */
-export function demand(isRight, sentence) {
-  if (!isRight) throw new Refusal(400, sentence)
+/** Responds with 400 and the message unless the condition is true. */
+export function validate(condition, message) {
+  if (!condition) throw new HttpError(400, message)
 }
 
 export const isName = (value) => typeof value === 'string' && /^[a-z][a-z0-9-]{1,29}$/.test(value)

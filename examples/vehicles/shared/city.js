@@ -1,4 +1,4 @@
-// A made-up city of square blocks, and the area that the cars may not leave. Places are counted in blocks.
+// A fictional city of square blocks, and the area that the cars must stay in. Grid coordinates are measured in blocks.
 export const COLUMNS = 12
 export const ROWS = 8
 export const BLOCK_M = 200
@@ -9,10 +9,13 @@ export const toDegrees = ([x, y]) => ({
   lon: Number((NORTH_WEST.lon + x * 0.0027).toFixed(6)),
 })
 
-// Half-way between two crossings, so that a car is never on the border while it waits at one.
+// The border runs halfway between intersections, so that a car waiting at an intersection is never exactly on it.
 export const AREA = [[0.5, 0.5], [7.5, 0.5], [7.5, 2.5], [10.5, 2.5], [10.5, 6.5], [0.5, 6.5]].map(toDegrees)
 
-/** Whether a place is inside of an area: a line from it to the east crosses the border an odd number of times. */
+/**
+ * Returns whether a point is inside a polygon, by testing if a ray to the east crosses the border an odd number of
+ * times.
+ */
 export function contains(area, { lat, lon }) {
   const crossings = area.filter((from, i) => {
     const to = area[(i + 1) % area.length]

@@ -1,5 +1,5 @@
-// How a service gets to Kafka. It has an id and a secret of its own, in the properties that a Java client would take,
-// and gets its tokens for them from login.js.
+// Connects a service to Kafka. Each service has its own client ID and secret in a Java-style properties file, and
+// exchanges them for tokens at login.js.
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -20,25 +20,28 @@ export const readProperties = (file) =>
 
 const security = readProperties(process.env.CLIENT_PROPERTIES)
 
-/** A token of this service, for kafkajs and for calls of other services. samsa/streams fetches its own. */
+/** Fetches an access token for kafkajs or for calling another service. samsa/streams fetches its own tokens. */
 export async function clientToken(client = security) {
-  const answer = await fetch(client['sasl.oauthbearer.token.endpoint.url'], {
+  const response = await fetch(client['sasl.oauthbearer.token.endpoint.url'], {
     method: 'POST',
     headers: { authorization: `Basic ${btoa(`${client[CLIENT_ID]}:${client[CLIENT_SECRET]}`)}` },
     body: new URLSearchParams({ grant_type: 'client_credentials' }),
   })
-  if (!answer.ok) throw new Error(`the login server answers ${answer.status}`)
-  return (await answer.json()).access_token
+  if (!response.ok) throw new Error(`the login server responded with ${response.status}`)
+  return (await response.json()).access_token
 }
 
 export function kafkaWith(getToken) {
   const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: await getToken() }) }
-  const patience = { connectionTimeout: 10_000, authenticationTimeout: 10_000 }
-  return new kafkajs.Kafka({ brokers: [process.env.KAFKA], sasl, ...patience, logLevel: kafkajs.logLevel.NOTHING })
+  const timeouts = { connectionTimeout: 10_000, authenticationTimeout: 10_000 }
+  return new kafkajs.Kafka({ brokers: [process.env.KAFKA], sasl, ...timeouts, logLevel: kafkajs.logLevel.NOTHING })
 }
 export const kafka = kafkaWith(clientToken)
 
-/** Resolves with a function that sends [key, value] pairs as JSON. Keys choose their partitions as in samsa/streams. */
+/**
+ * Returns a function that sends [key, value] pairs with JSON values. It partitions by key in the same way as
+ * samsa/streams.
+ */
 export async function connectSender() {
   const producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
   await producer.connect()
@@ -46,23 +49,23 @@ export async function connectSender() {
     producer.send({ topic, messages: pairs.map(([key, value]) => ({ key, value: JSON.stringify(value) })) })
 }
 
-/** Hands batches of committed records to `take`. A batch for which it fails comes again. */
-export async function consumeBatches(topics, take) {
+/** Passes batches of committed records to `handleBatch`. If the handler throws, the batch is delivered again. */
+export async function consumeBatches(topics, handleBatch) {
   const retry = { maxRetryTime: 1000, restartOnFailure: async () => true }
   const consumer = kafka.consumer({ groupId: security[CLIENT_ID], maxWaitTimeInMs: 500, retry })
   consumer.on(consumer.events.CRASH, ({ payload }) => log.error(payload.error.message))
   await consumer.connect()
   await consumer.subscribe({ topics, fromBeginning: true })
-  await consumer.run({ eachBatch: ({ batch }) => take(batch) })
+  await consumer.run({ eachBatch: ({ batch }) => handleBatch(batch) })
 }
 
 export const JSON_RECORDS = { key: Serdes.string, value: Serdes.json() }
 
-/** Runs a topology under the service's name, which its ACLs have too. */
+/** Runs a topology with the service's client ID as the application ID, which is the name that its ACLs allow. */
 export const run = (builder, options) =>
   runTopology(builder.build(), security[CLIENT_ID], { security, sessionTimeoutMs: 30_000, warn: log.warn, ...options })
 
-/** Compacted topics as tables that follow them. Each has `get(key)`, `range(from, to)` and `all()`. */
+/** Opens compacted topics as continuously updated tables. Each table has `get(key)`, `range(from, to)` and `all()`. */
 export async function openTables(...topics) {
   const builder = new StreamsBuilder()
   for (const topic of topics) builder.globalTable(topic, { ...JSON_RECORDS, as: topic })
@@ -72,12 +75,14 @@ export async function openTables(...topics) {
 
 export const valuesOf = (entries) => Array.from(entries, ([, value]) => value)
 
-/** A service changes a table by writing to its topic. It answers when the record has come back, so that its next
- * answer has the change. */
-export async function untilIn(table, key, value) {
+/**
+ * Waits until the table has this value for the key. A service updates a table by writing to its topic, and waits for
+ * the record before it responds, so that later requests see the change.
+ */
+export async function waitForValue(table, key, value) {
   const deadline = Date.now() + 10_000
   while (!isDeepStrictEqual(table.get(key), value)) {
-    if (Date.now() > deadline) throw new Error('the change is in Kafka, but has not come back yet')
+    if (Date.now() > deadline) throw new Error('the change was written to Kafka, but is not visible in the table yet')
     await sleep(10)
   }
 }

@@ -1,5 +1,5 @@
-// The contract between the cars and the services. Cars send JSON: while they drive, what their OBD-II connector
-// answers, in hexadecimal by the number of the question (PID), and once a day a checkup. The services read Avro.
+// The contract between the cars and the services. A moving car sends JSON with its OBD-II values in hexadecimal, keyed
+// by parameter ID (PID). Each car also sends a daily checkup. The services read both as Avro.
 import { readFileSync } from 'node:fs'
 import { schemaSerde, Serdes } from 'samsa/streams'
 
@@ -24,23 +24,26 @@ export function encodeReading({ time, lat, lon, speed, rpm, coolant, km }) {
 export function decodeReading({ time, lat, lon, obd }) {
   const number = (pid, bytes) => (obd?.[pid]?.length === bytes * 2 ? Number(`0x${obd[pid]}`) : NaN)
   const [speed, rpm, coolant, km] = [number('0D', 1), number('0C', 2) / 4, number('05', 1) - 40, number('A6', 4) / 10]
-  return whole({ time, lat, lon, speed, rpm, coolant, km })
+  return requireNumbers({ time, lat, lon, speed, rpm, coolant, km })
 }
 
 export function decodeCheckup({ time, oilLife, oilLevel, coolantLevel, tyres }) {
   if (!Array.isArray(tyres) || tyres.length !== 4 || !tyres.every(Number.isFinite))
-    throw new TypeError('tyres are four numbers')
-  return { ...whole({ time, oilLife, oilLevel, coolantLevel }), tyres }
+    throw new TypeError('"tyres" must be an array of four numbers')
+  return { ...requireNumbers({ time, oilLife, oilLevel, coolantLevel }), tyres }
 }
 
-function whole(message) {
+function requireNumbers(message) {
   const missing = Object.keys(message).find((field) => !Number.isFinite(message[field]))
-  if (missing !== undefined) throw new TypeError(`${missing} is no number`)
-  if (!Number.isInteger(message.time)) throw new TypeError('time is in whole seconds')
+  if (missing !== undefined) throw new TypeError(`"${missing}" must be a number`)
+  if (!Number.isInteger(message.time)) throw new TypeError('"time" must be an integer number of seconds')
   return message
 }
 
-/** The serdes of `readings` or `checkups`. The schema is registered, and each record begins with its id. */
+/**
+ * Returns the serdes for `readings` or `checkups`. It registers the schema, and each record value starts with the
+ * schema ID.
+ */
 export async function avroRecords(topic) {
   const schema = readFileSync(new URL(`${topic.slice(0, -1)}.avsc`, import.meta.url), 'utf8')
   return {

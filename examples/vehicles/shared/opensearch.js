@@ -1,11 +1,13 @@
-// OpenSearch over HTTP. Only indexer.js and search.js talk to it.
+// A minimal HTTP client for OpenSearch, used by indexer.js and search.js.
 export async function openSearch(method, path, ...objects) {
   const body = objects.map((each) => `${JSON.stringify(each)}\n`).join('')
   const options = { method, headers: { 'content-type': 'application/json' }, body }
-  const answer = await fetch(`${process.env.OPENSEARCH_URL}${path}`, options)
-  if (!answer.ok) throw new Error(`OpenSearch answers ${answer.status}: ${(await answer.text()).slice(0, 300)}`)
-  return answer.json()
+  const response = await fetch(`${process.env.OPENSEARCH_URL}${path}`, options)
+  if (!response.ok) throw new Error(`OpenSearch responded with ${response.status}: ${(await response.text()).slice(0, 300)}`)
+  return response.json()
 }
 
-/** OpenSearch would take User:support and intake.js for one word each. */
+/**
+ * Replaces punctuation with spaces. OpenSearch would otherwise index "User:support" or "intake.js" as a single word.
+ */
 export const wordsOf = (text) => text.replaceAll(/[^\p{L}\p{N}]+/gu, ' ').trim()

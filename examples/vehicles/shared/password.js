@@ -1,4 +1,4 @@
-// Passwords are kept as salted hashes, in a topic of their own that only login.js may read.
+// Passwords are stored as salted hashes in a separate topic. login.js is the only service that may read it.
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
 
@@ -9,8 +9,8 @@ export async function hashPassword(password) {
   return { salt, hash: (await hashOf(password, salt)).toString('hex') }
 }
 
-/** `kept` is null for an unknown name, whose check takes just as long. */
-export async function isPassword(password, kept) {
-  const found = await hashOf(password, kept?.salt ?? '')
-  return kept !== null && timingSafeEqual(found, Buffer.from(kept.hash, 'hex'))
+/** Checks a password. `stored` is null for an unknown user, and the check takes just as long in that case. */
+export async function isPassword(password, stored) {
+  const found = await hashOf(password, stored?.salt ?? '')
+  return stored !== null && timingSafeEqual(found, Buffer.from(stored.hash, 'hex'))
 }

@@ -1,4 +1,4 @@
-// Who may, does; who may not, does not: at the login server, at the services and at the broker.
+// Checks that the login server, the services and the broker allow authorized requests and reject all others.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import {
@@ -31,31 +31,31 @@ export async function checkLogin({ dan }) {
   await checkNow('the id token names the user', payload.sub, 'olga')
 
   const about = await fetch(`${LOGIN_URL}/userinfo`, { headers: { authorization: `Bearer ${dan}` } })
-  await checkNow('the login server tells whose a token is', await about.json(), {
+  await checkNow('/userinfo returns the user of a token', await about.json(), {
     sub: 'dan',
     name: 'Dan',
     role: 'driver',
   })
 
   const invalid = { error: 'invalid_grant' }
-  await checkNow('a code counts once', await redeem(login), invalid)
+  await checkNow('a code can be used only once', await redeem(login), invalid)
   await checkNow(
     'a code needs its verifier',
     await redeem({ ...(await authorize('olga', PASSWORD)), verifier: 'other' }),
     invalid,
   )
-  await checkNow('a wrong password', (await authorize('olga', 'wrong')).status, 403)
-  await checkNow('an unknown name', (await authorize('nobody', PASSWORD)).status, 403)
+  await checkNow('rejects a wrong password', (await authorize('olga', 'wrong')).status, 403)
+  await checkNow('rejects an unknown user name', (await authorize('nobody', PASSWORD)).status, 403)
   const elsewhere = { ...PAGE_CLIENT, redirect_uri: `${PAGE_CLIENT.redirect_uri}other` }
-  await checkNow('a login leads only to the page', (await authorize('olga', PASSWORD, elsewhere)).status, 400)
+  await checkNow('rejects an unknown redirect URI', (await authorize('olga', PASSWORD, elsewhere)).status, 400)
   const mixed = { ...clientOf('admin'), [CLIENT_SECRET]: clientOf('sink')[CLIENT_SECRET] }
   await checkNow(
-    'the secret of another service',
+    'rejects the secret of another service',
     await clientToken(mixed).catch(({ message }) => message),
-    'the login server answers 401',
+    'the login server responded with 401',
   )
 
-  // Dan makes himself an admin.
+  // Forge tokens in which dan claims to be an admin.
   const claims = { ...decodeJwt(dan), sub: 'ada', role: 'admin' }
   const { privateKey } = await generateKeyPair('RS256')
   const bad = {
@@ -65,16 +65,16 @@ export async function checkLogin({ dan }) {
       .setProtectedHeader(decodeProtectedHeader(dan))
       .sign(privateKey),
   }
-  for (const [what, token] of Object.entries(bad)) await checkRefused(what, token)
+  for (const [what, token] of Object.entries(bad)) await checkRejected(what, token)
   for (const path of ['/users', '/devices', '/countries'])
-    await checkNow(`${path} without a token`, await statusOf('', `GET ${path}`), 401)
+    await checkNow(`rejects ${path} without a token`, await statusOf('', `GET ${path}`), 401)
 }
 
-export const checkExpired = (token) => checkRefused('a token that has expired', token)
+export const checkExpired = (token) => checkRejected('a token that has expired', token)
 
-async function checkRefused(what, token) {
-  await checkNow(`${what}, at a service`, await statusOf(token, 'GET /countries'), 401)
-  await checkNow(`${what}, at the broker`, await readWith(token, 'alerts'), 'invalid_token')
+async function checkRejected(what, token) {
+  await checkNow(`a service rejects ${what}`, await statusOf(token, 'GET /countries'), 401)
+  await checkNow(`the broker rejects ${what}`, await readWith(token, 'alerts'), 'invalid_token')
 }
 
 export async function checkRoles(tokens) {
@@ -85,13 +85,13 @@ export async function checkRoles(tokens) {
   const cars = { ada: CARS, sam: CARS, olga: CARS.slice(0, 3), omar: CARS.slice(3), dan: ['car-02'] }
   for (const [who, own] of Object.entries(cars)) {
     await checkNow(
-      `the devices of ${who}`,
+      `${who} sees the correct devices`,
       (await get(tokens[who], '/devices')).map(({ id }) => id),
       own,
     )
   }
 
-  const REFUSED = [
+  const REJECTED = [
     ['dan', 'POST /users', person('dick', 'driver'), 403],
     ['olga', 'POST /users', person('otto', 'owner'), 403],
     ['sam', 'POST /users', person('alf', 'admin'), 403],
@@ -110,44 +110,44 @@ export async function checkRoles(tokens) {
     ['dan', 'GET /devices/car-01/trips', undefined, 404],
     ['omar', 'GET /devices/car-02/alerts', undefined, 404],
   ]
-  for (const [who, request, body, status] of REFUSED) {
+  for (const [who, request, body, status] of REJECTED) {
     await checkNow(
       `${who}: ${request} ${JSON.stringify(body) ?? ''}`,
       await statusOf(tokens[who], request, body),
       status,
     )
   }
-  await checkNow('a service is no user', await statusOf(await clientToken(clientOf('sink')), 'GET /devices'), 403)
+  await checkNow('rejects a service token on a user route', await statusOf(await clientToken(clientOf('sink')), 'GET /devices'), 403)
 
   const both = await Promise.all(
     ['olga', 'omar'].map((who) => statusOf(tokens[who], 'POST /users', person('twin', 'driver'))),
   )
   await checkNow(
-    'of two who want one name at once, one gets it',
+    'only one of two concurrent requests for the same name succeeds',
     both.toSorted((a, b) => a - b),
     [201, 409],
   )
 
   const dora = await logIn('dora')
   await checkNow('an owner locks a driver', await statusOf(tokens.olga, 'PATCH /users/dora', { isActive: false }), 200)
-  await check('her token is refused from then on', () => statusOf(dora, 'GET /devices'), 403)
-  await check('and she cannot log in', async () => (await authorize('dora', PASSWORD)).status, 403)
+  await check('the token of a locked user is rejected', () => statusOf(dora, 'GET /devices'), 403)
+  await check('a locked user cannot log in', async () => (await authorize('dora', PASSWORD)).status, 403)
 }
 
 export async function checkPlaces({ dan }) {
   const list = (part) => JSON.parse(readFileSync(`${ISO_CODES}/iso_${part}.json`, 'utf8'))[part]
   const codes = async (path) => sorted((await get(dan, path)).map(({ code }) => code))
-  await checkNow('all countries', await codes('/countries'), sorted(list('3166-1').map(({ alpha_2: code }) => code)))
+  await checkNow('lists all countries', await codes('/countries'), sorted(list('3166-1').map(({ alpha_2: code }) => code)))
   await checkNow(
-    "Austria's states",
+    "lists Austria's states",
     await codes('/countries/AT/states'),
     Array.from({ length: 9 }, (_, i) => `AT-${i + 1}`),
   )
-  await checkNow('a country that there is not', await statusOf(dan, 'GET /countries/A/states'), 404)
-  await checkNow('users.js has asked places.js', (await get(dan, '/me')).place, 'Niederösterreich, Austria')
+  await checkNow('returns 404 for an unknown country', await statusOf(dan, 'GET /countries/A/states'), 404)
+  await checkNow('users.js gets the place name from places.js', (await get(dan, '/me')).place, 'Niederösterreich, Austria')
 }
 
-/** Reads one record with `samsa consume`, which takes a token from a file. Resolves with 'read' or the refusal. */
+/** Reads one record with `samsa consume`, passing the token in a file. Returns 'read', 'empty' or the error. */
 async function readWith(token, topic) {
   const [tokenFile, propertiesFile] = [`${LOG_DIRECTORY}/token`, `${LOG_DIRECTORY}/token.properties`]
   const properties = {
@@ -168,7 +168,7 @@ async function readWith(token, topic) {
   )
 }
 
-/** With kafkajs. Resolves with 'written' or the refusal. */
+/** Writes one record with kafkajs. Returns 'written' or the error. */
 async function writeWith(token, topic) {
   const producer = kafkaWith(() => token).producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
   await producer.connect()
@@ -183,7 +183,7 @@ async function writeWith(token, topic) {
 
 export async function checkBroker(tokens) {
   const DENIED = 'TOPIC_AUTHORIZATION_FAILED'
-  const TRIES = [
+  const ATTEMPTS = [
     ['ada', writeWith, 'unreadable', 'written'],
     ['sam', readWith, 'alerts', 'read'],
     ['sam', writeWith, 'alerts', DENIED],
@@ -194,7 +194,7 @@ export async function checkBroker(tokens) {
     ['login', readWith, 'passwords', 'read'],
     ['users', readWith, 'passwords', DENIED],
   ]
-  for (const [who, act, topic, result] of TRIES) {
+  for (const [who, act, topic, result] of ATTEMPTS) {
     const token = tokens[who] ?? (await clientToken(clientOf(who)))
     await checkNow(`at the broker, ${who}: ${act.name} ${topic}`, await act(token, topic), result)
   }

@@ -1,4 +1,5 @@
-// The life of one device: unknown, registered, with a lower speed limit, switched off and on, and sending nonsense.
+// Tests the lifecycle of one device: unregistered, registered, given a lower speed limit, switched off the owner switches the device on again,
+// and sending malformed data.
 import { check } from '../../lib/checks.js'
 import { query } from '../../lib/influx.js'
 import { toDegrees } from '../shared/city.js'
@@ -23,41 +24,41 @@ export async function checkDevice({ sam, olga, omar, dan }) {
 
   await send(reading(0))
   reasons.push('not registered')
-  await check('an unknown device is refused', refused, reasons)
+  await check('an unknown device is rejected', refused, reasons)
 
   await checkNow(
-    'support registers it',
+    'support registers the device',
     (await call(sam, 'POST /devices', { id: CAR, model: 'Van', user: 'dan' })).status,
     201,
   )
   await send(reading(1))
-  await check('then its readings count', stored, [1])
+  await check('readings from a registered device are stored', stored, [1])
 
   await checkNow('the owner lowers the limit', await change({ speedLimit: 30 }), 200)
   await send(reading(2))
   const alerts = async () =>
     (await get(dan, `/devices/${CAR}/alerts`)).map(({ kind, time, speedLimit }) => [kind, time - start, speedLimit])
-  await check('45 km/h is speeding from then on, and was not before', alerts, [['speeding', 2, 30]])
+  await check('45 km/h counts as speeding only after the limit is lowered', alerts, [['speeding', 2, 30]])
   const onMap = async (token) =>
     Object.values(await get(token, '/map')).map((list) => list.some(({ car }) => car === CAR))
   await check("car and alert are on the owner's map", () => onMap(olga), [true, true])
-  await checkNow('and on no other', await onMap(omar), [false, false])
+  await checkNow('car and alert are not on the map of another owner', await onMap(omar), [false, false])
 
-  await checkNow('the owner switches it off', await change({ isActive: false }), 200)
+  await checkNow('the owner switches the device off', await change({ isActive: false }), 200)
   await send(reading(3))
   reasons.push('switched off')
-  await check('its readings are refused', refused, reasons)
+  await check('readings from an inactive device are rejected', refused, reasons)
 
-  await checkNow('and on again', await change({ isActive: true }), 200)
-  const torn = { ...reading(4), obd: { '0D': 'zz' } }
-  await send(reading(2), reading(DAY_S), reading(-30 * DAY_S), torn, 'no reading', reading(5))
-  reasons.push('not newer than the last', 'wrong clock', 'wrong clock')
-  await check('a reading that comes again is refused, and so are those of a wrong clock', refused, reasons)
+  await checkNow('the owner switches the device on again', await change({ isActive: true }), 200)
+  const malformed = { ...reading(4), obd: { '0D': 'zz' } }
+  await send(reading(2), reading(DAY_S), reading(-30 * DAY_S), malformed, 'no reading', reading(5))
+  reasons.push('duplicate or out of order', 'timestamp out of range', 'timestamp out of range')
+  await check('duplicate readings and out-of-range timestamps are rejected', refused, reasons)
   const unreadable = async () =>
     (await readRecords('unreadable')).filter(({ key }) => key === CAR).map(({ value }) => JSON.parse(value))
-  await check('nonsense is put aside as it came', unreadable, [torn, 'no reading'])
+  await check('malformed messages go to the dead-letter topic unchanged', unreadable, [malformed, 'no reading'])
   await check('only the good readings are stored', stored, [1, 2, 5])
-  await check('they are one trip', () => get(dan, `/devices/${CAR}/trips`), [
+  await check('the stored readings form one trip', () => get(dan, `/devices/${CAR}/trips`), [
     { time: start + 1, seconds: 4, km: 0, topSpeed: 45 },
   ])
 }

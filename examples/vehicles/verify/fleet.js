@@ -1,5 +1,5 @@
-// Five minutes of driving and 200 days of wear are sent at once. The services must find all that was planted, and
-// nothing else.
+// Sends five minutes of driving and 200 days of wear all at once. The services must detect every event that the
+// simulation injected, and nothing else.
 import { readFileSync } from 'node:fs'
 import { check } from '../../lib/checks.js'
 import { query } from '../../lib/influx.js'
@@ -12,7 +12,7 @@ import { checkNow, get, readRecords, sorted } from './tools.js'
 const describe = (car, { kind, time }) => `${kind}: ${car} at ${time}`
 const kindsOf = (events) => sorted([...new Set(events.map((event) => event.split(':')[0]))])
 
-/** Resolves with the alerts that were planted. */
+/** Checks the readings, alerts and trips. Returns the injected alerts. */
 export async function checkDriving({ sam }, start, seconds) {
   const cars = CARS.map((car) => ({ car, steps: journey(car, start, seconds) }))
   await Promise.all(
@@ -31,7 +31,7 @@ export async function checkDriving({ sam }, start, seconds) {
   const places = async () =>
     (await query('select last(lat) as lat, lon, speed from reading group by car')).map((row) => place(row.car, row))
   await check(
-    'every car is where it ended',
+    'every car has the correct final position',
     places,
     cars.map(({ car, steps }) => place(car, steps.at(-1).reading)),
   )
@@ -50,12 +50,12 @@ export async function checkDriving({ sam }, start, seconds) {
     ['vehicles.Reading', sent],
   )
 
-  const planted = sorted(
+  const injected = sorted(
     cars.flatMap(({ car, steps }) =>
       steps.flatMap(({ reading: { time }, alerts }) => alerts.map((kind) => describe(car, { kind, time }))),
     ),
   )
-  await checkNow('each kind of alert is planted', kindsOf(planted), [
+  await checkNow('each kind of alert is injected', kindsOf(injected), [
     'harsh braking',
     'left the area',
     'speeding',
@@ -67,15 +67,15 @@ export async function checkDriving({ sam }, start, seconds) {
         describe(car, { kind, time: time / 1000 }),
       ),
     )
-  await check(`InfluxDB has all ${planted.length} alerts, and no other`, stored, planted)
+  await check(`InfluxDB has all ${injected.length} alerts, and no other`, stored, injected)
   const history = (what) => Promise.all(CARS.map((car) => get(sam, `/devices/${car}/${what}`)))
   const alerts = async () => sorted((await history('alerts')).flat().map((alert) => describe(alert.car, alert)))
-  await check('each device has its alerts', alerts, planted)
+  await check('each device has its alerts', alerts, injected)
 
   const trips = cars.map(({ steps }) => tripsOf(steps))
   await checkNow('some cars have parked in between', trips.flat().length > CARS.length, true)
   await check('each device has its trips', () => history('trips'), trips)
-  return planted
+  return injected
 }
 
 function tripsOf(steps) {
@@ -92,7 +92,7 @@ function tripsOf(steps) {
   })
 }
 
-/** Resolves with the advice that was planted. */
+/** Checks the maintenance advice and the predictions. Returns the expected advice. */
 export async function checkHealth({ sam }, end) {
   await sendPast(end)
   const pasts = new Map(CARS.map((car) => [car, past(car, end)]))
@@ -103,12 +103,12 @@ export async function checkHealth({ sam }, end) {
     CARS.map((car) => [end, pasts.get(car).at(-1).checkup.oilLife]),
   )
 
-  const planted = sorted(
+  const injected = sorted(
     CARS.flatMap((car) =>
       pasts.get(car).flatMap(({ checkup: { time }, advice }) => advice.map((kind) => describe(car, { kind, time }))),
     ),
   )
-  await checkNow('each kind of advice is planted', kindsOf(planted), [
+  await checkNow('each kind of advice is injected', kindsOf(injected), [
     'change oil',
     'check oil',
     'check tyres',
@@ -116,9 +116,9 @@ export async function checkHealth({ sam }, end) {
   ])
   const given = async () =>
     sorted((await readRecords('advice')).map(({ key, value }) => describe(key, JSON.parse(value))))
-  await check(`all ${planted.length} pieces of advice, each on its day, and no other`, given, planted)
+  await check(`all ${injected.length} pieces of advice, each on its day, and no other`, given, injected)
 
-  // The errors again, with the true days taken from the generator.
+  // Recompute the errors, using the true oil change dates from the simulation.
   const predictions = (await readRecords('predictions')).map(({ key, value }) => {
     const { time, predicted } = JSON.parse(value)
     const due = pasts
@@ -136,14 +136,14 @@ export async function checkHealth({ sam }, end) {
     errorOfConstant: Math.min(...ofConstants),
   }
   const [count, error, ofConstant] = await check(
-    'the errors are told truly',
+    'the reported errors are correct',
     async () => rounded(await get(sam, '/accuracy')),
     rounded(truth),
   )
   await checkNow('the prediction beats every constant', truth, () => count > 500 && truth.error < truth.errorOfConstant)
   console.log(`Days to the next oil change, mean error of ${count} predictions: ${error}`)
-  console.log(`The same for the best constant, "${(await get(sam, '/accuracy')).constant} days": ${ofConstant}`)
-  return planted
+  console.log(`Mean error of the best constant estimate, "${(await get(sam, '/accuracy')).constant} days": ${ofConstant}`)
+  return injected
 }
 
 export async function checkNotifications(events) {
@@ -152,5 +152,5 @@ export async function checkNotifications(events) {
     const messages = lines.map((line) => /^drivers\/(\S+) (.*)/.exec(line))
     return sorted(messages.map(([, car, text]) => describe(car, JSON.parse(text))))
   }
-  await check('each driver is told once of each alert and each advice', onPhones, sorted(events))
+  await check('each alert and each piece of advice produces one notification', onPhones, sorted(events))
 }

@@ -1,4 +1,4 @@
-// Each line that a program has printed is in Kafka and, where it runs, in OpenSearch.
+// Checks that every log line of every program is in Kafka, and also in OpenSearch if it is running.
 import { readdirSync, readFileSync } from 'node:fs'
 import { check } from '../../lib/checks.js'
 import { CLIENT_SECRET, readProperties } from '../shared/kafka.js'
@@ -31,16 +31,16 @@ export async function checkLogs({ sam, olga }) {
   const secrets = readdirSync(CLIENTS_DIRECTORY).map(
     (file) => readProperties(`${CLIENTS_DIRECTORY}/${file}`)[CLIENT_SECRET],
   )
-  // Each token begins with the same letters.
-  const isTelling = (line) => [PASSWORD, 'eyJhbGci', ...secrets].some((secret) => line.includes(secret))
+  // Every token starts with "eyJhbGci", the Base64 encoding of the start of its header.
+  const hasSecret = (line) => [PASSWORD, 'eyJhbGci', ...secrets].some((secret) => line.includes(secret))
   await checkNow(
     'no log has a password, a secret or a token',
-    before.flatMap(([, lines]) => lines).filter(isTelling),
+    before.flatMap(([, lines]) => lines).filter(hasSecret),
     [],
   )
   if (!SEARCH_URL) return
 
-  // Programs go on printing, so a count lies between that of before and that of now.
+  // The programs keep logging, so each indexed count must be between the earlier and the current line count.
   const wrongCounts = async () => {
     const { services } = await get(sam, '/logs')
     const now = printed()
@@ -51,14 +51,14 @@ export async function checkLogs({ sam, olga }) {
   await check('OpenSearch has every line, once', wrongCounts, [])
   const search = async (fields) =>
     (await get(sam, `/logs?${new URLSearchParams(fields)}`)).lines.map(({ message }) => message)
-  await check('a search by words', () => search({ words: 'olga car-51 off' }), ['olga has set car-51 to off, 30 km/h'])
-  await check('by service and level', () => search({ service: 'devices', level: 'warn', words: 'dan PATCH' }), [
-    'refused PATCH /devices/car-02 of dan: this needs the role owner, and dan is driver',
+  await check('finds a line by its words', () => search({ words: 'olga car-51 off' }), ['olga set car-51 to off, 30 km/h'])
+  await check('filters by service and level', () => search({ service: 'devices', level: 'warn', words: 'dan PATCH' }), [
+    'rejected PATCH /devices/car-02 from dan: this request requires the role owner, but dan has the role driver',
   ])
   const denials = await search({ service: 'broker', words: 'support Denied WRITE' })
-  await checkNow("the broker's refusals are found", denials, (lines) =>
+  await checkNow("finds the broker's authorization denials", denials, (lines) =>
     lines.some((line) => line.includes('Topic:LITERAL:alerts')),
   )
-  await checkNow('signs are no syntax', await search({ words: 'nothing") OR (*:* \\' }), [])
-  await checkNow('an owner searches no logs', (await call(olga, 'GET /logs')).status, 403)
+  await checkNow('special characters are not treated as query syntax', await search({ words: 'nothing") OR (*:* \\' }), [])
+  await checkNow('an owner cannot search the logs', (await call(olga, 'GET /logs')).status, 403)
 }

@@ -1,4 +1,4 @@
-// `run.sh --verify`: what the services make of the cars' data, and that nobody gets further than they may.
+// The entry point of `run.sh --verify`. Checks the services' results for the cars' data, and their access control.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { summary } from '../../lib/checks.js'
 import { clientToken } from '../shared/kafka.js'
@@ -22,7 +22,7 @@ await checkRoles(tokens)
 await checkPlaces(tokens)
 await checkBroker(tokens)
 
-// From here on each service works with a later token than the one that it began with.
+// After this wait, every service's first token has expired, so the remaining checks also test token renewal.
 await expiry
 await checkExpired(expiring)
 await checkDevice(tokens)

@@ -1,9 +1,9 @@
-// What the checks of this demo share.
+// Helpers shared by this example's checks.
 import { check } from '../../lib/checks.js'
 import { samsa } from '../../lib/samsa.js'
 import { call } from '../world/people.js'
 
-/** For an answer that has to be right at the first try, as a refusal. */
+/** Checks a value once without retrying, for results that must be correct immediately, such as a rejected request. */
 export const checkNow = (what, found, expected) => check(what, () => found, expected, 0)
 
 export const get = async (token, path) => (await call(token, `GET ${path}`)).value

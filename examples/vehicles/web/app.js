@@ -1,13 +1,14 @@
-// The frame of the page. It hides what a role may not do, for comfort only: the services refuse it anyway.
+// The page layout and navigation. Hiding features that a role cannot use is only a convenience, because the services
+// enforce the permissions.
 import { carView, carsView } from './cars.js'
-import { make, tell } from './elements.js'
+import { make, showError } from './elements.js'
 import { logsView } from './logs.js'
 import { mapView } from './map.js'
 import { peopleView } from './people.js'
-import { api, logInAnew } from './session.js'
+import { api, redirectToLogin } from './session.js'
 
-addEventListener('unhandledrejection', ({ reason }) => tell(reason.message))
-document.getElementById('leave').addEventListener('click', logInAnew)
+addEventListener('unhandledrejection', ({ reason }) => showError(reason.message))
+document.getElementById('leave').addEventListener('click', redirectToLogin)
 
 const VIEWS = { Map: mapView, Cars: carsView, People: peopleView, Logs: logsView }
 
@@ -25,7 +26,7 @@ async function show() {
   )
   document.querySelector('nav').replaceChildren(...links)
 
-  tell('')
+  showError('')
   const parts = await (car ? carView(car) : VIEWS[current]({ me, isAtLeast, show }))
   if (location.hash === hash) document.querySelector('main').replaceChildren(...parts.filter(Boolean))
 }

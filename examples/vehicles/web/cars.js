@@ -1,5 +1,5 @@
-// The devices with the health of their cars, and the trips and alerts of one.
-import { clock, field, form, input, make, option, table, tell } from './elements.js'
+// The list of devices with each car's health, and the view of one car's trips and alerts.
+import { clock, field, form, input, make, option, table, showError } from './elements.js'
 import { api } from './session.js'
 
 export async function carsView({ isAtLeast, show }) {
@@ -11,10 +11,10 @@ export async function carsView({ isAtLeast, show }) {
     const disabled = !isAtLeast('owner')
     const change = (body) =>
       api('PATCH', `/devices/${id}`, body).then(
-        () => tell(''),
-        ({ message }) => show().then(() => tell(message)),
+        () => showError(''),
+        ({ message }) => show().then(() => showError(message)),
       )
-    const on = make('input', { type: 'checkbox', checked: isActive, disabled, ariaLabel: `${id} is on` })
+    const on = make('input', { type: 'checkbox', checked: isActive, disabled, ariaLabel: `${id} is active` })
     const limit = make('input', {
       type: 'number',
       value: speedLimit,
@@ -25,17 +25,17 @@ export async function carsView({ isAtLeast, show }) {
     on.addEventListener('change', () => change({ isActive: on.checked }))
     limit.addEventListener('change', () => change({ speedLimit: limit.valueAsNumber }))
     const days = health?.daysToOilChange
-    const care = [
+    const maintenance = [
       make('b', { className: 'bad' }, health?.due.join(', ')),
       days > 0 && make('small', {}, `oil change in ${days === 1 ? 'a day' : `${days} days`}`),
     ]
-    return [[make('a', { href: `#Cars/${id}` }, id), make('small', {}, `${model} · ${user}`)], on, limit, care]
+    return [[make('a', { href: `#Cars/${id}` }, id), make('small', {}, `${model} · ${user}`)], on, limit, maintenance]
   }
 
   const { count, error, constant, errorOfConstant } = accuracy
-  const honesty = () =>
-    `Earlier predictions of an oil change (${count}) were ${error.toFixed(1)} days off on average. ` +
-    `The best constant, "in ${constant} days", was ${errorOfConstant.toFixed(1)} days off.`
+  const accuracyText = () =>
+    `The ${count} past oil change predictions were off by ${error.toFixed(1)} days on average. ` +
+    `The best constant estimate (${constant} days) was off by ${errorOfConstant.toFixed(1)} days.`
   const register = form(
     'Register',
     (values) => api('POST', '/devices', values).then(show),
@@ -52,8 +52,8 @@ export async function carsView({ isAtLeast, show }) {
   )
   return [
     isAtLeast('support') && register,
-    count > 0 && make('p', {}, honesty()),
-    table(['Car', 'On', 'Limit, km/h', 'To service'], devices.map(row)),
+    count > 0 && make('p', {}, accuracyText()),
+    table(['Car', 'Active', 'Limit (km/h)', 'Maintenance'], devices.map(row)),
   ]
 }
 
@@ -67,12 +67,12 @@ export async function carView(id) {
     `${topSpeed} km/h`,
   ]
   const alertRow = ({ time, kind, speed }) => [clock(time * 1000), kind, `${speed} km/h`]
-  const newestFirst = (heads, rows) =>
-    rows.length === 0 ? make('p', {}, 'None yet.') : table(heads, rows.toReversed())
+  const newestFirst = (headers, rows) =>
+    rows.length === 0 ? make('p', {}, 'None yet.') : table(headers, rows.toReversed())
   return [
     make('h2', {}, `Trips of ${id}`),
     newestFirst(['Start', 'Duration', 'Distance', 'Top speed'], trips.map(tripRow)),
     make('h2', {}, 'Alerts'),
-    newestFirst(['Time', 'Kind', 'Speed'], alerts.map(alertRow)),
+    newestFirst(['Time', 'Type', 'Speed'], alerts.map(alertRow)),
   ]
 }

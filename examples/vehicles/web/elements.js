@@ -1,4 +1,4 @@
-// Elements are made from nodes and texts, never from HTML, so whatever users have typed stays text.
+// Elements are built from nodes and strings, never from HTML, so user input cannot inject markup.
 export function make(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties)
   element.append(...children.flat().filter(Boolean))
@@ -10,7 +10,7 @@ export const option = (value, text = value) => make('option', { value }, text)
 export const field = (label, control) => make('label', {}, label, control)
 export const input = (name, more) => make('input', { name, required: true, autocomplete: 'off', ...more })
 
-export function table(heads, rows) {
+export function table(headers, rows) {
   const row = (tag, cells) =>
     make(
       'tr',
@@ -20,20 +20,20 @@ export function table(heads, rows) {
   return make(
     'table',
     {},
-    row('th', heads),
+    row('th', headers),
     rows.map((cells) => row('td', cells)),
   )
 }
 
-/** `send` gets the values of the fields by their names. */
+/** Creates a form. On submit, `send` receives the field values, keyed by field name. */
 export function form(button, send, ...fields) {
   const element = make('form', {}, fields, make('button', {}, button))
   element.addEventListener('submit', (event) => {
     event.preventDefault()
-    tell('')
+    showError('')
     send(Object.fromEntries(new FormData(element)))
   })
   return element
 }
 
-export const tell = (trouble) => (document.getElementById('trouble').textContent = trouble)
+export const showError = (message) => (document.getElementById('error-banner').textContent = message)

@@ -1,4 +1,4 @@
-// The search in the logs of all programs.
+// The view that searches the logs of all programs.
 import { clock, field, form, input, make, option } from './elements.js'
 import { api } from './session.js'
 
@@ -7,7 +7,7 @@ export async function logsView() {
 
   async function search(values) {
     const { total, services, lines } = await api('GET', `/logs?${new URLSearchParams(values)}`)
-    count.textContent = `Lines found: ${total.toLocaleString('en')}.${total > lines.length ? ` These are the latest ${lines.length}.` : ''}`
+    count.textContent = `Lines found: ${total.toLocaleString('en')}.${total > lines.length ? ` Showing the latest ${lines.length}.` : ''}`
     const item = ({ time, service, level, message }) =>
       make(
         'li',
@@ -34,8 +34,8 @@ export async function logsView() {
       values.map((value) => option(value)),
     )
   const fields = [
-    field('Words', input('words', { type: 'search', required: false, placeholder: 'car-07 speeding' })),
-    field('Program', choice('service', services)),
+    field('Search terms', input('words', { type: 'search', required: false, placeholder: 'car-07 speeding' })),
+    field('Service', choice('service', services)),
     field('Level', choice('level', ['info', 'warn', 'error'])),
   ]
   return [form('Search', search, ...fields), count, list]

@@ -1,5 +1,5 @@
 // The map with the cars that the user may see, and their latest alerts.
-import { clock, make, tell } from './elements.js'
+import { clock, make, showError } from './elements.js'
 import { api, settings } from './session.js'
 
 const BLOCK = 100
@@ -52,25 +52,25 @@ export async function mapView() {
           car,
           city.appendChild(draw('g', {}, draw('title', {}, car), draw('circle', { r: 11 }), draw('text', { y: -16 }))),
         )
-      const isBad = alerts.some((alert) => alert.car === car && isRecent(alert.time))
+      const hasAlert = alerts.some((alert) => alert.car === car && isRecent(alert.time))
       const isParked = !isRecent(time / 1000)
       const [dot, [x, y]] = [dots.get(car), place(where)]
-      dot.setAttribute('class', isBad ? 'car bad' : isParked ? 'car parked' : 'car')
+      dot.setAttribute('class', hasAlert ? 'car bad' : isParked ? 'car parked' : 'car')
       dot.style.transform = `translate(${x}px, ${y}px)`
       dot.lastChild.textContent = isParked ? 'P' : speed
     }
     count.textContent =
-      cars.length === 0 ? 'No car has sent anything in two minutes.' : `Cars: ${cars.length}. The numbers are km/h.`
+      cars.length === 0 ? 'No car has sent data in the last two minutes.' : `Cars: ${cars.length}. The numbers are speeds in km/h.`
     const items = alerts.map(({ time, car, kind }) =>
       make('li', {}, clock(time * 1000), make('b', {}, kind), make('a', { href: `#Cars/${car}` }, car)),
     )
-    // An unchanged list stays, and so does the focus in it.
+    // Do not replace an unchanged list, so that it keeps the keyboard focus.
     if (items.map((item) => item.textContent).join('') !== list.textContent) list.replaceChildren(...items)
   }
 
   async function follow() {
     if (!city.isConnected) return
-    tell(
+    showError(
       await update().then(
         () => '',
         ({ message }) => message,

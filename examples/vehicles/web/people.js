@@ -1,4 +1,4 @@
-// The users as a tree, and a form for the next one. Its lists of countries and states are those of places.js.
+// Shows the users as a tree, and a form for adding a user. The countries and states come from places.js.
 import { field, form, input, make, option } from './elements.js'
 import { api } from './session.js'
 
@@ -16,7 +16,7 @@ export async function peopleView({ me, show }) {
   }
   const tops = users.filter(({ superior }) => !users.some(({ name }) => name === superior))
   const tree = make('ol', { className: 'people' }, tops.map(branch))
-  return me.rolesBelow.length === 0 ? [tree] : [tree, make('h2', {}, 'Add somebody below you'), await newUser(me, show)]
+  return me.rolesBelow.length === 0 ? [tree] : [tree, make('h2', {}, 'Add a user'), await newUser(me, show)]
 }
 
 async function newUser(me, show) {
@@ -31,7 +31,7 @@ async function newUser(me, show) {
   return form(
     'Add',
     (values) => api('POST', '/users', values).then(show),
-    field('Name to log in', input('name')),
+    field('User name', input('name')),
     field('Full name', input('fullName')),
     field('Password', input('password', { type: 'password', minLength: 8, autocomplete: 'new-password' })),
     field(

@@ -1,10 +1,10 @@
-// The browser's half of the login (authorization code with PKCE), and requests with the token that it brings.
+// The browser side of the login (authorization code flow with PKCE), and API requests that use the resulting token.
 export const settings = await (await fetch('settings.json')).json()
 const server = await (await fetch(`${settings.issuer}/.well-known/openid-configuration`)).json()
 const client = { client_id: 'page', redirect_uri: `${location.origin}/` }
 
-/** Forgets the token and goes to the login server. Never resolves: the page is left. */
-export async function logInAnew() {
+/** Discards the token and redirects to the login server. The promise never resolves, because the page unloads. */
+export async function redirectToLogin() {
   const [verifier, state] = [crypto.randomUUID() + crypto.randomUUID(), crypto.randomUUID()]
   sessionStorage.clear()
   Object.assign(sessionStorage, { verifier, state, view: location.hash })
@@ -33,18 +33,18 @@ if (back.has('code') && back.get('state') === sessionStorage.state) {
     code: back.get('code'),
     code_verifier: sessionStorage.verifier,
   }
-  const answer = await fetch(server.token_endpoint, { method: 'POST', body: new URLSearchParams(fields) })
-  if (answer.ok) sessionStorage.token = (await answer.json()).access_token
+  const response = await fetch(server.token_endpoint, { method: 'POST', body: new URLSearchParams(fields) })
+  if (response.ok) sessionStorage.token = (await response.json()).access_token
   history.replaceState(null, '', `/${sessionStorage.view}`)
 }
-if (sessionStorage.token === undefined) await logInAnew()
+if (sessionStorage.token === undefined) await redirectToLogin()
 
-/** Rejects with the sentence of the service. */
+/** Calls a service. If the request fails, the promise rejects with the service's error message. */
 export async function api(method, path, body) {
   const options = { method, headers: { authorization: `Bearer ${sessionStorage.token}` }, body: JSON.stringify(body) }
-  const answer = await fetch(`/api${path}`, options)
-  if (answer.status === 401) return logInAnew()
-  const value = await answer.json()
-  if (!answer.ok) throw new Error(value.error)
+  const response = await fetch(`/api${path}`, options)
+  if (response.status === 401) return redirectToLogin()
+  const value = await response.json()
+  if (!response.ok) throw new Error(value.error)
   return value
 }

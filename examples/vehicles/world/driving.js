@@ -1,26 +1,28 @@
-// How the 50 cars drive through the city. They keep to the rules, except where an event is planted, and the generator
-// knows when that must be noticed.
+// Simulates 50 cars driving through the city. The cars obey the rules except when the simulation injects an event, and
+// the simulation records when each event must raise an alert.
 import { seeded } from '../../lib/seeded.js'
 import { BLOCK_M, COLUMNS, ROWS, toDegrees } from '../shared/city.js'
 
 export const CARS = Array.from({ length: 50 }, (_, i) => `car-${String(i + 1).padStart(2, '0')}`)
 
-/** What a car may do next, and the speed that it needs for that. */
+/** The events that can be injected, and the speed that a car must reach for each. */
 const PLANS = { speeding: 80, 'harsh braking': 45, 'sudden acceleration': 25, 'left the area': null, park: 0 }
 
 const isCity = ([x, y]) => x >= 0 && x < COLUMNS && y >= 0 && y < ROWS
-/** Crossings of the area: all but the outer ones, and none in the north-east. */
+/** Returns whether an intersection is in the permitted area, which excludes the outer streets and the north-east. */
 const isAllowed = ([x, y]) => x > 0 && x < COLUMNS - 1 && y > 0 && y < ROWS - 1 && !(x > 7 && y < 3)
 
-/** A car from `start` on, second by second: its reading, the number of its trip, and the kinds of alerts that it must
- * make. null while it is parked. */
+/**
+ * Simulates a car from the time `start`. For each second, yields the reading, the trip number and the types of alert
+ * that are expected. Yields null while the car is parked.
+ */
 export function* drive(car, start) {
   const { below, next, pick } = seeded(CARS.indexOf(car) + 1)
   let from
   do from = [below(COLUMNS), below(ROWS)]
   while (!isAllowed(from))
   let to = from
-  let metres = BLOCK_M // on the way from one crossing to the next
+  let metres = BLOCK_M // distance travelled since the last intersection
   let total = 10_000_000 + below(100_000_000)
   let [speed, cruise, trip] = [30, 40, 0]
   let planned = null
@@ -56,7 +58,7 @@ export function* drive(car, start) {
       const back = String(from)
       const allowed = ways.filter((way) => isAllowed(way) && (String(way) !== back || !isAllowed(to)))
       from = to
-      // Who wants out drives east, where the border is.
+      // A car that is meant to leave the area drives east until it crosses the border.
       to = planned === 'left the area' && !isOut ? ways[0] : pick(allowed)
     }
     const way = metres / BLOCK_M
@@ -79,7 +81,7 @@ export function* drive(car, start) {
   }
 }
 
-/** All that a car does in its first seconds. */
+/** Returns the steps of a car's first `seconds` seconds, without the time that it is parked. */
 export function journey(car, start, seconds) {
   const driving = drive(car, start)
   return Array.from({ length: seconds }, () => driving.next().value).filter((step) => step !== null)

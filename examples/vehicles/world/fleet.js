@@ -1,5 +1,5 @@
-// The devices of the cars, each with an MQTT connection of its own. As a program it sends the checkups of the past
-// months, and then a reading of each moving car every second, until the process ends.
+// Simulates the cars' devices, each with its own MQTT connection. When run as a program, it sends the checkups of the
+// past months, and then one reading per second for each moving car until it is stopped.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,7 +7,7 @@ import { encodeReading } from '../shared/obd.js'
 import { CARS, drive } from './driving.js'
 import { past } from './wear.js'
 
-/** An MQTT client for `obd` or `checkup`: each line is a message. */
+/** Starts an MQTT client for `obd` or `checkup` messages. It publishes each input line as one message. */
 function connect(car, kind) {
   const options = ['-h', '127.0.0.1', '-p', process.env.MQTT_PORT, '-i', `${car}-${kind}`, '-q', '1', '-l']
   return spawn('mosquitto_pub', [...options, '-t', `vehicles/${car}/${kind}`], {
@@ -20,7 +20,7 @@ export async function sendAtOnce(car, kind, messages) {
   const client = connect(car, kind)
   client.stdin.end(messages.map(toLine).join(''))
   const [code] = await once(client, 'exit')
-  if (code !== 0) throw new Error(`${car} could not send`)
+  if (code !== 0) throw new Error(`${car} could not publish its messages`)
 }
 
 export const sendPast = (end) =>

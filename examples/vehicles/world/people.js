@@ -1,12 +1,12 @@
-// The people of the demo. As a program it lets each superior add the next users, and support register the cars, all by
-// the requests that the page makes.
+// The example's users. When run as a program, it has each superior add their users and has the support user register
+// the cars, using the same API requests as the web page.
 import { createHash, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CARS } from './driving.js'
 
 const { LOGIN_URL, PAGE_URL, PASSWORD } = process.env
 
-// users.js begins with the admin ada.
+// users.js creates the first admin, ada.
 export const PEOPLE = [
   { name: 'sam', fullName: 'Sam', role: 'support', superior: 'ada', place: 'AT-9' },
   { name: 'olga', fullName: 'Olga', role: 'owner', superior: 'sam', place: 'AT-3' },
@@ -18,7 +18,7 @@ const userOf = (car) => ({ 'car-01': 'olga', 'car-02': 'dan', 'car-03': 'dora' }
 
 export const PAGE_CLIENT = { client_id: 'page', redirect_uri: `${PAGE_URL}/` }
 
-/** The first half of a login: the form is sent, and the answer leads back to the page with a code. */
+/** Step 1 of a login: submits the form. The response redirects to the page with an authorization code. */
 export async function authorize(name, password, client = PAGE_CLIENT) {
   const verifier = randomUUID() + randomUUID()
   const challenge = {
@@ -34,32 +34,35 @@ export async function authorize(name, password, client = PAGE_CLIENT) {
   return { status, verifier, code: new URL(headers.get('location') ?? PAGE_URL).searchParams.get('code') }
 }
 
-/** The second half: the code is exchanged for tokens. */
+/** Step 2 of a login: exchanges the authorization code for tokens. */
 export async function redeem({ code, verifier }) {
   const body = new URLSearchParams({ ...PAGE_CLIENT, grant_type: 'authorization_code', code, code_verifier: verifier })
   return (await fetch(`${LOGIN_URL}/token`, { method: 'POST', body })).json()
 }
 
-/** A request such as 'GET /devices'. Resolves with { status, value }. */
+/** Sends a request such as 'GET /devices', and returns { status, value }. */
 export async function call(token, request, body) {
   const [method, path] = request.split(' ')
   const options = { method, headers: { authorization: `Bearer ${token}` }, body: JSON.stringify(body) }
-  const answer = await fetch(`${PAGE_URL}/api${path}`, options)
-  return { status: answer.status, value: await answer.json() }
+  const response = await fetch(`${PAGE_URL}/api${path}`, options)
+  return { status: response.status, value: await response.json() }
 }
 
-/** Each service has its own table of the users, so one may hear of a new user a moment after another. */
-async function soon(attempt, isDone) {
+/**
+ * Retries `attempt` until `isDone` accepts the result. Each service has its own table of users, so a new user may
+ * become visible in one service later than in another.
+ */
+async function retry(attempt, isDone) {
   for (let left = 50; ; left--) {
     const result = await attempt()
     if (isDone(result)) return result
-    if (left === 0) throw new Error(`refused: ${JSON.stringify(result)}`)
+    if (left === 0) throw new Error(`the request still fails after retrying: ${JSON.stringify(result)}`)
     await sleep(200)
   }
 }
 
 export async function logIn(name) {
-  const login = await soon(
+  const login = await retry(
     () => authorize(name, PASSWORD),
     ({ code }) => code !== null,
   )
@@ -68,7 +71,7 @@ export async function logIn(name) {
 
 if (import.meta.filename === process.argv[1]) {
   const add = (token, path, body) =>
-    soon(
+    retry(
       () => call(token, `POST ${path}`, body),
       ({ status }) => status === 201,
     )

@@ -1,17 +1,18 @@
-// How the cars have worn in the past months. Each has its own habits, which change now and then, and some spring a leak.
-// The generator knows on which day which advice is due, and a few days later the owner follows it.
+// Simulates the cars' wear over the past months. Each car has its own usage pattern, which changes occasionally, and
+// some cars develop a leak. The simulation records the day on which each piece of advice is due, and the owner follows
+// the advice a few days later.
 import { seeded } from '../../lib/seeded.js'
 import { DAY_S } from '../shared/obd.js'
 import { CARS } from './driving.js'
 
 const DAYS = 200
 
-/** The daily checkups of a car up to the time `end`, each with the kinds of advice that it must bring. */
+/** Returns a car's daily checkups up to the time `end`, each with the types of advice that it must trigger. */
 export function past(car, end) {
   const { below, next } = seeded(1000 + CARS.indexOf(car))
   const between = (low, high) => low + next() * (high - low)
-  const sensor = (value, trembling) => Number((value + between(-trembling, trembling)).toFixed(2))
-  const [oilKm, thirst, weekend] = [between(7000, 13_000), between(0.001, 0.008), between(0.2, 1.6)]
+  const sensor = (value, noise) => Number((value + between(-noise, noise)).toFixed(2))
+  const [oilKm, oilUsePerKm, weekend] = [between(7000, 13_000), between(0.001, 0.008), between(0.2, 1.6)]
   let kmPerDay = between(50, 200)
   const parts = { oil: between(40, 100), level: between(60, 100), tyre: between(2.2, 2.4), coolant: between(80, 100) }
   const leaks = { tyre: 0, coolant: 0 }
@@ -21,7 +22,7 @@ export function past(car, end) {
     'check tyres': () => ([parts.tyre, leaks.tyre] = [2.4, 0]),
     'top up coolant': () => ([parts.coolant, leaks.coolant] = [100, 0]),
   }
-  /** The day of the repair, for each advice that is open. */
+  /** Maps each type of active advice to the day of its repair. */
   const appointments = new Map()
 
   return Array.from({ length: DAYS }, (_, day) => {
@@ -30,7 +31,7 @@ export function past(car, end) {
     if (below(300) === 0) leaks.coolant = between(1, 4)
     const km = kmPerDay * (day % 7 >= 5 ? weekend : 1) * between(0.3, 1.7)
     parts.oil = Math.max(0, parts.oil - (100 * km) / oilKm)
-    parts.level -= km * thirst
+    parts.level -= km * oilUsePerKm
     parts.tyre -= 0.001 + leaks.tyre
     parts.coolant -= 0.03 + leaks.coolant
     for (const [kind, when] of appointments) if (when === day && appointments.delete(kind)) REPAIRS[kind]()

@@ -21,15 +21,15 @@ public class Billing implements Runnable {
 
   @Override
   public void run() {
-    Map<String, Object> reading = Map.of(
+    Map<String, Object> consumerConfig = Map.of(
         "bootstrap.servers", servers,
         "group.id", "billing",
         "auto.offset.reset", "earliest",
         "enable.auto.commit", false);
-    Map<String, Object> writing = Map.of("bootstrap.servers", servers);
+    Map<String, Object> producerConfig = Map.of("bootstrap.servers", servers);
     var json = new ObjectMapper();
-    try (var consumer = new KafkaConsumer<>(reading, new StringDeserializer(), new StringDeserializer());
-        var producer = new KafkaProducer<>(writing, new StringSerializer(), new StringSerializer())) {
+    try (var consumer = new KafkaConsumer<>(consumerConfig, new StringDeserializer(), new StringDeserializer());
+        var producer = new KafkaProducer<>(producerConfig, new StringSerializer(), new StringSerializer())) {
       consumer.subscribe(List.of("orders"));
       while (running) {
         for (var record : consumer.poll(Duration.ofMillis(100))) {

@@ -39,14 +39,14 @@ class BillingTest {
   }
 
   @Test
-  void anUnpaidOrderGetsNone() {
+  void anUnpaidOrderGetsNoInvoice() {
     Samsa.produce("orders", Map.of("id", 8, "total", 30, "paid", false));
     Samsa.waitForNoLag("billing");
     assertEquals(List.of(), Samsa.records("invoices"));
   }
 
   @Test
-  void aLostAnswerMakesNoSecondInvoice() {
+  void aLostResponseDoesNotDuplicateTheInvoice() {
     Samsa.fail(Map.of("api", "Produce", "topic", "invoices", "times", 1, "then", "dropReply"));
     Samsa.produce("orders", Map.of("id", 9, "total", 30, "paid", true));
     Samsa.waitForNoLag("billing");

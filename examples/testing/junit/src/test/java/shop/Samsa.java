@@ -9,7 +9,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Map;
 
-/** The broker of `samsa run -- mvn test`, as tests control it. */
+/** Lets tests control the broker that `samsa run -- mvn test` started. */
 class Samsa {
   static final String BOOTSTRAP_SERVERS = System.getenv("KAFKA_BOOTSTRAP_SERVERS");
 
@@ -29,9 +29,9 @@ class Samsa {
     return call("GET", "/topics/" + topic + "/records", null);
   }
 
-  /** `wanted` has a key, value or json. */
-  static JsonNode waitFor(String topic, Map<String, ?> wanted) {
-    return call("POST", "/topics/" + topic + "/wait", wanted).get(0);
+  /** Waits for the first record that matches the "key", "value" or "json" entry of `filter`, and returns it. */
+  static JsonNode waitFor(String topic, Map<String, ?> filter) {
+    return call("POST", "/topics/" + topic + "/wait", filter).get(0);
   }
 
   static void waitForNoLag(String group) {
@@ -54,9 +54,9 @@ class Samsa {
         request.header("Content-Type", "application/json");
         request.method(method, HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body)));
       }
-      var answer = HTTP.send(request.build(), BodyHandlers.ofString());
-      List<JsonNode> lines = JSON.readerFor(JsonNode.class).<JsonNode>readValues(answer.body()).readAll();
-      if (answer.statusCode() >= 400) throw new AssertionError(lines.get(0).get("error").asText());
+      var response = HTTP.send(request.build(), BodyHandlers.ofString());
+      List<JsonNode> lines = JSON.readerFor(JsonNode.class).<JsonNode>readValues(response.body()).readAll();
+      if (response.statusCode() >= 400) throw new AssertionError(lines.get(0).get("error").asText());
       return lines;
     } catch (java.io.IOException | InterruptedException error) {
       throw new AssertionError(error);
