@@ -1,4 +1,5 @@
 // Every snippet of docs/testing.md and the README's fixture runs as it is printed.
+import { deepEqual } from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import * as kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -41,6 +42,10 @@ function runner() {
     kafkajs: { ...kafkajs, Kafka: QuietKafka },
     samsa,
     'samsa/testing': testing,
+    'node:assert/strict': { deepEqual },
+    'node:test': { test: add },
+    'samsa/testing/jest': { useKafka },
+    'samsa/testing/node': { useKafka },
     'samsa/testing/vitest': { useKafka },
     'samsa/testing/remote': { remoteKafka: () => remoteKafka(running) },
     vitest: {
@@ -102,6 +107,13 @@ test('there are snippets of both', () => {
 
 test.each(all)('$file: $code', async ({ code }) => {
   const { modules, runAll } = runner()
+  if (code.includes('require(')) {
+    // Jest provides `test` and `expect` as globals.
+    const run = new AsyncFunction('require', 'test', 'expect', code)
+    await run((name) => modules[name], modules.vitest.test, expect)
+    expect(await runAll()).toBe(1)
+    return
+  }
   if (code.includes('import ')) {
     await new AsyncFunction('modules', callable(code))(modules)
     expect(await runAll()).toBe(code.match(/^test\(/gm)?.length ?? 0)
