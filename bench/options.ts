@@ -17,18 +17,18 @@ export interface Options {
 
 export const USAGE = `npm run bench -- [options]
 
-  --quick            two minutes; without it the full form
-  --workload NAME    only this one; may be repeated
-  --peer NAME        only these of: ${PEERS.join(', ')}; may be repeated;
-                     samsa-before is the built checkout that BENCH_BEFORE names
-  --rounds N         instead of what the form says
-  --json             prints the results instead of tables; progress goes to stderr
-  --work             only counts system calls and allocations, beside those of the last release
-  --keep-work        the same, and this checkout becomes that release
-  --list             the workloads, what each answers and how long it takes
-  --prepare          compiles and fetches what a run needs, and measures nothing
-  --report FILE      writes docs/performance.md and its pictures from a results file
-  --with FILE        puts the workloads of a later run into that file before
+  --quick            Run a two-minute subset (default: the full benchmark)
+  --workload NAME    Run only this workload (repeatable)
+  --peer NAME        Measure only this server (repeatable). One of: ${PEERS.join(', ')}.
+                     samsa-before is the built checkout in the directory $BENCH_BEFORE
+  --rounds N         Measure N runs of each workload (default: set by the workload)
+  --json             Print the results as JSON, and progress to stderr
+  --work             Only count system calls and allocations, and compare with the last release
+  --keep-work        Like --work, and save the counts as the new baseline
+  --list             List the workloads and their durations
+  --prepare          Compile and download everything that a run needs, then exit
+  --report FILE      Generate docs/performance.md and its charts from a results file
+  --with FILE        With --report, first merge the workloads of this later run into the results file
 `
 
 /** samsa-before only where it is asked for: it needs a second checkout. */
@@ -50,19 +50,20 @@ export function parseOptions(args: readonly string[], workloads: readonly Worklo
       continue
     }
     const value = args[++i]
-    if (value === undefined) throw new UsageError(`${name} is not an option, or needs a value`)
+    if (value === undefined) throw new UsageError(`Unknown option or missing value: ${name}`)
     if (name === '--workload') names.push(value)
     else if (name === '--peer') peers.push(peerOf(value))
     else if (['--report', '--rounds', '--with'].includes(name)) values.set(name, value)
-    else throw new UsageError(`${name} is not an option`)
+    else throw new UsageError(`Unknown option: ${name}`)
   }
   const unknown = names.filter((name) => !workloads.some((one) => one.name === name))
-  if (unknown.length > 0) throw new UsageError(`no workload is called ${unknown.join(', ')}`)
+  if (unknown.length > 0) throw new UsageError(`Unknown workload: ${unknown.join(', ')}`)
   const file = values.get('--report')
   const laterFile = values.get('--with')
-  if (laterFile !== undefined && file === undefined) throw new UsageError('--with needs --report')
+  if (laterFile !== undefined && file === undefined)
+    throw new UsageError('--with requires --report')
   const rounds = Number(values.get('--rounds') ?? Infinity)
-  if (Number.isNaN(rounds)) throw new UsageError('--rounds is a number')
+  if (Number.isNaN(rounds)) throw new UsageError('--rounds must be a number')
   return {
     isQuick: flags.has('--quick'),
     isJson: flags.has('--json'),
@@ -85,6 +86,6 @@ function modeOf(flags: ReadonlySet<string>, isReport: boolean): Options['mode'] 
 
 function peerOf(name: string): PeerName {
   const found = PEERS.find((peer) => peer === name)
-  if (found === undefined) throw new UsageError(`no peer is called ${name}`)
+  if (found === undefined) throw new UsageError(`Unknown peer: ${name}`)
   return found
 }

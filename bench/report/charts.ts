@@ -1,31 +1,32 @@
-// The pictures of docs/performance.md: which figures of a results file each of them shows. A picture whose
-// workload is not in the file is left out.
+// Defines the charts of docs/performance.md. A chart is omitted if the results file lacks its workload.
 import { median } from '../method/statistics.ts'
 import { summaryOf, type Results, type StoredRun, type StoredWorkload } from '../results.ts'
 import type { Curve, PeerName } from '../workload.ts'
-import { number, ratio } from './numbers.ts'
+import { number, overlaps } from './numbers.ts'
 import { barChart, COLORS, lineChart, type Bar, type Series } from './svg.ts'
 
 export interface Picture {
   readonly name: string
-  /** For those who cannot see it. */
+  /** The alt text. */
   readonly says: string
   readonly svg: string
 }
 
+const SUBTITLE = 'Median of all runs. Lower is better.'
+
 const NAMES: Partial<Record<PeerName, string>> = {
   samsa: 'Samsa',
   apache: 'Apache Kafka',
-  sink: 'raw sink',
+  sink: 'Minimal C server',
   mock: 'librdkafka mock',
   kfake: 'kfake',
-  'samsa-node24': 'Samsa, Node 24',
-  'samsa-development': 'Samsa, own defaults',
+  'samsa-node24': 'Samsa on Node 24',
+  'samsa-development': 'Samsa, development profile',
   'samsa-memory': 'Samsa, in memory',
   'samsa-before': 'Samsa, another checkout',
 }
 
-export function nameOf(peer: PeerName): string {
+function nameOf(peer: PeerName): string {
   return NAMES[peer] ?? peer
 }
 
@@ -52,13 +53,12 @@ interface BarsOf {
 }
 
 function bars({ workload, figure, unit }: BarsOf, peers: readonly PeerName[]): Bar[] {
-  const theirs = summaryOf(workload, { figure }, 'apache')?.median
+  const apache = summaryOf(workload, { figure }, 'apache')
   return peers.flatMap((peer) => {
     const found = summaryOf(workload, { figure }, peer)
     if (found === undefined) return []
-    const isOurs = peer.startsWith('samsa') && theirs !== undefined
-    const share = isOurs ? ` (${ratio(found.median / theirs)} of Apache Kafka)` : ''
-    const label = `${number(found.median)} ${unit}${share}`
+    const isTie = peer.startsWith('samsa') && apache !== undefined && overlaps(found, apache)
+    const label = `${number(found.median)} ${unit}${isTie ? ' (tie with Apache Kafka)' : ''}`
     return [{ name: nameOf(peer), color: colorOf(peer), value: found.median, label }]
   })
 }
@@ -67,8 +67,8 @@ function startUp(workload: StoredWorkload | undefined): Picture | undefined {
   if (workload === undefined) return undefined
   const peers: PeerName[] = ['samsa', 'samsa-node24', 'apache', 'kfake']
   const shown = bars({ workload, figure: 'ms', unit: 'ms' }, peers)
-  const title = 'From the start of the process to the first acknowledged record'
-  const svg = barChart({ title, unit: 'ms, median', groups: [{ name: '', bars: shown }] })
+  const title = 'Time from process start to the first acknowledged record'
+  const svg = barChart({ title, unit: SUBTITLE, groups: [{ name: '', bars: shown }] })
   return { name: 'start', says: title, svg }
 }
 
@@ -84,32 +84,32 @@ function grouped(
     return [{ name: label, bars: shown }]
   })
   if (groups.length === 0) return undefined
-  const svg = barChart({ title: of.title, unit: `${of.unit}, median`, groups })
+  const svg = barChart({ title: of.title, unit: SUBTITLE, groups })
   return { name: of.name, says: of.title, svg }
 }
 
 function cpuPerGigabyte(results: Results): Picture | undefined {
-  const title = 'Broker CPU for one GB of 1 KB records, warm'
+  const title = 'Broker CPU time per GB of 1 KB records'
   return grouped(results, { name: 'cpu-per-gb', title, unit: 's/GB', figure: 'cpuPerGb' }, [
-    ['produce-1k', 'produce'],
-    ['consume-1', 'consume'],
+    ['produce-1k', 'Produce'],
+    ['consume-1', 'Consume'],
   ])
 }
 
 function cpuPerRequest(results: Results): Picture | undefined {
-  const title = 'Broker CPU for one produce request, warm'
-  const of = { name: 'cpu-per-request', title, unit: 'us', figure: 'cpuPerRequestUs' }
+  const title = 'Broker CPU time per 100-byte produce request'
+  const of = { name: 'cpu-per-request', title, unit: 'µs', figure: 'cpuPerRequestUs' }
   return grouped(results, of, [
-    ['requests-small', '100 B, 50 x 5'],
-    ['requests-single', '100 B, 1 x 1'],
+    ['requests-small', '50 connections'],
+    ['requests-single', 'One at a time'],
   ])
 }
 
 function memoryOverTime(workload: StoredWorkload | undefined): Picture | undefined {
   if (workload === undefined) return undefined
-  const title = 'Resident memory while 1 GB of 1 KB records goes in and out'
+  const title = 'Resident memory while 1 GB is produced and consumed'
   const series = curves(workload, 'resident', ['samsa', 'apache'])
-  const svg = lineChart({ title, x: 'seconds since the first record', y: 'MB', series })
+  const svg = lineChart({ title, x: 'Seconds since the first record', y: 'MB', series })
   return { name: 'memory', says: title, svg }
 }
 
@@ -121,7 +121,7 @@ function curves(workload: StoredWorkload, name: string, peers: readonly PeerName
   })
 }
 
-/** The curve of the run whose length is the median: one that happened, not a mean of several. */
+/** Returns the curve of the run with the median duration, so that the chart shows a real run. */
 function typical(runs: readonly StoredRun[], name: string): Curve | undefined {
   const known = runs.flatMap((run) => run.curves?.[name] ?? [])
   if (known.length === 0) return undefined

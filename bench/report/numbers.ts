@@ -1,4 +1,5 @@
-// How figures are written: three significant digits where that is enough, the same everywhere.
+// Formats and compares results. Numbers have at least three significant digits by default.
+import type { Summary } from '../method/statistics.ts'
 
 export function number(value: number, digits?: number): string {
   if (digits !== undefined) return grouped(value.toFixed(digits))
@@ -19,4 +20,10 @@ function grouped(text: string): string {
 export function ratio(value: number): string {
   if (value < 0.3) return `1/${(1 / value).toFixed(1 / value < 10 ? 1 : 0)}`
   return `${value.toFixed(2)} x`
+}
+
+/** Whether two sets of runs are a tie. Compares the ranges as printed, so that readers can check it. */
+export function overlaps(one: Summary, other: Summary, digits?: number): boolean {
+  const printed = (value: number) => Number(number(value, digits).replaceAll(',', ''))
+  return printed(one.min) <= printed(other.max) && printed(other.min) <= printed(one.max)
 }

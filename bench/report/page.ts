@@ -1,239 +1,223 @@
-// Writes docs/performance.md: the machine, the tables, where Apache Kafka is better, the method. Every
-// figure comes from the results file; no sentence here contains one.
+// Generates the text of docs/performance.md. Every result on the page comes from the results file.
 import { FULL_WARM_UP } from '../method/run.ts'
-import { goalText, isGoalMet, ratioOf, rowsOf, summaryOf } from '../results.ts'
-import type { Results, StoredWorkload } from '../results.ts'
-import { PEERS, type PeerName, type Row } from '../workload.ts'
-import { nameOf, type Picture } from './charts.ts'
-import { number, ratio } from './numbers.ts'
+import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
+import type { PeerName, Row } from '../workload.ts'
+import type { Picture } from './charts.ts'
+import { number, overlaps } from './numbers.ts'
+import { PROFILES, SECTIONS, type Section } from './sections.ts'
 import { cell } from './table.ts'
 
-const OTHERS: readonly PeerName[] = ['samsa-before', 'sink', 'mock', 'kfake']
+const COLUMNS = ['Measurement', 'Samsa', 'Apache Kafka', 'Better result']
+const OTHERS: readonly PeerName[] = ['kfake', 'mock', 'sink']
 
-/** Headings of bench/README.md that say where the time of a workload goes. */
-const PROFILES: Readonly<Record<string, string>> = {
-  start: 'start',
-  suite: 'a-suite-of-tests',
-  'kill-small': 'restart',
-  'kill-2000': 'restart',
-  'kill-gigabyte': 'restart',
-  memory: 'memory',
-  'requests-small': 'small-requests',
-  'requests-single': 'small-requests',
-  'group-leave': 'groups',
-  'produce-lz4': 'producing-with-lz4',
-  'consume-1': 'consuming',
-  'consume-4': 'consuming',
-  'consume-16': 'consuming',
-  'produce-tls': 'tls',
-  'consume-tls': 'tls',
-  'old-cached': 'beside-old-records',
-  'old-on-disk': 'beside-old-records',
-  'replicated-50': 'three-nodes',
-  replicated: 'three-nodes',
+/** The rows of the summary table: workload, figure, and a label that is clear out of context. */
+const HEADLINES = [
+  ['start', 'ms', 'Startup time, until the first acknowledged record'],
+  ['memory', 'idle', 'Resident memory when idle'],
+  ['memory', 'after', 'Resident memory after producing and consuming 1 GB'],
+  ['produce-1k', 'mbPerSecond', 'Produce throughput with 1 KB records'],
+  ['consume-1', 'mbPerSecond', 'Consume throughput with 1 KB records'],
+  ['requests-small', 'requestsPerSecond', 'Small produce requests on 50 connections'],
+] as const
+
+/** One row of one workload. */
+interface Measured {
+  readonly workload: StoredWorkload
+  readonly row: Row
 }
 
-interface Section {
-  readonly title: string
-  readonly workloads: readonly string[]
-  readonly pictures: readonly string[]
+interface Comparison {
+  /** The side with the better median. */
+  readonly leader: 'Samsa' | 'Apache Kafka'
+  /** The larger median divided by the smaller one. */
+  readonly factor: number
+  readonly isTie: boolean
 }
-
-const SECTIONS: readonly Section[] = [
-  {
-    title: 'Start and restart',
-    workloads: ['start', 'suite', 'kill-small', 'kill-2000', 'kill-gigabyte'],
-    pictures: ['start'],
-  },
-  { title: 'Memory', workloads: ['memory'], pictures: ['memory'] },
-  {
-    title: 'Small requests and transactions',
-    workloads: ['requests-small', 'requests-single', 'transactions', 'group-leave', 'group-idle'],
-    pictures: ['cpu-per-request'],
-  },
-  {
-    title: 'Throughput',
-    workloads: [
-      'produce-first',
-      'produce-1k',
-      'produce-lz4',
-      'consume-1',
-      'consume-4',
-      'consume-16',
-      'produce-tls',
-      'consume-tls',
-    ],
-    pictures: ['cpu-per-gb'],
-  },
-  { title: 'Beside old records', workloads: ['old-cached', 'old-on-disk'], pictures: [] },
-  { title: 'Three nodes', workloads: ['replicated-50', 'replicated'], pictures: [] },
-]
 
 export function pageOf(results: Results, file: string, pictures: readonly Picture[]): string {
-  const known = new Map(pictures.map((picture) => [picture.name, picture]))
-  const parts = [head(results, file), ...SECTIONS.flatMap((one) => section(one, results, known))]
-  return `${[...parts, ...worse(results), method(results)].join('\n\n')}\n`
+  const all = SECTIONS.flatMap((one) => measuredIn(one, results))
+  const parts = [
+    introduction(results, all),
+    ...apacheAhead(results, all),
+    ...SECTIONS.flatMap((one) => section(one, results, pictures)),
+    ...otherServers(all),
+    method(results, file),
+  ]
+  return `${parts.join('\n\n')}\n`
 }
 
-function head({ machine, commit, before, date, form, workloads }: Results, file: string): string {
-  const earlier = before === undefined ? '' : `*before*: Samsa at commit ${before.hash}. `
+function measuredIn({ workloads }: Section, results: Results): Measured[] {
+  return workloads
+    .flatMap((name) => results.workloads.filter((one) => one.name === name))
+    .flatMap((workload) => rowsOf(workload).map((row) => ({ workload, row })))
+}
+
+function introduction({ machine }: Results, all: readonly Measured[]): string {
+  const headlines = HEADLINES.flatMap(([name, figure, what]) => {
+    const found = all.find(({ workload, row }) => workload.name === name && row.figure === figure)
+    return found === undefined ? [] : [cellsOf({ ...found, row: { ...found.row, what } })]
+  })
   return `# Performance
 
-Samsa beside Apache Kafka ${machine.apacheKafka}, measured alternately on one machine. \`npm run bench\` writes this page from
-[its results](../${file}), which contain every run.
+This page compares Samsa with Apache Kafka ${machine.apacheKafka}. Both ran the same workloads on one ${machine.isVirtual ? 'virtual ' : ''}machine with ${machine.cores} cores,
+which they shared with the clients. To measure your own machine, [run the benchmark](../bench/README.md).
 
-| | |
-| --- | --- |
-| Machine | ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGb} GB, ${machine.isVirtual ? 'virtual' : 'not virtual'} |
-| System | ${machine.system}, Linux ${machine.kernel} |
-| Samsa | commit ${commit.hash}${commit.isDirty ? ' with changes' : ''}, Node ${machine.node} |
-| Apache Kafka | ${machine.apacheKafka}, Java ${machine.java}, heap and options of its own start script |
-| Client | librdkafka ${machine.librdkafka}; raw frames where no client is named |
-| Run | ${[`${date.slice(0, 10)}, ${form} form`, ...laterRuns(workloads)].join('; ')} |
+${table(COLUMNS, headlines)}
 
-| column | meaning |
-| --- | --- |
-| Samsa, Apache Kafka | the median, with the smallest and largest counted run in brackets |
-| ratio | Samsa's median divided by Apache Kafka's |
-| goal | the value that Samsa aims for |
-| others | ${earlier}*sink*: a program in C that only receives, checks and writes, as the limit of this machine. *mock*: the mock broker of librdkafka. *kfake*: that of franz-go. Both keep records in memory or drop them |
-
-Compare CPU per GB and per request first. Megabytes per second also depend on the CPU that the client leaves.`
+Each result is the median of several runs, followed by the lowest and highest run in parentheses. If the ranges of the
+two brokers overlap, the result is a tie. Otherwise the last column names the better broker and the ratio of the two
+medians. The unit s/GB means seconds of CPU time per gigabyte of records.`
 }
 
-/** When, of what and where other workloads were measured than those of the run itself. */
-function laterRuns(workloads: readonly StoredWorkload[]): string[] {
-  const runs = new Map<string, string[]>()
-  for (const { name, later } of workloads) {
-    if (later === undefined) continue
-    const { date, commit, machine } = later
-    const run = `${date.slice(0, 10)}, commit ${commit.hash}, ${machine.cpu}`
-    runs.set(run, [...(runs.get(run) ?? []), `\`${name}\``])
-  }
-  return Array.from(runs, ([run, names]) => `${names.join(', ')}: ${run}`)
-}
-
-function section(
-  { title, workloads, pictures }: Section,
-  results: Results,
-  known: ReadonlyMap<string, Picture>,
-): string[] {
-  const found = workloads.flatMap((name) => results.workloads.filter((one) => one.name === name))
-  if (found.length === 0) return []
-  const shown = pictures.flatMap((name) => {
-    const picture = known.get(name)
-    return picture === undefined ? [] : [`![${picture.says}](performance/${name}.svg)`]
-  })
-  return [`## ${title}`, table(found), ...shown]
-}
-
-function table(workloads: readonly StoredWorkload[]): string {
-  const lines = [
-    '| | Samsa | Apache Kafka | ratio | goal | others |',
-    '| --- | --- | --- | --- | --- | --- |',
-  ]
-  for (const workload of workloads) {
-    for (const row of rowsOf(workload)) lines.push(tableRow(workload, row))
-  }
-  return lines.join('\n')
-}
-
-function tableRow(workload: StoredWorkload, row: Row): string {
-  const found = ratioOf(workload, row)
-  // A variant of Samsa stands under a row that has the others already.
-  const others = (row.side ?? 'samsa') === mainSideOf(workload) ? OTHERS : []
-  const beside = others.flatMap((peer) => {
-    const summary = summaryOf(workload, row, peer)
-    const name = peer.replace('samsa-', '')
-    return summary === undefined ? [] : [`${name} ${number(summary.median, row.digits)}`]
-  })
-  const isMet = isGoalMet(workload, row)
-  const verdict = isMet === undefined ? '' : isMet ? ': met' : `: **not met**${why(workload)}`
-  const cells = [
-    `${row.what}, ${row.unit}`,
-    cell(workload, row, row.side ?? 'samsa'),
-    cell(workload, row, 'apache'),
-    found === undefined ? '' : ratio(found),
-    `${goalText(row)}${verdict}`,
-    beside.join(', '),
-  ]
-  return `| ${cells.join(' | ')} |`
-}
-
-function mainSideOf({ rows }: StoredWorkload): PeerName {
-  return rows[0]?.side ?? 'samsa'
-}
-
-function why({ name }: StoredWorkload): string {
-  return name in PROFILES ? ` ([why](../bench/README.md#${PROFILES[name]}))` : ''
-}
-
-function worse({ workloads, before }: Results): string[] {
-  const list = (peer: PeerName): string => {
-    const lines = workloads.flatMap((one) => one.rows.flatMap((row) => worseLine(one, row, peer)))
-    return lines.length === 0 ? 'In no row of this run.' : lines.join('\n')
-  }
-  const apache = ['## Where Apache Kafka is better', list('apache')]
-  if (before === undefined) return apache
+function apacheAhead({ machine }: Results, all: readonly Measured[]): string[] {
+  const led = all.filter((one) => compare(one)?.leader === 'Apache Kafka')
+  const wins = led.filter((one) => compare(one)?.isTie === false)
+  const rows = wins.map((one) => [...cellsOf(one), profileLink(one.workload)])
+  const ties = led.filter((one) => !wins.includes(one))
+  const places = SECTIONS.filter(({ workloads }) =>
+    ties.some(({ workload }) => workloads.includes(workload.name)),
+  ).map(({ title }) => `- [${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
+  const tieText = `Apache Kafka also had the better median in ${ties.length} ties, which are in these sections:`
   return [
-    ...apache,
-    `## Where commit ${before.hash} is better`,
-    "Rows in which each of its runs was better than today's median.",
-    list('samsa-before'),
+    '## Where Apache Kafka is ahead',
+    wins.length === 0
+      ? 'Apache Kafka was not clearly ahead in any measurement.'
+      : `Apache Kafka was clearly ahead in these measurements:\n\n${table([...COLUMNS, 'Details'], rows)}`,
+    ...(ties.length === 0 ? [] : [tieText, places.join('\n')]),
+    `Samsa handles all requests on one thread, whereas Apache Kafka uses many. These results from ${machine.cores} cores therefore do
+not predict how the brokers compare on a larger server.`,
   ]
 }
 
-/** No line where Samsa is not worse than `peer`. */
-function worseLine(workload: StoredWorkload, row: Row, peer: PeerName): string[] {
-  const ours = summaryOf(workload, row, row.side ?? 'samsa')
-  const theirs = summaryOf(workload, row, peer)
-  if (ours === undefined || theirs === undefined || /load/.test(row.figure)) return []
-  // The earlier commit has none of the variants.
-  if (peer !== 'apache' && row.side !== undefined) return []
-  const isLess = row.better === 'less'
-  const bound = peer === 'apache' ? theirs.median : isLess ? theirs.max : theirs.min
-  if (isLess ? ours.median <= bound : ours.median >= bound) return []
-  const [mine, other] = [ours, theirs].map(({ median }) => number(median, row.digits))
-  const share = ratio(ours.median / theirs.median)
-  return [`- ${row.what}: ${mine} against ${other} ${row.unit} (${share})${why(workload)}.`]
+function profileLink({ name }: StoredWorkload): string {
+  return name in PROFILES ? `[Explanation](../bench/README.md#${PROFILES[name]})` : ''
 }
 
-function method({ workloads, form }: Results): string {
-  const peers = PEERS.filter((peer) => workloads.some((one) => one.peers[peer] !== undefined))
+function section(one: Section, results: Results, pictures: readonly Picture[]): string[] {
+  const rows = measuredIn(one, results).map(cellsOf)
+  if (rows.length === 0) return []
+  const charts = pictures
+    .filter(({ name }) => one.pictures.includes(name))
+    .map(({ name, says }) => `![${says}](performance/${name}.svg)`)
+  return [`## ${one.title}`, one.text, table(COLUMNS, rows), ...charts]
+}
+
+function cellsOf(measured: Measured): string[] {
+  const { workload, row } = measured
+  const sides = [row.side ?? 'samsa', 'apache'] as const
+  return [labelOf(row), ...sides.map((peer) => cell(workload, row, peer)), verdictOf(measured)]
+}
+
+function labelOf({ what, unit }: Row): string {
+  return `${what} (${unit})`
+}
+
+function verdictOf(measured: Measured): string {
+  const found = compare(measured)
+  if (found === undefined) return 'Not compared'
+  if (found.isTie) return 'Tie'
+  return `${found.leader}, ${found.factor.toFixed(found.factor < 10 ? 1 : 0)}×`
+}
+
+/** Returns undefined if a side was not measured, or if the row is about the client. */
+function compare({ workload, row }: Measured): Comparison | undefined {
+  const samsa = summaryOf(workload, row, row.side ?? 'samsa')
+  const apache = summaryOf(workload, row, 'apache')
+  if (samsa === undefined || apache === undefined || isAboutClient(row)) return undefined
+  const isBehind =
+    row.better === 'less' ? samsa.median > apache.median : samsa.median < apache.median
+  return {
+    leader: isBehind ? 'Apache Kafka' : 'Samsa',
+    factor: Math.max(samsa.median, apache.median) / Math.min(samsa.median, apache.median),
+    isTie: overlaps(samsa, apache, row.digits),
+  }
+}
+
+function isAboutClient({ figure }: Row): boolean {
+  return figure.startsWith('load')
+}
+
+function otherServers(all: readonly Measured[]): string[] {
+  const rows = all.flatMap(({ workload, row }) => {
+    // Rows for a variant of Samsa would repeat the results of the other servers.
+    if (row.side !== workload.rows[0]?.side || isAboutClient(row)) return []
+    const medianOf = (peer: PeerName): string => {
+      const found = summaryOf(workload, row, peer)
+      return found === undefined ? '' : number(found.median, row.digits)
+    }
+    const others = OTHERS.map(medianOf)
+    if (others.join('') === '') return []
+    return [[labelOf(row), medianOf(row.side ?? 'samsa'), ...others]]
+  })
+  if (rows.length === 0) return []
+  return [
+    '## Other test brokers',
+    `Some workloads also ran against three other servers. kfake is the test broker of franz-go, and the librdkafka mock is
+the test broker of librdkafka. Both keep records in memory or discard them. The minimal C server only receives, checks
+and writes records, so it shows the limit of the machine. The table shows medians. Empty cells were not measured.`,
+    table(['Measurement', 'Samsa', 'kfake', 'librdkafka mock', 'Minimal C server'], rows),
+  ]
+}
+
+function method(results: Results, file: string): string {
+  const { workloads, form } = results
   const discarded = workloads.reduce((sum, one) => sum + discardedOf(one), 0)
-  return `## How it was measured
+  return `## How the results were measured
 
-- Programs: ${peers.map(nameOf).join('; ')}.
-- Warm programs run for the whole time and take turns in a changing order. SIGSTOP suspends the others meanwhile.
+${table(['Item', 'Value'], environment(results))}
+
+- Samsa runs with Apache Kafka's defaults (\`samsa.profile=kafka\`), unless a row or section says otherwise. The few
+  settings that the benchmark changes on both brokers are in \`bench/servers/settings.ts\`.
+- Each run uses new topics with the same settings on both brokers. Both brokers validate every record, and neither
+  flushes its log after each write.
+- The servers take turns, in an order that changes each round. Only the measured server is running.
 - ${warmUpText(form)}
-- Before each counted run: \`sync\`, then a file of twice the run's bytes is written and deleted. Otherwise a virtual
-  machine that returns freed memory to its host measures the host.
-- Each run has new topics with the same settings on both sides. Both validate every record, and neither syncs its log
-  unless a row says so.
-- CPU is that of all threads of the broker, from /proc. Runs that lost more than 4 % to the hypervisor were repeated:
-  ${discarded} here.
-- Samsa runs with \`samsa.profile=kafka\` (Apache Kafka's defaults) unless a row says otherwise.
-${groupsText(workloads)}- The load generator is compiled. If its CPU (*load CPU*) is near the broker's, the client is the limit.
+- Before a run that writes records, the benchmark calls \`sync\`, then writes and deletes a file twice the size of the
+  run's data. Otherwise results on a virtual machine would include the time to get memory pages back from the host.
+- Broker CPU is the total of all threads of the broker process, as reported by \`/proc\`.
+- A run is repeated, a limited number of times, if the hypervisor took more than 4% of the CPU time. For this reason,
+  ${discarded} runs were discarded.
 
-\`npm run bench -- --list\` lists the workloads, \`--workload NAME\` runs one. [Profiles](../bench/README.md#profiles) say
-where the time goes.`
+\`npm run bench\` generates this page from [the results file](../${file}), which
+contains every counted run. The [profiles](../bench/README.md#profiles) show where Samsa spends its time.`
 }
 
-function groupsText(workloads: readonly StoredWorkload[]): string {
-  if (!workloads.some(({ name }) => name.startsWith('group-'))) return ''
-  return `- Groups: members of the consumer protocol (KIP-848) on a topic of 100 partitions. Each says every 5 s, as the broker
-  asks, that it is there, evenly spread; they read nothing. A group is stable when all have the same epoch and each
-  partition has a member: that takes a heartbeat of everybody.
-`
+function environment({ machine, commit, date, workloads }: Results): string[][] {
+  const kind = machine.isVirtual ? 'virtual' : 'physical'
+  return [
+    ['Machine', `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGb} GB, ${kind}`],
+    ['Operating system', `${machine.system}, Linux ${machine.kernel}`],
+    [
+      'Samsa',
+      `Commit ${commit.hash}${commit.isDirty ? ' with changes' : ''}, Node ${machine.node}`,
+    ],
+    [
+      'Apache Kafka',
+      `${machine.apacheKafka}, Java ${machine.java}, with the heap size and JVM options of its start script`,
+    ],
+    ['librdkafka', machine.librdkafka],
+    ['Date', date.slice(0, 10)],
+    ...workloads.flatMap(({ name, later }) => {
+      if (later === undefined) return []
+      const when = `\`${name}\` on ${later.date.slice(0, 10)}`
+      const text = `${when}, with commit ${later.commit.hash} on ${later.machine.cpu}`
+      return [['Measured separately', `The workload ${text}`]]
+    }),
+  ]
 }
 
 function warmUpText(form: Results['form']): string {
-  if (form === 'quick') return 'Quick form: each program was warm for a few seconds only.'
+  if (form === 'quick') return 'This was a quick run, with a warm-up of only a few seconds.'
   const { first, later, bytes } = FULL_WARM_UP
-  return `Warm-up: ${first} s and ${bytes / 1e9} GB of the same workload (small requests: ${first} s). Workloads that share most of their code
-  with an earlier one: ${later} s.`
+  return `Before steady-state measurements, each broker warms up with the same workload for ${first} seconds and ${bytes / 1e9} GB. For small
+  requests, only the time counts. A workload that mostly runs the same code as an earlier one warms up for ${later} seconds.`
 }
 
 function discardedOf(workload: StoredWorkload): number {
   return Object.values(workload.peers).reduce((sum, { discarded }) => sum + discarded.length, 0)
+}
+
+function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = [columns, columns.map(() => '---'), ...rows]
+  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }

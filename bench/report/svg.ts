@@ -76,7 +76,7 @@ export function lineChart(chart: LineChart): string {
   return document(parts, bottom + PLOT.bottom)
 }
 
-const BAR = { height: 20, gap: 5, group: 22, left: 230, right: 190 }
+const BAR = { height: 20, gap: 5, group: 22, left: 280, right: 150 }
 
 export function barChart(chart: BarChart): string {
   const most = Math.max(...chart.groups.flatMap(({ bars }) => bars.map(({ value }) => value)))

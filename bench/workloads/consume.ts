@@ -17,13 +17,13 @@ function consuming(consumers: number, forms: { quick?: Form; full: Form }): Work
   }
   return {
     name: `consume-${consumers}`,
-    answers: `What does bulk consume by ${who} cost, from the page cache?`,
+    answers: `How fast can ${who} read from the page cache, and at what CPU cost?`,
     path: 'consume',
     peers: consumers === 1 ? ['samsa', 'apache', 'sink', 'kfake'] : ['samsa', 'apache'],
     rows: [
       {
         figure: 'mbPerSecond',
-        what: `consume 1 KB, ${who}, sum`,
+        what: `Consume, ${who}: total throughput`,
         unit: 'MB/s',
         better: 'more',
         digits: 0,
@@ -31,14 +31,14 @@ function consuming(consumers: number, forms: { quick?: Form; full: Form }): Work
       },
       {
         figure: 'cpuPerGb',
-        what: `consume 1 KB, ${who}: broker CPU`,
+        what: `Consume, ${who}: broker CPU`,
         unit: 's/GB',
         better: 'less',
         goal: { ratioAtMost: 1 },
       },
       {
         figure: 'loadCpuPerGb',
-        what: `consume 1 KB, ${who}: load CPU`,
+        what: `Consume, ${who}: client CPU`,
         unit: 's/GB',
         better: 'less',
       },

@@ -56,12 +56,12 @@ async function end(target: Target, topic: string, members: readonly BenchMember[
 
 export const groupLeave: Workload = {
   name: 'group-leave',
-  answers: 'How long does a group of 50 take to share what a leaving member had?',
+  answers: 'How long does a group of 50 consumers take to rebalance after one leaves?',
   peers: ['samsa', 'apache'],
   rows: [
     {
       figure: 'stableMs',
-      what: 'a group of 50 after one left, until it is stable',
+      what: 'Rebalance time after 1 of 50 consumers leaves',
       unit: 'ms',
       better: 'less',
       digits: 0,
@@ -86,12 +86,12 @@ export const groupLeave: Workload = {
 
 export const groupIdle: Workload = {
   name: 'group-idle',
-  answers: 'What do 1,000 members cost that only say that they are there?',
+  answers: 'How much broker CPU do the heartbeats of 1,000 idle consumers use?',
   peers: ['samsa', 'apache'],
   rows: [
     {
       figure: 'cpuMs',
-      what: '1,000 idle members: broker CPU for each second',
+      what: 'Broker CPU for the heartbeats of 1,000 idle consumers',
       unit: 'ms/s',
       better: 'less',
       digits: 1,

@@ -11,20 +11,20 @@ import { keepsTopics, unknownSteal } from './shapes.ts'
 
 function resident(figure: string, what: string, ratioAtMost?: number): Row {
   const goal = ratioAtMost === undefined ? {} : { goal: { ratioAtMost } }
-  return { figure, what: `resident memory, ${what}`, unit: 'MB', better: 'less', ...goal }
+  return { figure, what: `Resident memory ${what}`, unit: 'MB', better: 'less', ...goal }
 }
 
 export const memory: Workload = {
   name: 'memory',
-  answers: 'How much memory does it hold: idle, and while 1 GB goes in and out?',
+  answers: 'How much memory does the broker use when idle and under load?',
   peers: ['samsa', 'apache', 'samsa-node24', 'kfake'],
   isFresh: true,
   rows: [
-    resident('idle', 'idle', 1 / 6),
-    resident('after', 'after 1 GB in and out', 1 / 3),
-    resident('peak', 'the most while 1 GB goes in and out'),
-    { ...resident('idle', 'idle on Node 24'), side: 'samsa-node24' },
-    { ...resident('after', 'after 1 GB in and out on Node 24'), side: 'samsa-node24' },
+    resident('idle', 'when idle', 1 / 6),
+    resident('after', 'after the load', 1 / 3),
+    resident('peak', 'at its peak'),
+    { ...resident('idle', 'when idle, with Samsa on Node 24'), side: 'samsa-node24' },
+    { ...resident('after', 'after the load, with Samsa on Node 24'), side: 'samsa-node24' },
   ],
   quick: { rounds: 1, otherRounds: 0, size: { records: 200_000, rest: 1 }, seconds: 14 },
   full: { rounds: 3, otherRounds: 2, size: { records: 1_000_000, rest: 3 }, seconds: 110 },

@@ -18,24 +18,30 @@ const REQUESTS_PER_SECOND = 500
 const topicsOf = new Map<PeerName, readonly string[]>()
 
 function besideOldRecords(name: string, from: 'the page cache' | 'the disk'): Workload {
-  const what = `16 consumers read 2 GB from ${from}`
+  const what = `Reading from ${from}`
   const latency = (figure: string, part: string): Row => ({
     figure,
-    what: `${what}: ${part} of a small producer`,
-    unit: 'us',
+    what: `${what}: ${part} produce latency`,
+    unit: 'µs',
     better: 'less',
     digits: 0,
   })
   const measure = (target: Target, size: Size) => run(target, size, from === 'the disk')
   return {
     name,
-    answers: `How long does a small producer wait while ${what}?`,
+    answers: `What is the produce latency while 16 consumers read old records from ${from}?`,
     path: 'consume',
     peers: ['samsa', 'apache'],
     rows: [
       latency('p50Us', 'p50'),
       { ...latency('p99Us', 'p99'), goal: { ratioAtMost: 1 } },
-      { figure: 'mbPerSecond', what: `${what}: sum`, unit: 'MB/s', better: 'more', digits: 0 },
+      {
+        figure: 'mbPerSecond',
+        what: `${what}: total consumer throughput`,
+        unit: 'MB/s',
+        better: 'more',
+        digits: 0,
+      },
     ],
     full: { rounds: 5, otherRounds: 0, size: { records: 125_000, seconds: 4 }, seconds: 100 },
     prepare,

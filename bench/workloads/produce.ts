@@ -8,18 +8,25 @@ import { producing, unknownSteal } from './shapes.ts'
 
 function rowsOf(what: string, speed: Goal, cpu: Goal): readonly Row[] {
   return [
-    { figure: 'mbPerSecond', what, unit: 'MB/s', better: 'more', digits: 0, goal: speed },
+    {
+      figure: 'mbPerSecond',
+      what: `${what}: throughput`,
+      unit: 'MB/s',
+      better: 'more',
+      digits: 0,
+      goal: speed,
+    },
     { figure: 'cpuPerGb', what: `${what}: broker CPU`, unit: 's/GB', better: 'less', goal: cpu },
-    { figure: 'loadCpuPerGb', what: `${what}: load CPU`, unit: 's/GB', better: 'less' },
+    { figure: 'loadCpuPerGb', what: `${what}: client CPU`, unit: 's/GB', better: 'less' },
   ]
 }
 
 export const produce: Workload = {
   name: 'produce-1k',
-  answers: 'What does bulk produce of 1 KB records cost?',
+  answers: 'How fast can 1 KB records be produced, and at what CPU cost?',
   path: 'produce',
   peers: ['samsa', 'apache', 'sink', 'mock', 'kfake'],
-  rows: rowsOf('produce 1 KB, acks=1', { ratioAtLeast: 1.1 }, { ratioAtMost: 0.8 }),
+  rows: rowsOf('Produce, uncompressed', { ratioAtLeast: 1.1 }, { ratioAtMost: 0.8 }),
   quick: { rounds: 3, otherRounds: 3, size: { records: 200_000 }, seconds: 22 },
   full: { rounds: 5, otherRounds: 2, size: { records: 1_000_000 }, seconds: 195 },
   ...producing('clients', (size) => ({ records: size['records']!, bytes: 1000 })),
@@ -27,20 +34,20 @@ export const produce: Workload = {
 
 export const produceLz4: Workload = {
   name: 'produce-lz4',
-  answers: 'What does bulk produce of 1 KB records cost when they are compressed by lz4?',
+  answers: 'How fast can lz4-compressed 1 KB records be produced, and at what CPU cost?',
   path: 'produce',
   peers: ['samsa', 'apache'],
-  rows: rowsOf('produce 1 KB, lz4', { ratioAtLeast: 1 }, { ratioAtMost: 1 }),
+  rows: rowsOf('Produce, lz4', { ratioAtLeast: 1 }, { ratioAtMost: 1 }),
   full: { rounds: 5, otherRounds: 0, size: { records: 1_000_000 }, seconds: 75 },
   ...producing('clients', (size) => ({ records: size['records']!, bytes: 1000, codec: 'lz4' })),
 }
 
 export const produceFirst: Workload = {
   name: 'produce-first',
-  answers: 'How fast do the first 0.6 GB of 1 KB records go into a broker that has just started?',
+  answers: 'How fast does a newly started broker accept its first 0.6 GB?',
   peers: ['samsa', 'apache'],
   isFresh: true,
-  rows: rowsOf('the first 0.6 GB after the start', { ratioAtLeast: 2.2 }, { ratioAtMost: 0.3 }),
+  rows: rowsOf('Produce, first 0.6 GB after startup', { ratioAtLeast: 2.2 }, { ratioAtMost: 0.3 }),
   full: { rounds: 5, otherRounds: 0, size: { records: 600_000 }, seconds: 90 },
   async measure(target, size: Size) {
     const cluster = await (await target.place()).start()

@@ -32,12 +32,18 @@ async function measure({ peer }: Target, size: Size): Promise<Measurement> {
 
 export const replicated: Workload = {
   name: 'replicated',
-  answers: 'How fast do three nodes take records with acks=all and three replicas?',
+  answers: 'How fast do three brokers accept records with acks=all and three replicas?',
   peers: ['samsa', 'apache'],
   isFresh: true,
   rows: [
-    { figure: 'mbPerSecond', what: 'three replicas', unit: 'MB/s', better: 'more', digits: 0 },
-    { figure: 'cpuPerGb', what: 'three replicas: CPU of the nodes', unit: 's/GB', better: 'less' },
+    {
+      figure: 'mbPerSecond',
+      what: 'Full speed: throughput',
+      unit: 'MB/s',
+      better: 'more',
+      digits: 0,
+    },
+    { figure: 'cpuPerGb', what: 'Full speed: CPU of all brokers', unit: 's/GB', better: 'less' },
   ],
   full: {
     rounds: 3,
@@ -50,30 +56,35 @@ export const replicated: Workload = {
 
 export const replicatedSteady: Workload = {
   name: 'replicated-50',
-  answers:
-    'What do 50 MB/s with acks=all and three replicas cost, and how long does a record wait?',
+  answers: 'What are the CPU cost and latency at 50 MB/s with acks=all and three replicas?',
   peers: ['samsa', 'apache'],
   isFresh: true,
   rows: [
     {
       figure: 'cpuPerGb',
-      what: '50 MB/s, three replicas: CPU of the nodes',
+      what: 'Target of 50 MB/s: CPU of all brokers',
       unit: 's/GB',
       better: 'less',
       goal: { ratioAtMost: 0.8 },
     },
-    { figure: 'mbPerSecond', what: 'reached', unit: 'MB/s', better: 'more', digits: 0 },
+    {
+      figure: 'mbPerSecond',
+      what: 'Target of 50 MB/s: actual throughput',
+      unit: 'MB/s',
+      better: 'more',
+      digits: 0,
+    },
     {
       figure: 'p50Us',
-      what: '50 MB/s: half are acknowledged after',
-      unit: 'us',
+      what: 'Target of 50 MB/s: p50 produce latency',
+      unit: 'µs',
       better: 'less',
       digits: 0,
     },
     {
       figure: 'p99Us',
-      what: '50 MB/s: 99 % are acknowledged after',
-      unit: 'us',
+      what: 'Target of 50 MB/s: p99 produce latency',
+      unit: 'µs',
       better: 'less',
       digits: 0,
     },

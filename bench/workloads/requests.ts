@@ -5,34 +5,38 @@ import { producing } from './shapes.ts'
 const ALL: readonly PeerName[] = ['samsa', 'apache', 'sink', 'mock', 'kfake']
 
 function cpu(what: string, goal: Row['goal']): Row {
-  const row = { figure: 'cpuPerRequestUs', what: `${what}: broker CPU`, unit: 'us each' } as const
+  const row = {
+    figure: 'cpuPerRequestUs',
+    what: `${what}: broker CPU per request`,
+    unit: 'µs',
+  } as const
   return { ...row, better: 'less', ...(goal === undefined ? {} : { goal }) }
 }
 
 function latency(figure: string, what: string, ratioAtMost?: number): Row {
   const goal = ratioAtMost === undefined ? {} : { goal: { ratioAtMost } }
-  return { figure, what, unit: 'us', better: 'less', digits: 0, ...goal }
+  return { figure, what, unit: 'µs', better: 'less', digits: 0, ...goal }
 }
 
 export const small: Workload = {
   name: 'requests-small',
-  answers: 'What does one small produce request cost, 50 connections x 5 in flight?',
+  answers: 'What does a small produce request cost with 50 connections and 5 in flight on each?',
   path: 'requests',
   peers: ALL,
   rows: [
     {
       figure: 'requestsPerSecond',
-      what: 'small requests, 50 x 5',
+      what: '50 connections: request rate',
       unit: 'requests/s',
       better: 'more',
       digits: 0,
       goal: { ratioAtLeast: 3.5 },
     },
-    cpu('small requests, 50 x 5', { atMost: 4.5 }),
+    cpu('50 connections', { atMost: 4.5 }),
     {
       figure: 'loadCpuPerRequestUs',
-      what: 'small requests, 50 x 5: load CPU',
-      unit: 'us each',
+      what: '50 connections: client CPU per request',
+      unit: 'µs',
       better: 'less',
     },
   ],
@@ -48,14 +52,14 @@ export const small: Workload = {
 
 export const single: Workload = {
   name: 'requests-single',
-  answers: 'How long does one produce request take when it is alone?',
+  answers: 'What is the latency of a produce request on an otherwise idle broker?',
   path: 'requests',
   peers: ALL,
   rows: [
-    latency('p50Us', 'one request at a time: p50', 0.95),
-    latency('p99Us', 'one request at a time: p99', 0.9),
-    latency('p999Us', 'one request at a time: p99.9'),
-    cpu('one request at a time', undefined),
+    latency('p50Us', 'One request at a time: p50 latency', 0.95),
+    latency('p99Us', 'One request at a time: p99 latency', 0.9),
+    latency('p999Us', 'One request at a time: p99.9 latency'),
+    cpu('One request at a time', undefined),
   ],
   quick: { rounds: 3, otherRounds: 3, size: { requests: 4000 }, seconds: 9 },
   full: { rounds: 5, otherRounds: 2, size: { requests: 20_000 }, seconds: 75 },

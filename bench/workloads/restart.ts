@@ -18,12 +18,12 @@ function kill(name: string, answers: string, rest: Omit<Workload, 'name' | 'answ
 
 export const killSmall: Workload = kill(
   'kill-small',
-  'How long after kill -9 does a small broker serve again?',
+  'How long does a broker with 3 partitions take to restart after SIGKILL?',
   {
     rows: [
       {
         figure: 'ms',
-        what: 'kill -9 to serving again, small',
+        what: 'Restart time with 3 partitions',
         unit: 'ms',
         better: 'less',
         digits: 0,
@@ -38,12 +38,12 @@ export const killSmall: Workload = kill(
 
 export const killMany: Workload = kill(
   'kill-2000',
-  'How long after kill -9 does a broker with 2,000 partitions serve all of them?',
+  'How long does a broker with 2,000 partitions take to restart after SIGKILL?',
   {
     rows: [
       {
         figure: 'ms',
-        what: 'kill -9 to serving again, 2,000 partitions, all',
+        what: 'Restart time with 2,000 partitions',
         unit: 'ms',
         better: 'less',
         digits: 0,
@@ -57,12 +57,12 @@ export const killMany: Workload = kill(
 
 export const killFull: Workload = kill(
   'kill-gigabyte',
-  'How long does recovery take for each GB that was written since the last sync?',
+  'How long does a broker with 1 GB of unflushed data take to restart after SIGKILL?',
   {
     rows: [
       {
         figure: 'ms',
-        what: 'kill -9 to serving again, 1 GB unsynced in one partition',
+        what: 'Restart time with 1 GB of unflushed data in one partition',
         unit: 'ms',
         better: 'less',
         digits: 0,

@@ -5,20 +5,20 @@ import { unknownSteal } from './shapes.ts'
 
 export const start: Workload = {
   name: 'start',
-  answers: 'How long from the start of the process to the first acknowledged record?',
+  answers: 'How long after process start is the first record acknowledged?',
   peers: ['samsa', 'apache', 'samsa-development', 'samsa-node24', 'sink', 'kfake'],
   isFresh: true,
   rows: [
     {
       figure: 'ms',
-      what: 'start to first acknowledged produce (format not counted)',
+      what: 'Startup time',
       unit: 'ms',
       better: 'less',
       goal: { ratioAtMost: 1 / 25 },
     },
     {
       figure: 'ms',
-      what: 'start to first acknowledged produce, Node 24',
+      what: 'Startup time, with Samsa on Node 24',
       unit: 'ms',
       better: 'less',
       side: 'samsa-node24',
@@ -26,7 +26,7 @@ export const start: Workload = {
     },
     {
       figure: 'ms',
-      what: 'start to first acknowledged produce, own defaults',
+      what: 'Startup time, with Samsa in its development profile',
       unit: 'ms',
       better: 'less',
       side: 'samsa-development',

@@ -13,20 +13,20 @@ const FIXTURE = 'samsa-memory'
 
 export const suite: Workload = {
   name: 'suite',
-  answers: 'What does a suite of small tests pay for its broker?',
+  answers: 'How much time and memory does the broker add to a suite of small tests?',
   peers: [FIXTURE, 'apache', 'kfake'],
   isFresh: true,
   rows: [
-    ...row('first', 'a broker in memory: start to first acknowledged produce', {
+    ...row('first', 'Startup time, with Samsa in memory', {
       ratioAtMost: 1 / 15,
     }),
-    ...row('test', 'a small test, of many in a row', { ratioAtMost: 1 / 20 }),
-    ...row('command', 'samsa run -- true', { atMost: 200 }),
-    ...row('fixture', 'startKafka and stop, in a warm process', { atMost: 20 }),
-    ...row('reset', 'reset with 10 topics and 1,000 records', { atMost: 2 }),
+    ...row('test', 'Average time per test', { ratioAtMost: 1 / 20 }),
+    ...row('command', 'Run time of `samsa run -- true`', { atMost: 200 }),
+    ...row('fixture', '`startKafka()` and `stop()` in a warmed-up process', { atMost: 20 }),
+    ...row('reset', '`reset()` with 10 topics and 1,000 records', { atMost: 2 }),
     {
       figure: 'mb',
-      what: 'memory after the tests',
+      what: 'Resident memory after the tests',
       unit: 'MB',
       better: 'less',
       digits: 0,

@@ -46,7 +46,7 @@ function comparing(mode: Mode): Workload {
   }
   return {
     name: `${mode}-tls`,
-    answers: `Which share of its plain speed has ${mode === 'produce' ? 'producing' : 'consuming'} over TLS?`,
+    answers: `How much does TLS slow down ${mode === 'produce' ? 'producing' : 'consuming'}?`,
     peers: ['samsa', 'apache'],
     isFresh: true,
     rows: rowsOf(mode),
@@ -73,21 +73,21 @@ function comparing(mode: Mode): Workload {
 }
 
 function rowsOf(mode: Mode): readonly Row[] {
-  const what = `${mode} 1 KB over TLS`
+  const what = `${mode === 'produce' ? 'Produce' : 'Consume'} over TLS`
   return [
     {
       figure: 'share',
-      what: `${what}, beside plain`,
-      unit: '×',
+      what: `${what}: throughput relative to plaintext`,
+      unit: 'ratio',
       better: 'more',
       digits: 2,
       goal: { ratioAtLeast: 1 },
     },
-    { figure: 'mbPerSecond', what, unit: 'MB/s', better: 'more', digits: 0 },
+    { figure: 'mbPerSecond', what: `${what}: throughput`, unit: 'MB/s', better: 'more', digits: 0 },
     {
       figure: 'cpu',
-      what: `${what}: broker CPU, beside plain`,
-      unit: '×',
+      what: `${what}: broker CPU relative to plaintext`,
+      unit: 'ratio',
       better: 'less',
       digits: 2,
     },

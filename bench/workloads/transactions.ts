@@ -33,20 +33,20 @@ interface Result {
 
 export const transactions: Workload = {
   name: 'transactions',
-  answers: 'How many small transactions does one producer commit, one at a time?',
+  answers: 'How many small transactions can one producer commit per second?',
   peers: ['samsa', 'apache'],
   rows: [
     {
       figure: 'perSecond',
-      what: 'transactions of 10 records, one at a time',
+      what: 'Commit rate',
       unit: 'transactions/s',
       better: 'more',
       digits: 0,
       goal: { ratioAtLeast: 1.5 },
     },
-    { figure: 'p50Us', what: 'one transaction: p50', unit: 'us', better: 'less', digits: 0 },
-    { figure: 'p99Us', what: 'one transaction: p99', unit: 'us', better: 'less', digits: 0 },
-    { figure: 'cpuUs', what: 'one transaction: broker CPU', unit: 'us', better: 'less', digits: 0 },
+    { figure: 'p50Us', what: 'Transaction duration, p50', unit: 'µs', better: 'less', digits: 0 },
+    { figure: 'p99Us', what: 'Transaction duration, p99', unit: 'µs', better: 'less', digits: 0 },
+    { figure: 'cpuUs', what: 'Broker CPU per transaction', unit: 'µs', better: 'less', digits: 0 },
   ],
   full: { rounds: 5, otherRounds: 0, size: { warmUp: 4, seconds: 6 }, seconds: 170 },
   async prepare({ warm }) {

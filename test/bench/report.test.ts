@@ -25,7 +25,7 @@ const start = {
   goal: { ratioAtMost: 1 / 25 },
 } as const
 
-test('docs/performance.md and its pictures are what their results file says', () => {
+test('docs/performance.md and its charts match their results file', () => {
   const file = reportedFile()
   const published = (existsSync('bench/results') ? readdirSync('bench/results') : []).filter(
     (name) => name.endsWith('.json') && !/-(quick|part)\.json$/.test(name),
@@ -38,7 +38,7 @@ test('docs/performance.md and its pictures are what their results file says', ()
   }
 })
 
-test('the page names the machine, the medians with their range, the ratio and the goal', () => {
+test('the page shows the machine, medians, ranges and the winner, but no goals', () => {
   const values = { samsa: [0.5, 0.6, 0.9], apache: [1, 1.2, 1.3], sink: [0.3] }
   const results = madeUpResults([madeUpWorkload('produce-1k', cpu, values)])
   const page = pageOf(results, 'bench/results/made-up.json', picturesOf(results))
@@ -46,12 +46,11 @@ test('the page names the machine, the medians with their range, the ratio and th
   expect(page).toContain('(../bench/results/made-up.json)')
   const row = page.split('\n').find((line) => line.startsWith('| produce 1 KB'))
   expect(row).toBe(
-    '| produce 1 KB: broker CPU, s/GB | 0.600 (0.500-0.900) | 1.20 (1.00-1.30) | 0.50 x ' +
-      '| <= 0.7 x: met | sink 0.300 |',
+    '| produce 1 KB: broker CPU (s/GB) | 0.600 (0.500-0.900) | 1.20 (1.00-1.30) | Samsa, 2.0× |',
   )
-  expect(page).toContain(
-    '![Broker CPU for one GB of 1 KB records, warm](performance/cpu-per-gb.svg)',
-  )
+  expect(page).toContain('| produce 1 KB: broker CPU (s/GB) | 0.600 |  |  | 0.300 |')
+  expect(page).not.toMatch(/goal|\bmet\b/i)
+  expect(page).toContain('![Broker CPU time per GB of 1 KB records](performance/cpu-per-gb.svg)')
 })
 
 test('workloads that were measured later replace the older ones, and the page says when', () => {
@@ -62,10 +61,11 @@ test('workloads that were measured later replace the older ones, and the page sa
   const newer = madeUpWorkload('start', start, { samsa: [90] })
   const part = { ...madeUpResults([newer]), date: '2026-02-03T00:00:00.000Z', isPart: true }
   const page = pageOf(withLater(old, part), 'x.json', [])
+  expect(page).toContain('| Date | 2026-01-02 |')
   expect(page).toContain(
-    '| Run | 2026-01-02, full form; `start`: 2026-02-03, commit 0123456789, A Processor |',
+    '| Measured separately | The workload `start` on 2026-02-03, with commit 0123456789',
   )
-  expect(page).toContain('| start, ms | 90.0')
+  expect(page).toContain('| start (ms) | 90.0')
   expect(page).not.toContain('| 100')
 })
 
@@ -77,28 +77,41 @@ test('the page has a place for every workload', () => {
   }
 })
 
-test('the page says where Apache Kafka is better', () => {
+test('the page lists the measurements in which Apache Kafka is ahead', () => {
   const slow = madeUpWorkload('produce-1k', cpu, { samsa: [3], apache: [2] })
   const fast = madeUpWorkload('start', start, { samsa: [10], apache: [1000] })
-  const page = pageOf(madeUpResults([fast, slow]), 'x.json', [])
-  const [, worse] = page.split('## Where Apache Kafka is better')
-  expect(worse).toContain('- produce 1 KB: broker CPU: 3.00 against 2.00 s/GB (1.50 x).')
-  expect(worse).not.toContain('- start')
+  const ahead = apacheAhead(pageOf(madeUpResults([fast, slow]), 'x.json', []))
+  expect(ahead).toContain('| produce 1 KB: broker CPU (s/GB) | 3.00 | 2.00 | Apache Kafka, 1.5× |')
+  expect(ahead).not.toContain('| start')
 })
 
-test('the page says where an earlier commit is better in each of its runs', () => {
-  const slow = madeUpWorkload('produce-1k', cpu, { samsa: [3], 'samsa-before': [1, 2, 2.5] })
-  const alike = madeUpWorkload('start', start, { samsa: [12], 'samsa-before': [9, 10, 13] })
-  const results = { ...madeUpResults([alike, slow]), before: { hash: 'abc', isDirty: false } }
-  const [tables, worse] = pageOf(results, 'x.json', []).split('## Where commit abc is better')
-  expect(tables).toContain('| before 10.0 |')
-  expect(worse).toContain('- produce 1 KB: broker CPU: 3.00 against 2.00 s/GB (1.50 x)')
-  expect(worse).not.toContain('- start')
+test('the better side of a throughput measurement is the higher one', () => {
+  const row = { ...cpu, better: 'more' } as const
+  const results = madeUpResults([madeUpWorkload('produce-1k', row, { samsa: [30], apache: [2] })])
+  expect(pageOf(results, 'x.json', [])).toContain('| 30.0 | 2.00 | Samsa, 15× |')
 })
 
-test('each goal that the published page misses, and each worse row, leads to a profile', () => {
-  const lines = readFileSync('docs/performance.md', 'utf8').split('\n')
-  const missed = lines.filter((line) => /not met|^- .* against /.test(line))
+test.each([
+  ['Samsa has the better median', [1, 1, 3], [2, 4, 4]],
+  ['Apache Kafka has the better median', [2, 4, 4], [1, 1, 3]],
+  ['the printed ranges touch', [1, 2.001], [2.002, 3]],
+])('overlapping runs are a tie in the table and the chart when %s', (_, samsa, apache) => {
+  const results = madeUpResults([madeUpWorkload('produce-1k', cpu, { samsa, apache })])
+  const page = pageOf(results, 'x.json', [])
+  expect(page).toMatch(/^\| produce 1 KB.* \| Tie \|$/m)
+  expect(apacheAhead(page)).not.toContain('| produce 1 KB')
+  expect(picturesOf(results)[0]?.svg).toContain('(tie with Apache Kafka)')
+})
+
+test('the page omits the results of an earlier commit', () => {
+  const workload = madeUpWorkload('produce-1k', cpu, { samsa: [3], 'samsa-before': [777] })
+  const results = { ...madeUpResults([workload]), before: { hash: 'abcdef', isDirty: false } }
+  expect(pageOf(results, 'x.json', [])).not.toMatch(/abcdef|777/)
+})
+
+test('each published row in which Apache Kafka is ahead links to a profile', () => {
+  const lines = apacheAhead(readFileSync('docs/performance.md', 'utf8')).split('\n')
+  const missed = lines.filter((line) => line.includes('| Apache Kafka, '))
   const headings = readFileSync('bench/README.md', 'utf8')
     .match(/(?<=^### ).*/gm)
     .map((heading) => heading.toLowerCase().replaceAll(' ', '-'))
@@ -119,8 +132,8 @@ test('a picture has its axes, its legend and its labels, and is well-formed', ()
   const pictures = picturesOf(results)
   expect(pictures.map(({ name }) => name)).toEqual(['start', 'memory'])
   const [bars, line] = pictures.map(({ svg }) => svg)
-  expect(bars).toContain('100 ms (1/20 of Apache Kafka)')
-  expect(line).toContain('seconds since the first record')
+  expect(bars).toContain('>100 ms<')
+  expect(line).toContain('Seconds since the first record')
   expect(line).toMatch(/<polyline [^>]*points="[\d.]+,[\d.]+ [\d.]+,[\d.]+"/)
   for (const svg of [bars!, line!]) {
     expect(svg).not.toMatch(/NaN|undefined|Infinity/)
@@ -169,4 +182,8 @@ function count(names: readonly (string | undefined)[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const name of names) counts[name ?? ''] = (counts[name ?? ''] ?? 0) + 1
   return counts
+}
+
+function apacheAhead(page: string): string {
+  return page.split('## Where Apache Kafka is ahead')[1]!.split('\n## ')[0]!
 }
