@@ -8,9 +8,9 @@ const root = path.resolve(import.meta.dirname, '../../src')
 // Files that name keys without acting on them: tables, defaults, rules for what may be set, tools that
 // ask a broker to set them, and the reader of a client's properties, some of which have the same names.
 const NOT_USE =
-  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|apache\/.*)|security\/client-security)\.ts$/
+  /^(config\/(keys\/.*|profile|rules|dynamic|group|topic|describe)|cli\/(config|kafka-tools)\/.*|security\/client-security)\.ts$/
 // The broker and the commands that start it. Clients, tools and the lab name keys only to set them.
-const OF_BROKER = /^(broker\/|config\/|net\/|security\/|cli\/(start|port-token))/
+const OF_BROKER = /^(broker\/|config\/|net\/|security\/|cli\/(start\/|shared\/port-token))/
 // These translate environment variables into keys.
 const SETS_KEYS = /^config\/(environment|image-security)\.ts$/
 

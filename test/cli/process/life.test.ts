@@ -14,7 +14,7 @@ afterAll(() => rmSync(home, { recursive: true }))
 
 /** Logs lines for ever, and tells of each turn on descriptor 3; ends by a signal, with code 7. */
 const LOGGER = `
-  import { logLine, outliveTerminal, stopSignal, watchOutput } from './src/cli/process-life.ts'
+  import { logLine, outliveTerminal, stopSignal, watchOutput } from './src/cli/process/process-life.ts'
   import { writeSync } from 'node:fs'
   watchOutput()
   outliveTerminal()
@@ -65,7 +65,7 @@ test('a log on a full disk is lost, the output of another command is an error', 
   for (let i = 0; i < 3; i++) await once(child.stdio[3]!, 'data')
   child.kill('SIGTERM')
   expect(await ended(child)).toBe(7)
-  const printer = `import { watchOutput } from './src/cli/process-life.ts'
+  const printer = `import { watchOutput } from './src/cli/process/process-life.ts'
       watchOutput()
       process.stdout.write('record')`
   const other = await startSource(printer, ['ignore', full, 'pipe'])
