@@ -10,6 +10,7 @@ import { finishDeclarations } from './declarations.mjs'
 import { buildNative } from './native.mjs'
 import { writeNotices } from './notices.mjs'
 import { buildPages } from './pages.mjs'
+import { versionOnly } from './version.mjs'
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)))
 process.chdir(root)
@@ -100,7 +101,7 @@ const apart = {
 }
 const { metafile } = await esbuild.build({
   ...common,
-  plugins: [apart],
+  plugins: [apart, versionOnly],
   metafile: true,
   entryPoints,
   format: 'esm',
@@ -109,10 +110,11 @@ const { metafile } = await esbuild.build({
 })
 // One file for the program: finding and linking thirty chunks costs a start 20 ms. CommonJS, because
 // only its compiled code can be kept for the next start (docs/decisions/0006).
-await esbuild.build({
+const { metafile: ofCli } = await esbuild.build({
   ...common,
   ...commonJs,
-  plugins: [apart],
+  plugins: [apart, versionOnly],
+  metafile: true,
   entryPoints: { cli: 'src/cli/main.ts' },
   outdir: 'dist',
 })
@@ -127,7 +129,7 @@ const { metafile: ofApart } = await esbuild.build({
   // `debug` uses supports-color only if it happens to be installed.
   external: [...published, 'supports-color'],
   metafile: true,
-  plugins: [apart],
+  plugins: [apart, versionOnly],
   entryPoints: APART,
   outdir: 'dist',
 })
@@ -139,7 +141,7 @@ await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
   banner: BANNER,
 })
 
-writeNotices([ofApart, ...(await buildPages(esbuild))], 'dist/THIRD-PARTY-NOTICES.txt')
+writeNotices([metafile, ofCli, ofApart, ...(await buildPages(esbuild))], 'dist')
 
 const tsc = spawnSync(
   process.execPath,

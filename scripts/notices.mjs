@@ -3,20 +3,21 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 const HEADING =
-  'The files in this directory include code of the following packages, under these licences.\n'
+  'The files in this directory include code from the following packages, under these licences.\n'
 
 /**
- * Throws if a bundled package has no licence file.
+ * Writes THIRD-PARTY-NOTICES.txt into `directory`. Throws if a bundled package has no licence file.
  * @param {readonly import('esbuild').Metafile[]} metafiles
- * @param {string} file
+ * @param {string} directory
  */
-export function writeNotices(metafiles, file) {
+export function writeNotices(metafiles, directory) {
   const inputs = metafiles.flatMap((metafile) => Object.keys(metafile.inputs))
   const folders = inputs.flatMap(
     (input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [],
   )
   const notices = [...new Set(folders)].toSorted((a, b) => (a < b ? -1 : 1)).map(noticeOf)
-  writeFileSync(file, [HEADING, ...notices].join(`\n${'-'.repeat(80)}\n`))
+  const file = path.join(directory, 'THIRD-PARTY-NOTICES.txt')
+  writeFileSync(file, [HEADING, ...new Set(notices)].join(`\n${'-'.repeat(80)}\n`))
 }
 
 function noticeOf(folder) {

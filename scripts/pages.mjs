@@ -4,6 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
+import { writeNotices } from './notices.mjs'
+import { versionOnly } from './version.mjs'
 
 const PAGES = {
   console: {
@@ -55,7 +57,7 @@ const WITHOUT_NODE = {
 }
 
 const FOR_BROKERS = {
-  plugins: [WITHOUT_NODE],
+  plugins: [WITHOUT_NODE, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 
@@ -100,16 +102,20 @@ addEventListener('load', function () {
 
 /** Returns esbuild's metafiles, which list the bundled packages. */
 export async function buildPages(esbuild) {
-  const results = []
+  const metafiles = []
   for (const [name, page] of Object.entries(PAGES)) {
     const directory = `dist/pages/${name}`
     const common = { ...FOR_PAGES, outdir: directory, metafile: true }
-    results.push(await esbuild.build({ ...common, entryPoints: { page: page.source } }))
+    const results = [await esbuild.build({ ...common, entryPoints: { page: page.source } })]
     if (page.worker !== undefined) {
       const entryPoints = { worker: page.worker }
       results.push(await esbuild.build({ ...common, ...FOR_BROKERS, entryPoints }))
     }
     mkdirSync(directory, { recursive: true })
+    // Each page has its own notices, because `samsa learn --site` publishes the lab without the package.
+    const ofPage = results.map(({ metafile }) => metafile)
+    writeNotices(ofPage, directory)
+    metafiles.push(...ofPage)
     if (page.lessons !== undefined) {
       const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
       const [files, languages] = [textsIn(page.lessons), textsIn(page.languages)]
@@ -127,7 +133,7 @@ export async function buildPages(esbuild) {
       throw new Error(`The page ${name} has ${kilobytes} KB; allowed are ${page.mostKilobytes}.`)
     }
   }
-  return results.map(({ metafile }) => metafile)
+  return metafiles
 }
 
 /** By their names without the ending, so that a lesson stands before its translations. */

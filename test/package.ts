@@ -42,7 +42,7 @@ await checkModule()
 await produceAndRestart('with-module')
 await loadFormats()
 await publishOverMqtt()
-checkNotices()
+await checkNotices()
 removeModule()
 removeLazyLibraries()
 await produceAndRestart('without-module')
@@ -158,13 +158,19 @@ async function publishOverMqtt(): Promise<void> {
   step('a message from mosquitto_pub reaches a Kafka topic, with no other package installed')
 }
 
-function checkNotices(): void {
+async function checkNotices(): Promise<void> {
   const file = path.join(home, 'node_modules', 'samsa', 'dist', 'THIRD-PARTY-NOTICES.txt')
   const notices = readFileSync(file, 'utf8')
-  for (const name of ['jose', 'mqtt-packet', 'bl', 'cross-spawn', 'preact']) {
+  for (const name of ['jose', 'mqtt-packet', 'bl', 'cross-spawn', 'preact', 'acorn', 'buffer']) {
     assert.match(notices, new RegExp(`^${name} \\d.*\\(MIT\\)$`, 'm'))
   }
-  step('the licences of bundled packages are included')
+  const site = path.join(scratch, 'site')
+  await programOutput(process.execPath, [command, 'learn', '--site', site])
+  const ofSite = readFileSync(path.join(site, 'THIRD-PARTY-NOTICES.txt'), 'utf8')
+  for (const name of ['preact', 'buffer', 'base64-js', 'ieee754', 'crc-32']) {
+    assert.match(ofSite, new RegExp(`^${name} \\d.*\\)$`, 'm'))
+  }
+  step("the package and the lab's site include the licences of bundled packages")
 }
 
 /** A plain start that loaded one of these files would fail from here on. */

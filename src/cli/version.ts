@@ -1,8 +1,8 @@
 // Name and version of this package, for --version and the start message.
-import manifest from '../../package.json' with { type: 'json' }
+import { VERSION } from '../../base/version.ts'
 
 export function version(): string {
-  return manifest.version
+  return VERSION
 }
 
 export function nameAndVersion(): string {

@@ -1,11 +1,10 @@
 // The first question on a connection to another node: which versions it has (ApiVersions), and who
 // asks. A node that does not know the version of the question answers in version 0 (KIP-511).
+import { CLIENT_SOFTWARE } from '../../base/version.ts'
 import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { errors } from '../../protocol/errors.ts'
 import { reader } from '../../protocol/schema/codec.ts'
 import type { Reader } from '../../protocol/wire/reader.ts'
-
-const SOFTWARE = { clientSoftwareName: 'samsa', clientSoftwareVersion: '0.1.0' }
 
 /** For Peer.call. */
 export function versionsCall(version: number) {
@@ -14,5 +13,5 @@ export function versionsCall(version: number) {
     const isOld = errorCode === errors.UNSUPPORTED_VERSION
     return reader(ApiVersions.response, isOld ? 0 : version)(source)
   }
-  return { api: ApiVersions, version, draft: SOFTWARE, isKept: true, read }
+  return { api: ApiVersions, version, draft: CLIENT_SOFTWARE, isKept: true, read }
 }

@@ -32,6 +32,7 @@ test('lessons of your own come first, and commands are named as samsa was called
   expect(await running).toBe(0)
 })
 
+const NOTICES = 'THIRD-PARTY-NOTICES.txt'
 const LESSON = '# Mine\nAbout.\n\n## Do it\nText.\n\ndo: write "a"\ncheck: "a" is committed\n'
 
 function withBuiltLab(more = {}) {
@@ -39,7 +40,7 @@ function withBuiltLab(more = {}) {
   const files = [{ name: '01-log', text: LESSON }]
   const folder = `${builtFiles()}/pages/lab`
   context.addFile(`${folder}/lessons.json`, JSON.stringify({ version: '1', files }))
-  for (const name of ['index.html', 'page.js', 'worker.js', 'page.css']) {
+  for (const name of ['index.html', 'page.js', 'worker.js', 'page.css', NOTICES]) {
     context.addFile(`${folder}/${name}`, name)
   }
   return context
@@ -102,7 +103,8 @@ test('a site has the lessons that it counts, with the translations beside them',
   expect(await learn(context, ['--site', '/site', '/class/mine.md', '/class/fr.txt'])).toBe(0)
   expect(context.printed.out).toMatch(/^\/site: the lab with 2 lessons\n[^]*<iframe .*mine&embed/)
   expect(context.printed.error).toMatch(/mine\.fr\.md lacks ## Do it \(english: \w+\)/)
-  expect(context.fs.readdir('/site')).toHaveLength(5)
+  expect(context.fs.readdir('/site')).toHaveLength(6)
+  expect(readText(context, `/site/${NOTICES}`)).toBe(NOTICES)
   const { files, languages } = JSON.parse(readText(context, '/site/lessons.json'))
   expect(files.map(({ name }) => name)).toEqual(['mine', 'mine.de', 'mine.fr', '01-log'])
   expect(languages.map(({ name }) => name)).toEqual(['fr'])

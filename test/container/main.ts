@@ -3,7 +3,7 @@
 // of theirs. kcat reaches each broker from its host and from another container. Needs root, buildah,
 // debootstrap, iproute2, kcat and python3-yaml.
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { pythonOf } from '../interop/matrix/clients/python.ts'
@@ -69,6 +69,8 @@ process.on('exit', () => {
   networks.remove()
   image.remove()
 })
+const NOTICES = 'usr/local/lib/node_modules/samsa/dist/THIRD-PARTY-NOTICES.txt'
+assert.ok(existsSync(path.join(image.root, NOTICES)), 'the image has no third-party notices')
 
 const folder = path.join(import.meta.dirname, 'compose')
 let passed = 0

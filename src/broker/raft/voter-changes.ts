@@ -1,6 +1,7 @@
 // The leader's side of AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (KIP-853): checks what is
 // asked in Apache Kafka's order and with its texts, appends the new set of voters, and answers when
 // it is committed. When voters may change is reconfiguration.ts's rule.
+import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
@@ -63,7 +64,6 @@ interface Change {
 
 const DONE: ChangeReply = { errorCode: errors.NONE, errorMessage: null }
 const FEATURE = 'kraft.version'
-const SOFTWARE = { clientSoftwareName: 'samsa', clientSoftwareVersion: '0.1.0' }
 
 export class VoterChanges {
   readonly #options: VoterChangesOptions
@@ -101,7 +101,7 @@ export class VoterChanges {
     }
     const change = this.#begin(answer)
     driver.learn(replica.nodeId, request.listeners)
-    const draft = () => SOFTWARE
+    const draft = () => CLIENT_SOFTWARE
     driver
       .linkTo(replica.nodeId, 'votes')
       .call({ api: ApiVersions, draft, isKept: true }, (result) => {

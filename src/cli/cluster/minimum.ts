@@ -1,5 +1,6 @@
 // A cluster that keeps eligible leader replicas (KIP-966) has min.insync.replicas in its metadata
 // log, and the settings of its nodes count no longer: a new value is altered there.
+import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
@@ -21,10 +22,7 @@ export async function alterMinimum(
 ): Promise<string | undefined> {
   const client = await connectClient({ ...seams, bootstrap, clientId: 'samsa-cluster' })
   try {
-    const { finalizedFeatures } = await client.send(ApiVersions, {
-      clientSoftwareName: 'samsa',
-      clientSoftwareVersion: '1',
-    })
+    const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
     const elr = finalizedFeatures.find(({ name }) => name === ELR_VERSION)
     if ((elr?.maxVersionLevel ?? 0) === 0) return undefined
     const resource = { resourceType: RESOURCE_BROKER, resourceName: '' }

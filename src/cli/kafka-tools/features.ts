@@ -1,5 +1,6 @@
 // kafka-features: the feature levels of a cluster, shown, raised and lowered; and which levels
 // belong to a release.
+import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -129,8 +130,11 @@ async function describe(client: Client, options: ToolOptions): Promise<string> {
     const isKnown = brokers.some((broker) => broker.nodeId === nodeId)
     if (!isKnown) throw new ToolRefusal(`There is no broker ${nodeId}.`)
   }
-  const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
-  const reply = await client.send(ApiVersions, software, nodeId === undefined ? {} : { to: nodeId })
+  const reply = await client.send(
+    ApiVersions,
+    CLIENT_SOFTWARE,
+    nodeId === undefined ? {} : { to: nodeId },
+  )
   const finalized = new Map(
     reply.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]),
   )

@@ -46,6 +46,7 @@ const TYPES: Readonly<Record<string, string>> = {
   'worker.js': 'text/javascript; charset=utf-8',
   'page.css': 'text/css; charset=utf-8',
   'lessons.json': 'application/json',
+  'THIRD-PARTY-NOTICES.txt': 'text/plain; charset=utf-8',
 }
 
 export async function learn(context: CommandContext, words: readonly string[]): Promise<number> {

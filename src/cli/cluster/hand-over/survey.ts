@@ -1,5 +1,6 @@
 // What a hand-over asks the cluster: whether it can spare a node now, and the facts that decide
 // whether and how it can move. Speaks Kafka's protocol only, so that both programs answer.
+import { CLIENT_SOFTWARE } from '../../../../base/version.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
@@ -148,8 +149,7 @@ export interface Survey {
 export async function surveyOf(reach: Reach, status: LauncherStatus): Promise<Survey> {
   try {
     return await asking(reach, status, async (client) => {
-      const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
-      const { finalizedFeatures } = await client.send(ApiVersions, software)
+      const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
       const { quorum } = await quorumOf(client)
       const sizes = await sizesOf(client, status)
       // A reassignment that ends or begins meanwhile is in one of the two answers.
