@@ -7,9 +7,9 @@ import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { brokenRule } from './test/broken-rules/plugin.ts'
 
-/** What replaces modules, or asks what the process has open, needs a worker of its own. */
-const APART = ['test/protocol/records/without-native.test.ts', 'test/index.test.ts']
-/** Pass through the native module, and are run once more without it. */
+/** These files mock modules or inspect the process's open handles, so each needs its own worker. */
+const ISOLATED = ['test/protocol/records/without-native.test.ts', 'test/index.test.ts']
+/** These files use the native module, and run a second time without it. */
 const ACCELERATED = [
   'test/base/accelerator.test.ts',
   'test/broker/one-node/large-batches.test.ts',
@@ -18,7 +18,7 @@ const ACCELERATED = [
   'test/net/send-file.test.ts',
   'test/net/tcp-network.test.ts',
 ]
-/** Rename or delete files, and are run once more under the rules of NTFS. */
+/** These files rename or delete files, and run a second time under the rules of NTFS. */
 const ON_WINDOWS_FILES = [
   'test/broker/one-node/move-and-compaction.test.ts',
   'test/broker/one-node/restart.test.ts',
@@ -40,31 +40,57 @@ const ON_WINDOWS_FILES = [
   'test/storage/log/truncation.test.ts',
   'test/addons/streams/disk-entries.test.ts',
 ]
-// Vitest passes over a name that leads to no file, and that run would be lost without a word.
-for (const file of [...APART, ...ACCELERATED, ...ON_WINDOWS_FILES]) accessSync(file)
-const NOT_HERE = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
-/** Take ten seconds or more. Begun last, one of them would run while the other cores are idle. */
+/** Single files that are too slow for `npm run test:quick`. */
+const SLOW_FILES = [
+  'test/broker/coordinator/group/compacted-log.test.ts',
+  'test/broker/handlers/kept-topics.test.ts',
+  'test/broker/raft/quorum.test.ts',
+  'test/protocol/api/hostile-bytes.test.ts',
+  'test/protocol/api/round-trip.test.ts',
+  'test/protocol/records/compression/codecs.test.ts',
+  'test/protocol/records/pieces.test.ts',
+  'test/protocol/records/record-walk.test.ts',
+  'test/storage/inspect/verify.test.ts',
+  'test/storage/log/log-flips.test.ts',
+  'test/storage/log/log-size.test.ts',
+  'test/testing/brokers.test.ts',
+  'test/testing/process.test.ts',
+]
+/** `npm run test:quick` skips the add-ons, whole nodes and clusters, and randomized tests. */
+const SKIPPED_WHEN_QUICK = [
+  'test/{addons,bench,bin,container,release,simulation}/**',
+  'test/broker/{cluster,one-node}/**',
+  'test/**/*{conformance,crash,model,random}*.test.ts',
+  ...SLOW_FILES,
+]
+// Vitest silently ignores a listed file that does not exist, so check the lists here.
+for (const file of [...ISOLATED, ...ACCELERATED, ...ON_WINDOWS_FILES, ...SLOW_FILES])
+  accessSync(file)
+const SLOW_HARNESSES = ['test/apache/**', 'test/oracle/**', 'test/interop/**', 'node_modules/**']
+/** These files take ten seconds or more. They start first, so that no core is idle at the end. */
 const LONG = /test\/(simulation|addons\/streams)\/|log-crash/
 
 class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const usual = await super.sort(files)
-    const place = (file: TestSpecification): number =>
+    const rank = (file: TestSpecification): number =>
       usual.findIndex(({ project }) => project === file.project) -
       (LONG.test(file.moduleId) ? 0.5 : 0)
-    return usual.toSorted((one, other) => place(one) - place(other))
+    return usual.toSorted((one, other) => rank(one) - rank(other))
   }
 }
 
-// SEEDS=COUNT: so many fresh seeds for the random tests, the same in each worker (test/support/seeds.ts).
+// SEEDS=N gives the randomized tests N fresh seeds. The range is chosen here, so that all workers
+// use the same one (see test/support/seeds.ts).
 if (/^\d+$/.test(process.env['SEEDS'] ?? '')) {
   const from = randomInt(1_000_000, 2_000_000_000)
   process.env['SEEDS'] = `${from}-${from + Number(process.env['SEEDS']) - 1}`
-  process.stdout.write(`SEEDS=${process.env['SEEDS']} plays the same again\n`)
+  process.stdout.write(`To repeat this run, set SEEDS=${process.env['SEEDS']}\n`)
 }
 
 const BROKEN_RULE = process.env['BROKEN_RULE']
-/** Node loads the source by itself, unless Vite has to see it: to change it, count in it or watch it. */
+const isQuick = process.argv.includes('--mode=quick')
+/** Node loads the source directly, unless Vite must modify it, measure coverage or watch it. */
 const isSeenByVite =
   BROKEN_RULE !== undefined ||
   !process.argv.includes('run') ||
@@ -74,7 +100,7 @@ const ROOT = path
   .replaceAll('\\', '/')
   .replace(/[^\w/]/g, String.raw`\$&`)
 const SOURCE = new RegExp(`^${ROOT}/(base|protocol|storage|src|test|bench)/.*(?<!\\.test)\\.ts$`)
-/** The modules are loaded, and compiled by V8, once for each worker and not once for each file. */
+/** Test files share a worker, so that V8 loads and compiles each module only once per worker. */
 const shared = {
   isolate: false,
   ...(!isSeenByVite && {
@@ -102,7 +128,7 @@ export default defineConfig({
     ],
   },
   test: {
-    // A run of few files costs two thirds of the CPU when their modules are transformed already.
+    // Caching transformed modules saves a third of the CPU time when only a few files run.
     experimental: { fsModuleCache: (process.env['CI'] ?? BROKEN_RULE) === undefined },
     setupFiles: [
       'test/support/seeds.ts',
@@ -111,11 +137,11 @@ export default defineConfig({
     ],
     pool: 'forks',
     sequence: { sequencer: LongFirst },
-    // For what waits for ever: how long work takes is the machine's affair.
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    // These timeouts only catch hanging tests. They are far above what a slow machine needs.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     restoreMocks: true,
-    // Many tests wait for timers and files: one worker on a machine of two cores leaves one of them idle.
+    // Many tests wait for timers and files, so a single worker would leave one of two cores idle.
     maxWorkers: Math.max(2, availableParallelism() - 1),
     projects: [
       {
@@ -123,11 +149,11 @@ export default defineConfig({
         test: {
           name: 'together',
           include: ['test/**/*.test.ts'],
-          exclude: [...NOT_HERE, ...APART],
+          exclude: [...SLOW_HARNESSES, ...ISOLATED, ...(isQuick ? SKIPPED_WHEN_QUICK : [])],
           ...shared,
         },
       },
-      { extends: true, test: { name: 'apart', include: APART } },
+      { extends: true, test: { name: 'apart', include: ISOLATED } },
       {
         extends: true,
         test: { name: 'not native', include: ACCELERATED, env: { SAMSA_NATIVE: '0' }, ...shared },

@@ -58,6 +58,12 @@ const STAGES: readonly Stage[] = [
     ],
   },
   {
+    name: 'test-types',
+    command: 'npx tsc -p test',
+    covers: 'type-checks the tests, the slow harnesses and the benchmarks against the source',
+    touchedBy: ['base/', 'protocol/', 'storage/', 'src/', 'test/', 'bench/'],
+  },
+  {
     name: 'nodes',
     command: 'npx tsx test/nodes/main.ts',
     covers: 'npm test and the packed package on Node 20, 22, 24 and 26',
