@@ -1,6 +1,6 @@
-// Builds dist/: the program in one file, the other entries as ES modules with shared chunks and as
-// CommonJS, which test runners and older projects require, the type declarations, and the native
-// module where there is a C compiler. Runs from `npm ci` (prepare) and `npm run build`.
+// Builds dist/: the CLI as one file, the library entries as ES modules and as CommonJS (which Jest
+// and older projects need), the type declarations, the web pages, and the native module if there is
+// a C compiler. `npm ci` and `npm run build` run this script.
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -42,21 +42,24 @@ const common = {
   packages: 'external',
   logLevel: 'warning',
 }
-// Strict as the source is: esbuild's own directive would stand behind the banner, and not count.
+// Enables strict mode here, because esbuild's own directive would come after the banner and have no
+// effect.
 const BANNER =
   '"use strict"; const __samsaFileUrl = require("node:url").pathToFileURL(__filename).href;'
 const asCommonJs = {
   format: 'cjs',
-  // A third smaller. Names stay, for stack traces; the ES modules are the copy to read.
+  // Makes the files a third smaller. Names are kept for stack traces, and the ES modules stay
+  // readable.
   minifyWhitespace: true,
   lineLimit: 200,
-  // import() becomes require(): it fails in Jest, and in code that V8 takes back from its cache.
+  // Turns import() into require(), because import() fails in Jest and in code that V8 loads from
+  // its cache.
   supported: { 'dynamic-import': false },
   // Under CommonJS import.meta.url is undefined; createRequire needs a real file URL.
   define: { 'import.meta.url': '__samsaFileUrl' },
 }
 const commonJs = { ...asCommonJs, outExtension: { '.js': '.cjs' }, banner: { js: BANNER } }
-/** Those of `exports` in package.json. */
+/** The entries of `exports` in package.json. */
 const entryPoints = {
   index: 'src/index.ts',
   protocol: 'protocol/index.ts',
@@ -68,9 +71,11 @@ const entryPoints = {
   'testing-remote': 'src/testing/remote.ts',
   'testing-vitest': 'src/testing/vitest.ts',
 }
-/** Files of their own, so that a start does not read them. Each contains the development
- * dependencies that it imports. */
-const APART = {
+/**
+ * Modules that are bundled separately, so that the broker does not read them at startup. Each
+ * bundle includes the development dependencies that it imports.
+ */
+const SEPARATE_BUNDLES = {
   console: 'src/addons/console/index.ts',
   'cross-spawn': 'src/cli/platform/bundled-cross-spawn.ts',
   formats: 'src/addons/registry/bundled-formats.ts',
@@ -84,53 +89,63 @@ const published = Object.keys({
   ...manifest.optionalDependencies,
   ...manifest.peerDependencies,
 })
-/** Imports of those files load them. Fails for a package of the tests. */
-const apart = {
-  name: 'apart',
+/**
+ * Makes imports of the separate bundles load them at run time, and rejects imports of test-only
+ * packages.
+ */
+const separateBundles = {
+  name: 'separate-bundles',
   setup(build) {
     build.onResolve({ filter: /^\..*\/(index|bundled-[\w-]+)\.ts$/ }, (asked) => {
       if (asked.kind === 'entry-point') return undefined
       const file = path.resolve(asked.resolveDir, asked.path)
-      const name = Object.keys(APART).find((each) => path.resolve(APART[each]) === file)
+      const name = Object.keys(SEPARATE_BUNDLES).find(
+        (each) => path.resolve(SEPARATE_BUNDLES[each]) === file,
+      )
       return name === undefined ? undefined : { path: `./${name}.cjs`, external: true }
     })
     build.onResolve({ filter: /^(avsc|ajv|protobufjs)(\/|$)/ }, ({ path: name }) => {
-      return { errors: [{ text: `${name} is only for tests: docs/decisions/0013` }] }
+      return {
+        errors: [{ text: `${name} may be imported only by tests. See docs/decisions/0013.` }],
+      }
     })
   },
 }
 const { metafile } = await esbuild.build({
   ...common,
-  plugins: [apart, versionOnly],
+  plugins: [separateBundles, versionOnly],
   metafile: true,
   entryPoints,
   format: 'esm',
   splitting: true,
   outdir: 'dist',
 })
-// One file for the program: finding and linking thirty chunks costs a start 20 ms. CommonJS, because
-// only its compiled code can be kept for the next start (docs/decisions/0006).
+// The CLI is one file, because resolving and linking thirty chunks adds 20 ms to the startup. It is
+// CommonJS, because only then can its compiled code be cached (docs/decisions/0006).
 const { metafile: ofCli } = await esbuild.build({
   ...common,
   ...commonJs,
-  plugins: [apart, versionOnly],
+  plugins: [separateBundles, versionOnly],
   metafile: true,
   entryPoints: { cli: 'src/cli/main.ts' },
   outdir: 'dist',
 })
-// V8 keeps text with one letter beyond ASCII on its heap, with two bytes for each: 8 MB. esbuild writes such
-// letters as escapes, but not in regular expressions.
-const far = /.*[^\0-\x7f].*/.exec(readFileSync('dist/cli.cjs', 'latin1'))
-if (far !== null) throw new Error(`write this with \\u escapes: ${far[0].trim()}`)
-const { metafile: ofApart } = await esbuild.build({
+// A single non-ASCII character makes V8 store the whole source with two bytes per character, which
+// costs 8 MB. esbuild escapes such characters everywhere except in regular expressions.
+const nonAscii = /.*[^\0-\x7f].*/.exec(readFileSync('dist/cli.cjs', 'latin1'))
+if (nonAscii !== null)
+  throw new Error(
+    `Replace the non-ASCII characters in this line with \\u escapes: ${nonAscii[0].trim()}`,
+  )
+const { metafile: ofBundles } = await esbuild.build({
   ...common,
   ...commonJs,
   packages: 'bundle',
   // `debug` uses supports-color only if it happens to be installed.
   external: [...published, 'supports-color'],
   metafile: true,
-  plugins: [apart, versionOnly],
-  entryPoints: APART,
+  plugins: [separateBundles, versionOnly],
+  entryPoints: SEPARATE_BUNDLES,
   outdir: 'dist',
 })
 const { platform, target } = common
@@ -141,7 +156,7 @@ await writeCommonJs(esbuild, Object.keys(metafile.outputs), 'dist/cjs', {
   banner: BANNER,
 })
 
-writeNotices([metafile, ofCli, ofApart, ...(await buildPages(esbuild))], 'dist')
+writeNotices([metafile, ofCli, ofBundles, ...(await buildPages(esbuild))], 'dist')
 
 const tsc = spawnSync(
   process.execPath,

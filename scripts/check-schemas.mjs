@@ -1,24 +1,26 @@
-// npm run check:schemas -- FILE: compares our message tables with a JSON file in the vocabulary of
-// `samsa protocol --json`, with one of Apache Kafka's own schemas, or with a folder of those.
-// Exit code 1 when something differs that is not listed here with its reason.
+// `npm run check:schemas -- FILE` compares Samsa's message definitions with the output of `samsa
+// protocol --json`, with one of Apache Kafka's JSON schemas, or with a folder of those schemas. It
+// exits with code 1 if it finds a difference that is not listed below.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
-/** Differences that are meant, each with its reason. */
+/** Intended differences, each with its reason. */
 const KNOWN = [
   ...['ConsumerGroupMemberMetadataValue', 'StreamsGroupMetadataValue'].map((message) => ({
     message,
     fact: /^default is empty with us, null with them$/,
-    reason: 'the schema says null without quotes, which Kafka takes for no default (golden bytes)',
+    reason:
+      'the schema has null without quotes, which Kafka treats as no default (see the golden ' +
+      'files)',
   })),
   ...['ConsumerGroupCurrentMemberAssignmentValue', 'StreamsGroupCurrentMemberAssignmentValue'].map(
     (message) => ({
       message,
       fact: /^default is empty with us, null with them$/,
-      reason: 'the schema says null without quotes, which Kafka takes for no default',
+      reason: 'the schema has null without quotes, which Kafka treats as no default',
     }),
   ),
   ...['ShareGroupPartitionMetadataKey', 'ShareGroupPartitionMetadataValue'].map((message) => ({
@@ -62,7 +64,7 @@ console.log(
 )
 process.exitCode = unknown === 0 ? 0 : 1
 
-/** The tables of `from`, and whether they are meant to be all there are. */
+/** Reads the message definitions at `from`. `whole` is true if they should cover all messages. */
 function read(from) {
   if (statSync(from).isDirectory()) {
     const files = readdirSync(from, { recursive: true }).filter((name) => name.endsWith('.json'))
@@ -74,7 +76,7 @@ function read(from) {
   return { theirs: JSON.parse(text), whole: true }
 }
 
-/** Our tables from the sources as they are now. */
+/** Builds and imports Samsa's message definitions from the current source. */
 async function protocol() {
   const entry = ['tables', 'schema/compare', 'schema/kafka-json']
   const folder = mkdtempSync(join(tmpdir(), 'check-schemas-'))

@@ -1,12 +1,12 @@
-// The library for `require`: the files of its ES modules, each turned into CommonJS. esbuild shares
-// chunks between ES modules only, and a bundle for each entry would hold the broker twice.
+// Converts each ES module of the library to CommonJS. esbuild can share chunks only between ES
+// modules, and a separate bundle for each entry would contain the broker twice.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 /**
  * @param {typeof import('esbuild')} esbuild
- * @param {readonly string[]} files ES modules of one folder, as esbuild wrote them
- * @param {string} folder one level below theirs
+ * @param {readonly string[]} files the ES modules that esbuild wrote, all in one folder
+ * @param {string} folder the output folder, a subfolder of the modules' folder
  * @param {import('esbuild').TransformOptions} options
  */
 export async function writeCommonJs(esbuild, files, folder, options) {
@@ -19,8 +19,11 @@ export async function writeCommonJs(esbuild, files, folder, options) {
   )
 }
 
-/** Takes the names of other chunks once: left to esbuild, each use would call a getter. That is
- * right as long as no export is assigned again, which the linter sees to. */
+/**
+ * Rewrites imports of other chunks so that they read each name once. With esbuild's own conversion,
+ * every use would call a getter. This is correct only if no export is reassigned, which the linter
+ * enforces.
+ */
 function requiring(text) {
   return text
     .replaceAll(/\b(from |import |import\()"\.\/([\w-]+\.cjs)"/g, '$1"../$2"')

@@ -1,12 +1,15 @@
-// Type declarations for programs of both kinds of module and for TypeScript from 5.0 on. tsc writes
-// them for the newest TypeScript and for ES modules; here they become CommonJS declarations, and each entry gets
-// an ES module beside its own that exports the same names.
+// Adapts the type declarations to CommonJS and to TypeScript 5.0 and later. tsc writes them for ES
+// modules and the newest TypeScript. This script marks them as CommonJS, and adds an ES module
+// declaration for each entry that re-exports the same names.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 const SPECIFIER = /(\bfrom |\bimport\()(['"])(\.{1,2}\/[^'"]*)\.ts\2/g
 
-/** `directory` holds what tsc wrote; `entries` are names and sources. What no entry leads to goes. */
+/**
+ * Adapts the declarations that tsc wrote to `directory`, and deletes those that no entry imports.
+ * `entries` maps entry names to source files.
+ */
 export function finishDeclarations(directory, entries) {
   const kept = new Set()
   const queue = Object.values(entries).map((source) =>
@@ -32,8 +35,10 @@ export function finishDeclarations(directory, entries) {
   }
 }
 
-/** Before TypeScript 5.7 the arrays of bytes had no type parameter, whose default says the same. Before 5.6
- * iterators had one name. */
+/**
+ * Removes syntax that older compilers lack. Byte arrays have a type parameter only since TypeScript
+ * 5.7, and the specific iterator types exist only since 5.6.
+ */
 export function forOlderCompilers(text) {
   return text
     .replaceAll(SPECIFIER, '$1$2$3.js$2')

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# install-packages.sh [PACKAGE...]: installs the Debian packages that are missing of these, by default of all
-# that `npm run verify` drives the broker with. Needs root, or sudo without a password.
+# install-packages.sh [PACKAGE...]: installs the given Debian packages if they are missing. The default is
+# all packages that `npm run verify` needs. Needs root, or sudo without a password.
 set -euo pipefail
 packages=("$@")
 [ $# -gt 0 ] || packages=(kcat python3-kafka python3-confluent-kafka wamerican python3 python3-venv gcc g++ make libc6-dev
@@ -20,14 +20,14 @@ root=()
 export DEBIAN_FRONTEND=noninteractive
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
-# rsyslog is a program to us: its daemon is not started, where nothing else decides that already.
+# The tests start rsyslog themselves, so keep apt from starting daemons, unless a policy already exists.
 policy=/usr/sbin/policy-rc.d
 if [ ! -e "$policy" ]; then
   trap '"${root[@]}" rm -f "$policy"; rm -f "$log"' EXIT
   printf '#!/bin/sh\nexit 101\n' | "${root[@]}" tee "$policy" >/dev/null
   "${root[@]}" chmod 755 "$policy"
 fi
-# Another program may be installing something: its lock is waited for. apt itself waits for dpkg's alone.
+# Another program may hold apt's locks. apt waits only for dpkg's lock, so retry for the others.
 patience=600
 apt() {
   until "${root[@]}" apt-get -q -o Acquire::Retries=3 -o DPkg::Lock::Timeout=$patience "$@" 2>"$log"; do

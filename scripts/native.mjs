@@ -1,11 +1,13 @@
-// Compiles native/samsa.c to dist/, for base/accelerator.ts. Samsa works without the module, so a missing
-// compiler is one line and no error.
+// Compiles native/samsa.c into dist/, where base/accelerator.ts loads it. Samsa works without the
+// module, so a missing compiler only prints a notice.
 import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 
-/** By Node's name for the architecture: what its processors need for the checksum instruction, and the
- * compiler by which another machine builds for it. */
+/**
+ * For each value of `process.arch`, the compiler flag that enables the checksum instruction, and
+ * the cross compiler.
+ */
 const MACHINES = {
   x64: { flag: '-msse4.2', cross: 'x86_64-linux-gnu-gcc' },
   arm64: { flag: '-march=armv8-a+crc', cross: 'aarch64-linux-gnu-gcc' },
@@ -21,24 +23,28 @@ const FLAGS = [
   '-fvisibility=hidden',
   '-s',
 ]
-// Without the C library's start-up code, versions and checks the file loads beside glibc and musl.
+// Without the C library's startup code, symbol versions and checks, the module loads with both
+// glibc and musl.
 const ANY_LIBC = ['-nostdlib', '-fno-stack-protector', '-U_FORTIFY_SOURCE']
 
-/** For this machine, and for the others that it has a compiler for. */
+/**
+ * Builds the module for this machine, and for each other architecture that has a cross compiler
+ * installed.
+ */
 export function buildNative() {
   if (process.platform !== 'linux') {
-    console.log('samsa: built without the native module, which is for Linux')
+    console.log('samsa: skipped the optional native module, which supports only Linux')
     return
   }
   for (const [arch, { flag, cross }] of Object.entries(MACHINES)) {
     const isOwn = arch === process.arch
     const failure = compile(isOwn ? process.env.CC || 'cc' : cross, arch, flag)
     if (failure === undefined || !isOwn) continue
-    console.log(`samsa: built without the native module, which makes it faster: ${failure}`)
+    console.log(`samsa: skipped the optional native module, which reduces CPU use: ${failure}`)
   }
 }
 
-/** Returns why there is no module. */
+/** Compiles the module. Returns the reason if that fails. */
 function compile(compiler, arch, flag) {
   const manifest = createRequire(import.meta.url).resolve('node-api-headers/package.json')
   const headers = path.join(path.dirname(manifest), 'include')
@@ -48,6 +54,6 @@ function compile(compiler, arch, flag) {
   const words = [...own, ...FLAGS, ...ANY_LIBC, flag, ...files]
   const { status, error, stderr } = spawnSync(program, words, { encoding: 'utf8' })
   if (status === 0) return undefined
-  if (error !== undefined) return `${program} does not run (${error.code})`
-  return stderr.trim() || `${program} ended with ${status}`
+  if (error !== undefined) return `cannot run ${program} (${error.code})`
+  return stderr.trim() || `${program} exited with code ${status}`
 }

@@ -1,5 +1,5 @@
-// Builds the pages that Samsa serves: dist/pages/NAME/ with index.html, page.js and page.css, which load
-// nothing from elsewhere. A new page is one entry of the table below.
+// Builds the web pages that Samsa serves. Each folder dist/pages/NAME/ has index.html, page.js and
+// page.css, and loads nothing from other hosts. To add a page, add an entry to the table below.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,7 +11,7 @@ const PAGES = {
   console: {
     title: 'Samsa console',
     source: 'src/addons/console/page/main.tsx',
-    mostKilobytes: 150,
+    maxKilobytes: 150,
   },
   lab: {
     title: 'Samsa lab',
@@ -19,13 +19,15 @@ const PAGES = {
     worker: 'src/addons/lab/worker/worker.ts',
     lessons: 'src/addons/lab/lessons',
     languages: 'src/addons/lab/languages',
-    mostKilobytes: 500,
+    maxKilobytes: 500,
   },
 }
 
-/** What brokers in the worker of the lab really use of Node: written for a browser in
- * src/addons/lab/worker/node. Everything else throws when it is called, and nothing calls it. */
-const FOR_A_BROWSER = {
+/**
+ * The Node.js exports that the lab's brokers use. Their browser versions are in
+ * src/addons/lab/worker/node. All other exports become functions that throw.
+ */
+const BROWSER_EXPORTS = {
   'node:crypto': ['randomBytes'],
   'node:module': ['createRequire'],
   'node:net': ['isIP'],
@@ -41,14 +43,14 @@ const WITHOUT_NODE = {
       return { path: name, namespace, sideEffects: false }
     })
     build.onLoad({ filter: /.*/, namespace }, async ({ path: name }) => {
-      const own = FOR_A_BROWSER[name] ?? []
+      const own = BROWSER_EXPORTS[name] ?? []
       const file = path.resolve(
         `src/addons/lab/worker/node/${name.slice('node:'.length).replace('_', '-')}.ts`,
       )
       const absent = Object.keys(await import(name)).filter((one) => !own.includes(one))
       const contents = [
         own.length === 0 ? '' : `export { ${own.join(', ')} } from ${JSON.stringify(file)}`,
-        `function absent() { throw new Error(${JSON.stringify(`a browser has no ${name}`)}) }`,
+        `function absent() { throw new Error(${JSON.stringify(`${name} is not available in a browser`)}) }`,
         `export { ${absent.map((one) => `absent as ${one}`).join(', ')} }`,
       ].join('\n')
       return { contents, resolveDir: path.resolve('.') }
@@ -56,12 +58,12 @@ const WITHOUT_NODE = {
   },
 }
 
-const FOR_BROKERS = {
+const WORKER_OPTIONS = {
   plugins: [WITHOUT_NODE, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 
-const FOR_PAGES = {
+const PAGE_OPTIONS = {
   bundle: true,
   format: 'esm',
   platform: 'browser',
@@ -73,14 +75,16 @@ const FOR_PAGES = {
   logLevel: 'warning',
 }
 
-/** The lab lies on other people's servers. A script that a browser refuses cannot say so itself, and
- * the page would stay white. A style sheet of the wrong type is ignored without an error event, so
- * one of its variables is looked for. */
-const WHY_NOT = `<script>
+/**
+ * Shows an error message if the browser does not load the lab's script or style sheet, which can
+ * happen on a misconfigured web server and would leave the page blank. A style sheet with the wrong
+ * content type causes no error event, so the script checks for one of its variables.
+ */
+const LOAD_ERROR_SCRIPT = `<script>
 function explain(file) {
   var why = location.protocol === 'file:'
-    ? 'The lab needs a web server: a browser does not run it from the disk. Put this folder on one, or type: npx samsa learn'
-    : 'The lab cannot start: the browser did not get ' + file + ', or refused it. The web server has to send .js files as text/javascript and .css files as text/css.'
+    ? 'The lab needs a web server: browsers do not run it from a local file. Serve this folder over HTTP, or run: npx samsa learn'
+    : 'The lab cannot start: the browser could not load ' + file + '. The web server must send .js files as text/javascript and .css files as text/css.'
   function show() {
     var text = document.createElement('p')
     text.setAttribute('role', 'alert')
@@ -105,11 +109,11 @@ export async function buildPages(esbuild) {
   const metafiles = []
   for (const [name, page] of Object.entries(PAGES)) {
     const directory = `dist/pages/${name}`
-    const common = { ...FOR_PAGES, outdir: directory, metafile: true }
+    const common = { ...PAGE_OPTIONS, outdir: directory, metafile: true }
     const results = [await esbuild.build({ ...common, entryPoints: { page: page.source } })]
     if (page.worker !== undefined) {
       const entryPoints = { worker: page.worker }
-      results.push(await esbuild.build({ ...common, ...FOR_BROKERS, entryPoints }))
+      results.push(await esbuild.build({ ...common, ...WORKER_OPTIONS, entryPoints }))
     }
     mkdirSync(directory, { recursive: true })
     // Each page has its own notices, because `samsa learn --site` publishes the lab without the package.
@@ -119,7 +123,7 @@ export async function buildPages(esbuild) {
     if (page.lessons !== undefined) {
       const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
       const [files, languages] = [textsIn(page.lessons), textsIn(page.languages)]
-      const begin = await beginningOf(esbuild, files[0])
+      const begin = await initialStateOf(esbuild, files[0])
       const library = { version, files, languages, begin }
       writeFileSync(`${directory}/lessons.json`, JSON.stringify(library))
     }
@@ -129,14 +133,20 @@ export async function buildPages(esbuild) {
       .map((file) => gzipSync(readFileSync(`${directory}/${file}`)).length)
       .reduce((sum, length) => sum + length)
     const kilobytes = Math.ceil(bytes / 1024)
-    if (kilobytes > page.mostKilobytes) {
-      throw new Error(`The page ${name} has ${kilobytes} KB; allowed are ${page.mostKilobytes}.`)
+    if (kilobytes > page.maxKilobytes) {
+      throw new Error(
+        `The ${name} page is ${kilobytes} KB after gzip, which exceeds its limit of ` +
+          `${page.maxKilobytes} KB.`,
+      )
     }
   }
   return metafiles
 }
 
-/** By their names without the ending, so that a lesson stands before its translations. */
+/**
+ * Reads the text files of a folder, sorted by name without extension, so that a lesson precedes its
+ * translations.
+ */
 function textsIn(folder) {
   return readdirSync(folder)
     .filter((file) => /\.(md|txt)$/.test(file))
@@ -146,9 +156,11 @@ function textsIn(folder) {
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** The first moment of the first lesson, so that the page shows it while its own brokers start. They play
- * the same in Node as there. */
-async function beginningOf(esbuild, { text }) {
+/**
+ * Computes the initial state of the first lesson, which the page shows while its own brokers start.
+ * The brokers are deterministic, so Node.js and the browser reach the same state.
+ */
+async function initialStateOf(esbuild, { text }) {
   const contents = `
     export { Lab } from './src/addons/lab/lab.ts'
     export { readLesson } from './src/addons/lab/lesson.ts'`
@@ -168,16 +180,18 @@ async function beginningOf(esbuild, { text }) {
   return { setup, event: lab.begin() }
 }
 
-/** Absolute addresses for a page that is opened at any of its own paths; the lab has one, and may lie
- * in any folder of a site. */
+/**
+ * Returns a page's index.html. The console uses absolute URLs, because it is served under many
+ * paths. The lab uses relative URLs, because it can be published in any folder of a site.
+ */
 function documentOf({ title, lessons }) {
   const root = lessons === undefined ? '/' : './'
-  // Comes beside the script that asks for it.
+  // Loads the lessons in parallel with the script that needs them.
   const early =
     lessons === undefined
       ? ''
       : '<link rel="preload" href="./lessons.json" as="fetch" crossorigin>\n'
-  const explains = lessons === undefined ? '' : WHY_NOT
+  const explains = lessons === undefined ? '' : LOAD_ERROR_SCRIPT
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -1,4 +1,4 @@
-// Chooses stages of `npm run verify`, runs them one after the other and reports. Knows no stage by name.
+// Selects stages of `npm run verify`, runs them in order and reports the results.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createWriteStream, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -7,10 +7,10 @@ import { parseArgs, stripVTControlCharacters } from 'node:util'
 
 export interface Stage {
   readonly name: string
-  /** For the shell, which knows the seed of this run as $SEED. */
+  /** A shell command. It can read the seed of this run from $SEED. */
   readonly command: string
   readonly covers: string
-  /** Beginnings of paths: `--changed` runs the stage when such a file has changed. */
+  /** Path prefixes. `--changed` runs the stage if a matching file has changed. */
   readonly touchedBy: readonly string[]
 }
 
@@ -19,13 +19,16 @@ interface Outcome {
   readonly passed: boolean
   readonly seconds: number
   readonly slow: readonly string[]
-  /** Lines that say why it failed. */
+  /** The lines of the output that explain the failure. */
   readonly failures: readonly string[]
   readonly log: string
 }
 
 const LOGS = 'logs/verify'
-/** Outside the tree: how long a stage takes is a fact of the machine, and holds for a new clone. */
+/**
+ * The durations of the stages depend on the machine and not on the clone, so they are stored
+ * outside the repository.
+ */
 const TIMES = path.join(
   process.env['TEST_CACHE_DIR'] ?? path.join(homedir(), '.cache', 'samsa'),
   'verify-seconds.json',
@@ -53,21 +56,21 @@ export async function verify(stages: readonly Stage[], args: readonly string[]):
   mkdirSync(LOGS, { recursive: true })
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => void stop())
   const outcomes: Outcome[] = []
-  say(`${plan(chosen, times)}\nseed ${seed} (--seed ${seed} plays it again)`)
+  say(`${plan(chosen, times)}\nseed ${seed} (pass --seed ${seed} to repeat this run)`)
   for (const stage of chosen) {
     const outcome = await run(stage, seed)
     outcomes.push(outcome)
     say(line(outcome))
     for (const why of [...outcome.failures, ...outcome.slow]) say(`  ${why.slice(0, 300)}`)
     if (outcome.passed) keepTime(outcome)
-    else say(`  all of it: ${outcome.log}`)
+    else say(`  full output: ${outcome.log}`)
   }
   if (isJson) print(JSON.stringify({ seed, stages: outcomes }, null, 2))
   else if (outcomes.length > 1) print(`\n${outcomes.map(line).join('\n')}`)
   return outcomes.every(({ passed }) => passed) ? 0 : 1
 }
 
-/** Throws with a sentence for the user. */
+/** Parses the arguments and selects the stages. Throws an error with a message for the user. */
 function read(stages: readonly Stage[], args: readonly string[]) {
   const flag = { type: 'boolean', default: false } as const
   const text = { type: 'string' } as const
@@ -79,10 +82,11 @@ function read(stages: readonly Stage[], args: readonly string[]) {
   const all = stages.map(({ name }) => name)
   const unknown = names.filter((name) => !all.includes(name))
   if (unknown.length > 0) {
-    throw new Error(`NAME is one of ${all.join(', ')}, not ${unknown.join(', ')}`)
+    throw new Error(`Unknown stage ${unknown.join(', ')}: expected one of ${all.join(', ')}`)
   }
   const seed = Number(values.seed ?? Math.floor(Math.random() * 1_000_000))
-  if (!Number.isSafeInteger(seed)) throw new Error(`--seed is a whole number, not ${values.seed}`)
+  if (!Number.isSafeInteger(seed))
+    throw new Error(`Invalid --seed ${values.seed}: expected an integer`)
   const changed = values.changed === undefined ? undefined : changedFiles(values.changed)
   const isTouched = ({ touchedBy }: Stage): boolean =>
     changed?.some((file) => touchedBy.some((start) => file.startsWith(start))) ?? names.length === 0
@@ -90,8 +94,10 @@ function read(stages: readonly Stage[], args: readonly string[]) {
   return { chosen, seed, isJson: values.json, isList: values.list }
 }
 
-/** The files of the working tree that differ from `commit`, new ones too. By default from where the
- * branch has left its upstream or main. */
+/**
+ * Returns the changed and new files of the working tree, compared with `commit`. The default is the
+ * commit at which the branch diverged from its upstream or from main.
+ */
 function changedFiles(commit: string): string[] {
   const git = (...words: string[]): string =>
     execFileSync('git', words, { encoding: 'utf8', stdio: 'pipe' }).trim()
@@ -109,10 +115,10 @@ function changedFiles(commit: string): string[] {
     say(`files that differ from ${name} (${base.slice(0, 7)}): ${files.length}`)
     return files
   }
-  throw new Error(`--changed: git knows no commit ${bases.at(-1)} here`)
+  throw new Error(`Invalid --changed: this repository has no commit ${bases.at(-1)}`)
 }
 
-/** Seconds of the last run that passed, by stage. */
+/** Returns the duration in seconds of each stage's last successful run. */
 function lastTimes(): Readonly<Record<string, number>> {
   try {
     return JSON.parse(readFileSync(TIMES, 'utf8')) as Record<string, number>
@@ -135,19 +141,21 @@ function plan(stages: readonly Stage[], times: Readonly<Record<string, number>>)
   })
   const sum = stages.reduce((all, { name }) => all + (times[name] ?? 0), 0)
   const unknown = stages.filter(({ name }) => times[name] === undefined).length
-  const more = unknown === 0 ? '' : `, without ${unknown} that have not passed here yet`
-  return [...rows, `${'together'.padEnd(12)} ${clock(sum).padStart(6)}  last time${more}`].join(
-    '\n',
-  )
+  const more =
+    unknown === 0 ? '' : `, not counting ${unknown} stages that have not passed on this machine yet`
+  return [...rows, `${'total'.padEnd(12)} ${clock(sum).padStart(6)}  last time${more}`].join('\n')
 }
 
-/** Its output goes to a file; the terminal shows how long it runs and its last line. */
+/**
+ * Runs a stage and writes its output to a log file. The terminal shows the elapsed time and the
+ * last line.
+ */
 async function run({ name, command }: Stage, seed: number): Promise<Outcome> {
   const log = `${LOGS}/${name}.log`
   const file = createWriteStream(log)
   const started = performance.now()
   const seconds = () => Math.round((performance.now() - started) / 1000)
-  // A process group of its own, so that all that it has started ends with it.
+  // The stage gets its own process group, so that its child processes can be killed with it.
   const child = spawn(command, {
     shell: true,
     detached: true,
@@ -176,7 +184,7 @@ async function run({ name, command }: Stage, seed: number): Promise<Outcome> {
     isTerminal ? 1000 : 30_000,
   )
   const code = await new Promise<number | null>((resolve) => {
-    // What it leaves running would keep its output open.
+    // Processes that the stage leaves running would keep its output pipes open.
     child.on('exit', () => kill(child, 'SIGKILL'))
     child.on('close', resolve)
     child.on('error', () => resolve(null))
@@ -208,7 +216,7 @@ async function stop(): Promise<void> {
   process.exit(130)
 }
 
-/** The whole group; it may have ended. */
+/** Sends a signal to the stage's process group, which may already have exited. */
 function kill({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   try {
     if (pid !== undefined) process.kill(-pid, signal)
@@ -226,7 +234,7 @@ function clock(seconds: number): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`
 }
 
-/** Progress, beside the result that a program may read from stdout. */
+/** Prints progress to stderr, because stdout carries the result. */
 function say(text: string): void {
   process.stderr.write(`${text}\n`)
 }

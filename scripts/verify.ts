@@ -1,21 +1,21 @@
-// `npm run verify [-- NAME... --changed[=COMMIT] --seed N --json --list]`: what the gate (.ci/run) leaves
-// out because it needs minutes, other programs, fresh seeds or a quiet machine. Wrong answers fail; lines
-// that begin with `slow` are figures outside their bounds and fail nothing. A new stage is one entry of the
-// table below.
+// `npm run verify [-- NAME... --changed[=COMMIT] --seed N --json --list]` runs the checks that
+// .ci/run omits because they need minutes, other programs, fresh seeds or a quiet machine. A wrong
+// result fails a stage. A measurement outside its bound only prints a line that begins with `slow`.
+// To add a stage, add an entry to the table below.
 import { type Stage, verify } from './verify-runner.ts'
 
 const STAGES: readonly Stage[] = [
   {
     name: 'schemas',
     command: 'npm run schemas',
-    covers: "protocol/: our messages against the JSON schemas in Apache Kafka's jars",
+    covers: "compares the message definitions with the JSON schemas in Apache Kafka's jars",
     touchedBy: ['protocol/'],
   },
   {
     name: 'oracle',
     command:
       'npm run oracle -- --seed $SEED && npm run oracle -- --release 3.9 --seed $SEED --sequences 5',
-    covers: "src/broker/handlers, coordinators, controller: every answer against Apache Kafka's",
+    covers: "compares the responses of handlers, coordinators and controller with Apache Kafka's",
     touchedBy: [
       'protocol/',
       'src/broker/handlers/',
@@ -30,7 +30,7 @@ const STAGES: readonly Stage[] = [
     name: 'interop',
     command:
       'npm run interop -- matrix kcat kafkajs taxi confluent java transactions directories package',
-    covers: 'what clients see: 18 real clients, Apache tools, shared data directories',
+    covers: "runs real clients and Apache Kafka's tools, and exchanges data directories",
     touchedBy: [
       'protocol/',
       'src/broker/handlers/',
@@ -45,8 +45,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'types',
     command: 'npx tsx test/package-types.ts',
-    covers:
-      'the declarations of the packed package, read by TypeScript 5.0, 5.6, 5.9 and the newest',
+    covers: "checks the package's type declarations with TypeScript 5.0, 5.6, 5.9 and the newest",
     touchedBy: [
       'src/index.ts',
       'src/config/start-options.ts',
@@ -66,7 +65,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'nodes',
     command: 'npx tsx test/nodes/main.ts',
-    covers: 'npm test and the packed package on Node 20, 22, 24 and 26',
+    covers: 'runs npm test and the packed package on Node.js 20, 22, 24 and 26',
     touchedBy: [
       'package.json',
       'vitest.config.ts',
@@ -79,7 +78,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'platforms',
     command: 'npx tsx test/platforms/main.ts',
-    covers: 'a smoke test of the packed package under Wine, Bun and Deno',
+    covers: 'runs a smoke test of the packed package under Wine, Bun and Deno',
     touchedBy: [
       'package.json',
       'base/clock.ts',
@@ -100,14 +99,13 @@ const STAGES: readonly Stage[] = [
   {
     name: 'scripts',
     command: 'npx tsx test/scripts/main.ts',
-    covers: "src/cli/kafka-tools: what bin/kafka-*.sh print, line by line beside Apache Kafka's",
+    covers: "compares the output of bin/kafka-*.sh with Apache Kafka's, line by line",
     touchedBy: ['src/cli/kafka-tools/', 'src/client/', 'bin/', 'test/scripts/'],
   },
   {
     name: 'tools',
     command: 'npx tsx test/tools/main.ts && npx tsx test/tools/eligible.ts',
-    covers:
-      "clusters: what Apache's tools print of three nodes, beside three of Apache Kafka, and who may lead",
+    covers: "compares a three-node cluster with Apache Kafka's: tool output and eligible leaders",
     touchedBy: [
       'src/broker/controller/',
       'src/broker/partition/',
@@ -118,13 +116,13 @@ const STAGES: readonly Stage[] = [
   {
     name: 'fixture',
     command: 'npx tsx test/fixture/main.ts',
-    covers: 'src/testing: 200 brokers in a process, a new project, suites in four languages',
+    covers: 'tests the fixture with 200 brokers, in a new project and from four languages',
     touchedBy: ['src/testing/', 'src/cli/run/', 'test/fixture/'],
   },
   {
     name: 'container',
     command: 'npx tsx test/container/main.ts',
-    covers: 'docker/: the image in place of four others, from two sides (root only)',
+    covers: 'tests the image as a replacement for four other images (needs root)',
     touchedBy: [
       'docker/',
       'src/config/environment.ts',
@@ -136,7 +134,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'random',
     command: String.raw`SEEDS=$SEED-$((SEED + 7)) npx vitest run --testNamePattern 'seed \d'`,
-    covers: 'storage/, src/: the random tests of npm test with eight fresh seeds each',
+    covers: 'runs the randomized tests of npm test with eight fresh seeds each',
     touchedBy: ['storage/', 'src/broker/partition/', 'native/', 'base/'],
   },
   {
@@ -149,8 +147,7 @@ const STAGES: readonly Stage[] = [
       'npm run sim -- --voters --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --dirs --seeds $SEED-$((SEED + 49)) && ' +
       'npm run sim -- --nodes 5 --moves --seeds $SEED-$((SEED + 49))',
-    covers:
-      'src/broker/raft, replication, groups: clusters under faults (SIM_SEEDS=2000 plays more)',
+    covers: 'simulates clusters under faults with fresh seeds (SIM_SEEDS=2000 runs more)',
     touchedBy: [
       'src/broker/raft/',
       'src/broker/controller/',
@@ -164,7 +161,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'rules',
     command: 'npx tsx test/broken-rules/main.ts',
-    covers: 'quorum, elections, groups, transactions: a test fails for each rule that is taken out',
+    covers: 'removes safety rules from the source and checks that a test fails for each',
     touchedBy: [
       'src/broker/raft/',
       'src/broker/controller/',
@@ -176,70 +173,67 @@ const STAGES: readonly Stage[] = [
   {
     name: 'crash',
     command: 'npm run interop -- crash stored-records',
-    covers:
-      'storage/, src/broker/partition: kill -9 under load; restarts, moves and damaged segments',
+    covers: 'kills the broker under load, and tests restarts, moves and damaged segments',
     touchedBy: ['storage/', 'src/broker/partition/'],
   },
   {
     name: 'cluster',
     command: 'npm run interop -- cluster full-load --seed=$SEED --minutes=${MINUTES:-1}',
-    covers:
-      'src/broker/raft, src/broker/partition: three nodes under faults, and at full load (MINUTES=10: longer)',
+    covers: 'runs three nodes under faults and at full load (MINUTES=10 runs longer)',
     touchedBy: ['src/broker/raft/', 'src/broker/partition/', 'src/net/link.ts', 'src/cli/cluster/'],
   },
   {
     name: 'hand-over',
     command: 'npm run interop -- hand-over',
-    covers: 'clusters go to Apache Kafka 4.4, 4.3 and 4.0 and back under load; both kinds together',
+    covers: 'hands clusters over to Apache Kafka 4.4, 4.3 and 4.0 and back, under load',
     touchedBy: ['src/cli/cluster/', 'src/broker/raft/', 'test/interop/hand-over/'],
   },
   {
     name: 'client',
     command: 'npm run interop -- recreated-topic old-brokers',
-    covers: 'src/client: a target topic that is recreated; Apache Kafka 2.8.2 and 1.0.2',
+    covers: "tests Samsa's client with a recreated topic, and with Apache Kafka 2.8.2 and 1.0.2",
     touchedBy: ['src/client/', 'src/addons/mirror/source.ts'],
   },
   {
     name: 'mirror',
     command: 'npm run interop -- mirror',
-    covers:
-      'src/addons/mirror: a copy of Apache Kafka 4.4 over SASL_SSL, by a user who may only read',
+    covers: 'mirrors Apache Kafka 4.4 over SASL_SSL as a read-only user',
     touchedBy: ['src/addons/mirror/', 'src/cli/mirror', 'src/broker/assembly/mirror-target.ts'],
   },
   {
     name: 'logs',
     command: 'npm run interop -- logs cleaners --seed=$SEED',
-    covers: "formats of storage/ and the cleaner, read and compacted by Apache Kafka's code",
+    covers: "checks that Apache Kafka's code reads and compacts Samsa's logs",
     touchedBy: ['storage/', 'src/broker/partition/'],
   },
   {
     name: 'limits',
     command: 'npm run interop -- limits',
-    covers: 'src/net: idle, slow and hostile connections, and 5,000 unfinished ones to every port',
+    covers: 'tests idle, slow and malformed connections, and 5,000 unfinished ones on each port',
     touchedBy: ['src/net/', 'src/broker/quotas/'],
   },
   {
     name: 'scale',
     command: 'npm run interop -- descriptors many',
-    covers: '10,000 partitions, and 2,000 with 256 descriptors',
+    covers: 'runs 10,000 partitions, and 2,000 partitions with 256 file descriptors',
     touchedBy: ['src/net/', 'src/broker/partition/'],
   },
   {
     name: 'full-disk',
     command: 'npm run interop -- full-disk',
-    covers: 'a real disk of 48 MB that runs full under real clients (root only)',
+    covers: 'fills a real 48 MB disk with real clients (needs root)',
     touchedBy: ['storage/', 'src/broker/partition/'],
   },
   {
     name: 'mqtt',
     command: 'npm run interop -- mqtt',
-    covers: 'src/addons/mqtt: real clients; 100,000 messages and commands, while all is killed',
+    covers: 'sends 100,000 MQTT messages and commands with real clients while processes are killed',
     touchedBy: ['src/addons/mqtt/', 'src/cli/mqtt'],
   },
   {
     name: 'security',
     command: 'npm run interop -- security && npm run interop -- cluster --secure --seed=$SEED',
-    covers: 'TLS and logins: eight clients, refusals beside Apache Kafka, certificates that change',
+    covers: "tests TLS and SASL with eight clients, and compares rejections with Apache Kafka's",
     touchedBy: [
       'src/security/',
       'src/net/tls-',
@@ -251,7 +245,7 @@ const STAGES: readonly Stage[] = [
     name: 'exactly-once',
     command:
       'npm run interop -- exactly-once exactly-once-cluster exactly-once-streams --minutes=3',
-    covers: 'transactions: Kafka Streams counts exactly while brokers are killed',
+    covers: 'checks that Kafka Streams counts exactly once while brokers are killed',
     touchedBy: [
       'src/broker/coordinator/txn/',
       'src/broker/coordinator/transactions.ts',
@@ -262,7 +256,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'groups',
     command: 'npm run interop -- groups share-groups share-kills share-cut-off cut-off',
-    covers: 'groups of each protocol with real clients; coordinators that are killed or cut off',
+    covers: 'runs all group protocols with real clients while coordinators are killed or isolated',
     touchedBy: [
       'src/broker/coordinator/',
       'src/broker/share/',
@@ -273,15 +267,14 @@ const STAGES: readonly Stage[] = [
     name: 'streams',
     command:
       'npm run interop -- streams-cluster streams-upgrade streams-kills streams-failures streams-cost --seed=$SEED --minutes=${MINUTES:-1}',
-    covers:
-      'src/addons/streams: results while nodes or instances are killed, and beside its last release',
+    covers: 'checks samsa/streams while brokers or instances are killed, and across an upgrade',
     touchedBy: ['src/addons/streams/', 'src/client/'],
   },
   {
     name: 'streams-state',
     command:
       'npm run interop -- streams-state streams-kills streams-upgrade --state=disk --seed=$SEED && npm run interop -- streams-cluster --state=disk --protocol=streams --seed=$SEED --minutes=${MINUTES:-1}',
-    covers: 'src/addons/streams: 1 GB on disk, standbys and the streams protocol, under kills',
+    covers: 'checks samsa/streams with 1 GB on disk, standbys and the streams protocol',
     touchedBy: [
       'src/addons/streams/state/',
       'src/addons/streams/runtime/',
@@ -291,27 +284,26 @@ const STAGES: readonly Stage[] = [
   {
     name: 'operators',
     command: 'npx tsx test/apache/streams/seeds.ts --seed $SEED',
-    covers: "src/addons/streams: windows and joins beside Java's TopologyTestDriver, 200 seeds",
+    covers: "compares windows and joins with Java's TopologyTestDriver on 200 seeds",
     touchedBy: ['src/addons/streams/dsl/', 'src/addons/streams/state/', 'test/apache/streams/'],
   },
   {
     name: 'lab',
     command: 'npm run build:pages && npx tsx test/addons/lab/main.ts --seed $SEED',
-    covers:
-      'src/addons/lab in two browsers: every lesson, 200 random runs, ten minutes of a cluster, random learners',
+    covers: 'runs every lesson, 200 random runs and random clicks in two browsers',
     touchedBy: ['src/addons/lab/', 'src/addons/ui/'],
   },
   {
     name: 'lessons',
     command:
       'SEEDS=200 npx vitest run test/addons/lab/learner.test.ts && npm run build && npx tsx test/addons/lab/terminal.ts',
-    covers: 'the lessons without a browser: 200 random learners, and their commands in a terminal',
+    covers: 'runs the lessons with 200 simulated learners, and their commands in a terminal',
     touchedBy: ['src/addons/lab/'],
   },
   {
     name: 'demos',
     command: 'bash examples/verify.sh',
-    covers: 'src/addons/streams and the examples: applications whose results are known beforehand',
+    covers: 'runs the example applications and checks their results',
     touchedBy: ['src/addons/streams/', 'examples/'],
   },
   {
@@ -320,7 +312,8 @@ const STAGES: readonly Stage[] = [
       'npx tsx test/addons/registry/main.ts && npx tsx test/addons/registry/verdicts/sizes.ts && npx tsx test/addons/registry/verdicts/main.ts --seed $SEED && ' +
       'npx tsx test/addons/rest-proxy/beside-apache.ts',
     covers:
-      "src/addons/registry: Confluent's serializers, Debezium, large schemas, figures and verdicts beside Apicurio; the REST proxy",
+      "tests the registry with Confluent's serializers, Debezium and Apicurio, and the REST " +
+      'proxy',
     touchedBy: [
       'src/addons/registry/',
       'src/net/rest/',
@@ -332,13 +325,13 @@ const STAGES: readonly Stage[] = [
     name: 'console',
     command:
       'npx tsx test/browser/main.ts && npx tsx test/browser/large.ts && npx tsx test/browser/many-topics.ts && npx tsx test/browser/cost.ts',
-    covers: 'src/addons/console: what people do with it in Chromium, on Samsa and on Apache Kafka',
+    covers: 'tests the console in Chromium, against Samsa and Apache Kafka',
     touchedBy: ['src/addons/console/', 'src/addons/ui/', 'test/browser/'],
   },
   {
     name: 'bench',
     command: 'npm run bench -- --quick',
-    covers: 'start, memory, CPU and latency beside Apache Kafka',
+    covers: 'compares startup, memory, CPU and latency with Apache Kafka',
     touchedBy: [
       'native/',
       'base/accelerator.ts',
