@@ -1,18 +1,18 @@
-// The native module (native/samsa.c): checks a batch and sends a file region in a fraction of the
-// time. Callers ask for it and do not know whether there is one: without it every answer is
-// "do it yourself", and the caller's own code does the same. Owns where the module is found, and
-// the variable SAMSA_NATIVE that switches it off for the whole process.
+// Loads the optional native module (native/samsa.c), which speeds up validating batches and sending
+// file regions. Without the module, a stub tells every caller to fall back on its own JavaScript
+// code, which gives the same results. The environment variable SAMSA_NATIVE can disable the module
+// for the whole process.
 import { createRequire } from 'node:module'
 
 export interface Accelerator {
-  /** False where the module is missing, does not load here, or is switched off. */
+  /** False if the module is missing, fails to load, or is disabled. */
   readonly isNative: boolean
-  /** What the last batch held that checkBatch found fine, at the indexes of `SEEN`. */
+  /** Statistics of the last batch that checkBatch accepted, at the indexes in `SEEN`. */
   readonly seen: Float64Array
   /**
-   * Whether the record batch of magic 2 at bytes[start, start + length) has the right checksum and
-   * well-formed records, which are at most `maxBytes` when decompressed. False: not, or not known
-   * here. The header is not checked.
+   * Returns true if the record batch (magic 2) at bytes[start, start + length) has a correct CRC
+   * and well-formed records that decompress to at most `maxBytes`. False means that it is invalid
+   * or that the module cannot tell. The header is not validated.
    */
   checkBatch(
     this: void,
@@ -22,9 +22,10 @@ export interface Accelerator {
     maxBytes: number,
   ): boolean
   /**
-   * Gives bytes [position, position + length) of a file to a socket, both as descriptors, as far as
-   * the socket takes them without waiting. Returns their number n, or -1 - n when the byte behind
-   * them has to be read and written: it is not in memory, or the system cannot send it.
+   * Sends bytes [position, position + length) of a file to a socket, both given as descriptors, as
+   * far as possible without blocking. Returns the number of bytes sent, n. Returns -1 - n if the
+   * caller must read and write the next byte itself, because it is not in the page cache or the
+   * system cannot send it.
    */
   sendFile(this: void, socket: number, file: number, position: number, length: number): number
 }
@@ -32,11 +33,11 @@ export interface Accelerator {
 export const SEEN = {
   leastTimestampDelta: 0,
   greatestTimestampDelta: 1,
-  /** Bytes of the largest record, without the length in front of it. */
+  /** The size of the largest record, without its length prefix. */
   largestRecord: 2,
-  /** How many records have no key. */
+  /** The number of records without a key. */
   nullKeys: 3,
-  /** How many records have another offset than their place in the batch says. */
+  /** The number of records whose offset delta differs from their position in the batch. */
   offsetGaps: 4,
 } as const
 
@@ -49,7 +50,7 @@ const NONE: Accelerator = {
 
 let found: Accelerator | undefined
 
-/** The accelerator of this process. The first call loads it. */
+/** Returns the accelerator of this process. The first call loads it. */
 export function accelerator(): Accelerator {
   return (found ??= load())
 }
@@ -57,10 +58,11 @@ export function accelerator(): Accelerator {
 function load(): Accelerator {
   if (/^(0|false|no|off)$/i.test(process.env['SAMSA_NATIVE'] ?? '')) return NONE
   try {
-    // Named in package.json, because sources and both bundles lie at different depths.
+    // Resolved through package.json, because the source and the two bundles are at different
+    // depths.
     const name = `#native/${process.platform}-${process.arch}`
     const module = createRequire(import.meta.url)(name) as Omit<Accelerator, 'isNative'>
-    // A processor without the instruction for checksums gets an empty module.
+    // The module is empty on a processor without the CRC-32C instruction.
     if (typeof module.sendFile !== 'function') return NONE
     const { seen, checkBatch, sendFile } = module
     return { isNative: true, seen, checkBatch, sendFile }

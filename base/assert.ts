@@ -1,4 +1,4 @@
-/** An invariant of our own is broken: the owning shard fails stop. Never thrown for bad input. */
+/** Thrown when an internal invariant is violated, never for bad input. The affected shard stops. */
 export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant'
 }
@@ -8,7 +8,9 @@ export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new BrokenInvariant(what)
 }
 
-/** Makes a switch exhaustive: reaching it is a type error first, a broken invariant second. */
+/**
+ * Makes a switch exhaustive. A missing case is a type error, and throws if it is reached anyway.
+ */
 export function unreachable(value: never, what: string): never {
   throw new BrokenInvariant(`${what}: unexpected ${String(value)}`)
 }

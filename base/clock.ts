@@ -1,32 +1,34 @@
-// Seam 3 of 4: time, and the end of an event-loop turn. Everything that waits or asks the time
-// takes a Clock, so that a seeded simulation decides what happens when. This file owns Date,
-// performance and the timers of the process; nothing else may name them.
+// The injected Clock interface: time, timers, and the end of an event-loop tick. All code that
+// waits or reads the time takes a Clock, so that a seeded simulation can decide what happens when.
+// Only this file may use Date, performance and the process's timers.
 //
-// Test runners replace the timers of their process by ones that a test moves, and a broker in that
-// process would stand still. So this file takes the real ones when it is loaded. It takes them from
-// Node's modules: in Jest the globals are those of a browser or fake from the start.
+// Test runners install fake timers, which would stall a broker in the same process. This file
+// therefore captures the real timers when it is loaded. It takes them from Node's modules, because
+// in Jest the globals may belong to a browser environment or be fake from the start.
 import { replaceRange } from './arrays.ts'
 import { performance } from 'node:perf_hooks'
 import timers from 'node:timers'
 
 export interface Alarm {
-  /** Idempotent; after it the callback is never run. */
+  /** Cancels the alarm, so that its callback never runs. Idempotent. */
   cancel(): void
 }
 
 export interface Clock {
-  /** Wall time in milliseconds since the epoch: record timestamps, file names, log lines. It jumps,
-   * also back, when the machine wakes from sleep or its clock is corrected. */
+  /**
+   * Returns the wall-clock time in milliseconds since the epoch, for record timestamps, file names
+   * and log lines. It can jump in either direction after sleep or a clock correction.
+   */
   now(): number
-  /** Milliseconds from an arbitrary start, never going back: sessions, waits, measured times. */
+  /** Returns milliseconds since an arbitrary start. It never decreases, so use it for durations. */
   monotonic(): number
   /** Runs `run` once, when monotonic() has reached `deadline` (milliseconds). */
   at(deadline: number, run: () => void): Alarm
-  /** Runs `run` once after the current turn's input was handled; in the order of the calls. */
+  /** Runs `run` once, after the current tick's input has been handled. Callbacks run in order. */
   endOfTurn(run: () => void): void
 }
 
-/** Node takes a longer one as 1 ms. */
+/** Node treats a longer timeout as 1 ms. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 const setTimeout = real(timers, 'setTimeout')
@@ -45,8 +47,10 @@ export function monotonicOf(source: { readonly now: () => number }): () => numbe
   return (prototype.now ?? source.now).bind(source)
 }
 
-/** What `place` offers. Where fake timers were there first, because a setup file switches them on,
- * it is what they replaced: those of Sinon, which Vitest and Jest use, keep it on their clock. */
+/**
+ * Returns the real version of a timer function or of Date. If a setup file has already installed
+ * Sinon's fake timers, which Vitest and Jest use, the original is stored on their clock.
+ */
 function real<Place extends object, Name extends keyof Place & string>(
   place: Place,
   name: Name,
@@ -55,21 +59,23 @@ function real<Place extends object, Name extends keyof Place & string>(
   return (found.clock?.[`_${name}`] as Place[Name] | undefined) ?? found
 }
 
-/** Settles after `ms`; unlike an alarm it keeps the process alive until then. */
+/** Resolves after `ms`. Unlike a Clock alarm, it keeps the process alive until then. */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, ms)
   })
 }
 
-/** Runs `run` after `ms`. As `pause`, and unlike the alarms of a Clock, it keeps the process alive
- * until then or until it is cancelled. */
+/**
+ * Runs `run` after `ms`. Unlike a Clock alarm, it keeps the process alive until it fires or is
+ * cancelled.
+ */
 export function holdingAlarm(ms: number, run: () => void): Alarm {
   const timer = setTimeout(run, Math.min(ms, LONGEST_TIMER_MS))
   return { cancel: () => clearTimeout(timer) }
 }
 
-/** Keeps the process alive until `run` has settled, whatever it waits for. */
+/** Keeps the process alive until the promise returned by `run` has settled. */
 export async function staysAwake<Result>(run: () => Promise<Result>): Promise<Result> {
   const alarm = holdingAlarm(LONGEST_TIMER_MS, () => undefined)
   try {
@@ -79,7 +85,7 @@ export async function staysAwake<Result>(run: () => Promise<Result>): Promise<Re
   }
 }
 
-/** The process's own clock. Alarms do not keep the process alive. */
+/** Returns the real clock. Its alarms do not keep the process alive. */
 export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
   let turn: (() => void)[] = []
   let running: (() => void)[] = []
@@ -91,7 +97,7 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
     try {
       while (next < due.length) due[next++]!()
     } finally {
-      // One that throws does not cost the others their turn.
+      // If a callback throws, the remaining callbacks still run, in the next tick.
       const left = due.splice(next)
       due.length = 0
       if (left.length > 0) {
@@ -116,22 +122,22 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
   }
 }
 
-/** The text of a wall time, ISO 8601 in UTC with milliseconds. */
+/** Formats a wall-clock time as ISO 8601 in UTC, with milliseconds. */
 export function isoTime(time: number): string {
   return new WallTime(time).toISOString()
 }
 
-/** The wall time of ISO 8601 text that names its zone; NaN for what is none. */
+/** Parses an ISO 8601 time that includes a time zone. Returns NaN if the text is invalid. */
 export function timeOfIso(text: string): number {
   return WallTime.parse(text)
 }
 
-/** For libraries that want a wall time as their own object. */
+/** Converts a wall-clock time to a Date, for libraries that need one. */
 export function dateOf(time: number): Date {
   return new Date(time)
 }
 
-/** Wall time of a text such as `Dec 21 16:30:00 2026 GMT`; NaN where it names none. */
+/** Parses a date such as `Dec 21 16:30:00 2026 GMT`. Returns NaN if the text is invalid. */
 export function parsedTime(text: string): number {
   return WallTime.parse(text)
 }

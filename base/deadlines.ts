@@ -1,18 +1,18 @@
-// One coarse timer wheel over the Clock for everything that waits: fetch waits, sessions, request
-// timeouts, idle connections. Setting and cancelling are O(1); the clock is armed only for the
-// earliest occupied slot, so a process with nothing due sleeps. It knows nothing of what waits.
+// A coarse timer wheel on top of the Clock, for fetch waits, sessions, request timeouts and idle
+// connections. Setting and cancelling take O(1). Only the earliest occupied slot has a clock alarm,
+// so a process with nothing due sleeps.
 //
-// A deadline never fires early; it fires up to one slot late. Deadlines of one slot fire in the
-// order in which they were set, slots in the order of time.
+// A deadline never fires early, and may fire up to one slot late. Slots fire in time order, and the
+// deadlines in a slot fire in the order in which they were set.
 import { assert } from './assert.ts'
 import type { Alarm, Clock } from './clock.ts'
 
 const SLOT_MS = 10
-/** A power of two; one revolution is about 41 s, later deadlines stay in their slot for more. */
+/** Must be a power of two. One revolution takes about 41 s. Later deadlines wait for several. */
 const SLOTS = 4096
 const WORDS = SLOTS / 32
 
-/** A set deadline; give it back to cancel(). Its fields belong to the wheel. */
+/** A handle for a scheduled deadline, to pass to cancel(). Only the wheel may use its fields. */
 export class Deadline {
   run: (() => void) | null
   tick: number
@@ -29,9 +29,9 @@ export class Deadlines {
   readonly #clock: Clock
   readonly #unexpected: ((error: unknown) => void) | undefined
   readonly #origin: number
-  /** Heads of circular lists, made when a slot is first used. */
+  /** The heads of circular lists, created when a slot is first used. */
   readonly #slots: (Deadline | undefined)[] = Array<undefined>(SLOTS).fill(undefined)
-  /** One bit per slot: its list is not empty. */
+  /** One bit per slot, set if its list is not empty. */
   readonly #occupied = new Int32Array(WORDS)
   /** Every deadline with a tick <= cursor has fired. */
   #cursor = 0
@@ -41,8 +41,10 @@ export class Deadlines {
   #firing = false
   #isStopped = false
 
-  /** `unexpected` is told what a callback threw; without it that is thrown on, once the wheel is
-   * in order again. */
+  /**
+   * The optional callback receives errors thrown by deadline callbacks. Without it they are
+   * rethrown once the wheel is consistent again.
+   */
   constructor(clock: Clock, unexpected?: (error: unknown) => void) {
     this.#clock = clock
     this.#unexpected = unexpected
@@ -60,21 +62,21 @@ export class Deadlines {
     return deadline
   }
 
-  /** Idempotent; after it the callback is never run. */
+  /** Cancels a deadline, so that its callback never runs. Idempotent. */
   cancel(deadline: Deadline): void {
     if (deadline.run === null) return
     deadline.run = null
     this.#unlink(deadline)
   }
 
-  /** For good: nothing fires any more. An armed alarm would keep all of this in memory. */
+  /** Stops the wheel permanently. A pending alarm would otherwise keep it in memory. */
   stop(): void {
     this.#isStopped = true
     this.#alarm?.cancel()
     this.#alarm = null
   }
 
-  /** How many are set. */
+  /** Returns the number of pending deadlines. */
   size(): number {
     return this.#size
   }
@@ -120,8 +122,8 @@ export class Deadlines {
     this.#armedTick = Number.POSITIVE_INFINITY
     const now = this.#clock.monotonic()
     let nowTick = Math.floor((now - this.#origin) / SLOT_MS)
-    // The subtraction may round down. On a clock that stands still, the wheel would then arm
-    // itself for this moment for ever.
+    // The subtraction may round down. With a clock that does not advance, the wheel would then
+    // rearm itself for the same moment forever.
     if (this.#origin + (nowTick + 1) * SLOT_MS <= now) nowTick++
     this.#firing = true
     try {
@@ -160,7 +162,9 @@ export class Deadlines {
     }
   }
 
-  /** The first tick after the cursor whose slot holds something, perhaps for a later revolution. */
+  /**
+   * Returns the next tick whose slot is occupied, perhaps only by deadlines of later revolutions.
+   */
   #nextOccupied(): number {
     if (this.#size === 0) return Number.POSITIVE_INFINITY
     const first = this.#cursor + 1

@@ -1,9 +1,9 @@
-// Waits for several answers that come in any order, now or later, and gives them on in the order of
-// the questions.
+// Runs several callback-based operations concurrently and collects their results in the original
+// order, like Promise.all. An operation may complete synchronously.
 
 export type Question<Answer> = (answered: (answer: Answer) => void) => void
 
-/** `all` is called once: at once for no questions, else when the last answer is there. */
+/** Calls `all` once with all results, or immediately if there are no operations. */
 export function gather<Answer>(
   questions: readonly Question<Answer>[],
   all: (answers: readonly Answer[]) => void,

@@ -1,14 +1,14 @@
-// The sets of characters that Java's regular expressions name (`\d`, `\p{Alnum}`), and what ignoring
-// case means there. Unlike JavaScript's they are of ASCII only, unless their name is Unicode's.
+// The character classes of Java's regular expressions (`\d`, `\p{Alnum}`) and Java's rules for
+// case-insensitive matching. The classes match only ASCII unless they name a Unicode property.
 import { isError } from './built-in-types.ts'
 
-/** Of a code point. */
+/** Tests whether a code point is in the set. */
 export type CharacterSet = (code: number) => boolean
 
-/** `(?i)` ignores the case of ASCII letters, `(?iu)` that of all. */
+/** `(?i)` ignores the case of ASCII letters, and `(?iu)` ignores the case of all letters. */
 export type Case = 'exact' | 'ascii' | 'unicode'
 
-/** `members`: the inside of a character class of JavaScript. */
+/** Builds a set from the contents of a JavaScript character class. */
 function setOf(members: string): CharacterSet {
   const expression = new RegExp(`[${members}]`, 'u')
   return (code) => expression.test(String.fromCodePoint(code))
@@ -26,7 +26,7 @@ const ESCAPED: ReadonlyMap<string, string> = new Map([
   ['w', 'a-zA-Z0-9_'],
 ])
 
-/** The set of `\d`, `\D` and their like; undefined for other letters. */
+/** Returns the set for an escape such as `\d` or `\D`, or undefined for other letters. */
 export function escapedSet(letter: string): CharacterSet | undefined {
   const members = /^[a-z]$/i.test(letter) ? ESCAPED.get(letter.toLowerCase()) : undefined
   if (members === undefined) return undefined
@@ -35,7 +35,7 @@ export function escapedSet(letter: string): CharacterSet | undefined {
 
 const CASED = '\\p{Lowercase}\\p{Uppercase}\\p{Lt}'
 
-/** The members of each, and where they differ, those with `(?i)`. */
+/** The members of each named class, followed by its members under `(?i)` if they differ. */
 const NAMED: ReadonlyMap<string, readonly [exact: string, anyCase?: string]> = new Map([
   ['Lower', ['a-z', 'a-zA-Z']],
   ['Upper', ['A-Z', 'a-zA-Z']],
@@ -68,7 +68,7 @@ const NAMED: ReadonlyMap<string, readonly [exact: string, anyCase?: string]> = n
 const CATEGORY = /^(?:Is|gc=|general_category=)?([CLMNPSZ][a-z]?)$/
 const SCRIPT = /^(?:Is|sc=|script=)([A-Z][A-Za-z_]+)$/
 
-/** The set of `\p{name}`; undefined where it is not known here, as Unicode's blocks. */
+/** Returns the set for `\p{name}`, or undefined if it is unsupported, as Unicode blocks are. */
 export function namedSet(name: string, letterCase: Case): CharacterSet | undefined {
   const isExact = letterCase === 'exact'
   const named = NAMED.get(name)
@@ -95,10 +95,10 @@ export function rangeSet(first: number, last: number, letterCase: Case): Charact
   return (code) => holds(code) || holds(upper(code, letterCase)) || holds(folded(code, letterCase))
 }
 
-/** The same for all characters that differ in case only. */
+/** Maps all characters that differ only in case to the same code point. */
 export function folded(code: number, letterCase: Case): number {
   if (!hasCase(code, letterCase)) return code
-  // The lower case of I with a dot has two characters in JavaScript, and one in Java.
+  // The lower case of a dotted capital I is two characters in JavaScript but one in Java.
   return String.fromCodePoint(upper(code, letterCase)).toLowerCase().codePointAt(0)!
 }
 
@@ -116,7 +116,7 @@ function hasCase(code: number, letterCase: Case): boolean {
 const LINE_FEED = 0x0a
 const LINE_ENDS = [LINE_FEED, 0x0d, 0x85, 0x2028, 0x2029]
 
-/** `isUnix`: the flag `d`. */
+/** Whether the code point is a line terminator. `isUnix` is the `d` flag (UNIX_LINES). */
 export function endsLine(code: number | undefined, isUnix: boolean): boolean {
   return code !== undefined && (isUnix ? code === LINE_FEED : LINE_ENDS.includes(code))
 }

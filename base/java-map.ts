@@ -1,5 +1,5 @@
-// The order in which a java.util.HashMap gives out its entries: Apache Kafka answers and prints
-// some lists in it, and people compare them.
+// Reproduces the iteration order of java.util.HashMap. Apache Kafka returns and prints some lists
+// in that order, and users compare the output.
 
 export function inHashMapOrder<Entry>(
   entries: readonly Entry[],
@@ -14,14 +14,14 @@ export function inHashMapOrder<Entry>(
   return entries.toSorted((one, other) => bucketOf(one) - bucketOf(other))
 }
 
-/** String.hashCode. */
+/** Computes Java's String.hashCode. */
 export function stringHash(text: string): number {
   let hash = 0
   for (let i = 0; i < text.length; i++) hash = (Math.imul(hash, 31) + text.charCodeAt(i)) | 0
   return hash
 }
 
-/** TopicPartition.hashCode. */
+/** Computes Apache Kafka's TopicPartition.hashCode. */
 export function partitionHash(topic: string, partition: number): number {
   return (Math.imul(31, 31 + partition) + stringHash(topic)) | 0
 }

@@ -1,6 +1,6 @@
-// Reads a regular expression of java.util.regex into a tree. Flags are resolved here: each term
-// says what it means at its place. What Java refuses is refused, and so is the little that is not
-// implemented: the flags x, U and c, Unicode's blocks, \G, \N, \R, \X and \b{g}.
+// Parses a java.util.regex pattern into a tree. Flags are resolved here, so each term is
+// self-contained. Patterns that Java rejects are rejected, and so are a few unimplemented features:
+// the flags x, U and c, Unicode blocks, \G, \N, \R, \X and \b{g}.
 import {
   type Case,
   type CharacterSet,
@@ -26,7 +26,7 @@ export interface Look {
   readonly kind: 'look'
   readonly body: Term
   readonly isNegative: boolean
-  /** How many characters a look behind may cover; undefined for a look ahead. */
+  /** The range of lengths that a lookbehind can match, or undefined for a lookahead. */
   readonly behind: Lengths | undefined
 }
 
@@ -46,21 +46,21 @@ export interface Syntax {
   readonly groupNames: ReadonlyMap<string, number>
 }
 
-/** The message is a part of a sentence for people. */
+/** An invalid pattern. The message is a phrase for the caller to embed in its own error message. */
 export class PatternError extends Error {
   override readonly name = 'PatternError'
 }
 
-/** Throws PatternError. */
+/** Parses a pattern. Throws PatternError if it is invalid. */
 export function parsePattern(source: string): Syntax {
   return new Parser(unquoted(source)).whole()
 }
 
-/** Of groups and classes within each other. */
+/** The maximum nesting depth of groups and character classes. */
 const MAX_NESTING = 100
 const CONTROLS: Readonly<Record<string, number>> = { a: 7, e: 27, f: 12, n: 10, r: 13, t: 9 }
 
-/** Each character between `\Q` and `\E` becomes an escape of its own. */
+/** Replaces each character between `\Q` and `\E` with an escape sequence. */
 function unquoted(source: string): string {
   return source.replaceAll(/\\Q(.*?)(?:\\E|$)|\\./gs, (whole, quoted: string | undefined) => {
     if (quoted === undefined) return whole
@@ -74,7 +74,7 @@ class Parser {
   #groupCount = 0
   #at = 0
   #nesting = 0
-  /** The letters of the flags that are on. */
+  /** The letters of the flags that are currently enabled. */
   #flags = ''
 
   constructor(source: string) {
@@ -164,7 +164,7 @@ class Parser {
       if (index === undefined) throw new PatternError(`\\${named[0]} names no group before it`)
       return index
     }
-    // Further digits count as long as there is such a group.
+    // Further digits belong to the number as long as a group with that number exists.
     let index = Number(this.#source[this.#at++])
     for (;;) {
       const digit = this.#source[this.#at] ?? ''
@@ -214,7 +214,7 @@ class Parser {
     this.#flags = flags.filter((flag) => !off.includes(flag)).join('')
   }
 
-  /** Behind its `[`. A `^` negates the whole, and `&&` binds less than a union. */
+  /** Parses a class after its `[`. A `^` negates all of it, and `&&` binds looser than a union. */
   #class(): CharacterSet {
     const isNegated = this.#take(/\^/y) !== null
     const unions: CharacterSet[][] = [[]]
@@ -242,7 +242,7 @@ class Parser {
     return rangeSet(first, last, this.#letterCase())
   }
 
-  /** One code point, or the set that an escape names. */
+  /** Parses one code point, or an escape that names a set. */
   #character(): number | CharacterSet {
     if (!this.#take(/\\/y)) return this.#take(/./suy)![0].codePointAt(0)!
     const pair = this.#take(/u(d[89ab][\da-f]{2})\\u(d[c-f][\da-f]{2})/iy)
@@ -285,7 +285,7 @@ class Parser {
     return result
   }
 
-  /** Moves behind `sticky` if that stands here. */
+  /** Consumes and returns a match of `sticky` at the current position, or returns null. */
   #take(sticky: RegExp): RegExpExecArray | null {
     sticky.lastIndex = this.#at
     const found = sticky.exec(this.#source)
@@ -342,7 +342,9 @@ function lineStart(isUnix: boolean): Term {
   }
 }
 
-/** Without `isMultiline`: at the end, or before the end of the last line. */
+/**
+ * Implements `$`. Without `isMultiline` it matches at the end or before a final line terminator.
+ */
 function lineEnd(isUnix: boolean, isMultiline: boolean): Term {
   return {
     kind: 'place',
@@ -354,7 +356,9 @@ function lineEnd(isUnix: boolean, isMultiline: boolean): Term {
   }
 }
 
-/** Words are those of `\w`, as since Java 19; before, letters of all scripts counted. */
+/**
+ * Word characters are those of `\w`, as in Java 19 and later. Earlier versions used all scripts.
+ */
 function wordBoundary(isWanted: boolean): Term {
   const isOfWord = escapedSet('w')!
   const isWord = (code: number | undefined): boolean => code !== undefined && isOfWord(code)

@@ -1,23 +1,23 @@
-// Regular expressions with the meaning that java.util.regex gives them, for those that an
-// administrator writes for Apache Kafka. JavaScript's engine reads many of them otherwise without a
-// word, and cannot be stopped; RE2 has no look-around and no back references. This one backtracks
-// as Java's does and counts its steps, so that no text keeps the broker busy.
+// A regular expression engine with the semantics of java.util.regex, for patterns that
+// administrators wrote for Apache Kafka. JavaScript's engine silently interprets many of them
+// differently and cannot be interrupted, and RE2 has no lookaround or backreferences. This engine
+// backtracks like Java's and limits its steps, so that no input can stall the broker.
 import { type CharacterSet, folded } from './java-characters.ts'
 import { type Look, parsePattern, type Repeat, type Term } from './java-pattern-syntax.ts'
 
 export { PatternError } from './java-pattern-syntax.ts'
 
-/** Neither yes nor no: the pattern needs too many steps for this text. */
+/** Thrown when matching takes too many steps, so the result is unknown. */
 export class MatchTooCostly extends Error {
   override readonly name = 'MatchTooCostly'
 }
 
-/** Of one call: a few hundredths of a second. */
+/** The step limit for one call, which takes a few tens of milliseconds. */
 const MAX_STEPS = 300_000
-/** Terms that wait on the stack for what follows them: about half of the stack. */
+/** The maximum recursion depth of a match. It uses about half of the stack. */
 const MAX_DEPTH = 600
 
-/** The texts of the groups by their numbers; 0 is the whole match. */
+/** The captured text of each group, by group number. Group 0 is the whole match. */
 export type Groups = readonly (string | undefined)[]
 
 export class JavaPattern {
@@ -25,7 +25,7 @@ export class JavaPattern {
   readonly groupNames: ReadonlyMap<string, number>
   readonly #term: Term
 
-  /** Throws PatternError. */
+  /** Compiles a pattern. Throws PatternError if it is invalid. */
   constructor(source: string) {
     const { term, groupCount, groupNames } = parsePattern(source)
     this.#term = term
@@ -33,13 +33,13 @@ export class JavaPattern {
     this.groupNames = groupNames
   }
 
-  /** Whether the whole text fits. Throws MatchTooCostly. */
+  /** Whether the whole text matches. Throws MatchTooCostly. */
   matches(text: string): boolean {
     const search = new Search(text)
     return search.match(this.#term, 0, (end) => end === search.text.length)
   }
 
-  /** Whether a part of the text fits. `spend` is told the steps taken. Throws MatchTooCostly. */
+  /** Whether part of the text matches. `spend` receives the step count. Throws MatchTooCostly. */
   finds(text: string, spend?: (steps: number) => void): boolean {
     const search = new Search(text)
     const isFound = search.all(this.#term).next().done !== true
@@ -47,7 +47,7 @@ export class JavaPattern {
     return isFound
   }
 
-  /** Replaces every match, an empty one behind another one too. Throws MatchTooCostly. */
+  /** Replaces every match, including an empty match right after another. Throws MatchTooCostly. */
   replaceAll(text: string, replacement: (groups: Groups) => string): string {
     const search = new Search(text)
     let result = ''
@@ -60,8 +60,10 @@ export class JavaPattern {
     return result + search.textOf([copied, search.text.length])
   }
 
-  /** The parts between the matches, empty ones at the end too. An empty match at the start makes no
-   * part. Throws MatchTooCostly. */
+  /**
+   * Returns the parts between matches, including trailing empty parts. An empty match at the start
+   * produces no part. Throws MatchTooCostly.
+   */
   split(text: string): string[] {
     const search = new Search(text)
     const parts: string[] = []
@@ -77,11 +79,11 @@ export class JavaPattern {
 
 type Span = readonly [start: number, end: number]
 
-/** Whether the rest of the pattern fits from there on. */
+/** A continuation that returns whether the rest of the pattern matches from `at` on. */
 type Rest = (at: number) => boolean
 
 class Search {
-  /** Code points. */
+  /** The input as code points. */
   readonly text: readonly number[]
   captures: (Span | undefined)[] = []
   steps = 0
@@ -98,7 +100,7 @@ class Search {
       .join('')
   }
 
-  /** Each match in turn; `captures` are those of the last one. */
+  /** Yields each match in turn. `captures` holds the groups of the latest one. */
   *all(term: Term): Generator<Span> {
     const whole: Term = { kind: 'group', index: 0, body: term }
     let found = this.#find(whole, 0)
@@ -188,7 +190,7 @@ class Search {
     return false
   }
 
-  /** A repeated character needs no stack, however long the text is. */
+  /** Matches a repeated single character in a loop, so the stack does not grow with the text. */
   #run({ min, max, mode }: Repeat, set: CharacterSet, at: number, rest: Rest): boolean {
     let count = 0
     const takesMore = (): boolean => count < max && this.#holds(set, at + count)
@@ -204,7 +206,7 @@ class Search {
     return false
   }
 
-  /** A round that takes nothing is the last one. */
+  /** Matches a general repetition. An iteration that consumes nothing is the last. */
   #repeat(term: Repeat, count: number, at: number, rest: Rest): boolean {
     const again = (): boolean =>
       count < term.max &&

@@ -8,7 +8,7 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 /** Details of an event. Printed as name=value, or as JSON properties. */
 export type Facts = Readonly<Record<string, string | number | boolean | null | undefined>>
 
-/** Receives the log lines of a broker. `createLogger` makes one; any object of this shape works. */
+/** Receives a broker's log lines. Use `createLogger`, or pass any object of this shape. */
 export interface Logger {
   /** Whether debug lines are written. If false, callers need not build them. */
   readonly isDebug: boolean
@@ -26,11 +26,11 @@ export interface Logger {
 export interface LogOptions {
   /** Least severe level that is written. Default: info. */
   readonly level?: LogLevel
-  /** Text for people, or one JSON object per line. Default: text. */
+  /** Human-readable text, or one JSON object per line. Default: text. */
   readonly format?: 'text' | 'json'
   /** Source of the timestamps. Default: the system clock. */
   readonly clock?: Clock
-  /** Receives whole lines, with their line end. Default: writes to standard error. */
+  /** Receives each line, including its newline. Default: writes to standard error. */
   readonly write?: (line: string) => void
 }
 
@@ -41,7 +41,7 @@ export function isLogged(level: LogLevel, threshold: LogLevel): boolean {
   return SEVERITY[level] >= SEVERITY[threshold]
 }
 
-/** Makes a logger that writes to standard error unless `options` say otherwise. */
+/** Creates a logger. By default it writes text at level info to standard error. */
 export function createLogger(options: LogOptions = {}): Logger {
   const { format = 'text', clock = systemClock(), write = toStderr } = options
   let { level = 'info' } = options
@@ -68,7 +68,7 @@ export function createLogger(options: LogOptions = {}): Logger {
   }
 }
 
-/** Writes nothing. The default of embedded brokers. */
+/** A logger that discards everything. It is the default for embedded brokers. */
 export const silentLogger: Logger = {
   isDebug: false,
   debug: ignore,
@@ -98,7 +98,7 @@ function factText(value: string | number | boolean | null): string {
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }
 
-/** Control characters, and those that reorder or break lines, become their \u form. */
+/** Replaces control characters, bidirectional marks and line separators with \u escapes. */
 function printable(text: string): string {
   return text.replace(
     // eslint-disable-next-line no-control-regex

@@ -1,6 +1,6 @@
-// Tables that are looked up with names from outside: of users, files or the wire.
+// Safe lookups in plain objects with untrusted keys from users, files or the network.
 
-/** undefined also for what every object has, such as `constructor`. */
+/** Returns an own property. Inherited properties such as `constructor` give undefined. */
 export function ownValue<Value>(
   table: Readonly<Record<string, Value>>,
   name: string,

@@ -1,13 +1,13 @@
-// Seam 4 of 4: chance. Everything random (ids, jitter, eviction) comes from here, so that a seed
-// replays a run. This file alone may use the process's own sources of randomness.
+// The injected Random interface. All randomness (ids, jitter, eviction) comes from here, so that a
+// seed reproduces a run. Only this file may use the process's own sources of randomness.
 import { randomBytes } from 'node:crypto'
 
 export interface Random {
-  /** Uniform in [0, 2^32). */
+  /** Returns a uniformly distributed integer in [0, 2^32). */
   uint32(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   float(): number
-  /** Fresh bytes, owned by the caller. */
+  /** Returns a new array of random bytes, owned by the caller. */
   bytes(length: number): Uint8Array
 }
 
@@ -19,7 +19,7 @@ export function systemRandom(): Random {
   }
 }
 
-/** splitmix32: small, well distributed, the same on every machine. Not for secrets. */
+/** Returns a seeded splitmix32 generator, identical on every machine. Do not use it for secrets. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   function uint32(): number {
@@ -45,14 +45,14 @@ export function below(random: Random, bound: number): number {
   return Math.floor(random.float() * bound)
 }
 
-/** The random numbers of one actor of a simulation: what others draw does not change them. */
+/** Returns a generator for one actor of a simulation, unaffected by what other actors draw. */
 export function randomOf(seed: number, actor: string): Random {
   let hash = 0x811c9dc5 ^ seed
   for (let i = 0; i < actor.length; i++) hash = Math.imul(hash ^ actor.charCodeAt(i), 0x01000193)
   return seededRandom(hash)
 }
 
-/** The same items in any order, each as likely. */
+/** Returns a uniformly shuffled copy of the items. */
 export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   const order = [...items]
   for (let i = order.length - 1; i > 0; i--) {

@@ -1,7 +1,7 @@
-// Compares secrets so that a wrong one does not tell how much of it is right.
+// Compares secrets in constant time, so that timing does not reveal how much of a guess is right.
 import { createHash, timingSafeEqual } from 'node:crypto'
 
-/** Takes the same time for each wrong text, whatever its length. */
+/** Compares SHA-256 digests, so the comparison itself does not depend on content or length. */
 export function isSameSecret(text: string, other: string): boolean {
   const digest = (value: string): Buffer => createHash('sha256').update(value).digest()
   return timingSafeEqual(digest(text), digest(other))

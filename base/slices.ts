@@ -1,14 +1,14 @@
-// Long work in small pieces, so that no turn of the event loop gets long: each step of an iterator
-// is a piece that cannot be divided. Knows nothing of what is done.
+// Runs long tasks in time slices, so that no event-loop tick takes long. A task is an iterator, and
+// each of its steps runs without interruption.
 import { isError } from './built-in-types.ts'
 import type { Clock } from './clock.ts'
 
-/** So long a slice goes on taking steps; the last one may take it beyond. */
+/** A slice runs steps for this long. Its last step may overrun. */
 export const SLICE_MS = 4
 
 /**
- * Takes the first steps at once, and the others in later turns. `done` is called once, in the last
- * slice, with what a step threw (it is the last then), or undefined.
+ * Runs the first slice immediately and the rest in later ticks. Calls `done` once, in the last
+ * slice, with undefined or with the error that a step threw. An error ends the task.
  */
 export function inSlices(
   clock: Clock,
@@ -33,7 +33,7 @@ export function inSlices(
 
 const NO_STEPS: Iterator<unknown> = { next: () => ({ done: true, value: undefined }) }
 
-/** One long work behind the other, in the order in which they came. */
+/** Runs sliced tasks one at a time, in the order in which they were added. */
 export class SliceQueue {
   readonly #clock: Clock
   readonly #failed: (error: unknown) => void
@@ -41,7 +41,7 @@ export class SliceQueue {
   readonly #waiting: (() => void)[] = []
   #running = false
 
-  /** `failed` is told what a step threw; the work behind it goes on. */
+  /** `failed` receives errors that a step throws. Later tasks still run. */
   constructor(clock: Clock, failed: (error: unknown) => void) {
     this.#clock = clock
     this.#failed = failed
@@ -58,7 +58,7 @@ export class SliceQueue {
     this.#next()
   }
 
-  /** Called when everything that was added until then is done; at once when that is so already. */
+  /** Calls `done` when the queue is empty, or immediately if it is already idle. */
   whenIdle(done: () => void): void {
     if (this.#running) this.#waiting.push(done)
     else done()

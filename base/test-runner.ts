@@ -1,6 +1,6 @@
-// Whether this process runs tests. A broker that a test forgot to stop must not keep its runner
-// alive; any other program that only starts a broker is a server and has to stay. Environment
-// variables cannot tell: a server that a test starts as a process of its own inherits them.
+// Detects whether this process is a test runner. A broker that a test forgot to stop must not keep
+// the runner alive, but any other application that starts a broker is a server and must keep
+// running. Environment variables cannot be used, because a server that a test spawns inherits them.
 
 interface Traces {
   readonly describe?: unknown
@@ -18,7 +18,7 @@ export function isTestRunner(
   return builtins.some((name) => name.endsWith('internal/test_runner/harness'))
 }
 
-/** Node's own modules that were loaded; those of node:test only where a program imports it. */
+/** Lists the loaded built-in modules. Those of node:test appear only if it was imported. */
 function builtinsInUse(): readonly string[] {
   return (process as { moduleLoadList?: readonly string[] }).moduleLoadList ?? []
 }

@@ -1,16 +1,18 @@
-// Kafka's UUIDs in their text form: 16 bytes as 22 characters of unpadded URL-safe base64. The
-// string is the value everywhere in Samsa: it is a map key, and it is what people see.
+// Kafka's UUIDs in text form: 16 bytes as 22 characters of unpadded URL-safe base64. Samsa uses the
+// string everywhere, because it works as a map key and is the form that users see.
 import type { Random } from './random.ts'
 
 export type Uuid = string
 
-/** The all-zero UUID: "no id" on the wire; also directory id MIGRATING. */
+/** The all-zero UUID. It means "no id" on the wire, and MIGRATING as a directory id. */
 export const ZERO_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA'
-/** Topic id of __cluster_metadata; as a directory id: UNASSIGNED. */
+/** The topic id of __cluster_metadata. As a directory id it means UNASSIGNED. */
 export const ONE_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
-/** A random UUID (version 4), never one of the reserved values (top 64 bits zero) and, as Kafka's
- * own generator, never one whose text starts with a dash (a command line takes it for a flag). */
+/**
+ * Returns a random version 4 UUID, which is never a reserved value (top 64 bits zero). Like Kafka's
+ * generator, it avoids a leading dash, which a command line would take for a flag.
+ */
 export function randomUuid(random: Random): Uuid {
   for (;;) {
     const bytes = Buffer.from(random.bytes(16))
@@ -21,7 +23,7 @@ export function randomUuid(random: Random): Uuid {
   }
 }
 
-/** The canonical text, or undefined when `text` is not 16 bytes of base64 (either alphabet). */
+/** Returns the canonical form, or undefined if `text` is not 16 bytes in either base64 alphabet. */
 export function parseUuid(text: string): Uuid | undefined {
   const bytes = Buffer.from(text, 'base64url')
   return bytes.length === 16 && text.length <= 24 ? bytes.toString('base64url') : undefined

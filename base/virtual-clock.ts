@@ -1,9 +1,9 @@
-// The deterministic twin of the system clock: time moves only when a test or a simulation says so.
-// Alarms fire in the order of their deadlines, equal ones in the order in which they were set.
+// A deterministic Clock whose time advances only when a test or simulation advances it. Alarms fire
+// in deadline order, and alarms with equal deadlines in the order in which they were set.
 import { assert } from './assert.ts'
 import type { Alarm, Clock } from './clock.ts'
 
-/** More turns than this without rest means that two parties wake each other for ever. */
+/** More consecutive ticks than this indicate components that wake each other forever. */
 const MAX_TURNS = 100_000
 
 interface Pending {
@@ -19,7 +19,7 @@ export class VirtualClock implements Clock {
   #alarms: Pending[] = []
   #turn: (() => void)[] = []
 
-  /** `epoch` is the wall time at the start, in milliseconds. */
+  /** `epoch` is the initial wall-clock time in milliseconds. */
   constructor(epoch = 1_700_000_000_000) {
     this.#epoch = epoch
   }
@@ -49,8 +49,10 @@ export class VirtualClock implements Clock {
     this.#turn.push(run)
   }
 
-  /** Ends one turn: runs what waits for it, not what those ask for. True when there was
-   * something. */
+  /**
+   * Runs the queued end-of-tick callbacks, but not those they add. Returns false if there were
+   * none.
+   */
   runTurn(): boolean {
     const due = this.#turn
     this.#turn = []
@@ -58,7 +60,7 @@ export class VirtualClock implements Clock {
     return due.length > 0
   }
 
-  /** Ends turns until nobody waits for one. */
+  /** Runs ticks until no end-of-tick callback is left. */
   settle(): void {
     for (let turns = 0; this.runTurn(); turns++) {
       assert(turns < MAX_TURNS, 'the turns of the virtual clock never come to rest')
@@ -70,8 +72,10 @@ export class VirtualClock implements Clock {
     return this.#alarms[0]?.deadline
   }
 
-  /** Moves time on to the next alarm and fires that one alone; the turns that it asks for are
-   * left to the caller. False when there is none. */
+  /**
+   * Advances time to the next alarm and fires only that alarm. The caller runs any end-of-tick
+   * callbacks that it adds. Returns false if there is no alarm.
+   */
   fireNext(): boolean {
     const next = this.#alarms.shift()
     if (next === undefined) return false
@@ -80,7 +84,7 @@ export class VirtualClock implements Clock {
     return true
   }
 
-  /** Moves time on by `ms`; every alarm on the way fires at its own time, turns settle between. */
+  /** Advances time by `ms`. Each alarm on the way fires at its own time, followed by `settle`. */
   advance(ms: number): void {
     const target = this.#elapsed + ms
     this.settle()

@@ -1,6 +1,6 @@
-// What a broker does to every byte, in C: `checkBatch` checks a produced batch, `sendFile` gives parts of
-// log files to a socket. It never decides a refusal and never waits: whatever is not as it should be is
-// left to the TypeScript that does the same without this module. docs/decisions/0012 has the rules.
+// The optional native module for the broker's per-byte work. `checkBatch` validates a produced batch, and
+// `sendFile` sends parts of log files to a socket. It never rejects a batch and never blocks: anything unusual
+// is left to the TypeScript code that does the same work without it. See docs/decisions/0012.
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
 #include <errno.h>
@@ -13,7 +13,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-// ---- CRC-32C, by the processor's own instruction.
+// ---- CRC-32C, using the processor's CRC instruction.
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
@@ -31,8 +31,8 @@ static int has_crc(void) {
 static int has_crc(void) { return (getauxval(AT_HWCAP) & (1 << 7)) != 0; }
 #endif
 
-// The instruction takes three cycles and one can begin in each, so three lanes run beside each other.
-// `over` moves a checksum over LANE zero bytes, which joins them.
+// The instruction takes three cycles, but a new one can start every cycle, so three lanes run in parallel.
+// The table `over` advances a checksum over LANE zero bytes, which is how the lanes are combined.
 #define LANE 1024
 static uint32_t over[4][256];
 
@@ -80,7 +80,7 @@ static uint32_t crc32c(const uint8_t *p, size_t n) {
   return ~crc_run(a, p, n);
 }
 
-// ---- lz4, as protocol/records/compression/lz4.ts reads it, without the rare forms.
+// ---- lz4 decoding. It follows protocol/records/compression/lz4.ts but omits the rare forms.
 
 static uint32_t le32(const uint8_t *p) {
   uint32_t value;
@@ -88,10 +88,10 @@ static uint32_t le32(const uint8_t *p) {
   return value;
 }
 
-/** Scratch has so many bytes behind the end of the output: copies of 16 bytes may write there. */
+/** Spare bytes after the end of the output, because 16-byte copies may write past it. */
 #define SLACK 32
 
-/** Adds the further bytes of a length; 0 when the input ends in them. */
+/** Adds the continuation bytes of a length. Returns 0 if the input ends first. */
 static int add_length(const uint8_t **at, const uint8_t *end, size_t *length) {
   uint8_t byte;
   do {
@@ -127,7 +127,7 @@ static uint8_t *lz4_block(const uint8_t *in, const uint8_t *in_end, const uint8_
     const uint8_t *from = out - distance;
     uint8_t *stop = out + length;
     if (distance < 16) {
-      // The match repeats itself within 16 bytes: those one by one, the others from whole periods before.
+      // The match overlaps itself. Copy 16 bytes one by one, and the rest from whole periods earlier.
       for (int i = 0; i < 16; i++) out[i] = from[i];
       out += 16;
       from = out - (16 + distance - 1) / distance * distance;
@@ -158,17 +158,17 @@ static uint32_t xxh32(const uint8_t *p, size_t n) {
   return hash ^ hash >> 16;
 }
 
-/** Of one environment: the main thread, or a worker. */
+/** The state of one Node environment, which is the main thread or a worker. */
 typedef struct {
   /** Decompressed records; only used during a call. */
   uint8_t *scratch;
   size_t room;
-  /** The memory of `seen`. */
+  /** The backing memory of the exported `seen` array. */
   double *seen;
   napi_ref seen_ref;
 } State;
 
-/** Scratch above it is given back after the call. */
+/** A scratch buffer larger than this is freed after the call. */
 #define KEPT_BYTES (4u << 20)
 
 static int reserve(State *state, size_t bytes) {
@@ -181,7 +181,7 @@ static int reserve(State *state, size_t bytes) {
   return 1;
 }
 
-/** Decodes the one frame that [p, end) is to scratch, at most `limit` bytes. Returns their number, or -1. */
+/** Decodes the single frame in [p, end) into scratch. Returns its size, at most `limit`, or -1. */
 static int64_t lz4_frame(State *state, const uint8_t *p, const uint8_t *end, size_t limit) {
   if (end - p < 11 || le32(p) != 0x184d2204) return -1;
   unsigned flags = p[4], size_code = p[5] >> 4 & 7;
@@ -216,7 +216,7 @@ static int64_t lz4_frame(State *state, const uint8_t *p, const uint8_t *end, siz
   return end - p == (flags & 0x04 ? 4 : 0) ? (int64_t)made : -1;
 }
 
-// ---- The records, as protocol/records/record.ts walks them.
+// ---- Record parsing. It follows protocol/records/record.ts.
 
 static int long_varint(const uint8_t **at, const uint8_t *end, int longest, int64_t *value) {
   const uint8_t *p = *at;
@@ -242,15 +242,15 @@ static inline int varint(const uint8_t **at, const uint8_t *end, int longest, in
   return 1;
 }
 
-/** Steps over a length and so many bytes; a negative length has none. */
+/** Skips a length-prefixed field. A negative length means null and has no bytes. */
 static inline int skip(const uint8_t **at, const uint8_t *end, int64_t *length) {
   if (!varint(at, end, 5, length) || *length > end - *at) return 0;
   if (*length > 0) *at += *length;
   return 1;
 }
 
-/** Whether [p, end) is `count` well-formed records. What they hold goes to `seen`, in the order of
- * base/accelerator.ts. */
+/** Whether [p, end) holds exactly `count` well-formed records. Writes their statistics to `seen`, in the
+ * order of SEEN in base/accelerator.ts. */
 static int walk(const uint8_t *p, const uint8_t *end, int32_t count, double *seen) {
   int64_t least = INT64_MAX, most = INT64_MIN, largest = 0, keyless = 0, gaps = 0;
   for (int32_t i = 0; i < count; i++) {
@@ -258,7 +258,7 @@ static int walk(const uint8_t *p, const uint8_t *end, int32_t count, double *see
     if (!varint(&p, end, 5, &size) || size < 1 || size > end - p) return 0;
     const uint8_t *stop = p + size;
     p++;
-    // Seven bytes hold 49 bits: a double has them all.
+    // Seven varint bytes hold 49 bits, which a double represents exactly.
     if (!varint(&p, stop, 7, &time) || !varint(&p, stop, 5, &offset)) return 0;
     if (!skip(&p, stop, &length)) return 0;
     keyless += length < 0;
@@ -301,7 +301,7 @@ static int is_fine(State *state, const uint8_t *batch, size_t length, size_t lim
   return is_whole;
 }
 
-/** checkBatch(bytes, start, length, limit): whether checksum and records are as they should be. */
+/** checkBatch(bytes, start, length, limit) returns whether the checksum and the records are valid. */
 static napi_value check_batch(napi_env env, napi_callback_info info) {
   napi_value arg[4], result;
   size_t count = 4, size;
@@ -320,12 +320,12 @@ static napi_value check_batch(napi_env env, napi_callback_info info) {
   return result;
 }
 
-// ---- Files to sockets.
+// ---- Sending file regions to sockets.
 
 #define PIECE_BYTES (256u << 10)
 
-/** Whether the piece is in the page cache, as far as its ends tell. The call goes by number, because older
- * C libraries have no function for it. */
+/** Whether the piece is in the page cache, judging by its first and last byte. It uses a raw system
+ * call, because older C libraries have no preadv2 function. */
 static int is_cached(int file, off_t from, size_t length) {
   char byte;
   struct iovec one = {&byte, 1};
@@ -333,9 +333,9 @@ static int is_cached(int file, off_t from, size_t length) {
          syscall(SYS_preadv2, file, &one, 1L, from + length - 1, 0L, RWF_NOWAIT) == 1;
 }
 
-/** sendFile(socket, file, position, length): how many bytes the socket took, n. The result is n when all went
- * or the socket is full, and -1 - n when the next byte has to be read: it is on the disk, or not there, or
- * the system cannot do this. */
+/** sendFile(socket, file, position, length) sends n bytes without blocking. It returns n if all bytes were sent
+ * or the socket is full. It returns -1 - n if the caller must read the next byte itself, because that byte is
+ * not cached, does not exist, or cannot be sent this way. */
 static napi_value send_file(napi_env env, napi_callback_info info) {
   napi_value arg[4], result;
   size_t count = 4;
@@ -354,7 +354,7 @@ static napi_value send_file(napi_env env, napi_callback_info info) {
     if (is_read) break;
     ssize_t took = sendfile(socket, file, &from, piece);
     if (took < 0 && errno == EINTR) continue;
-    // An ordinary write meets the same error, and Node tells it.
+    // The caller's ordinary write will hit the same error, and Node reports it.
     is_read = took == 0 || (took < 0 && errno != EAGAIN);
     if (took <= 0) break;
     sent += took;
@@ -371,7 +371,7 @@ static void release(napi_env env, void *state, void *hint) {
   free(state);
 }
 
-/** Without the processor's checksum it exports nothing. */
+/** Exports nothing if the processor has no CRC instruction. */
 NAPI_MODULE_INIT() {
   State *state = has_crc() ? calloc(1, sizeof *state) : NULL;
   void *memory;

@@ -1,7 +1,7 @@
-// What compaction leaves of one batch: all of it, fewer records in a batch of the same offsets, a
-// batch without records, or nothing. The rules are Apache Kafka's (Cleaner, MemoryRecords.filterTo;
-// KIP-98, KIP-534). Owns no file and changes none of the bytes that it is shown. A batch that
-// unfolds to much is read in pieces, and once more where it has to be written anew.
+// Decides what compaction keeps of one batch: all of it, some records under the same offsets, an
+// empty batch, or nothing. The rules are Apache Kafka's (Cleaner, MemoryRecords.filterTo, KIP-98
+// and KIP-534). The input bytes are never modified. A batch that decompresses to a large size is
+// read in chunks, and read a second time if it must be rewritten.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
@@ -19,7 +19,10 @@ export interface FilterRules {
   readonly transactions: CleanedTransactions
   readonly producers: Producers
   readonly highWatermark: () => number
-  /** Wall time of the cleaning, and for how long from then on tombstones and markers stay. */
+  /**
+   * The wall-clock time of this compaction. Tombstones and markers are kept for `deleteRetentionMs`
+   * from then.
+   */
   readonly now: number
   readonly deleteRetentionMs: number
   readonly codecs: Codecs
@@ -29,7 +32,7 @@ export interface FilterRules {
 export interface FilterCounts {
   recordsRead: number
   recordsKept: number
-  /** Of these, records without a key, which a compacted topic cannot keep. */
+  /** The records that were dropped because they have no key. */
   keylessRecords: number
 }
 
@@ -44,8 +47,11 @@ export class BatchFilter {
     this.#counts = counts
   }
 
-  /** The bytes that remain of a batch, those of `batch` itself where nothing has changed; a string
-   * says why its records cannot be read. Aborted transactions that go on are put into `index`. */
+  /**
+   * Returns the bytes to keep (those of `batch` itself if unchanged), undefined to drop the batch,
+   * or a string that says why its records cannot be read. Aborted transactions that still have
+   * batches are added to `index`.
+   */
   filter(batch: BatchView, index: TxnIndex): Uint8Array | string | undefined {
     const { isOver, horizon, dropsAll } = this.#fateOf(batch, index)
     const kept = this.#kept
@@ -59,11 +65,11 @@ export class BatchFilter {
     const needsHorizon = kept.hasTombstone || (isOver && batch.isControl)
     const newHorizon = horizon ?? (needsHorizon ? this.#newHorizon() : undefined)
     if (kept.count === batch.recordCount && newHorizon === horizon) return bytesOf(batch)
-    // What cannot be written anew (times beyond 2^53) stays as it is.
+    // A batch that cannot be rewritten (timestamps beyond 2^53) is kept unchanged.
     return kept.rewrite(batch, newHorizon, this.#rules.codecs) ?? bytesOf(batch)
   }
 
-  /** As `filter`, a piece of the records in each step. */
+  /** Like `filter`, but processes one chunk of records per step. */
   *filterInPieces(
     batch: BatchView,
     index: TxnIndex,
@@ -112,7 +118,7 @@ export class BatchFilter {
     })
   }
 
-  /** What its transaction, if there was one, means for the batch. */
+  /** Determines whether the batch's transaction, if any, allows it to be dropped. */
   #fateOf(
     batch: BatchView,
     index: TxnIndex,
@@ -127,7 +133,8 @@ export class BatchFilter {
       : transactions.isAborted(batch)
     const horizon = batch.hasDeleteHorizon ? batch.baseTimestamp : undefined
     this.#counts.recordsRead += batch.recordCount
-    // A marker waits for its horizon, so that who reads slowly learns how the transaction ended.
+    // A marker stays until its delete horizon, so that slow consumers see how the transaction
+    // ended.
     const dropsAll = isOver && (!batch.isControl || (horizon !== undefined && horizon <= now))
     return { isOver, horizon, dropsAll }
   }
@@ -145,7 +152,7 @@ export class BatchFilter {
     return cursor.fault
   }
 
-  /** Of the record that the cursor stands on. */
+  /** Whether to keep the cursor's current record. */
   #keeps({ baseOffset }: BatchView, record: RecordCursor, horizon: number | undefined): boolean {
     const { map, now } = this.#rules
     const { bytes, keyStart, keyLength, valueLength } = record
@@ -156,8 +163,10 @@ export class BatchFilter {
     return offset >= map.get(bytes, keyStart, keyLength)
   }
 
-  /** Without the last batch of a producer its sequence numbers would be forgotten; without the last
-   * one of the log, where it ends. */
+  /**
+   * Whether to keep a batch that has no records left. A producer's last batch preserves its
+   * sequence number, and the log's last batch preserves the end offset.
+   */
   #keepsEmpty(batch: BatchView): boolean {
     if (batch.nextOffset === this.#rules.highWatermark()) return true
     if (!batch.hasProducerId) return false
@@ -168,14 +177,14 @@ export class BatchFilter {
     return batch.isControl && batch.producerEpoch === entry.epoch
   }
 
-  /** undefined: tombstones stay for ever. */
+  /** Returns the delete horizon for new tombstones, or undefined if they are kept forever. */
   #newHorizon(): number | undefined {
     const horizon = this.#rules.now + this.#rules.deleteRetentionMs
     return Number.isSafeInteger(horizon) ? horizon : undefined
   }
 }
 
-/** Compaction cannot keep such a record. */
+/** Compaction drops records without a key. */
 function isKeyless({ keyLength }: RecordCursor): boolean {
   return keyLength < 0
 }

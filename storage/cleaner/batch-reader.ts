@@ -1,6 +1,6 @@
-// Reads the batches of a sealed segment one after another, a window of its file at a time and in
-// the background, and checks each first: a damaged batch must not be copied with a new checksum,
-// nor decide which other records are deleted.
+// Reads the batches of a sealed segment in order, loading one window of the file at a time in the
+// background. Each batch is validated first, because a corrupt batch must not be copied with a new
+// checksum or decide which other records are deleted.
 import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import {
@@ -24,7 +24,7 @@ export class BatchReader {
   #window: Buffer
   #windowStart = 0
   #windowBytes = 0
-  /** Bytes of the next batch, as far as they are known. */
+  /** The number of bytes that the next load must cover. */
   #wanted = 0
   #nextOffset: number
 
@@ -37,8 +37,10 @@ export class BatchReader {
     this.#nextOffset = segment.baseOffset
   }
 
-  /** The next batch, valid until the next call; undefined at the end of the segment. 'loading':
-   * call `load` first. */
+  /**
+   * Returns the next batch, which is valid until the next call, or undefined at the end of the
+   * segment. After 'loading', call `load` and try again.
+   */
   next(): BatchView | 'loading' | undefined {
     const left = this.segment.writtenSize - this.position
     if (left <= 0) return undefined
@@ -96,8 +98,7 @@ export class BatchReader {
   }
 }
 
-/** Why a log could not be cleaned; the log stays as it was. Damage that the cleaner found has a
- * position. */
+/** Thrown when a log cannot be cleaned. `position` is set if the cleaner found corruption. */
 export class CleaningFault extends Error {
   override readonly name = 'CleaningFault'
   readonly file: string

@@ -1,23 +1,24 @@
-// Which part of a log may be compacted now, and how urgent that is, by Apache Kafka's rules. Never
-// the active segment, nothing at or behind the last stable offset, nothing younger than
-// min.compaction.lag.ms. Reads no batch, but for the first of a segment where a maximum lag is set.
+// Determines which part of a log can be compacted now and how urgent that is, by Apache Kafka's
+// rules. It excludes the active segment, records at or after the last stable offset, and records
+// younger than min.compaction.lag.ms. It reads no batches, except each segment's first one if
+// max.compaction.lag.ms is set.
 import type { Log } from '../log/log.ts'
 import { newestTime } from '../segment/newest-time.ts'
 import type { Segment } from '../segment/segment.ts'
 
 export interface CompactionLag {
   readonly minCompactionLagMs: number
-  /** Infinity: none. */
+  /** Infinity means no limit. */
   readonly maxCompactionLagMs: number
 }
 
 export interface CleanablePart {
-  /** Begin and end (the base offset of a segment) of the part that may be cleaned. */
+  /** The start of the cleanable part. Its end, `upTo`, is the base offset of a segment. */
   readonly firstDirtyOffset: number
   readonly upTo: number
   readonly cleanBytes: number
   readonly dirtyBytes: number
-  /** A record has waited longer than max.compaction.lag.ms. */
+  /** True if a record has waited longer than max.compaction.lag.ms. */
   readonly isOverdue: boolean
 }
 
@@ -51,7 +52,7 @@ export function dirtyRatio({ cleanBytes, dirtyBytes }: CleanablePart): number {
   return dirtyBytes === 0 ? 0 : dirtyBytes / (cleanBytes + dirtyBytes)
 }
 
-/** The sealed segments from the one that holds `offset` on; none when that is the active one. */
+/** Returns the sealed segments, starting with the one that contains `offset`. */
 function sealedFrom(log: Log, offset: number): Segment[] {
   const segments = log.segments()
   const found: Segment[] = []

@@ -1,8 +1,8 @@
-// One compaction of one log, in steps of bounded work: the log is synced, the newest offset of each
-// key in the dirty part is noted (key-pass.ts), then groups of segments are copied without outdated
-// records (group-pass.ts). Between two steps the log is appended to, read, truncated and closed as
-// usual; a compaction whose segments were changed ends by itself. An error leaves the log as it
-// was.
+// Runs one compaction of one log in steps of bounded work, like Apache Kafka's Cleaner. It syncs
+// the log, records the newest offset of each key in the dirty part (key-pass.ts), and then copies
+// groups of segments without their outdated records (group-pass.ts). Between steps the log can be
+// appended to, read, truncated or closed as usual, and the compaction stops if its segments have
+// changed. After an error, only the groups that were already swapped in remain changed.
 import { assert } from '../../base/assert.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import type { Log } from '../log/log.ts'
@@ -19,7 +19,7 @@ import { KeyPass } from './key-pass.ts'
 import { OffsetMap } from './offset-map.ts'
 import { CleanedTransactions } from './transactions.ts'
 
-/** Most segments in one group: renaming the files of more takes too long. */
+/** The maximum number of segments in a group. Renaming the files of more would take too long. */
 const MOST_SEGMENTS = 100
 
 export interface CleaningLimits {
@@ -33,14 +33,14 @@ export interface CleaningLimits {
 
 export interface CleaningOptions {
   readonly log: Log
-  /** The dirty part, from `cleanablePart`; not empty. */
+  /** The start of the dirty part, from `cleanablePart`. The part must not be empty. */
   readonly firstDirtyOffset: number
   readonly upTo: number
   readonly deleteRetentionMs: number
   readonly highWatermark: () => number
   readonly codecs: Codecs
   readonly limits: CleaningLimits
-  /** SECRET_BYTES long. */
+  /** A random secret of SECRET_BYTES bytes. */
   readonly hashSecret: Uint8Array
   /** Called when the next step can run after one has returned 'waiting'. */
   readonly resume: () => void
@@ -72,7 +72,7 @@ export class Cleaning {
   readonly #now: number
   readonly #transactions = new CleanedTransactions()
   #phase: Phase = { name: 'new' }
-  /** A read, write or fsync runs in the background. */
+  /** True while a read, write or fsync runs in the background. */
   #isWaiting = false
   #filter: BatchFilter | undefined
   /** End of the part that the offset map covers. Segments below `#nextBase` are clean. */
@@ -95,7 +95,7 @@ export class Cleaning {
     return this.#endOffset
   }
 
-  /** Does about `workBytes` of work. Throws CleaningFault when it has to give up. */
+  /** Does about `workBytes` of work. Throws if the compaction fails. */
   step(workBytes: number): CleaningStep {
     if (this.#phase.name === 'over') return 'overtaken'
     try {
@@ -113,7 +113,7 @@ export class Cleaning {
     }
   }
 
-  /** Gives up. Segments that were replaced already stay replaced. */
+  /** Cancels the compaction. Segments that were already replaced stay replaced. */
   abandon(): void {
     const phase = this.#phase
     this.#phase = { name: 'over' }
@@ -152,8 +152,10 @@ export class Cleaning {
     }
   }
 
-  /** Newer records and transaction markers have to be on disk before the older records they outdate
-   * are deleted. */
+  /**
+   * Newer records and transaction markers must be on disk before the records that they supersede
+   * are deleted.
+   */
   #sync(): CleaningStep {
     const { log } = this.#options
     return this.#await((done) => log.syncLater((failure) => done(failure ?? null)), {
@@ -267,7 +269,7 @@ export class Cleaning {
   }
 }
 
-/** The first sealed segments that begin in [from, end). */
+/** Returns the sealed segments that start in [from, end), up to the maximum group size. */
 function segmentsIn(log: Log, from: number, end: number): Segment[] {
   const segments = log.segments()
   const found: Segment[] = []
@@ -284,8 +286,10 @@ function baseBehind(log: Log, segment: Segment): number {
   return segments.at(segments.floor(segment.baseOffset) + 1)!.baseOffset
 }
 
-/** The first segments that fit into one segment and its indexes. Small ones would otherwise stay
- * small for ever. `end` is the base offset behind the last of `segments`. */
+/**
+ * Returns the leading segments that together fit into one segment and its indexes, so that small
+ * segments are merged. `end` is the base offset after the last of `segments`.
+ */
 function firstGroup(
   fs: FileSystem,
   segments: readonly Segment[],

@@ -1,5 +1,5 @@
-// The second pass of a cleaning, over one group of segments: copies what remains of their batches
-// into one new segment, a bounded piece at a time, and puts that in their place.
+// The second pass of a compaction, for one group of segments. It copies the surviving records into
+// one new segment in bounded steps, and then swaps that segment in for the group.
 import { isHeldWhole } from '../../protocol/records/record-pieces.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -9,15 +9,15 @@ import { CleanedSegment } from '../segment/cleaned-segment.ts'
 import type { SegmentSwap } from '../segment/segment-swap.ts'
 import type { CleanedTransactions } from './transactions.ts'
 
-/** A short record costs more than its bytes: its key is hashed. */
+/** The extra work counted for each record, because its key must be hashed. */
 const RECORD_WORK_BYTES = 100
-/** A piece of a batch that unfolds to much. */
+/** The work counted for one chunk of a large batch. */
 const PIECE_WORK_BYTES = 128 * 1024
 
 export interface GroupPassOptions {
   readonly log: Log
   readonly group: readonly Segment[]
-  /** Base offset of the segment behind the group. */
+  /** The base offset of the segment after the group. */
   readonly end: number
   readonly filter: BatchFilter
   readonly transactions: CleanedTransactions
@@ -31,7 +31,7 @@ export class GroupPass {
   readonly #cleaned: CleanedSegment
   #index = 0
   #reader: BatchReader | undefined
-  /** Of a batch that unfolds to much: the reader keeps it until the next one is asked for. */
+  /** The filtering of a large batch in progress. The reader keeps the batch valid until `next`. */
   #large: Generator<void, Uint8Array | string | undefined> | undefined
   /** The write buffer is full. */
   #isFull = false
@@ -43,13 +43,12 @@ export class GroupPass {
     this.#cleaned = new CleanedSegment(log.context(), group[0]!.baseOffset, bufferBytes)
   }
 
-  /** None of the segments has left the log meanwhile. */
+  /** Whether all segments of the group are still in the log. */
   isCurrent(): boolean {
     return this.#options.group.every((segment) => !segment.closed)
   }
 
-  /** Copies on for about `workBytes`; 'copied' when that was all. After 'blocked' comes
-   * `unblock`. */
+  /** Copies about `workBytes`. Returns 'copied' at the end. After 'blocked', call `unblock`. */
   step(workBytes: number): 'more' | 'blocked' | 'copied' {
     for (let left = workBytes; left > 0;) {
       this.#reader ??= this.#nextReader()
@@ -63,7 +62,7 @@ export class GroupPass {
     return 'more'
   }
 
-  /** Reads or writes in the background what the next step needs. Calls `done` later. */
+  /** Does the background read or write that the next step needs. Calls `done` later. */
   unblock(done: (error: Error | null) => void): void {
     if (!this.#isFull) return this.#reader!.load(done)
     this.#isFull = false
@@ -75,8 +74,10 @@ export class GroupPass {
     this.#cleaned.finish(done)
   }
 
-  /** Puts the new segment in its place; after 'waiting' `resume` is called. Throws where it failed:
-   * the log is then as it was, or has failed. */
+  /**
+   * Runs a step of the swap. After 'waiting', `resume` is called. If it throws, the log is either
+   * unchanged or failed.
+   */
   swap(resume: () => void): 'more' | 'waiting' | 'done' {
     const { log, group } = this.#options
     try {
@@ -87,7 +88,7 @@ export class GroupPass {
     }
   }
 
-  /** Completes a swap that has begun, unless the log is closed. */
+  /** Cancels the pass. A swap that has started is completed, unless the log is closed. */
   abandon(): void {
     const { log } = this.#options
     if (log.state === 'open') log.endSwap()
@@ -103,7 +104,7 @@ export class GroupPass {
     return new BatchReader(segment, 0, bufferBytes)
   }
 
-  /** Returns what it cost, 0 at the end of the segment. */
+  /** Copies the next batch or chunk. Returns the work done, or 0 at the end of the segment. */
   #copyNext(reader: BatchReader): number | 'loading' {
     if (this.#large !== undefined) {
       const step = this.#large.next()
@@ -127,7 +128,7 @@ export class GroupPass {
     return sizeInBytes + recordCount * RECORD_WORK_BYTES
   }
 
-  /** `left`: what remains of a batch, or why it cannot be read. */
+  /** Appends `left`, the filtered batch. A string is the reason why the batch cannot be read. */
   #put(reader: BatchReader, left: Uint8Array | string | undefined): void {
     if (typeof left === 'string') throw reader.fault(left)
     if (left === undefined) return

@@ -1,7 +1,7 @@
-// The hash of a record's key: SipHash-2-4 with 128 bits (Aumasson and Bernstein), under a secret
-// key. Two keys with one hash cost a record its life, so it matters who can find them: without the
-// secret nobody can, and by chance five million keys meet with a likelihood of 4e-26. Apache Kafka
-// takes MD5, of which anyone can make colliding keys at will.
+// Hashes record keys with 128-bit SipHash-2-4 (Aumasson and Bernstein) and a secret key. A hash
+// collision makes compaction delete a live record, so collisions must be hard to find. Without the
+// secret they cannot be constructed, and five million keys collide by chance with a probability of
+// 4e-26. Apache Kafka uses MD5, for which anyone can construct colliding keys.
 import { assert } from '../../base/assert.ts'
 
 export const SECRET_BYTES = 16
@@ -30,8 +30,10 @@ export class KeyHash {
     ])
   }
 
-  /** Writes the hash of bytes[start, start + length) to into[0..3]. All in one function, so that
-   * the state stays in registers: every record of a log comes by, twice. */
+  /**
+   * Writes the hash of bytes[start, start + length) to into[0..3]. It is one function so that the
+   * state stays in registers, because records are hashed in both passes.
+   */
   hash(bytes: Uint8Array, start: number, length: number, into: Int32Array): void {
     const initial = this.#initial
     let h0 = initial[0]!
@@ -42,7 +44,7 @@ export class KeyHash {
     let l2 = initial[5]!
     let h3 = initial[6]!
     let l3 = initial[7]!
-    // Words of eight bytes, the last one with the length; then the two ends of the hash.
+    // One iteration per 8-byte word (the last includes the length), then two for finalization.
     const words = (length >>> 3) + 1
     for (let word = 0, at = start; word < words + 2; word++, at += 8) {
       let low = 0
@@ -64,7 +66,7 @@ export class KeyHash {
       }
       l3 ^= low
       h3 ^= high
-      // SipRounds: sums of 64 bits in halves, rotations in place.
+      // SipRounds, with 64-bit additions and rotations done on 32-bit halves.
       for (let i = 0; i < rounds; i++) {
         let sum = (l0 >>> 0) + (l1 >>> 0)
         let carried = (h0 + h1 + (sum >= TWO_32 ? 1 : 0)) | 0

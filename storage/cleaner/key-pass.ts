@@ -1,6 +1,6 @@
-// The first pass of a cleaning: reads the dirty part of a log, a bounded piece at a time, and notes
-// the newest offset of each key. Data of aborted transactions counts for nothing. Stops early where
-// the map is full; the next cleaning goes on from there.
+// The first pass of a compaction. It reads the dirty part of a log in bounded steps and records the
+// newest offset of each key, ignoring aborted transactions. It stops early if the map is full, and
+// the next compaction continues from there.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
@@ -12,15 +12,17 @@ import { BatchReader } from './batch-reader.ts'
 import type { OffsetMap } from './offset-map.ts'
 import { CleanedTransactions } from './transactions.ts'
 
-/** A short record costs more than its bytes: its key is hashed. */
+/** The extra work counted for each record, because its key must be hashed. */
 const RECORD_WORK_BYTES = 100
-/** A piece of a batch that unfolds to much. */
+/** The work counted for one chunk of a large batch. */
 const PIECE_WORK_BYTES = 128 * 1024
 
 export interface KeyPassOptions {
   readonly log: Log
   readonly map: OffsetMap
-  /** The dirty part: from an offset of a sealed segment to the base of a later one. */
+  /**
+   * The dirty part runs from this offset in a sealed segment to `upTo`, the base of a later one.
+   */
   readonly from: number
   readonly upTo: number
   readonly codecs: Codecs
@@ -28,7 +30,7 @@ export interface KeyPassOptions {
   readonly windowBytes: number
 }
 
-/** A batch that unfolds to much, whose keys are being noted. */
+/** A large batch whose keys are being read in chunks. */
 interface LargeBatch {
   readonly lastOffset: number
   readonly steps: Generator<void, void>
@@ -39,7 +41,7 @@ export class KeyPass {
   readonly #options: KeyPassOptions
   readonly #transactions = new CleanedTransactions()
   readonly #cursor = new RecordCursor()
-  /** Segments still to be read, the next one last. */
+  /** The segments that remain to be read. The next one is at the end. */
   readonly #ahead: Segment[] = []
   #reader: BatchReader | undefined
   #state: 'begun' | 'reading' | 'done' = 'begun'
@@ -49,8 +51,10 @@ export class KeyPass {
     this.#options = options
   }
 
-  /** Reads on for about `workBytes` (decompressed ones count too); 'done' when the map is made.
-   * After 'loading' comes `load`. */
+  /**
+   * Reads about `workBytes`, counting decompressed bytes too. Returns 'done' when the map is
+   * complete. After 'loading', call `load`.
+   */
   step(workBytes: number): 'more' | 'loading' | 'done' {
     if (this.#state === 'begun') this.#begin()
     for (let left = workBytes; left > 0 && this.#state === 'reading';) {
@@ -68,12 +72,12 @@ export class KeyPass {
     return this.#state === 'done' ? 'done' : 'more'
   }
 
-  /** `done` is called later. */
+  /** Loads the next window of the file and calls `done` later. */
   load(done: (error: Error | null) => void): void {
     this.#reader!.load(done)
   }
 
-  /** The segments that come next have not left the log. */
+  /** Whether the current and the next segment are still in the log. */
   isCurrent(): boolean {
     return this.#reader?.segment.closed !== true && this.#ahead.at(-1)?.closed !== true
   }
@@ -94,13 +98,16 @@ export class KeyPass {
     if (segment === undefined) return undefined
     const { log, from, upTo, windowBytes } = this.#options
     const next = this.#ahead.at(-1)?.baseOffset ?? upTo
-    // Of those that ended before, the markers are not read: they would seem to go on.
+    // Skip transactions that ended before `from`. Their markers are not read, so they would look
+    // open.
     const begin = Math.max(from, segment.baseOffset)
     this.#transactions.addAborted(log.abortedTxns(begin, next))
     return new BatchReader(segment, segment.positionOf(from), windowBytes)
   }
 
-  /** Everything before the next segment was looked at, also where compaction has left a gap. */
+  /**
+   * Marks all offsets before the next segment as covered, including gaps from earlier compactions.
+   */
   #segmentRead(): void {
     const { map, upTo } = this.#options
     map.latestOffset = (this.#ahead.at(-1)?.baseOffset ?? upTo) - 1
@@ -108,7 +115,7 @@ export class KeyPass {
     this.#reader = undefined
   }
 
-  /** Returns how many bytes there were besides those of the file. */
+  /** Records a batch's keys. Returns the work done in addition to reading its bytes. */
   #note(batch: BatchView): number {
     this.bytesRead += batch.sizeInBytes
     const { lastOffset } = batch
@@ -136,7 +143,7 @@ export class KeyPass {
     this.#noted(lastOffset)
   }
 
-  /** The reader keeps the batch until the next one is asked for. */
+  /** Records the keys of a large batch in chunks. The reader keeps the batch valid until `next`. */
   *#noteInPieces(batch: BatchView): Generator<void, void> {
     const cursor = new RecordCursor()
     const { maxDecompressedBytes: maxBytes } = this.#options
@@ -158,7 +165,7 @@ export class KeyPass {
     return bytes.length + cursor.index * RECORD_WORK_BYTES
   }
 
-  /** The keys that the cursor has. */
+  /** Adds the keys of the cursor's remaining records to the map. */
   #put({ baseOffset }: BatchView, cursor: RecordCursor): void {
     const { map, from } = this.#options
     while (cursor.next()) {

@@ -1,6 +1,6 @@
-// The newest offset of each key in the dirty part of a log, in a fixed piece of memory: an open
-// hash table without keys. Entries are as large as Apache Kafka's, so the same buffer size cleans
-// as many keys at once. Knows no record.
+// Maps each key in the dirty part of a log to its newest offset, in a fixed amount of memory, like
+// Apache Kafka's SkimpyOffsetMap. It is an open-addressing hash table that stores hashes instead of
+// keys. Entries have the same size as Kafka's, so the same buffer size holds as many keys.
 //
 //   entry (24 bytes, six words): hash, four words | offset + 1, high and low word (0: empty)
 import { assert } from '../../base/assert.ts'
@@ -9,11 +9,11 @@ import type { KeyHash } from './key-hash.ts'
 const OFFSET_MAP_ENTRY_BYTES = 24
 const WORDS = OFFSET_MAP_ENTRY_BYTES / 4
 const TWO_32 = 0x1_0000_0000
-/** As Apache Kafka: what is beyond goes unused. */
+/** As in Apache Kafka, any buffer space beyond this is unused. */
 const MOST_BYTES = 0x7fff_ffff
-/** A table that is emptier than it need be is searched faster, where that costs little memory. */
+/** The preferred load factor if memory allows it, because a sparser table has faster lookups. */
 const EASY_LOAD = 0.6
-/** There is a prime in every stretch of so many numbers, as far as these tables go. */
+/** At these table sizes, every range of this many numbers contains a prime. */
 const PRIME_GAP = 320
 
 export interface OffsetMapLimits {
@@ -24,16 +24,16 @@ export interface OffsetMapLimits {
 
 export class OffsetMap {
   readonly slots: number
-  /** Most keys. */
+  /** The maximum number of keys. */
   readonly capacity: number
   size = 0
-  /** Records up to here were looked at: behind it the map says nothing. */
+  /** The last offset that the map covers. It has no information about later records. */
   latestOffset = -1
   readonly #words: Int32Array
   readonly #hash: KeyHash
   readonly #wanted = new Int32Array(4)
 
-  /** `mostKeys` bounds the memory from above: no more keys will come. */
+  /** The last parameter is an upper bound on the number of keys, which limits the memory used. */
   constructor(hash: KeyHash, limits: OffsetMapLimits, mostKeys: number) {
     const limit = Math.floor(Math.min(limits.bytes, MOST_BYTES) / OFFSET_MAP_ENTRY_BYTES)
     const wanted = Math.ceil(mostKeys / Math.min(EASY_LOAD, limits.loadFactor)) + PRIME_GAP
@@ -48,7 +48,7 @@ export class OffsetMap {
     return this.#words.byteLength
   }
 
-  /** Notes the key's offset, over the one before; false when there is no room for a key more. */
+  /** Sets the key's offset, replacing any earlier one. Returns false if the map is full. */
   put(bytes: Uint8Array, start: number, length: number, offset: number): boolean {
     if (this.size >= this.capacity) return false
     const at = this.#find(bytes, start, length)
@@ -63,18 +63,18 @@ export class OffsetMap {
     return true
   }
 
-  /** The key's newest offset; -1 when it is in no record that was looked at. */
+  /** Returns the key's newest offset, or -1 if the key is not in the map. */
   get(bytes: Uint8Array, start: number, length: number): number {
     return this.#offsetAt(this.#find(bytes, start, length))
   }
 
-  /** The entry of the key, or the empty one where it belongs. */
+  /** Returns the position of the key's entry, or of the empty entry where it belongs. */
   #find(bytes: Uint8Array, start: number, length: number): number {
     const wanted = this.#wanted
     const words = this.#words
     this.#hash.hash(bytes, start, length, wanted)
     let slot = (wanted[0]! >>> 0) % this.slots
-    // The number of slots is prime, so that every step comes through all of them.
+    // Double hashing. The slot count is prime, so any step size visits every slot.
     const step = 1 + ((wanted[1]! >>> 0) % (this.slots - 1))
     for (;;) {
       const at = slot * WORDS

@@ -1,6 +1,7 @@
-// Writes batches anew for compaction: some records of a batch, byte for byte but for their
-// timestamp deltas, under its header; or the header alone. Offsets, producer, epoch, codec and the
-// kind of time stay. The result is what Apache Kafka's cleaner writes of the same records.
+// Rewrites batches for compaction, either with some of their records or as a bare header. Records
+// are copied byte for byte, except for their timestamp deltas. Offsets, producer, epoch and
+// timestamp type are preserved. The result matches what Apache Kafka's cleaner writes for the same
+// records.
 import {
   ATTRIBUTES_AT,
   BASE_TIMESTAMP_AT,
@@ -25,17 +26,17 @@ import {
   sizeOfVarlong,
 } from '../../protocol/records/varint.ts'
 
-/** A larger one is let go again. */
+/** Larger buffers are not kept for reuse. */
 const MOST_SCRATCH_BYTES = 1024 * 1024
 
-/** The records of one batch that stay; reused. */
+/** Collects the surviving records of one batch. One instance is reused for all batches. */
 export class KeptRecords {
   hasTombstone = false
-  /** What was written last: nearly every batch of a dirty log is. */
+  /** A reusable output buffer, because nearly every batch of a dirty log is rewritten. */
   #scratch = Buffer.allocUnsafe(0)
   #bytes: Uint8Array = new Uint8Array(0)
   #maxTimestamp = NO_TIMESTAMP
-  /** Per record: where what follows the timestamp begins, where it ends, milliseconds. */
+  /** For each record: the position after its timestamp delta, its end, and its timestamp. */
   readonly #restStarts: number[] = []
   readonly #ends: number[] = []
   readonly #timestamps: number[] = []
@@ -50,7 +51,7 @@ export class KeptRecords {
     this.#restStarts.length = this.#ends.length = this.#timestamps.length = 0
   }
 
-  /** The record that the cursor stands on; its bytes are lent until the next `clear`. */
+  /** Adds the cursor's current record. Its bytes must stay valid until the next `clear`. */
   add(cursor: RecordCursor, timestamp: number): void {
     const { bytes, start, sizeInBytes } = cursor
     this.#bytes = bytes
@@ -62,7 +63,9 @@ export class KeptRecords {
     if (cursor.valueLength < 0) this.hasTombstone = true
   }
 
-  /** Lent until the next call; undefined when a timestamp is beyond what can be written. */
+  /**
+   * Returns the new batch, valid until the next call, or undefined if a timestamp is out of range.
+   */
   rewrite(batch: BatchView, horizon: number | undefined, codecs: Codecs): Buffer | undefined {
     const base = horizon ?? this.#timestamps[0] ?? NO_TIMESTAMP
     const size = this.#sizeWith(base)
@@ -119,7 +122,7 @@ export function attributesWith({ attributes }: BatchView, horizon: number | unde
   return horizon === undefined ? attributes & ~DELETE_HORIZON_BIT : attributes | DELETE_HORIZON_BIT
 }
 
-/** The batch without its records: it still says which offsets and sequence numbers it had. */
+/** Returns the batch without its records. The header keeps its offsets and sequence numbers. */
 export function emptyBatch(batch: BatchView): Buffer {
   const to = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD)
   copyHeader(batch, to)

@@ -1,6 +1,6 @@
-// What becomes of transactions while a log is read from its start: whose data was aborted, and
-// which markers end nothing any more because all of their transaction's batches are gone. The rules
-// are Apache Kafka's. Knows the batches in their order and the aborted transactions; no file.
+// Tracks transactions while compaction reads a log in order: which batches were aborted, and which
+// markers are obsolete because all batches of their transaction are gone. The rules are those of
+// Apache Kafka's CleanedTransactionMetadata.
 import { pushAll } from '../../base/arrays.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { CONTROL_TYPES, controlType } from '../../protocol/records/control.ts'
@@ -8,26 +8,26 @@ import type { AbortedTxn, TxnIndex } from '../segment/txn-index.ts'
 
 interface OngoingAbort {
   readonly txn: AbortedTxn
-  /** A batch of it was seen, so its marker has to stay. */
+  /** True if a batch of the transaction was seen, so its marker must be kept. */
   hasBatch: boolean
 }
 
 export class CleanedTransactions {
-  /** Producers with data of a transaction that was not aborted. */
+  /** Producers that have batches in a current transaction that is not aborted. */
   readonly #committing = new Set<number>()
-  /** By producer. */
+  /** The aborted transactions in progress at the read position, by producer id. */
   readonly #aborting = new Map<number, OngoingAbort>()
-  /** Not begun yet where the reading stands; the first offsets fall, the next one is last. */
+  /** Aborted transactions that start after the read position. The next one is at the end. */
   #ahead: AbortedTxn[] = []
 
-  /** Told before the batches that these transactions reach into; one told again does no harm. */
+  /** Registers aborted transactions before their batches are read. Duplicates are harmless. */
   addAborted(txns: readonly AbortedTxn[]): void {
     if (txns.length === 0) return
     pushAll(this.#ahead, txns)
     this.#ahead.sort((a, b) => b.firstOffset - a.firstOffset || b.lastOffset - a.lastOffset)
   }
 
-  /** A data batch comes by; true when its records are of an aborted transaction. */
+  /** Processes a data batch. Returns true if it belongs to an aborted transaction. */
   isAborted(batch: BatchView): boolean {
     this.#begin(batch.lastOffset)
     if (!batch.isTransactional) return false
@@ -40,8 +40,10 @@ export class CleanedTransactions {
     return true
   }
 
-  /** A control batch comes by; true when no batch of its transaction is left, or there is no
-   * marker in it. An aborted transaction of which something is left goes into `index`. */
+  /**
+   * Processes a control batch. Returns true if it is empty or no batch of its transaction is left.
+   * An aborted transaction that still has batches is added to `index`.
+   */
   endsNothing(batch: BatchView, index?: TxnIndex): boolean {
     this.#begin(batch.lastOffset)
     if (batch.recordCount === 0) return true

@@ -1,12 +1,12 @@
-// The text checkpoints of a log directory and of a partition: a version line "0", a line with the
-// number of entries, one line per entry. Owns their format; a garbled file is reported as such and
-// never half believed.
+// Reads and writes the text format of checkpoint files: a version line "0", a line with the number
+// of entries, and one line per entry. A corrupt file is reported as 'garbled' and never partly
+// used.
 import type { FileSystem } from '../fs/fs.ts'
 import { readFile, replaceFile } from '../fs/whole-file.ts'
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint'
 export const HIGH_WATERMARK_CHECKPOINT = 'replication-offset-checkpoint'
-/** Up to where compacted logs are clean. */
+/** Records the offset up to which each compacted log is clean. */
 export const CLEANER_CHECKPOINT = 'cleaner-offset-checkpoint'
 export const LOG_START_OFFSET_CHECKPOINT = 'log-start-offset-checkpoint'
 
@@ -16,7 +16,7 @@ export interface PartitionOffset {
   readonly offset: number
 }
 
-/** Entries of "topic partition offset"; empty when the file is not there. */
+/** Reads "topic partition offset" entries. Returns an empty list if the file does not exist. */
 export function readOffsetCheckpoint(
   fs: FileSystem,
   path: string,
@@ -50,7 +50,7 @@ export function formatCheckpoint(lines: readonly string[]): string {
   return lines.length === 0 ? '0\n0\n' : `0\n${lines.length}\n${lines.join('\n')}\n`
 }
 
-/** The words of each entry, or undefined when version, count or entries do not fit together. */
+/** Returns the fields of each entry, or undefined if the version or the entry count is wrong. */
 export function parseCheckpoint(text: string): string[][] | undefined {
   const lines = text.split('\n')
   if (lines.at(-1) === '') lines.pop()

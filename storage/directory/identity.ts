@@ -1,6 +1,7 @@
-// The files that say whose a directory is: meta.properties (the log directory's cluster, node and
-// own id), partition.metadata (a partition's topic id), .kafka_cleanshutdown (the last stop was
-// clean, and in which broker epoch). All replaced as a whole, synced with their directory.
+// Reads and writes the files that identify a directory: meta.properties (cluster id, node id and
+// directory id), partition.metadata (a partition's topic id), and .kafka_cleanshutdown (marks a
+// clean shutdown and holds its broker epoch). Except for partition.metadata, they are replaced
+// atomically and synced together with their directory.
 import type { Uuid } from '../../base/uuid.ts'
 import { parseUuid } from '../../base/uuid.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -17,7 +18,7 @@ export interface MetaProperties {
   readonly directoryId: Uuid | undefined
 }
 
-/** undefined when the file is not there; 'garbled' when it misses what version 1 must say. */
+/** Returns undefined if the file is missing, or 'garbled' if it is not a valid version 1 file. */
 export function readMetaProperties(
   fs: FileSystem,
   directory: string,
@@ -35,8 +36,10 @@ export function readMetaProperties(
   return { clusterId, nodeId, directoryId }
 }
 
-/** Whether 'A' and 'a' are one file in a data directory that has its meta.properties: so it is by
- * default on macOS and Windows, and where Linux mounts their disks. */
+/**
+ * Whether file names are case-insensitive in a data directory, which must have its meta.properties.
+ * That is the default on macOS and Windows, and on their disks when Linux mounts them.
+ */
 export function ignoresCase(fs: FileSystem, directory: string): boolean {
   const other = META_PROPERTIES.toUpperCase()
   return fs.stat(join(directory, other)) !== undefined && !fs.readdir(directory).includes(other)
@@ -53,7 +56,7 @@ export function writeMetaProperties(
   replaceFile(fs, join(directory, META_PROPERTIES), `${lines.join('\n')}\n`)
 }
 
-/** The topic id of a partition's directory, undefined without the file; null when it is garbled. */
+/** Returns a partition's topic id, undefined if the file is missing, or null if it is corrupt. */
 export function readPartitionMetadata(fs: FileSystem, directory: string): Uuid | null | undefined {
   const bytes = readFile(fs, join(directory, PARTITION_METADATA))
   if (bytes === undefined) return undefined
@@ -61,15 +64,17 @@ export function readPartitionMetadata(fs: FileSystem, directory: string): Uuid |
   return found === null ? null : (parseUuid(found[1]!) ?? null)
 }
 
-/** Durable once the file, whose path is returned, and its directory are synced. */
+/** Writes the file and returns its path. It is durable once it and its directory are synced. */
 export function writePartitionMetadata(fs: FileSystem, directory: string, topicId: Uuid): string {
   const path = join(directory, PARTITION_METADATA)
-  // In place: it is written where there is none to be believed.
+  // Written in place, because there is no valid earlier file to protect.
   writeFile(fs, path, Buffer.from(`version: 0\ntopic_id: ${topicId}`))
   return path
 }
 
-/** Broker epoch of the clean stop, -1 when the file does not say; undefined without the file. */
+/**
+ * Returns the broker epoch in the marker, -1 if it has none, or undefined if there is no marker.
+ */
 export function readCleanShutdown(fs: FileSystem, directory: string): number | undefined {
   const bytes = readFile(fs, join(directory, CLEAN_SHUTDOWN))
   if (bytes === undefined) return undefined
@@ -82,12 +87,12 @@ export function writeCleanShutdown(fs: FileSystem, directory: string, brokerEpoc
   replaceFile(fs, join(directory, CLEAN_SHUTDOWN), text)
 }
 
-/** To be called before anything is written; durable, since a marker that comes back would lie. */
+/** Durably removes the marker, which must not reappear after a crash. Call it before any write. */
 export function removeCleanShutdown(fs: FileSystem, directory: string): void {
   if (removeFile(fs, join(directory, CLEAN_SHUTDOWN))) fs.syncDirectory(directory)
 }
 
-/** Java's properties as far as these files use them: comments, '=' or ':', escaped punctuation. */
+/** Parses the subset of Java properties that these files use: comments, '=' or ':', and escapes. */
 function parseProperties(text: string): Map<string, string> {
   const values = new Map<string, string>()
   for (const raw of text.split(/\r?\n/)) {

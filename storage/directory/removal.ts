@@ -1,5 +1,5 @@
-// Directories of partitions inside a log directory: the meaning of their names, and their removal.
-// Renamed at once, so that no log opens it; its files are unlinked in the background.
+// Parses and builds the names of partition directories, and removes such directories. A directory
+// is renamed immediately, so that no log opens it, and its files are unlinked in the background.
 import { assert } from '../../base/assert.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join, nameOf, parentOf } from '../fs/path.ts'
@@ -7,24 +7,27 @@ import { removeFilesInOrder } from '../fs/whole-file.ts'
 
 const LONGEST_NAME = 255
 
-/** Gives a partition's directory the name of one that waits for its removal, and returns it.
- * `uniqueId` is 32 hexadecimal digits. */
+/**
+ * Renames a partition's directory with the `-delete` suffix and returns the new path. `uniqueId` is
+ * 32 hexadecimal digits.
+ */
 export function renameForRemoval(fs: FileSystem, directory: string, uniqueId: string): string {
   return renameWithMark(fs, directory, `${uniqueId}-delete`)
 }
 
-/** Gives a partition's directory that belongs to nobody a name under which it is not opened; its
- * records stay. */
+/** Renames a directory with the `-stray` suffix, so that it is not opened. Its records are kept. */
 export function renameToStray(fs: FileSystem, directory: string, uniqueId: string): string {
   return renameWithMark(fs, directory, `${uniqueId}-stray`)
 }
 
-/** The name of a copy that is to take the place of a partition's directory. */
+/** Returns the directory name of a future replica. */
 export function futureName(topic: string, index: number, uniqueId: string): string {
   return `${topic}-${index}.${uniqueId}-future`
 }
 
-/** That name cannot be shortened: it has to tell the topic. */
+/**
+ * Whether the future replica's name fits. It cannot be shortened, because it identifies the topic.
+ */
 export function hasFutureName(topic: string, index: number): boolean {
   return futureName(topic, index, '0'.repeat(32)).length <= LONGEST_NAME
 }
@@ -42,8 +45,9 @@ function renameWithMark(fs: FileSystem, directory: string, mark: string): string
   return target
 }
 
-/** Removes a directory with its files, one after the other in the background; throws when it cannot
- * be listed. */
+/**
+ * Removes a directory and its files one by one in the background. Throws if it cannot be listed.
+ */
 export function removeDirectoryLater(
   fs: FileSystem,
   directory: string,
@@ -61,14 +65,14 @@ export function removeDirectoryLater(
   })
 }
 
-/** What a directory inside a log directory is called for. */
+/** The parsed name of a partition directory. */
 export interface PartitionDirectory {
   readonly topic: string
   readonly partition: number
   readonly state: 'live' | 'delete' | 'stray' | 'future'
 }
 
-/** undefined for a name that Kafka would refuse to start on. */
+/** Returns undefined for an invalid name, which would prevent Apache Kafka from starting. */
 export function parsePartitionDirectory(name: string): PartitionDirectory | undefined {
   const marked = /^(.+)\.[0-9a-f]{32}-(delete|stray|future)$/.exec(name)
   const found = /^(.+)-(\d+)$/.exec(marked?.[1] ?? name)

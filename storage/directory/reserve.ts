@@ -1,12 +1,14 @@
-// A file of nothing, to be given up when the disk is full: what has to be written then finds its
-// bytes. Kept once there is room; nobody is hurt when it is missing.
+// A placeholder file that reserves disk space. It is deleted when the disk is full, so that an
+// essential write can succeed, and recreated when there is space again. A missing file is harmless.
 import type { FileSystem } from '../fs/fs.ts'
 import { parentOf } from '../fs/path.ts'
 import { removeFile, writeFile } from '../fs/whole-file.ts'
 
-/** In the log directory. */
+/** The name of the file in the log directory. */
 export const RESERVE_FILE = '.samsa-reserve'
-/** So much has to be free: on a disk that is nearly full what was given up stays free. */
+/**
+ * The free space needed to create the file, so that a nearly full disk keeps the released space.
+ */
 const LEAST_FREE_BYTES = 1024 * 1024
 
 export class Reserve {
@@ -20,27 +22,27 @@ export class Reserve {
     this.#bytes = bytes
   }
 
-  /** Puts the bytes by, unless they are. False when there is no room for all of them. */
+  /** Creates the file unless it exists. Returns false if there is not enough space. */
   keep(): boolean {
     try {
       if (this.#fs.stat(this.#path)?.size === this.#bytes) return true
       if (this.#fs.space(parentOf(this.#path)).usableBytes < LEAST_FREE_BYTES) return false
-      // Not zeros: some disks keep those for nothing.
+      // Not zeros, because some file systems store those without using space.
       writeFile(this.#fs, this.#path, Buffer.alloc(this.#bytes, 'samsa '))
       return true
     } catch {
-      // A part of it would be in the way of others.
+      // A partial file would only take space from other writers.
       this.giveUp()
       return false
     }
   }
 
-  /** True when bytes came free. */
+  /** Deletes the file. Returns true if that freed space. */
   giveUp(): boolean {
     try {
       return removeFile(this.#fs, this.#path)
     } catch {
-      // A disk that does not even remove has nothing to give.
+      // If the file cannot be removed, no space is freed.
       return false
     }
   }

@@ -1,9 +1,8 @@
-// Which topic ids the directories of a log directory had (`samsa.topic.ids`), for those whose own
-// partition.metadata is lost or damaged. Nobody waits for that file to reach the disk when a
-// partition is made; this one is synced for all of them, with the checkpoints. Ours: Apache Kafka
-// does not read it.
+// Reads and formats `samsa.topic.ids`, which records the topic ids in a log directory in case a
+// partition's own partition.metadata is lost or corrupt. That file is not synced when a partition
+// is created, whereas this one is synced with the checkpoints. Apache Kafka does not read it.
 //
-//   checkpoint of "topic id"
+//   checkpoint format, with one "topic id" entry per topic
 import type { Uuid } from '../../base/uuid.ts'
 import { parseUuid } from '../../base/uuid.ts'
 import { formatCheckpoint, parseCheckpoint } from './checkpoint.ts'
@@ -13,7 +12,7 @@ import { readFile } from '../fs/whole-file.ts'
 
 export const TOPIC_IDS = 'samsa.topic.ids'
 
-/** Empty when the file says nothing that can be believed: then nothing is recognized by it. */
+/** Returns the ids by topic name, or an empty map if the file is missing or corrupt. */
 export function readTopicIds(fs: FileSystem, directory: string): Map<string, Uuid> {
   const text = readFile(fs, join(directory, TOPIC_IDS))?.toString() ?? ''
   const ids = new Map<string, Uuid>()
@@ -25,8 +24,10 @@ export function readTopicIds(fs: FileSystem, directory: string): Map<string, Uui
   return ids
 }
 
-/** To be written with a sync of the directory behind it, which makes the names of all directories
- * durable too: whoever finds an id here finds the directories of that topic. */
+/**
+ * Formats the file. Sync the log directory after writing it. That also makes the names of the
+ * partition directories durable, so an id in this file implies that its directories exist.
+ */
 export function formatTopicIds(ids: Iterable<readonly [string, Uuid]>): string {
   return formatCheckpoint(Array.from(ids, ([topic, id]) => `${topic} ${id}`))
 }

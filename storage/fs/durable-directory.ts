@@ -1,5 +1,4 @@
-// A directory that is still there after a power loss: its name, and the names of the parents that
-// had to be made for it, are synced.
+// Creates a directory that survives a power loss, by syncing its name and those of any new parents.
 import { codeOf } from './fs-error.ts'
 import type { FileSystem } from './fs.ts'
 import { parentOf } from './path.ts'
@@ -15,7 +14,7 @@ export function makeDirectory(fs: FileSystem, directory: string): void {
     try {
       fs.syncDirectory(parent)
     } catch (error) {
-      // One may make names in a directory that one may not read, and reading is how it is synced.
+      // A parent may be writable but not readable, and syncing it requires opening it for reading.
       if (codeOf(error) !== 'EACCES') throw error
     }
   }

@@ -1,26 +1,26 @@
-// Which operations of a FaultyFileSystem fail, said by rules instead of code: by kind, by path, by
-// number, by chance. Chance comes from the given random, and operations come in the order of the
-// program, so a plan with the same seed fails the same operations again.
+// Declarative rules for which operations of a FaultyFileSystem fail: by kind, path, count or
+// probability. Operations come in a deterministic order, so the same seed fails the same
+// operations.
 import type { Random } from '../../base/random.ts'
 import { below } from '../../base/random.ts'
 import type { Decide, Fault, Operation, OperationKind } from './faulty-fs.ts'
 import type { FsErrorCode } from './fs-error.ts'
 
 export interface FaultRule {
-  /** Kinds of operations; every kind without it. */
+  /** The kinds of operations to match (default: all). */
   readonly on?: readonly OperationKind[]
-  /** A part of the path, or a pattern for it. */
+  /** A substring of the path, or a pattern that it must match. */
   readonly path?: string | RegExp
-  /** Of the operations that match: how many pass first, and how many may fail then. */
+  /** The number of matching operations that succeed first. `times` limits how many then fail. */
   readonly after?: number
   readonly times?: number
-  /** 0 to 1, for each of those; 1 without it. */
+  /** The probability, from 0 to 1, that an eligible operation fails (default: 1). */
   readonly probability?: number
-  /** What happens; without it any fault that fits the kind, by chance. */
+  /** The fault to inject (default: a random fault that suits the operation). */
   readonly fault?: Fault
 }
 
-/** The first rule that fires counts. */
+/** Builds a decision function from rules. The first rule that fires decides. */
 export function faultPlan(rules: readonly FaultRule[], random: Random): Decide {
   const seen = rules.map(() => 0)
   const fired = rules.map(() => 0)
@@ -45,7 +45,7 @@ function matches({ on, path }: FaultRule, operation: Operation): boolean {
 const OF_WRITES: readonly FsErrorCode[] = ['EIO', 'ENOSPC', 'EDQUOT']
 const OF_OPENS: readonly FsErrorCode[] = ['EIO', 'EMFILE', 'ENFILE']
 
-/** Torn and short transfers as well as errors, each with a code that the kind can have. */
+/** Picks a random error, torn write or short transfer that this kind of operation can have. */
 function anyFault({ kind, length }: Operation, random: Random): Fault {
   const dice = below(random, 3)
   if (kind === 'write') {

@@ -1,7 +1,7 @@
-// A FileSystem whose operations fail where a test wants it. Every operation is recorded and shown
-// to `decide` first (a function, or the rules of fault-plan.ts); the inner file system sees only what
-// passes. `limit` makes the disk as small as wanted. A power loss has two halves: here the operations
-// of the dying process stop (`die`), and MemoryFileSystem.crash drops what was not synced.
+// A FileSystem wrapper for fault injection. Every operation is recorded and passed to `decide` (a
+// function, or rules from fault-plan.ts) before it reaches the inner file system. `limit` simulates
+// a small disk. To simulate a power loss, the `die` fault stops the process's operations here, and
+// MemoryFileSystem.crash then drops what was not synced.
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { FsError, type FsErrorCode } from './fs-error.ts'
 import { Quota } from './quota.ts'
@@ -23,20 +23,22 @@ export type OperationKind =
   | 'close'
 
 export interface Operation {
-  /** Counts from 0 over the life of the file system. */
+  /** The operation's sequence number in this file system, starting at 0. */
   readonly index: number
   readonly kind: OperationKind
   readonly path: string
-  /** Bytes asked for, by read, write and truncate. */
+  /** The requested length of a read, write or truncate. */
   readonly length: number
 }
 
 export type Fault =
   | { readonly kind: 'fail'; readonly code: FsErrorCode }
-  /** A write of its first `bytes` that then fails. */
+  /** The write stores its first `bytes` and then fails. */
   | { readonly kind: 'tear'; readonly bytes: number; readonly code: FsErrorCode }
-  /** A read that returns at most `bytes`; a write that takes its first `bytes` and goes on with the
-   * rest as another operation, as a FileHandle does. */
+  /**
+   * A read returns at most `bytes`. A write stores its first `bytes` and continues with the rest as
+   * a new operation, as a real FileHandle does.
+   */
   | { readonly kind: 'short'; readonly bytes: number }
   /** This and every later operation fails; a write may leave its first `bytes`. */
   | { readonly kind: 'die'; readonly bytes: number }
@@ -56,19 +58,21 @@ export class FaultyFileSystem implements FileSystem {
     this.#decide = decide
   }
 
-  /** Replaces what decides from now on. */
+  /** Replaces the decision function. */
   decide(decide: Decide): void {
     this.#decide = decide
   }
 
-  /** The files below `directory` have room for so many bytes (Infinity: no limit). What is there
-   * stays, also when it is more. */
+  /**
+   * Limits the total size of the files below `directory` (Infinity for no limit). Existing files
+   * are kept even if they exceed the limit.
+   */
   limit(directory: string, totalBytes: number): void {
     const isLimited = totalBytes < Infinity
     this.#quota = isLimited ? new Quota(this.#inner, directory, totalBytes) : undefined
   }
 
-  /** How many of the bytes of a write find room. */
+  /** Returns how many bytes of a write fit within the limit. */
   fitting(handle: FileHandle, position: number, length: number): number {
     return this.#quota?.fitting(handle, position, length) ?? length
   }
@@ -83,7 +87,7 @@ export class FaultyFileSystem implements FileSystem {
     })
   }
 
-  /** Of the handles that were opened and not closed. */
+  /** Returns the paths of the handles that are still open. */
   openPaths(): string[] {
     return Array.from(this.#handles, ({ path }) => path)
   }
@@ -150,7 +154,9 @@ export class FaultyFileSystem implements FileSystem {
     }
   }
 
-  /** Later: nothing has an empty name, so that nothing is removed. */
+  /**
+   * Fails asynchronously. Unlinking the empty name removes nothing and only defers the callback.
+   */
   #fail(failure: Error, done: (error: Error | null) => void): void {
     this.#inner.unlinkLater('', () => done(failure))
   }
@@ -163,7 +169,9 @@ export class FaultyFileSystem implements FileSystem {
     return this.#inner.isHeld(directory)
   }
 
-  /** Of the handles only: records, asks `decide`, throws what it says. */
+  /**
+   * Records an operation, asks `decide`, and throws if it must fail. Public only for file handles.
+   */
   consult(kind: OperationKind, path: string, length: number): Fault | undefined {
     const operation = { index: this.operations.length, kind, path, length }
     this.operations.push(operation)
@@ -234,7 +242,7 @@ class FaultyFile implements FileHandle {
   }
 
   close(): void {
-    // A close that fails lets go of its descriptor too.
+    // A failed close also releases its descriptor.
     this.#closed()
     this.#system.consult('close', this.path, 0)
     this.#inner.close()
@@ -270,7 +278,7 @@ class FaultyFile implements FileHandle {
     })
   }
 
-  /** How much of a write is done, and how it ends. */
+  /** Returns how many bytes of a write are stored, and the error that ends it, if any. */
   #judge(
     fault: Fault | undefined,
     position: number,

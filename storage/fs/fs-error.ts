@@ -1,5 +1,5 @@
-// Failures of the twins look like Node's own: an Error with `code`, `syscall` and `path`. Also the
-// one place that asks an unknown error for its code.
+// File system errors. The simulated file systems throw errors that look like Node's, with `code`,
+// `syscall` and `path`. `codeOf` reads the code of an unknown error.
 import { isError } from '../../base/built-in-types.ts'
 
 export type FsErrorCode =
@@ -27,7 +27,7 @@ export class FsError extends Error {
   readonly path: string
 
   constructor(code: FsErrorCode, syscall: string, path: string) {
-    // A missing file is an ordinary answer, and its stack costs more than the look.
+    // A missing file is a normal result, and its stack trace would cost more than the lookup.
     const { stackTraceLimit } = Error
     if (code === 'ENOENT') Error.stackTraceLimit = 0
     super(`${code}: ${syscall} '${path}'`)

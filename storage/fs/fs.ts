@@ -1,7 +1,7 @@
-// The FileSystem seam. Implementations: `node-fs.ts`, the only user of node:fs; `memory-fs.ts` for
-// tests and brokers in memory; `faulty-fs.ts`, which loses, tears and fails writes. Paths are
-// absolute or relative to the process, in the syntax of `path.ts`. Every implementation throws Errors
-// with Node's `code` (ENOENT, EEXIST, ENOSPC, EIO, EROFS, EACCES, ...).
+// The injected FileSystem interface. It is implemented by `node-fs.ts` for the real file system,
+// `memory-fs.ts` for tests and in-memory brokers, and `faulty-fs.ts` for fault injection. Paths are
+// absolute or relative to the working directory, in the syntax of `path.ts`. Every implementation
+// throws Errors with Node's `code` (ENOENT, EEXIST, ENOSPC, EIO, EROFS, EACCES, ...).
 
 export type OpenMode = 'read' | 'read-write' | 'create' | 'create-exclusive'
 
@@ -15,11 +15,13 @@ export interface FileHandle {
   /** Writes all `length` bytes at `position`, or throws. */
   write(from: Uint8Array, offset: number, length: number, position: number): void
   truncate(length: number): void
-  /** fdatasync. */
+  /** Flushes the file's data to disk, like fdatasync. */
   sync(): void
   close(): void
-  /** Background forms. `done` is called once, never synchronously. Do not touch the buffer
-   * before. */
+  /**
+   * Asynchronous versions of read, write and sync. `done` is called once, never synchronously. Do
+   * not touch the buffer until then.
+   */
   readLater(
     into: Uint8Array,
     offset: number,
@@ -61,8 +63,10 @@ export interface FileSystem {
   stat(path: string): FileStat | undefined
   /** Syncs a directory: names created, renamed or removed in it survive a power loss. */
   syncDirectory(path: string): void
-  /** Background forms, as in FileHandle. There is none for `rename`: until it ran, another file
-   * could have taken the name. */
+  /**
+   * Asynchronous versions of unlink and syncDirectory. `rename` has none, because another file
+   * could take the name before it ran.
+   */
   unlinkLater(path: string, done: (error: Error | null) => void): void
   syncDirectoryLater(path: string, done: (error: Error | null) => void): void
   /** Size and free bytes of the file system that contains `path`. */

@@ -1,18 +1,18 @@
-// Holds a directory by a lock of the kernel on a file inside it, where the file system has no Unix
-// sockets (`/mnt/c` of WSL2, Docker Desktop's mounts of Windows, exFAT). The kernel drops the lock
-// with its process, however that ends, and knows no pid: a container that starts anew is another
-// owner. Node cannot take one itself: on Linux the command `flock` does, on the descriptor that it
-// inherits, and the lock stays with that; macOS and the BSDs take it with the opening of the file.
+// Locks a directory with a kernel file lock, for file systems without Unix sockets (`/mnt/c` in
+// WSL2, Docker Desktop's Windows mounts, exFAT). The kernel releases the lock however the process
+// exits, and no pid is involved, so a restarted container counts as a new owner. Node cannot take
+// such a lock itself. On Linux the `flock` command locks a descriptor that it inherits, and the
+// lock stays with that descriptor. macOS and the BSDs take the lock when the file is opened.
 import { closeSync, constants, existsSync, openSync } from 'node:fs'
 import type { DirectoryLock } from './fs.ts'
 import { codeOf, FsError } from './fs-error.ts'
 
-/** Stays when it is released: a lock on a name that was removed would lock out nobody. */
+/** The file is not deleted on release, because a lock on an unlinked file would exclude nobody. */
 const NAME = '.samsa-lock-file'
-/** Of open(2) on macOS and the BSDs: with a lock that no other open file has. */
+/** The open(2) flag for an exclusive lock on macOS and the BSDs. */
 const O_EXLOCK = 0x20
 
-/** undefined when another process holds it; throws ENOLCK where there is no way to lock. */
+/** Returns undefined if another process holds the lock. Throws ENOLCK if locking is unavailable. */
 export async function lockByKernel(directory: string): Promise<DirectoryLock | undefined> {
   const file = `${directory}/${NAME}`
   const descriptor = process.platform === 'linux' ? await flocked(file) : openLocked(file)
@@ -27,7 +27,7 @@ export async function lockByKernel(directory: string): Promise<DirectoryLock | u
   }
 }
 
-/** Takes the lock for an instant; makes no file. */
+/** Tests the lock by taking it briefly. Does not create the lock file. */
 export async function isHeldByKernelLock(directory: string): Promise<boolean> {
   if (!existsSync(`${directory}/${NAME}`)) return false
   const lock = await lockByKernel(directory)
@@ -36,7 +36,7 @@ export async function isHeldByKernelLock(directory: string): Promise<boolean> {
 }
 
 async function flocked(file: string): Promise<number | undefined> {
-  // Not imported: no other start needs it, and the bundle of the command line cannot import later.
+  // Loaded lazily because it is rarely needed. The CLI bundle cannot use a dynamic import.
   const { spawn } = process.getBuiltinModule('node:child_process')
   const descriptor = openSync(file, constants.O_RDWR | constants.O_CREAT)
   const outcome = await new Promise<'locked' | 'held' | 'failed'>((resolve) => {

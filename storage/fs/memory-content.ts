@@ -1,14 +1,16 @@
-// The bytes of one file in memory: chunks, so that a file of a gigabyte grows without being copied,
-// the first one small, so that a checkpoint of 20 bytes costs little. What was never written, as in
-// a preallocated file, is zero and takes no memory.
+// The content of one in-memory file. It is stored in chunks, so that a large file grows without
+// being copied. The first chunk starts small, so that tiny files cost little. Ranges that were
+// never written, as in a preallocated file, read as zeros and use no memory.
 
 const CHUNK_BYTES = 256 * 1024
 const SMALLEST_BYTES = 256
 
 export class MemoryContent {
   size = 0
-  /** All but the first chunk are CHUNK_BYTES long. Bytes behind `size`, and those of a chunk that is
-   * missing or too short, are zero. */
+  /**
+   * All chunks but the first are CHUNK_BYTES long. Bytes after `size` are zero, and so are those of
+   * a missing or short chunk.
+   */
   readonly #chunks: (Buffer | undefined)[] = []
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
@@ -56,7 +58,7 @@ export class MemoryContent {
     return out
   }
 
-  /** The chunk with room for its first `bytes` bytes. */
+  /** Returns the chunk at `index`, allocated or grown to hold at least `bytes`. */
   #chunk(index: number, bytes: number): Buffer {
     const found = this.#chunks[index]
     if (found !== undefined && found.length >= bytes) return found

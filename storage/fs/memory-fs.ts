@@ -1,6 +1,6 @@
-// Files in memory: the in-memory broker's, the simulation's and the tests' file system. With
-// `crashable` every file and directory also keeps what a power loss leaves: bytes that were synced,
-// names whose directory was synced. Without it nothing is kept twice and crash() is refused.
+// An in-memory FileSystem for in-memory brokers, the simulation and tests. With `crashable`, it
+// also keeps a copy of what would survive a power loss: synced bytes, and names whose directory was
+// synced. Without it there is no second copy, and crash() throws.
 import { assert } from '../../base/assert.ts'
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { FsError } from './fs-error.ts'
@@ -9,12 +9,12 @@ import { type WindowsMode, WindowsRules } from './memory-windows.ts'
 import { namesOf as pathNames, rootOf } from './path.ts'
 
 export interface MemoryFileSystemOptions {
-  /** Runs a completion later, never at once: Clock.endOfTurn. */
+  /** Runs a completion callback asynchronously. Usually the Clock's end-of-tick method. */
   readonly defer: (run: () => void) => void
-  /** Milliseconds since the epoch, for mtimeMs: Clock.now. */
+  /** Returns the wall-clock time for mtimeMs. Usually Clock.now. */
   readonly now: () => number
   readonly crashable?: boolean
-  /** 'A' and 'a' are one name, and the first spelling stays: macOS, Windows. */
+  /** Makes names case-insensitive but case-preserving, as on macOS and Windows. */
   readonly ignoresCase?: boolean
   /** Applies the restrictions of NTFS (`memory-windows.ts`), and implies `ignoresCase`. */
   readonly windows?: WindowsMode
@@ -51,7 +51,7 @@ export class MemoryFileSystem implements FileSystem {
   readonly #windows: WindowsRules | undefined
   #root: DirectoryNode = newDirectory()
   #locked = new Set<string>()
-  /** Handles of an earlier generation are of a process that is gone. */
+  /** Incremented by each simulated kill. Handles from an earlier generation are invalid. */
   #generation = 0
 
   constructor(options: MemoryFileSystemOptions) {
@@ -134,7 +134,7 @@ export class MemoryFileSystem implements FileSystem {
       : { kind: 'directory', size: 0, mtimeMs: 0 }
   }
 
-  /** As much as this process may have; nothing is counted. */
+  /** Always reports one terabyte free. Usage is not tracked. */
   space(path: string): { totalBytes: number; usableBytes: number } {
     this.#directory(path, 'statfs')
     return { totalBytes: 2 ** 40, usableBytes: 2 ** 40 }
@@ -186,16 +186,20 @@ export class MemoryFileSystem implements FileSystem {
     return this.#options.ignoresCase === true ? key.toLowerCase() : key
   }
 
-  /** kill -9: open handles and locks die. What they wrote stays, and is as unsynced as before: a
-   * power loss that comes later may still take it. */
+  /**
+   * Simulates kill -9: open handles and locks become invalid. Written data is kept but stays
+   * unsynced, so a later power loss can still drop it.
+   */
   kill(): void {
     this.#generation++
     this.#locked = new Set()
     this.#windows?.closeAll()
   }
 
-  /** Power loss: open handles and locks die; `survives` says what is left of unsynced bytes and
-   * (for a directory's path) of unsynced names. Nothing, unless told. */
+  /**
+   * Simulates a power loss: open handles and locks become invalid. `survives` decides for each path
+   * what is left of unsynced bytes or directory entries (default: nothing).
+   */
   crash(survives: (path: string) => Survival = () => 'synced'): void {
     assert(this.#options.crashable === true, 'only a crashable memory file system can crash')
     this.kill()
@@ -249,7 +253,7 @@ export class MemoryFileSystem implements FileSystem {
     return { directory, name: this.#spelled(directory, name) }
   }
 
-  /** The name by which the directory knows `name`. */
+  /** Returns the spelling under which the directory stores `name`. */
   #spelled({ entries }: DirectoryNode, name: string): string {
     if (this.#options.ignoresCase !== true || entries.has(name)) return name
     const folded = name.toLowerCase()
@@ -361,7 +365,7 @@ interface LaterWork {
   readonly done: (error: Error | null) => void
 }
 
-/** Completions of a process that crashed never come. */
+/** Runs work asynchronously. If the simulated process has died by then, `done` is never called. */
 function later({ defer }: MemoryFileSystemOptions, { work, alive, done }: LaterWork): void {
   defer(() => {
     if (!alive()) return
@@ -379,7 +383,7 @@ function newDirectory(): DirectoryNode {
   return { kind: 'directory', entries: new Map(), durable: new Map() }
 }
 
-/** Absolute and relative paths meet at one root. A Windows drive or share is a directory in it. */
+/** Splits a path. Relative paths start at the root, and a Windows drive or share is a directory. */
 function namesOf(path: string): string[] {
   const names = pathNames(path)
   const root = rootOf(path)

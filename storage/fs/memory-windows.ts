@@ -59,7 +59,7 @@ export class WindowsRules {
     else removeName()
   }
 
-  /** The process has exited. */
+  /** Closes all handles, as when the process exits. */
   closeAll(): void {
     for (const removeName of this.#pendingDeletes.values()) removeName()
     this.#pendingDeletes.clear()

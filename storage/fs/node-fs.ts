@@ -1,5 +1,4 @@
-// The FileSystem of the process: the only owner of node:fs. The directory lock needs a socket and
-// stands in node-lock.ts.
+// The real FileSystem, implemented with node:fs. The directory lock is in node-lock.ts.
 import {
   access,
   close,
@@ -40,7 +39,7 @@ const FLAGS = {
   create: constants.O_RDWR | constants.O_CREAT,
   'create-exclusive': 'wx+',
 } as const
-/** What the C library of Windows lets a process have, and Node asks for. */
+/** The descriptor limit of the Windows C runtime, as configured by Node. */
 const WINDOWS_DESCRIPTORS = 8192
 
 /** The file system of this process. */
@@ -69,8 +68,10 @@ function sleep(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 
-/** With its parents. Node's own recursive form answers ENOENT on a read-only file system, and does
- * not return where a directory takes no children (/proc). */
+/**
+ * Creates a directory and its parents. Node's recursive mkdir reports ENOENT on a read-only file
+ * system, and never returns if a directory cannot have children (/proc).
+ */
 function makeDirectory(path: string): void {
   try {
     mkdirSync(path)
@@ -164,7 +165,7 @@ function space(path: string): { totalBytes: number; usableBytes: number } {
   return { totalBytes: bsize * blocks, usableBytes: bsize * bavail }
 }
 
-/** The soft limit, which Node has raised to the hard one where it may. */
+/** Returns the soft limit, which Node has already raised to the hard limit if it could. */
 function descriptorLimit(): number {
   if (process.platform === 'win32') return WINDOWS_DESCRIPTORS
   if (process.platform === 'linux') return descriptorLimitIn(readFileSync(LIMITS, 'latin1'))
@@ -177,8 +178,10 @@ interface Report {
   getReport(): object
 }
 
-/** With its network section a report asks the resolver for the name of each socket's peer, one
- * after the other, and stands still where that does not answer. */
+/**
+ * Returns a diagnostic report without its network section, which does a reverse DNS lookup for each
+ * socket in turn and hangs if the resolver does not respond.
+ */
 export function reportWithoutNetwork(report: Report = process.report): object {
   const before = report.excludeNetwork ?? false
   report.excludeNetwork = true
@@ -191,27 +194,27 @@ export function reportWithoutNetwork(report: Report = process.report): object {
 
 const LIMITS = '/proc/self/limits'
 
-/** In the text of /proc/self/limits; Infinity for 'unlimited', or where it has no such line. */
+/** Parses the limit from /proc/self/limits. Returns Infinity if it is 'unlimited' or absent. */
 export function descriptorLimitIn(text: string): number {
   const found = /^Max open files +(\d+) /m.exec(text)
   return found === null ? Infinity : Number(found[1])
 }
 
-/** In a report of Node's, which other systems than Linux need. */
+/** Reads the limit from a Node diagnostic report, for systems other than Linux. */
 export function descriptorLimitOf(report: object): number {
   const { userLimits } = report as { userLimits?: { open_files?: { soft?: unknown } } }
   const soft = Number(userLimits?.open_files?.soft)
   return Number.isSafeInteger(soft) && soft > 0 ? soft : Infinity
 }
 
-/** Windows cannot open a directory; its file system journals names by itself. */
+/** Does nothing on Windows, which cannot open a directory and journals names automatically. */
 function syncDirectory(path: string): void {
   if (process.platform === 'win32') return
   const descriptor = openSync(path, 'r')
   try {
     fsyncSync(descriptor)
   } finally {
-    // The other form would start the thread pool, for which a start has no other use.
+    // An asynchronous close would start the thread pool, which startup does not otherwise need.
     closeSync(descriptor)
   }
 }

@@ -1,8 +1,8 @@
-// Holds a directory for one process by a Unix socket inside it: connecting works = held, refused =
-// its owner is gone. Node has no flock, and files with a pid lie after kill -9 and for pid 1 of a
-// container. On Windows: a named pipe, which dies with its owner.
-// Where the file system has no sockets: a lock of the kernel (kernel-lock.ts).
-// A running Apache Kafka is seen on Linux; it does not see us.
+// Locks a directory for one process with a Unix socket inside it. If a connection succeeds, the
+// lock is held. If it is refused, the owner has exited. Node has no flock, and pid files are
+// unreliable after kill -9 and for pid 1 in a container. Windows uses a named pipe, which
+// disappears with its owner, and file systems without sockets use a kernel lock (kernel-lock.ts).
+// On Linux, Samsa detects a running Apache Kafka broker, but Apache Kafka does not detect Samsa.
 import {
   type BigIntStats,
   closeSync,
@@ -28,9 +28,9 @@ import { isHeldByKernelLock, lockByKernel } from './kernel-lock.ts'
 import { shortageOf } from './shortage.ts'
 
 const NAME = '.samsa-lock'
-/** Node cuts longer socket paths off without a word; 107 bytes is Linux' limit, 103 macOS'. */
+/** Node silently truncates long socket paths. The limit is 107 bytes on Linux and 103 on macOS. */
 const MAX_PATH_BYTES = 100
-/** What `replace` adds to the name. */
+/** The most bytes that `replace` adds to the name. */
 const LONGEST_SUFFIX = 12
 const MAX_ATTEMPTS = 5
 
@@ -47,7 +47,8 @@ export async function lockDirectory(
       if (inode !== undefined && (await answers(place.socket))) break
       const lock = inode === undefined ? await take(place) : await replace(place, inode, attempt)
       if (lock === undefined) continue
-      // Closing the socket unlinks its name once more, by the descriptor of the directory.
+      // On Linux the directory stays open, because closing the socket unlinks its name through that
+      // descriptor.
       if (platform !== 'linux') place.close()
       return lock
     }
@@ -60,7 +61,7 @@ export async function lockDirectory(
   return undefined
 }
 
-/** Whether a process holds it; asks only, and leaves no trace. */
+/** Whether a process holds the directory's lock. Changes nothing. */
 export async function isDirectoryHeld(directory: string): Promise<boolean> {
   if (process.platform === 'win32') {
     if (!existsSync(directory)) return false
@@ -76,10 +77,10 @@ export async function isDirectoryHeld(directory: string): Promise<boolean> {
   return isHeldByKernelLock(directory)
 }
 
-/** Where the socket is. `close` ends its use. */
+/** The location of the lock socket. `close` releases the resources behind its paths. */
 interface Place {
   readonly file: string
-  /** The same by a path that is short enough to bind and to connect to. */
+  /** A path to the same file that is short enough to bind and connect to. */
   readonly socket: string
   close(): void
 }
@@ -102,14 +103,17 @@ function openPlace(directory: string, platform: NodeJS.Platform): Place {
   }
 }
 
-/** The name is free: binding it is atomic. undefined when another process was faster. */
+/** Takes a free lock by binding its name, which is atomic. Returns undefined if it loses a race. */
 async function take(place: Place): Promise<DirectoryLock | undefined> {
   const server = await listen(place.socket)
   return server === undefined ? undefined : held(place, server, inodeOf(place.file))
 }
 
-/** A stale socket is there: bind beside it, rename over it, see that ours stayed. The inode is
- * compared in the same turn as the rename, so that a lock taken meanwhile is not replaced. */
+/**
+ * Replaces a stale socket: binds a temporary name, renames it over the stale one, and checks that
+ * it is still ours. The inode is compared in the same tick as the rename, so that a lock taken in
+ * the meantime is not replaced.
+ */
 async function replace(
   place: Place,
   stale: bigint,
@@ -139,14 +143,17 @@ function held(place: Place, server: Server, inode: bigint | undefined): Director
     release() {
       if (released) return
       released = true
-      // Closing unlinks the path that was bound, synchronously; after a rename the name is left.
+      // Closing synchronously unlinks the bound path. After a rename, the final name must be
+      // removed too.
       server.close(() => place.close())
       if (inodeOf(place.file) === inode) unlinkSync(place.file)
     },
   }
 }
 
-/** A server that only shows that its process lives; undefined when the name is taken. */
+/**
+ * Starts a server that only proves the process is alive. Returns undefined if the name is taken.
+ */
 function listen(name: string): Promise<Server | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => {
@@ -168,7 +175,7 @@ function listen(name: string): Promise<Server | undefined> {
   })
 }
 
-/** Who may not connect, or finds a long queue, has found a process nevertheless. */
+/** These errors (no permission, full backlog) count as a live owner. */
 const ALIVE = new Set(['EACCES', 'EPERM', 'EAGAIN'])
 
 function answers(name: string): Promise<boolean> {
@@ -191,7 +198,7 @@ function inodeOf(name: string): bigint | undefined {
 
 const LOCKS = '/proc/locks'
 
-/** Apache Kafka's lock is a record lock on `.lock`, which Node cannot take but Linux shows. */
+/** Apache Kafka holds a POSIX record lock on `.lock`. Node cannot take it, but Linux lists it. */
 function isHeldByKafka(directory: string): boolean {
   if (process.platform !== 'linux' || !existsSync(LOCKS)) return false
   const file = statSync(`${directory}/.lock`, { bigint: true, throwIfNoEntry: false })
@@ -200,13 +207,16 @@ function isHeldByKafka(directory: string): boolean {
   return holders.some((pid) => hasOpen(pid, file))
 }
 
-/** The processes with a record lock on a file of that number, in the text of /proc/locks. */
+/** Returns the pids that hold a write lock on this inode, according to the text of /proc/locks. */
 export function lockHolders(locks: string, inode: bigint): number[] {
   const lines = locks.matchAll(/ POSIX +\w+ +WRITE +(\d+) [0-9a-f]+:[0-9a-f]+:(\d+) /g)
   return [...lines].filter(([, , file]) => BigInt(file!) === inode).map(([, pid]) => Number(pid))
 }
 
-/** Numbers are unique in one file system only. A process that nobody may look into counts. */
+/**
+ * Whether the process has this file open, since inode numbers are unique only within a file system.
+ * Returns true if the process may not be inspected.
+ */
 function hasOpen(pid: number, { dev, ino }: BigIntStats): boolean {
   const directory = `/proc/${pid}/fd`
   try {

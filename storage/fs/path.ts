@@ -3,7 +3,7 @@
 // Windows accepts '/' and '\' as separators, has drives and network shares, and ignores case.
 // node:path is not used, because it does not exist in a browser and its `join` resolves '..'.
 
-/** A browser has no `process`. */
+/** Browsers have no `process`. */
 const HOST: NodeJS.Platform = typeof process === 'undefined' ? 'linux' : process.platform
 
 /** A network share (\\server\share\, which also matches \\?\C:\), a drive, or a separator. */
@@ -45,7 +45,7 @@ export function rootOf(path: string, platform = HOST): string {
   return path.startsWith('/') ? '/' : ''
 }
 
-/** A root keeps its separator. */
+/** Removes trailing separators, except that of a root. */
 export function withoutTrailingSeparators(path: string, platform = HOST): string {
   const rootLength = rootOf(path, platform).length
   let end = path.length

@@ -1,10 +1,10 @@
-// How many bytes the files below one directory may have, for a file system that has no limit of its
-// own (memory). Counts by walking the tree: exact, and for tests only. A file without a name counts
-// no more, though it may still be open.
+// A size limit for the files below a directory, for tests on the in-memory file system. Usage is
+// computed by walking the tree, which is exact but slow. Unlinked files do not count, even if they
+// are still open.
 import type { FileHandle, FileSystem } from './fs.ts'
 import { join } from './path.ts'
 
-/** A name takes room too: on a full disk nothing new can be made. */
+/** Each directory entry uses space too, so a full disk cannot create files. */
 const NAME_BYTES = 64
 
 export class Quota {
@@ -22,7 +22,9 @@ export class Quota {
     return Math.max(0, this.totalBytes - this.#usedBytes(this.#directory))
   }
 
-  /** How many of `length` bytes at `position` find room: as many as on a disk, so some of them. */
+  /**
+   * Returns how many of `length` bytes at `position` fit. As on a real disk, that may be only some.
+   */
   fitting(handle: FileHandle, position: number, length: number): number {
     const growth = position + length - handle.size()
     if (growth <= 0) return length

@@ -1,6 +1,6 @@
-// Whether an operation failed for want of something that can come back by itself: space on the
-// disk, or descriptors of this process. A failed sync never counts, nor a close: the kernel may
-// have dropped what it could not write, so trying again would vouch for bytes that are gone.
+// Detects errors caused by a temporary shortage of disk space or file descriptors. A failed sync or
+// close never counts, because the kernel may have dropped the unwritten data, and a successful
+// retry would then confirm bytes that are lost.
 import { isError } from '../../base/built-in-types.ts'
 import { codeOf } from './fs-error.ts'
 
@@ -13,10 +13,10 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
   ENFILE: 'descriptors',
 }
 
-/** Deeper than any failure here is wrapped. */
+/** How far to follow `cause` chains. No error here is wrapped this deeply. */
 const MOST_CAUSES = 8
 
-/** What was missing, by the error or by what caused it. */
+/** Returns the resource that ran out according to the error or its causes, if any. */
 export function shortageOf(error: unknown): Shortage | undefined {
   let at = error
   for (let depth = 0; depth < MOST_CAUSES && isError(at); depth++) {

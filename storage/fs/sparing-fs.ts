@@ -1,5 +1,5 @@
-// A FileSystem that, when the process or the machine has run out of descriptors (EMFILE, ENFILE),
-// has some given back and tries once more. Knows not whose they are.
+// A FileSystem wrapper that handles running out of file descriptors (EMFILE, ENFILE) by asking its
+// owner to close some files and then retrying once.
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
 import { codeOf } from './fs-error.ts'
 
@@ -7,7 +7,7 @@ export class SparingFileSystem implements FileSystem {
   readonly #inner: FileSystem
   readonly #spare: () => boolean
 
-  /** `spare` closes what can be opened again; false when there is nothing. */
+  /** `spare` closes files that can be reopened later, and returns false if there are none. */
   constructor(inner: FileSystem, spare: () => boolean) {
     this.#inner = inner
     this.#spare = spare

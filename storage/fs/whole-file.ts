@@ -1,10 +1,10 @@
-// Small files read and replaced as a whole. A replaced file is either the old or the new one after
-// a crash at any point: temporary file, fsync, rename, fsync of the directory.
+// Helpers to read, write, sync and remove whole files. Replacing a file is atomic under a crash at
+// any point: write a temporary file, fsync it, rename it, and fsync the directory.
 import type { FileHandle, FileSystem } from './fs.ts'
 import { codeOf } from './fs-error.ts'
 import { parentOf } from './path.ts'
 
-/** The content, or undefined when the file is not there. */
+/** Returns the file's content, or undefined if it does not exist. */
 export function readFile(fs: FileSystem, path: string): Buffer | undefined {
   let handle
   try {
@@ -27,7 +27,7 @@ export function readFile(fs: FileSystem, path: string): Buffer | undefined {
   }
 }
 
-/** Writes a file that is rebuilt when it is lost: no temporary name, synced only if asked for. */
+/** Overwrites a file in place, and syncs it only if `sync` is true. A crash can leave it torn. */
 export function writeFile(fs: FileSystem, path: string, bytes: Uint8Array, sync = false): void {
   const handle = fs.open(path, 'create')
   try {
@@ -45,7 +45,9 @@ export function replaceFile(fs: FileSystem, path: string, content: Uint8Array | 
   fs.syncDirectory(parentOf(path))
 }
 
-/** As replaceFile, but until the directory is synced a power loss may leave either. */
+/**
+ * Like replaceFile, but without syncing the directory, so a power loss may restore the old file.
+ */
 export function exchangeFile(fs: FileSystem, path: string, content: Uint8Array | string): void {
   const bytes = typeof content === 'string' ? Buffer.from(content) : content
   const temporary = `${path}.tmp`
@@ -53,8 +55,10 @@ export function exchangeFile(fs: FileSystem, path: string, content: Uint8Array |
   fs.rename(temporary, path)
 }
 
-/** As exchangeFile, synced, in the background and by way of `temporary`. `isWanted` is asked last:
- * false leaves the old content. `done` is called once, at once where the file cannot be opened. */
+/**
+ * Like exchangeFile, but in the background. If `isWanted` returns false just before the rename, the
+ * old content stays. Calls `done` once, synchronously if `temporary` cannot be opened.
+ */
 export function exchangeFileLater(
   fs: FileSystem,
   { path, temporary }: { readonly path: string; readonly temporary: string },
@@ -73,7 +77,7 @@ export function exchangeFileLater(
   const failure = failureOf(null, () => {
     const handle = fs.open(temporary, 'create')
     handle.writeLater(bytes, 0, bytes.length, 0, (error) => {
-      // Of an earlier one, which a crash left half written, more may be there.
+      // A longer temporary file may be left over from a crash.
       const cut = error ?? failureOf(null, () => handle.truncate(bytes.length))
       if (cut !== null) finish(handle, cut)
       else handle.syncLater((unsynced) => finish(handle, unsynced))
@@ -82,7 +86,7 @@ export function exchangeFileLater(
   if (failure !== null) done(failure)
 }
 
-/** The first that went wrong: `failure`, or what `work` throws. */
+/** Runs `work`. Returns `failure` if it is set, and otherwise any error that `work` threw. */
 function failureOf(failure: Error | null, work: () => void): Error | null {
   try {
     work()
@@ -92,7 +96,7 @@ function failureOf(failure: Error | null, work: () => void): Error | null {
   return failure
 }
 
-/** Makes the bytes of a file durable; its name is its directory's affair. */
+/** Makes a file's content durable. Its name is durable only once its directory is synced. */
 export function syncFile(fs: FileSystem, path: string): void {
   const handle = fs.open(path, 'read-write')
   try {
@@ -102,7 +106,7 @@ export function syncFile(fs: FileSystem, path: string): void {
   }
 }
 
-/** As syncFile, where a file that is gone has nothing to lose. */
+/** Like syncFile, but ignores a missing file. */
 export function syncFileIfThere(fs: FileSystem, path: string): void {
   try {
     syncFile(fs, path)
@@ -111,8 +115,10 @@ export function syncFileIfThere(fs: FileSystem, path: string): void {
   }
 }
 
-/** As syncFileIfThere, one after the other in the background; `done` is called later, and at once
- * where there is no file. */
+/**
+ * Syncs files one by one in the background, ignoring missing ones. `done` is called synchronously
+ * if no file could be opened.
+ */
 export function syncFilesLater(
   fs: FileSystem,
   paths: readonly string[],
@@ -133,7 +139,7 @@ export function syncFilesLater(
   syncAndCloseLater(handle, next)
 }
 
-/** Removes the file; true when there was one. */
+/** Removes a file. Returns false if it did not exist. */
 export function removeFile(fs: FileSystem, path: string): boolean {
   try {
     fs.unlink(path)
@@ -144,7 +150,7 @@ export function removeFile(fs: FileSystem, path: string): boolean {
   }
 }
 
-/** As removeFile, in the background: of a large file it takes a while. */
+/** Like removeFile, but in the background, because unlinking a large file is slow. */
 export function removeFileLater(
   fs: FileSystem,
   path: string,
@@ -153,7 +159,7 @@ export function removeFileLater(
   fs.unlinkLater(path, (error) => done(codeOf(error) === 'ENOENT' ? null : error))
 }
 
-/** Removes files one by one in the background, up to the first that cannot be removed. */
+/** Removes files one by one in the background, and stops at the first failure. */
 export function removeFilesInOrder(
   fs: FileSystem,
   paths: readonly string[],
@@ -171,7 +177,7 @@ export function removeFilesInOrder(
   next(0)
 }
 
-/** Returns false when there is no such file. */
+/** Renames a file. Returns false if it does not exist. */
 export function renameIfThere(fs: FileSystem, from: string, to: string): boolean {
   try {
     fs.rename(from, to)
@@ -182,7 +188,7 @@ export function renameIfThere(fs: FileSystem, from: string, to: string): boolean
   }
 }
 
-/** As syncFile, in the background; `done` is called later. */
+/** Like syncFile, but in the background. Throws if the file cannot be opened. */
 export function syncFileLater(
   fs: FileSystem,
   path: string,

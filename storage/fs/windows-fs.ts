@@ -323,7 +323,10 @@ class ReopenableFile implements FileHandle {
     this.#backgroundOperations++
   }
 
-  /** The number of a closed descriptor may belong to another file by now. */
+  /**
+   * Throws unless open, because the number of a closed descriptor may belong to another file by
+   * now.
+   */
   #handle(): FileHandle {
     if (this.#state !== 'open') throw this.#error()
     return this.#inner

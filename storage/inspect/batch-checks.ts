@@ -1,12 +1,12 @@
-// What must hold inside one sound batch: its counts, its producer's fields, and, where the caller
-// wants to pay for it, every record. Says the first thing that is wrong; knows no other batch.
+// Checks a single batch whose checksum is correct: its counts, its producer fields and, optionally,
+// every record. Each check returns a description of the first problem found.
 import { type BatchView, COMPRESSION_TYPES, NO_TIMESTAMP } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { controlRecords } from '../../protocol/records/control.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor, addTimestamp } from '../../protocol/records/record.ts'
 
-/** What is wrong with the header, although the checksum is right. */
+/** Returns the first problem in the batch's header, or undefined. */
 export function headerFault(batch: BatchView): string | undefined {
   const { recordCount, lastOffsetDelta, isTransactional, isControl } = batch
   if (batch.codec >= COMPRESSION_TYPES.length) return `there is no compression type ${batch.codec}`
@@ -33,7 +33,7 @@ export interface Decompressor {
 
 const cursor = new RecordCursor()
 
-/** What is wrong with the records of a batch whose header is right. */
+/** Returns the first problem in the records of a batch with a valid header, or undefined. */
 export function recordsFault(batch: BatchView, decompressor: Decompressor): string | undefined {
   const { codecs, maxDecompressedBytes } = decompressor
   const bytes = recordBytes(batch, codecs, maxDecompressedBytes)

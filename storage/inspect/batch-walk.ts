@@ -1,6 +1,6 @@
-// Steps over the batches of a file, each whole in memory and with its checksum compared, and goes
-// on behind damage where the next sound batch begins. Owns its window; what a fault means is its
-// callers' affair. Memory is the window, or one batch where that is larger.
+// Iterates over the batches of a file and verifies each checksum. After corrupt bytes it can resume
+// at the next valid batch. The caller decides what a fault means. Memory use is one window, or one
+// batch if that is larger.
 import {
   BatchView,
   LOG_OVERHEAD,
@@ -14,9 +14,9 @@ import type { FileHandle } from '../fs/fs.ts'
 import { isZero } from '../segment/offset-index.ts'
 
 const WINDOW_BYTES = 1024 * 1024
-/** A length beyond it is taken for damage: memory stays bounded. */
+/** A larger length is treated as corruption, which keeps memory use bounded. */
 const MOST_BATCH_BYTES = 256 * 1024 * 1024
-/** Their checksum is slow. */
+/** Limits the check for legacy messages, because their checksum is slow to compute. */
 const MOST_LEGACY_BYTES = 16 * 1024 * 1024
 
 export interface Fault {
@@ -26,9 +26,9 @@ export interface Fault {
 
 export class BatchWalk {
   readonly size: number
-  /** The batch that `next` has stepped onto; of a bad checksum too. */
+  /** The current batch. It is also set after a checksum fault. */
   readonly batch: BatchView
-  /** Where it begins, or where the fault is. */
+  /** The position of the current batch or fault. */
   position = 0
   fault: Fault | undefined
   readonly #file: FileHandle
@@ -45,7 +45,7 @@ export class BatchWalk {
     this.batch = new BatchView(this.#window)
   }
 
-  /** Steps onto the next sound batch; false at the end and at a fault. */
+  /** Advances to the next valid batch. Returns false at the end of the file or at a fault. */
   next(): boolean {
     if (this.fault !== undefined) return false
     this.position = this.#next
@@ -56,8 +56,10 @@ export class BatchWalk {
     return fault === undefined
   }
 
-  /** Behind a fault: looks for the next sound batch, onto which `next` then steps. Returns where
-   * that is; the size of the file when there is none. */
+  /**
+   * After a fault, searches for the next valid batch, which `next` then returns. Returns its
+   * position, or the file size if there is none.
+   */
   resume(): number {
     const fault = this.fault
     this.fault = undefined
@@ -68,11 +70,11 @@ export class BatchWalk {
   #search(fault: Fault, position: number): number {
     if (fault.kind === 'zeros') return this.size
     if (fault.kind === 'checksum') {
-      // Its length may be right.
+      // The batch's length may still be correct.
       const behind = position + this.batch.sizeInBytes
       if (behind === this.size || this.#look(behind).fault === undefined) return behind
     }
-    // So that bytes made to look like batches cost no more than a few readings of the file.
+    // Limits the work to a few passes over the file, even if many positions look like batches.
     let budget = 4 * this.size
     let at = position + 1
     while (at + RECORD_BATCH_OVERHEAD <= this.size && budget > 0) {
@@ -90,7 +92,7 @@ export class BatchWalk {
     return this.size
   }
 
-  /** The batch or fault at `position`, with the batch's size. */
+  /** Reads the batch at `position`. Returns its size and any fault. */
   #look(position: number): { fault: Fault | undefined; bytes: number } {
     const left = this.size - position
     let at = this.#load(position, Math.min(left, RECORD_BATCH_OVERHEAD))
@@ -130,7 +132,7 @@ export class BatchWalk {
     return bytes <= MOST_BATCH_BYTES ? undefined : noBatch(`its length would be ${bytes} bytes`)
   }
 
-  /** Whether a checksum is worth computing at this place of the window. */
+  /** Whether the bytes at this window index look enough like a batch to compute their checksum. */
   #isPlausible(at: number): boolean {
     const window = this.#window
     if (window[at + MAGIC_AT] !== MAGIC_V2 || window[at] !== 0 || window[at + 21] !== 0)
@@ -143,7 +145,7 @@ export class BatchWalk {
     return lastDelta >= 0 && count >= 0 && count - 1 <= lastDelta
   }
 
-  /** Leaves another part of the file in the window. */
+  /** Whether the rest of the file is all zeros. This moves the window. */
   #isZeroFrom(position: number): boolean {
     for (let at = position; at < this.size;) {
       const index = this.#load(at, 1)
@@ -153,7 +155,7 @@ export class BatchWalk {
     return true
   }
 
-  /** Has the bytes in the window; returns where in it they begin, -1 when the file is shorter. */
+  /** Loads a range into the window. Returns its index there, or -1 if the file is too short. */
   #load(position: number, length: number): number {
     const end = this.#windowStart + this.#windowBytes
     if (position < this.#windowStart || position + length > end) {

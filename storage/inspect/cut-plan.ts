@@ -1,26 +1,26 @@
-// Where a damaged log would be cut, and what would go with that. Reads every batch and changes
-// nothing.
+// Computes where a repair would truncate a corrupt log and what would be lost. It reads every batch
+// and changes nothing.
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
 import { LOG_SUFFIX, offsetsInNames, segmentFileName } from '../segment/segment-file.ts'
 import { BatchWalk } from './batch-walk.ts'
 
 export interface Loss {
-  /** The segment that is cut, and the byte. */
+  /** The segment file to truncate, at byte `position`. */
   readonly file: string
   readonly position: number
   readonly why: string
-  /** The log ends there afterwards. */
+  /** The log end offset after the truncation. */
   readonly endOffset: number
-  /** From the byte on, with the segments behind. */
+  /** The bytes from `position` on, including later segments. */
   readonly lostBytes: number
-  /** Behind the last offset that is known to have been there. */
+  /** The offset after the last record that is known to have existed. */
   readonly lostEnd: number
-  /** Of what is lost: in batches that are whole. */
+  /** The number of lost records that are in intact batches. */
   readonly readableRecords: number
 }
 
-/** undefined when all batches are sound and reach to `syncedEnd`. */
+/** Returns undefined if all batches are valid and the log reaches `syncedEnd`. */
 export function planCut(fs: FileSystem, directory: string, syncedEnd: number): Loss | undefined {
   const bases = offsetsInNames(fs.readdir(directory), LOG_SUFFIX)
   const plan = new Plan(bases[0] ?? 0, syncedEnd)
@@ -38,11 +38,11 @@ export function planCut(fs: FileSystem, directory: string, syncedEnd: number): L
 
 type Cut = Pick<Loss, 'file' | 'position' | 'why' | 'endOffset'>
 
-/** What is known behind the segments that were read. */
+/** Accumulates the result as the segments are read in order. */
 class Plan {
   readonly #syncedEnd: number
   #cut: Cut | undefined
-  /** Of the sound batches before the cut. */
+  /** The end offset of the valid batches before the truncation point. */
   #end: number
   #last = { file: '', size: 0 }
   #lostBytes = 0
@@ -61,7 +61,7 @@ class Plan {
       if (walk.next()) this.#see(file, walk)
       else {
         const { fault } = walk
-        // Zeros at the end were allocated ahead.
+        // Zeros at the end of the last segment are preallocated space.
         const isEnd = fault?.kind === 'zeros' && isLast && this.#cut === undefined
         if (fault === undefined || isEnd) return
         this.#cutAt(file, walk, fault.what)

@@ -1,5 +1,5 @@
-// Inspects a whole data directory: whose it is, its checkpoints, the names in it, and each
-// partition, one after another. Changes nothing.
+// Inspects a whole data directory without changing it: its identity files, its checkpoints, its
+// entries, and each partition in turn.
 import { CLEAN_SHUTDOWN, META_PROPERTIES, readMetaProperties } from '../directory/identity.ts'
 import * as checkpoints from '../directory/checkpoint.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -14,12 +14,14 @@ import { readCheckpoint } from './text-files.ts'
 const BOOTSTRAP_SNAPSHOT = 'bootstrap.checkpoint'
 
 export interface DirectoryOptions extends PartitionOptions {
-  /** Only these partitions, and nothing of the directory itself. */
+  /** If set, only matching partitions are checked, and the directory's identity is not. */
   readonly isWanted?: (topic: string, partition: number) => boolean
 }
 
-/** The parts of the verdict, in order: of the directory itself, of its partitions by name, and of
- * what its checkpoints say of them. */
+/**
+ * A part of the result. The parts come in this order: the directory itself, each partition by name,
+ * and the comparison of the checkpoints with the partitions.
+ */
 export type Part =
   | { readonly kind: 'directory'; readonly findings: readonly Finding[] }
   | { readonly kind: 'partition'; readonly name: string; readonly verdict: PartitionVerdict }
@@ -54,7 +56,7 @@ export function* checkDataDirectory(
   yield { kind: 'directory', findings: check.take() }
 }
 
-/** Under a running broker files come and go while they are read: what is found once more counts. */
+/** A running broker changes files while they are read, so a failed check is repeated once. */
 function checkTwice(
   fs: FileSystem,
   directory: string,
@@ -127,7 +129,9 @@ class DirectoryCheck {
     }
   }
 
-  /** The files of the directory itself, and names that Apache Kafka does not start on. */
+  /**
+   * Checks the directory's own files, and looks for names that prevent Apache Kafka from starting.
+   */
   identity(listed: readonly string[]): void {
     this.#metaProperties()
     for (const name of listed) {
@@ -157,7 +161,7 @@ class DirectoryCheck {
       this.#findings.add({
         file: this.#path(file),
         position: known.position,
-        // A topic may have been made anew meanwhile.
+        // Under a running broker, the topic may have been recreated in the meantime.
         severity: this.#options.isLive === true ? 'note' : severity,
         remedy: severity === 'error' ? 'restore' : 'start',
         what: `${name} ${what} offset ${known.offset}, its log ends at ${endOffset}`,
@@ -165,7 +169,7 @@ class DirectoryCheck {
     }
   }
 
-  /** Entries of partitions that are not there: written anew at the next start. */
+  /** Reports checkpoint entries of missing partitions. The next startup rewrites the files. */
   strangers(found: ReadonlySet<string>): void {
     for (const [file, entries] of this.#known) {
       for (const [name, { position }] of entries) {

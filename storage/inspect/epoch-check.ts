@@ -1,5 +1,5 @@
-// Compares `leader-epoch-checkpoint` (epochs.ts) with the epochs in the batches. An epoch may begin
-// before its first batch, never behind it, and never inside another.
+// Compares `leader-epoch-checkpoint` (epochs.ts) with the epochs in the batches. An epoch may start
+// before its first batch, but never after it or inside another epoch.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Report } from './finding.ts'
 import { readCheckpoint } from './text-files.ts'
@@ -19,20 +19,20 @@ interface Entry {
 
 export class EpochCheck {
   readonly #report: Report
-  /** undefined: the file is not there, or cannot be used. */
+  /** undefined if the file is missing or unusable. */
   readonly #entries: readonly Entry[] | undefined
   readonly #isThere: boolean
-  /** Runs of batches of one epoch. */
+  /** Runs of consecutive batches with the same epoch. */
   readonly #stretches: Stretch[] = []
 
-  /** `bytes`: of the file, undefined when it is not there. */
+  /** `bytes` is the file's content, or undefined if it is missing. */
   constructor(bytes: Uint8Array | undefined, report: Report) {
     this.#report = report
     this.#isThere = bytes !== undefined
     this.#entries = bytes === undefined ? undefined : readEntries(bytes, report)
   }
 
-  /** What is before may have been deleted, all but the rest of its segment. */
+  /** The first epoch's start. Earlier records may be deleted but still present in their segment. */
   get startOffset(): number | undefined {
     return this.#entries?.[0]?.startOffset
   }
@@ -47,12 +47,12 @@ export class EpochCheck {
     }
   }
 
-  /** The last batch was wrong. */
+  /** Discards the latest run, because its batch turned out to have a wrong epoch. */
   retract(): void {
     this.#stretches.pop()
   }
 
-  /** `startOffset`: of the log, where it is known. */
+  /** Finishes the check. `log.startOffset` is undefined if the log start offset is unknown. */
   end(log: { readonly startOffset: number | undefined; readonly endOffset: number }): void {
     const entries = this.#entries
     if (!this.#isThere && this.#stretches.length > 0) {

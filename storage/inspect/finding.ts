@@ -1,39 +1,40 @@
-// What an inspection finds: which file, which byte of it, how grave, in one sentence, and what
-// mends it. Owns the order and the bound of a list of findings; knows no format.
+// The findings of an inspection. Each names a file, a byte position, a severity, a description and
+// a remedy. This file also sorts findings and limits their number per file.
 import { codeOf } from '../fs/fs-error.ts'
 
 /**
- * error: damage that a crash does not explain: records are lost, or an answer may be wrong.
- * warning: what a crash can leave and the next start mends, or what is odd and can be read.
- * note: worth knowing; nothing is wrong.
+ * The severity of a finding:
+ * - error: damage that a crash does not explain. Records are lost or responses may be wrong.
+ * - warning: crash damage that the next startup repairs, or something unusual but readable.
+ * - note: information only.
  */
 export type Severity = 'error' | 'warning' | 'note'
 
-/** What to do; the command line has the sentences. */
+/** The recommended action. The command line turns it into advice. */
 export type Remedy =
-  /** The bytes are gone: from a replica, from a backup, or cut the file at this byte. */
+  /** Data is lost. Restore it from a replica or backup, or truncate the file at this byte. */
   | 'restore'
-  /** The file is derived from the log: without it, it is made anew. */
+  /** Remove the file. It is derived from the log and will be rebuilt. */
   | 'remove'
-  /** The next start of a broker mends it. */
+  /** The next broker startup repairs it. */
   | 'start'
-  /** A start that reads every batch mends it. */
+  /** A startup that reads every batch repairs it. */
   | 'rescan'
   | 'none'
 
 export interface Finding {
   readonly file: string
-  /** Byte of the file; 0 where the whole file or directory is meant. */
+  /** The byte position in the file, or 0 if the finding concerns the whole file or directory. */
   readonly position: number
   readonly severity: Severity
   readonly what: string
   readonly remedy: Remedy
 }
 
-/** A finding in a file that is known already. */
+/** Reports a finding for one particular file. */
 export type Report = (finding: Omit<Finding, 'file'>) => void
 
-/** Whoever reads more than so many lines of one file will remove it anyway. */
+/** Further findings in the same file are summarized in one line. */
 const MOST_PER_FILE = 20
 
 const RANKS: Readonly<Record<Severity, number>> = { error: 2, warning: 1, note: 0 }
@@ -41,7 +42,9 @@ const RANKS: Readonly<Record<Severity, number>> = { error: 2, warning: 1, note: 
 export class Findings {
   readonly #found: Finding[] = []
   readonly #counts = new Map<string, number>()
-  /** The first finding beyond the bound, with the gravest of those left out. */
+  /**
+   * For each file over the limit: the first and the most severe omitted finding, and their count.
+   */
   readonly #beyond = new Map<string, { first: Finding; gravest: Finding; count: number }>()
 
   add(finding: Finding): void {
@@ -64,7 +67,7 @@ export class Findings {
     return (finding) => this.add({ file, ...finding })
   }
 
-  /** By file and byte; what was found at the same byte, in the order of its finding. */
+  /** Returns the findings by file and position. Ties keep the order in which they were found. */
   sorted(): Finding[] {
     const all = [...this.#found]
     for (const { first, gravest, count } of this.#beyond.values()) {
@@ -79,8 +82,11 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : Number(a > b)
 }
 
-/** What `use` returns; undefined when the file cannot be read, which is reported. `mayBeGone`: a
- * broker that is running may have removed it meanwhile. */
+/**
+ * Returns the result of `use`, or reports a finding and returns undefined if the file cannot be
+ * read. With `mayBeGone`, a missing file is not reported, since a running broker may have removed
+ * it.
+ */
 export function guarded<T>(
   findings: Findings,
   file: string,
@@ -99,7 +105,7 @@ export function guarded<T>(
   }
 }
 
-/** A code of the operating system; Node's own begin with ERR_. */
+/** Whether this is an operating system error code. Node's own codes start with ERR_. */
 export function isRefusal(code: string): boolean {
   return /^E[A-Z0-9]+$/.test(code)
 }

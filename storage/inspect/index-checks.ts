@@ -1,19 +1,19 @@
-// Compares the offset index (`.index`) and the time index (`.timeindex`) of a segment with its
-// batches, which are passed in order. Each entry is judged by itself, so that one damaged entry is
-// one finding.
+// Compares a segment's offset index (`.index`) and time index (`.timeindex`) with its batches,
+// which are passed in order. Entries are checked independently, so one corrupt entry gives one
+// finding.
 import { isZero, OFFSET_INDEX_ENTRY_BYTES } from '../segment/offset-index.ts'
 import type { Report } from './finding.ts'
 import { type BatchView, NO_TIMESTAMP } from '../../protocol/records/batch.ts'
 import { int32At, int64At } from '../../protocol/records/int.ts'
 import { TIME_INDEX_ENTRY_BYTES } from '../segment/time-index.ts'
 
-/** Each entry has to name the last offset and the position of a batch. */
+/** Checks that each entry holds the last offset and the position of a batch. */
 export class OffsetIndexCheck {
-  /** By position. */
+  /** The entries, ordered by position. */
   readonly #entries: IndexBytes
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
-  /** The last entry that was right. */
+  /** The last valid entry. */
   #lastRight = -1
 
   constructor(report: Report, baseOffset: number, bytes: Uint8Array) {
@@ -27,7 +27,7 @@ export class OffsetIndexCheck {
     return this.#entries.count
   }
 
-  /** A batch begins at `position`. */
+  /** Checks the entries up to this batch, which starts at `position`. */
   batch(batch: BatchView, position: number): void {
     const entries = this.#entries
     this.#wrongBefore(position)
@@ -41,12 +41,12 @@ export class OffsetIndexCheck {
     }
   }
 
-  /** Nothing can be said of what stands before byte `to` of the log. */
+  /** Skips the entries before byte `to` of the log, because they cannot be checked. */
   skip(to: number): void {
     this.#entries.skipBelow(to)
   }
 
-  /** The log ends at `logBytes`. */
+  /** Reports the remaining entries. `logBytes` is the size of the log file. */
   end(logBytes: number): void {
     const entries = this.#entries
     this.#wrongBefore(logBytes)
@@ -72,14 +72,14 @@ export class OffsetIndexCheck {
   }
 }
 
-/** Each entry has to name a batch and the largest timestamp up to it, which is that batch's. */
+/** Checks that each entry names a batch that has the largest timestamp so far. */
 export class TimeIndexCheck {
   readonly #report: Report
-  /** By offset. */
+  /** The entries, ordered by offset. */
   readonly #entries: IndexBytes
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
-  /** The last entry that was right, and its timestamp. */
+  /** The last valid entry, and its timestamp. */
   #lastRight = -1
   #lastTimestamp = NO_TIMESTAMP
   #largest = NO_TIMESTAMP
@@ -117,13 +117,13 @@ export class TimeIndexCheck {
     this.#largestAt = position
   }
 
-  /** Nothing can be said of what stands before `offset`. */
+  /** Skips the entries before `offset`, because they cannot be checked. */
   skip(offset: number): void {
     this.#allSeen = false
     this.#entries.skipBelow(offset)
   }
 
-  /** The segment ends before `endOffset`. A sealed one has its largest timestamp at the end. */
+  /** Finishes the check. A sealed segment's last entry must hold its largest timestamp. */
   end(endOffset: number, { sealed }: { readonly sealed: boolean }): void {
     this.#wrongBefore(endOffset)
     const entries = this.#entries
@@ -160,10 +160,11 @@ export class TimeIndexCheck {
   }
 }
 
-/** The entries of an index file: how many there are, which are empty, and the others in the order
- * of a key. Knows no field of an entry. */
+/**
+ * Splits an index file into entries, reports empty ones, and iterates over the rest in key order.
+ */
 class IndexBytes {
-  /** Entries up to the zeros at the end. */
+  /** The number of entries, excluding trailing zeros. */
   readonly count: number
   readonly #bytes: Uint8Array
   readonly #entryBytes: number
@@ -171,7 +172,7 @@ class IndexBytes {
   readonly #keyOf: (entry: number) => number
   /** Entries in the middle that are zero. */
   readonly #empty = new Set<number>()
-  /** The others by rising key; the next one to be met. */
+  /** The non-empty entries in ascending key order. `#next` is the iteration position. */
   readonly #order: Uint32Array
   #next = 0
 
@@ -206,7 +207,7 @@ class IndexBytes {
     this.#order = this.#ordered()
   }
 
-  /** The next entry whose key is below `end`, which is then met; -1 when there is none. */
+  /** Consumes and returns the next entry if its key is below `end`. Otherwise returns -1. */
   nextBelow(end: number): number {
     const entry = this.#order[this.#next]
     if (entry === undefined || this.#keyOf(entry) >= end) return -1

@@ -1,5 +1,5 @@
-// What the entries of a segment's index files point at, for people: each with the batch that it
-// leads to. Reads headers only; whether all is as it should be, verify.ts says.
+// Reads the entries of a segment's index files for display, each with the batch that it points to.
+// Only batch headers are read. verify.ts does the full check.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { int32At, int64At } from '../../protocol/records/int.ts'
 import { scanHeaders } from '../segment/batch-scan.ts'
@@ -16,9 +16,9 @@ export interface PointedBatch {
 }
 
 interface Placed {
-  /** Of the entry in the index file. */
+  /** The entry's position in the index file. */
   readonly byte: number
-  /** undefined: it leads to no batch. */
+  /** undefined if the entry does not point to a batch. */
   batch: PointedBatch | undefined
 }
 
@@ -46,7 +46,7 @@ export type IndexEntry = OffsetEntry | TimeEntry | TxnEntry
 
 const SCAN_WINDOW_BYTES = 64 * 1024
 
-/** Entries of an index file, without the zeros of one made in advance. */
+/** Parses the entries of an index file, excluding preallocated zeros. */
 export function readEntries(kind: IndexEntry['kind'], base: number, bytes: Buffer): IndexEntry[] {
   const size = ENTRY_BYTES[kind]
   const entries: IndexEntry[] = []
@@ -90,7 +90,7 @@ const READERS: Readonly<
   }),
 }
 
-/** Finds the batch of each entry in the log file; without the file they lead nowhere. */
+/** Sets each entry's `batch` from the log file. Does nothing if the file is missing. */
 export function resolveEntries(fs: FileSystem, logPath: string, entries: IndexEntry[]): void {
   if (fs.stat(logPath) === undefined) return
   const byPosition = new Map<number, IndexEntry[]>()
@@ -113,7 +113,7 @@ export function resolveEntries(fs: FileSystem, logPath: string, entries: IndexEn
   }
 }
 
-/** What is wrong with an entry, by itself. */
+/** Returns the mismatch between an entry and its batch, or undefined. */
 export function entryFault(entry: IndexEntry): string | undefined {
   const { batch } = entry
   if (batch === undefined) {

@@ -1,5 +1,5 @@
-// Inspects what only the metadata log's directory has: its snapshots (KIP-630: batches between a
-// header and a footer) and `quorum-state`. Knows the framing, no record.
+// Inspects the files that only the metadata log's directory has: snapshots (KIP-630, batches
+// between a header and a footer) and `quorum-state`. It checks the framing, not the records.
 import { isError } from '../../base/built-in-types.ts'
 import { maxOf } from '../../base/arrays.ts'
 import { CONTROL_TYPES, controlType } from '../../protocol/records/control.ts'
@@ -37,7 +37,7 @@ export function checkMetadataSnapshot(fs: FileSystem, path: string, report: Repo
   }
 }
 
-/** JSON, with the leader's epoch at least. */
+/** Checks that the file is JSON with an integer leaderId and leaderEpoch. */
 export function checkQuorumState(bytes: Uint8Array, report: Report): void {
   let state: unknown
   try {
@@ -51,7 +51,7 @@ export function checkQuorumState(bytes: Uint8Array, report: Report): void {
   report({ position: 0, severity: 'error', remedy: 'restore', what })
 }
 
-/** What is below the first segment has to be in a snapshot. */
+/** Checks that a snapshot covers all offsets below the first segment. */
 export function checkReach(snapshots: readonly string[], base: number, report: Report): void {
   const newest = maxOf(
     snapshots.map((name) => Number(name.slice(0, 20))),

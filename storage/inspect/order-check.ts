@@ -1,6 +1,6 @@
-// Follows the offsets and leader epochs of a log from batch to batch: both may only rise. Neither
-// is under a batch's checksum. Where one batch stands out between two that fit, that one is named,
-// not the one behind it.
+// Checks that offsets and leader epochs never decrease from batch to batch. The batch checksum
+// covers neither. If one batch is out of line between two consistent ones, that batch is reported
+// instead of the one after it.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/offset-index.ts'
 import type { Report } from './finding.ts'
@@ -11,33 +11,33 @@ interface Place {
 }
 
 export interface BatchPlace extends Place {
-  /** Of its segment. */
+  /** The base offset of the batch's segment. */
   readonly base: number
-  /** Of the next segment, if there is one. */
+  /** The base offset of the next segment, if there is one. */
   readonly nextBase: number | undefined
-  /** What was before it is not known. */
+  /** True if the batch follows corrupt bytes, so the previous offset is unknown. */
   readonly isBehindDamage: boolean
 }
 
 export type Judgement = 'right' | 'wrong' | 'the one before was wrong'
 
 export class OrderCheck {
-  /** Behind the last batch. */
+  /** The offset after the last batch. */
   nextOffset = 0
-  /** Places inside segments where offsets are missing: the log was compacted. */
+  /** The number of offset gaps inside segments, which indicate compaction. */
   gaps = 0
   #firstGap: (Place & { readonly what: string }) | undefined
   #epoch = -1
-  /** The batch before, if offsets are missing in front of it. */
+  /** The previous batch, if it followed an offset gap. */
   #jump: (Place & { readonly offset: number; readonly next: number }) | undefined
-  /** The batch before, if it is the first of its epoch. */
+  /** The previous batch, if it was the first of its epoch. */
   #rise: (Place & { readonly from: number }) | undefined
 
   batch(batch: BatchView, place: BatchPlace): { offsets: Judgement; epoch: Judgement } {
     return { offsets: this.#offsets(batch, place), epoch: this.#epochs(batch, place) }
   }
 
-  /** One note for all of them. */
+  /** Reports all gaps in a single note. */
   end(): void {
     if (this.#firstGap === undefined || this.gaps === 0) return
     const { position, report, what } = this.#firstGap
@@ -91,7 +91,7 @@ export class OrderCheck {
       wrongAt(place, `the leader epoch is ${epoch}`)
       return 'wrong'
     }
-    // Batches of before Kafka knew epochs.
+    // Batches written before Kafka had leader epochs.
     if (epoch === -1) return 'right'
     const before = this.#rise
     const last = this.#epoch

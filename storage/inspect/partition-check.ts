@@ -1,7 +1,7 @@
-// Inspects one partition's directory and changes nothing: every batch with its checksum, every
-// index entry, producer snapshot, leader epoch and text file against the batches. One pass over
-// the segments in the order of their offsets; memory is one window, the index files of one segment
-// and what the log knows of its producers.
+// Inspects one partition's directory without changing it. It verifies every batch's checksum and
+// compares every index entry, producer snapshot, leader epoch and text file with the batches. It
+// makes one pass over the segments in offset order, and keeps only one window, one segment's
+// indexes and the producer state in memory.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { LEADER_EPOCH_CHECKPOINT } from '../log/epochs.ts'
 import type { FileHandle, FileSystem } from '../fs/fs.ts'
@@ -24,13 +24,13 @@ import { BatchWalk } from './batch-walk.ts'
 import { OffsetIndexCheck, TimeIndexCheck } from './index-checks.ts'
 
 export interface PartitionOptions {
-  /** Looks into every batch: records, offsets, timestamps. */
+  /** If set, the records inside every batch are checked too, with their offsets and timestamps. */
   readonly deep?: Decompressor
-  /** A broker has the directory open: what is being written is no damage. */
+  /** True if a broker is using the directory, so incomplete writes are not reported as damage. */
   readonly isLive?: boolean
-  /** The last stop was clean, so the newest segment is complete too. */
+  /** True if the last shutdown was clean, so the newest segment must be complete too. */
   readonly isClean?: boolean
-  /** From log-start-offset-checkpoint; unknown where nobody looked. */
+  /** The value from log-start-offset-checkpoint, if the caller has read it. */
   readonly logStartOffset?: number
 }
 
@@ -41,7 +41,7 @@ export interface PartitionVerdict {
   readonly batches: number
   readonly records: number
   readonly bytes: number
-  /** Base of the first segment, and the offset behind the last sound batch. */
+  /** The base offset of the first segment. `endOffset` is the offset after the last valid batch. */
   readonly startOffset: number
   readonly endOffset: number
 }
@@ -57,11 +57,11 @@ export function checkPartition(
 interface Hole {
   readonly file: string
   readonly what: string
-  /** The files say by themselves that it was compaction. */
+  /** True if the files themselves show that compaction caused the hole. */
   readonly isCompacted: boolean
 }
 
-/** What the checks of one partition share. */
+/** The state shared by all checks of one partition. */
 class PartitionCheck {
   readonly fs: FileSystem
   readonly directory: string
@@ -71,14 +71,14 @@ class PartitionCheck {
   epochs = new EpochCheck(undefined, () => undefined)
   readonly replay: ReplayCheck
   files: PartitionFiles = partitionFiles([])
-  /** Of the log, as far as it is known: records below it are deleted. */
+  /** The log start offset, as far as it is known. Records below it are deleted. */
   startOffset = 0
-  /** The segment before lost its end, so offsets are missing behind it. */
+  /** True if the previous segment's end was corrupt, so missing offsets after it are expected. */
   isBehindDamage = false
   batches = 0
   records = 0
   bytes = 0
-  /** Offsets between two batches, of different segments, that are in none. */
+  /** Ranges of offsets that are missing between segments. */
   readonly #holes: Hole[] = []
 
   constructor(fs: FileSystem, directory: string, options: PartitionOptions) {
@@ -98,7 +98,7 @@ class PartitionCheck {
     const epochs = hasEpochs ? this.read(LEADER_EPOCH_CHECKPOINT) : undefined
     this.epochs = new EpochCheck(epochs, this.reporter(LEADER_EPOCH_CHECKPOINT))
     this.replay.begin(first)
-    // Producers are known from the start of the log on, wherever in a segment that is.
+    // The broker tracks producers from the log start offset, which may be inside a segment.
     this.startOffset = this.options.logStartOffset ?? this.epochs.startOffset ?? first
     if (this.startOffset > first) this.replay.lose()
     this.order.nextOffset = first
@@ -131,12 +131,14 @@ class PartitionCheck {
     return name === '' ? this.directory : join(this.directory, name)
   }
 
-  /** The content; undefined when it is not there or cannot be read, which is reported. */
+  /**
+   * Returns a file's content, or undefined if it is missing or unreadable. The latter is reported.
+   */
   read(name: string): Buffer | undefined {
     return this.guarded(name, () => readFile(this.fs, this.path(name)))
   }
 
-  /** What the file system refuses is a finding. A live broker may remove a file meanwhile. */
+  /** Reports file system errors as findings. A running broker may remove a file at any time. */
   guarded<T>(name: string, use: () => T): T | undefined {
     return guarded(this.findings, this.path(name), use, this.options.isLive)
   }
@@ -153,7 +155,7 @@ class PartitionCheck {
 
   #meetHole(base: number, before: number): void {
     if (base <= this.order.nextOffset) return
-    // Segments below the start are on their way out, and a power loss may bring some of them back.
+    // Segments below the log start are being deleted, and a power loss may bring only some back.
     if (this.isBehindDamage || base <= (this.options.logStartOffset ?? -1)) return
     this.replay.lose()
     const isEmpty = before >= this.order.nextOffset
@@ -164,7 +166,9 @@ class PartitionCheck {
     this.#holes.push({ file, what, isCompacted: isEmpty && this.#hasEmptyIndexes(before) })
   }
 
-  /** As of a segment in which compaction left nothing; one that lost its bytes has entries. */
+  /**
+   * A segment emptied by compaction has empty indexes. One that lost its data still has entries.
+   */
   #hasEmptyIndexes(base: number): boolean {
     return [names.OFFSET_INDEX_SUFFIX, names.TIME_INDEX_SUFFIX].every((suffix) => {
       const name = names.segmentFileName(base, suffix)
@@ -173,7 +177,10 @@ class PartitionCheck {
     })
   }
 
-  /** Compaction leaves holes, within segments first; without it, records are lost. */
+  /**
+   * Holes are normal in a compacted log, which also has gaps inside segments. Otherwise data is
+   * lost.
+   */
   #reportHoles(): void {
     for (const { file, what, isCompacted } of this.#holes) {
       const isUsual = isCompacted || this.order.gaps > 0
@@ -207,7 +214,7 @@ class PartitionCheck {
   }
 }
 
-/** No index file has so many bytes; a larger one is not read into memory. */
+/** No valid index file is this large, so a larger one is not read into memory. */
 const MOST_INDEX_BYTES = 64 * 1024 * 1024
 
 function checkSegment(check: PartitionCheck, base: number, nextBase: number | undefined): void {
@@ -224,7 +231,7 @@ function checkSegment(check: PartitionCheck, base: number, nextBase: number | un
 
 interface SegmentOptions {
   readonly base: number
-  /** undefined: this is the newest segment. */
+  /** undefined for the newest segment. */
   readonly nextBase: number | undefined
   readonly file: FileHandle
   readonly report: Report
@@ -236,10 +243,10 @@ class SegmentCheck {
   readonly #offsets: OffsetIndexCheck | undefined
   readonly #times: TimeIndexCheck | undefined
   readonly #txns: TxnIndexCheck
-  /** Every byte was a sound batch. */
+  /** True while every byte so far belonged to a valid batch. */
   #isWhole = true
   #count = 0
-  /** The batch before was damaged: what its offsets were is not known. */
+  /** True if the previous batch was corrupt, so its offsets are unknown. */
   #isBehindDamage = false
 
   constructor(check: PartitionCheck, options: SegmentOptions) {
@@ -324,7 +331,7 @@ class SegmentCheck {
     }
   }
 
-  /** Indexes that are not there, or say nothing about a log of some size. */
+  /** Reports missing indexes, and an empty offset index for a segment that should have entries. */
   #checkForIndexes(logBytes: number): void {
     if (logBytes === 0) return
     const suffixes = [
@@ -348,7 +355,7 @@ class SegmentCheck {
     this.#reporter(suffix)({ position: 0, severity, remedy: 'start', what })
   }
 
-  /** All its files have been written: at its roll, or at a clean stop. */
+  /** Whether all of the segment's files were written, at a roll or a clean shutdown. */
   #isComplete(): boolean {
     return this.#options.nextBase !== undefined || this.#check.options.isClean === true
   }
@@ -378,18 +385,24 @@ interface Where {
   readonly report: Report
 }
 
-/** Follows the producers of a log from batch to batch: epochs and sequences that go back, aborted
- * transactions for the transaction index, and producer snapshots at their offsets. Where the log
- * does not tell all (its beginning was deleted, it was compacted, it is damaged), only what cannot
- * be otherwise is said. */
+/**
+ * Replays a log's producer state batch by batch. It checks that epochs and sequence numbers never
+ * decrease, that the transaction indexes match the aborted transactions, and that snapshots match
+ * the state at their offsets. If the log is incomplete (partly deleted, compacted or corrupt), it
+ * reports only what is certainly wrong.
+ */
 class ReplayCheck {
   readonly #check: PartitionCheck
   readonly #producers = new Producers()
-  /** Of the same batches, for a log that was opened after its start had moved: a transaction begins
-   * with the first of its records that was left then. Both are right, and what is between them. */
+  /**
+   * The same replay as a broker sees it after reopening a log whose start has moved: a transaction
+   * then starts at its first remaining record. Either start, or any offset between, is valid.
+   */
   readonly #restated = new Producers()
-  /** all: every batch since the beginning, or since a snapshot, was seen. some: older ones are
-   * gone. broken: batches are missing in between. */
+  /**
+   * 'all' if every batch since the start or a snapshot was seen, 'some' if older batches are gone,
+   * and 'broken' if batches are missing in between.
+   */
   #known: 'all' | 'some' | 'broken' = 'all'
   /** The next producer snapshot to be compared. */
   #nextSnapshot = 0
@@ -398,7 +411,7 @@ class ReplayCheck {
     this.#check = check
   }
 
-  /** The log begins at `base`: a snapshot there says what came before. */
+  /** Starts the replay at `base`, from the snapshot at that offset if there is one. */
   begin(base: number): void {
     const { snapshots } = this.#check.files
     while ((snapshots[this.#nextSnapshot] ?? Infinity) < base) {
@@ -419,7 +432,7 @@ class ReplayCheck {
     this.#producers.load(entries, 0, Infinity)
   }
 
-  /** Damage: what the batches there said of their producers is not known. */
+  /** Marks the producer state as unreliable, because batches are corrupt or missing. */
   lose(): void {
     this.#known = 'broken'
   }
@@ -448,7 +461,7 @@ class ReplayCheck {
     where.txns.marker(marking, this.#knowledge())
   }
 
-  /** Snapshots at the end of the log, and behind it. */
+  /** Checks the snapshots at and after the end of the log. */
   end(): void {
     const { snapshots } = this.#check.files
     const end = this.#check.order.nextOffset
@@ -478,7 +491,7 @@ class ReplayCheck {
     const entry = this.#producers.get(batch.producerId)
     if (entry === undefined) return
     const { producerId, producerEpoch: epoch } = batch
-    // A producer whose older batches were deleted may have begun anew.
+    // A producer whose older batches were deleted may have started over.
     const severity = this.#known === 'broken' ? 'note' : 'warning'
     const wrong = (what: string) => report({ position, severity, remedy: 'none', what })
     if (epoch < entry.epoch) {

@@ -1,20 +1,20 @@
-// Sorts the names in a partition's directory by what the files are for. Opens none of them.
+// Classifies the file names in a partition's directory, without opening any file.
 import { LEADER_EPOCH_CHECKPOINT } from '../log/epochs.ts'
 import { PARTITION_METADATA } from '../directory/identity.ts'
 import * as names from '../segment/segment-file.ts'
 import type { Report } from './finding.ts'
 
 export interface PartitionFiles {
-  /** Base offsets of the segments, rising. */
+  /** The base offsets of the segments, in ascending order. */
   readonly bases: readonly number[]
-  /** Offsets of the producer snapshots, rising. */
+  /** The offsets of the producer snapshots, in ascending order. */
   readonly snapshots: readonly number[]
   /** Snapshots of the metadata log. */
   readonly metadataSnapshots: readonly string[]
   readonly names: ReadonlySet<string>
 }
 
-/** `<end offset>-<epoch>.checkpoint`, in the directory of the metadata log alone. */
+/** `<end offset>-<epoch>.checkpoint`, found only in the metadata log's directory. */
 const METADATA_SNAPSHOT = /^\d{20}-\d{10}\.checkpoint$/
 
 const FIXED_NAMES: ReadonlySet<string> = new Set([
@@ -33,7 +33,7 @@ export function partitionFiles(listed: readonly string[]): PartitionFiles {
   }
 }
 
-/** Files that are of no segment: leftovers, strays, strangers. */
+/** Reports leftover files, orphaned indexes and unknown files. */
 export function checkNames(
   { bases, names: listed }: PartitionFiles,
   reporterOf: (name: string) => Report,
@@ -63,7 +63,7 @@ export function checkNames(
 interface Leftover {
   readonly pattern: RegExp
   readonly what: string
-  /** Also without a crash. */
+  /** True if such a file also occurs without a crash. */
   readonly isUsual: boolean
 }
 

@@ -1,6 +1,5 @@
-// Compares a producer snapshot (`.snapshot`, producer-snapshot.ts) with what the batches up to its
-// offset say of their producers. What was forgotten for its age may be absent; what is there has to
-// be true.
+// Compares a producer snapshot (`.snapshot`, producer-snapshot.ts) with the state replayed from the
+// batches up to its offset. Expired producers may be absent, but every entry must be correct.
 import { crc32c } from '../../protocol/records/crc32c.ts'
 import { int16At, int32At, uint32At } from '../../protocol/records/int.ts'
 import {
@@ -11,11 +10,11 @@ import {
 import type { ProducerEntry, Producers } from '../producers/producers.ts'
 import type { Report } from './finding.ts'
 
-/** The entries; undefined when the bytes are no snapshot, which is reported. */
+/** Returns the entries, or reports a finding and returns undefined if the snapshot is invalid. */
 export function readSnapshot(bytes: Uint8Array, report: Report): ProducerEntry[] | undefined {
   const entries = decodeProducerSnapshot(bytes)
   if (entries !== undefined) return entries
-  // Snapshots are not synced: a power loss can leave any of this.
+  // Snapshots are not synced, so a power loss can cause any of these problems.
   const wrong = (position: number, what: string) => {
     report({ position, severity: 'warning', remedy: 'remove', what })
   }
@@ -28,15 +27,14 @@ export function readSnapshot(bytes: Uint8Array, report: Report): ProducerEntry[]
   return undefined
 }
 
-/** What the batches say, twice. */
+/** The producer state replayed from the batches, in two variants. */
 export interface KnownProducers {
   readonly producers: Producers
-  /** Open transactions begin here at the latest, or may have been forgotten. */
+  /** Holds the latest valid start of each open transaction. Those absent here may be forgotten. */
   readonly restated: Producers
 }
 
-/** Whether every transaction that is open at the snapshot's offset is in it, and every entry is
- * what the batches say. */
+/** Checks that every entry matches the batches and that no open transaction is missing. */
 export function compareSnapshot(
   entries: readonly ProducerEntry[],
   { producers, restated }: KnownProducers,
@@ -92,7 +90,7 @@ function differenceOf(
   if (!isOpen && (first !== undefined || latestTxnFirstOffset !== undefined)) {
     return `has open transaction ${shown(first)}, not ${shown(known.currentTxnFirstOffset)}`
   }
-  // Begun anew after it was forgotten, it has seen no coordinator.
+  // A producer that expired and then started over has coordinator epoch -1.
   const { coordinatorEpoch } = entry
   if (coordinatorEpoch === known.coordinatorEpoch || coordinatorEpoch === -1) return undefined
   return `has coordinator epoch ${coordinatorEpoch}, not ${known.coordinatorEpoch}`

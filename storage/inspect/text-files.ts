@@ -1,11 +1,11 @@
-// The text files of a data directory, line by line with the byte at which each line begins: which
-// one is not what it has to be. Owns no meaning of an entry beyond its form.
+// Checks the syntax of a data directory's text files, and reports the byte position of each invalid
+// line.
 import { parseUuid } from '../../base/uuid.ts'
 import type { Report } from './finding.ts'
 
 export interface Line {
   readonly text: string
-  /** Byte of the file. */
+  /** The byte position of the line in the file. */
   readonly position: number
 }
 
@@ -26,7 +26,7 @@ export function linesOf(bytes: Uint8Array): Line[] {
   return lines
 }
 
-/** The entries of a checkpoint, each of `words` words; undefined when the file cannot be used. */
+/** Parses a checkpoint whose entries have `words` fields. Returns undefined if it is invalid. */
 export function readCheckpoint(
   bytes: Uint8Array,
   words: number,
@@ -73,7 +73,7 @@ export function checkPartitionMetadata(bytes: Uint8Array, report: Report): void 
   }
 }
 
-/** Bytes of a damaged file are shown as text, and briefly. */
+/** Quotes and shortens text from a corrupt file for display. */
 function quoted(text: string): string {
   const short = text.length > 40 ? `${text.slice(0, 40)}...` : text
   return JSON.stringify(short)

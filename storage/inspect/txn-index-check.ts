@@ -1,23 +1,26 @@
-// Compares a transaction index (`.txnindex`, txn-index.ts) with the abort markers of its segment:
-// each aborted transaction that has records has to be in it, and nothing else may be. A missing
-// entry shows aborted records to readers of committed ones.
+// Compares a transaction index (`.txnindex`, txn-index.ts) with the abort markers in its segment.
+// It must list every aborted transaction that has records, and nothing else. A missing entry
+// exposes aborted records to read_committed consumers.
 import { int16At, int64At } from '../../protocol/records/int.ts'
 import type { CompletedTxn } from '../producers/producers.ts'
 import { TXN_INDEX_ENTRY_BYTES } from '../segment/txn-index.ts'
 import type { Report } from './finding.ts'
 
-/** What the batches say of one abort marker. */
+/** The expected index entry for one abort marker, derived from the batches. */
 export interface AbortMarker {
   readonly producerId: number
   readonly offset: number
-  /** The transaction that it ends; undefined when no record of it is left. */
+  /** The transaction that the marker ends, or undefined if none of its records is left. */
   readonly completed: CompletedTxn | undefined
-  /** No entry says a later beginning; where the start of the log moved, it may say a later one than
-   * `completed`. */
+  /**
+   * The highest valid first offset. It can exceed that of `completed` if the log start has moved.
+   */
   readonly latestFirstOffset: number
-  /** Its last records are not below the start of the log. */
+  /** True if the transaction's last records are at or above the log start offset. */
   readonly isVisible: boolean
-  /** Both included, as transactions that were open then may begin later too. */
+  /**
+   * The valid range, inclusive. It is a range because other open transactions may start later too.
+   */
   readonly lastStableOffset: { readonly from: number; readonly to: number }
 }
 
@@ -29,7 +32,9 @@ export class TxnIndexCheck {
   /** Entries by the offset of their marker. */
   readonly #byMarker = new Map<number, number>()
 
-  /** `isComplete`: the segment was rolled or cleanly closed, so all is in the file. */
+  /**
+   * `isComplete` means that the segment was rolled or closed cleanly, so the file must be complete.
+   */
   constructor(report: Report, bytes: Uint8Array, { isComplete }: { isComplete: boolean }) {
     this.#report = report
     this.#isComplete = isComplete
@@ -53,8 +58,10 @@ export class TxnIndexCheck {
     }
   }
 
-  /** `known` of what came before: all of it; what was not deleted or compacted away; or too little
-   * to say where the transaction began. */
+  /**
+   * Checks one marker. `known` says how much of the earlier log was seen: all of it, all that was
+   * not deleted or compacted, or too little to tell where the transaction started.
+   */
   marker(marker: AbortMarker, known: 'all' | 'some' | 'broken'): void {
     const isExact = known === 'all'
     const { offset, producerId, completed, lastStableOffset } = marker
@@ -84,7 +91,7 @@ export class TxnIndexCheck {
     }
   }
 
-  /** `isWhole`: every batch of the segment was seen. */
+  /** Reports entries without a marker, if every batch of the segment was seen (`isWhole`). */
   end(isWhole: boolean): void {
     if (!isWhole) return
     for (const [offset, entry] of this.#byMarker) {
@@ -107,7 +114,7 @@ export class TxnIndexCheck {
     this.#report({ position, severity: 'error', remedy: 'rescan', what: `entry ${entry} ${what}` })
   }
 
-  /** producerId, firstOffset, lastOffset, lastStableOffset. */
+  /** Reads a field: 0 is producerId, 1 firstOffset, 2 lastOffset, and 3 lastStableOffset. */
   #field(entry: number, field: 0 | 1 | 2 | 3): number {
     return int64At(this.#bytes, entry * TXN_INDEX_ENTRY_BYTES + 2 + field * 8)
   }

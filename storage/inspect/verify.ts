@@ -1,6 +1,6 @@
-// Checks the files of a partition or of a whole data directory, and says of each thing that is
-// wrong in which file and at which byte. Reads only: creates, renames, locks and repairs nothing,
-// so it works on a directory that a broker has open, on a copy, and on one that no broker opens.
+// Verifies the files of a partition or a whole data directory, and reports the file and byte
+// position of each problem. It only reads, without locking or repairing anything, so it also works
+// on a directory that a broker is using, on a copy, and on one that a broker cannot open.
 import { pushAll } from '../../base/arrays.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { META_PROPERTIES } from '../directory/identity.ts'
@@ -14,8 +14,8 @@ export type { Finding, Remedy, Severity } from './finding.ts'
 export { type PartitionOptions, type PartitionVerdict, checkPartition } from './partition-check.ts'
 
 /**
- * Everything that is found in `directory`, a partition's or a data directory, by file and byte. Of
- * a sound one: nothing but notes.
+ * Returns all findings for a partition directory or data directory, by file and position. A healthy
+ * directory has only notes.
  */
 export function verifyLog(
   fs: FileSystem,
@@ -32,7 +32,7 @@ export function verifyLog(
   return found
 }
 
-/** Of a broker, with partitions in it; not one partition's. */
+/** Whether this is a broker's data directory, as opposed to a single partition's. */
 export function isDataDirectory(fs: FileSystem, directory: string): boolean {
   const names = fs.readdir(directory)
   if (names.includes(META_PROPERTIES)) return true

@@ -1,10 +1,10 @@
-// Limits on fsyncs in the background: one at a time for each log, and so many at a time for all
-// logs of a process, which take turns after each file: a log with many segments to sync does not
-// hold up acknowledgements of another. Knows no file.
+// Limits background fsyncs: one at a time for each log, and a fixed number for all logs of a
+// process. Logs take turns after each file, so that a log with many segments to sync does not delay
+// another log's acknowledgements.
 import { assert } from '../../base/assert.ts'
 import type { LogFailure } from '../segment/log-failure.ts'
 
-/** Called when everything written before is on disk, or with the reason why it is not. */
+/** Called when everything written earlier is on disk, or with the failure. */
 export type SyncWaiter = (failure: LogFailure | undefined) => void
 
 interface Waiter {
@@ -16,25 +16,25 @@ interface Waiter {
 export class BackgroundSync {
   readonly #sync: (done: SyncWaiter) => void
   readonly #slots: SyncSlots | undefined
-  /** Of the next sync. */
+  /** The callers that wait for the next sync. */
   #waiters: Waiter[] = []
-  /** Of the one that runs. */
+  /** The callers that wait for the running sync. */
   #served: readonly Waiter[] = []
   #isRunning = false
 
-  /** `sync` calls `done` once, later. Without `slots` it always runs at once. */
+  /** `sync` must call `done` once, asynchronously. Without `slots`, syncs start immediately. */
   constructor(sync: (done: SyncWaiter) => void, slots: SyncSlots | undefined) {
     this.#sync = sync
     this.#slots = slots
   }
 
-  /** `done` is called once, later. `isUrgent`: a client waits for its acknowledgement. */
+  /** Requests a sync and calls `done` once, later. `isUrgent` means that a client is waiting. */
   request(done: SyncWaiter, isUrgent: boolean): void {
     this.#waiters.push({ done, isUrgent })
     if (!this.#isRunning) this.#start()
   }
 
-  /** Between two files: other logs may have theirs synced first. */
+  /** Called between two files, to let other logs sync theirs first. */
   pass(next: () => void): void {
     if (this.#slots === undefined) next()
     else this.#slots.pass(this.#turn(next))
@@ -52,7 +52,7 @@ export class BackgroundSync {
     else this.#slots.take(this.#turn(() => this.#run()))
   }
 
-  /** Serves all who came while the slots were taken. */
+  /** Runs one sync for all callers that arrived while it waited for a slot. */
   #run(): void {
     const served = (this.#served = this.#waiters)
     this.#waiters = []
@@ -66,18 +66,20 @@ export class BackgroundSync {
   }
 }
 
-/** Who waits for a slot. */
+/** A sync that is waiting for a slot. */
 export interface SyncTurn {
   readonly begin: () => void
   isUrgent(): boolean
 }
 
-/** How many files are fsynced at the same time. Each fsync holds a thread of the pool, and reads of
- * old records need some as well (docs/durability.md). */
+/**
+ * Limits how many files are fsynced at the same time. Each fsync occupies a thread of the pool,
+ * which reads of old records also need (docs/durability.md).
+ */
 export class SyncSlots {
   readonly #most: number
   #taken = 0
-  /** At most one for each log. */
+  /** The syncs that are waiting for a slot, oldest first. */
   readonly #waiting: SyncTurn[] = []
   #wasUrgent = false
 
@@ -86,7 +88,7 @@ export class SyncSlots {
     this.#most = most
   }
 
-  /** Runs `begin` at once, or when a slot is given back. Each `begin` needs one `giveBack`. */
+  /** Runs `begin` now or when a slot becomes free. Each `begin` must be followed by `giveBack`. */
   take(turn: SyncTurn): void {
     if (this.#taken === this.#most) {
       this.#waiting.push(turn)
@@ -96,7 +98,7 @@ export class SyncSlots {
     turn.begin()
   }
 
-  /** Lets others go first who wait; the slot comes back with `begin`. */
+  /** Yields the slot to a waiting sync, if any. `begin` is called when the caller has it again. */
   pass(turn: SyncTurn): void {
     this.#waiting.push(turn)
     this.#next()!.begin()
@@ -109,7 +111,7 @@ export class SyncSlots {
     else next.begin()
   }
 
-  /** Every second turn belongs to the urgent ones, so that nobody waits for ever. */
+  /** Picks the next sync. Urgent ones get every second turn, so that no sync starves. */
   #next(): SyncTurn | undefined {
     const urgent = this.#wasUrgent ? -1 : this.#waiting.findIndex((turn) => turn.isUrgent())
     this.#wasUrgent = urgent >= 0

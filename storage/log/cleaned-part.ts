@@ -1,32 +1,32 @@
-// The first dirty offset of a compacted log: below it no key has an older record, and no tombstone
-// is due. A truncation lowers it; `cleaner-offset-checkpoint` carries it over a restart. Too low a
-// value only costs time, too high a value would keep old records for ever, so in doubt it is
-// lowered.
+// Tracks the first dirty offset of a compacted log. Below it, no key has an older record and no
+// tombstone is due for removal. A truncation lowers it, and `cleaner-offset-checkpoint` preserves
+// it across restarts. A value that is too low only costs time, but one that is too high would keep
+// old records forever, so it is lowered when in doubt.
 
 /** The offsets of a log that bound the first dirty offset. */
 interface LogEnds {
   readonly logStartOffset: number
   readonly logEndOffset: number
-  /** Base of the active segment, which is never cleaned. */
+  /** The base offset of the active segment, which is never cleaned. */
   readonly activeBaseOffset: number
 }
 
 export class CleanedPart {
-  /** Counts truncations: a compaction that began before one must not go on. */
+  /** Counts truncations. A compaction that started before a truncation must not continue. */
   cuts = 0
   #firstDirtyOffset: number
 
-  /** `checkpointed`: from cleaner-offset-checkpoint, 0 without an entry. */
+  /** `checkpointed` is the value from cleaner-offset-checkpoint, or 0 if there is none. */
   constructor(checkpointed: number, ends: LogEnds) {
     this.#firstDirtyOffset = valid(checkpointed, ends)
   }
 
-  /** For `cleaner-offset-checkpoint`. */
+  /** The value to write to `cleaner-offset-checkpoint`. */
   get upTo(): number {
     return this.#firstDirtyOffset
   }
 
-  /** Where the next cleaning begins. */
+  /** Returns the offset at which the next compaction starts. */
   firstDirtyOffset(ends: LogEnds): number {
     this.#firstDirtyOffset = valid(this.#firstDirtyOffset, ends)
     return this.#firstDirtyOffset
@@ -36,7 +36,7 @@ export class CleanedPart {
     this.#firstDirtyOffset = upTo
   }
 
-  /** The log was truncated to `offset`. */
+  /** Records that the log was truncated to `offset`. */
   cut(offset: number): void {
     this.cuts++
     this.#firstDirtyOffset = Math.min(this.#firstDirtyOffset, offset)
@@ -44,8 +44,8 @@ export class CleanedPart {
 }
 
 function valid(offset: number, ends: LogEnds): number {
-  // The checkpoint is of an earlier log.
+  // The checkpoint is out of range, so it describes an earlier log or deleted records.
   if (offset < ends.logStartOffset || offset > ends.logEndOffset) return ends.logStartOffset
-  // A crash lost the end of the log, including cleaned records.
+  // A crash may have lost the end of the log, including cleaned records.
   return Math.min(offset, Math.max(ends.activeBaseOffset, ends.logStartOffset))
 }

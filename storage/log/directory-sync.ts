@@ -1,6 +1,6 @@
-// The directory of one partition, its `partition.metadata` and `leader-epoch-checkpoint`: makes and
-// writes them, and syncs them together with the names of segment files. Owns which names and small
-// files a power loss would still lose. The bytes of `.log` files belong to their segments.
+// Creates a partition's directory, writes its `partition.metadata` and `leader-epoch-checkpoint`,
+// and syncs them together with the directory entries of the segment files. It tracks which names
+// and small files a power loss could still lose. The segments sync their own `.log` files.
 import type { Uuid } from '../../base/uuid.ts'
 import { PARTITION_METADATA, writePartitionMetadata } from '../directory/identity.ts'
 import { join, parentOf } from '../fs/path.ts'
@@ -13,7 +13,7 @@ import { LEADER_EPOCH_CHECKPOINT, type LeaderEpochs } from './epochs.ts'
 import type { LoadedLog } from './recovery.ts'
 import type { SegmentRoller } from './segment-roller.ts'
 
-/** Names in the directory that no fsync has reached yet. */
+/** The directory entries that have not been synced yet. */
 interface UnsyncedNames {
   readonly segments: readonly Segment[]
   readonly changes: number
@@ -33,19 +33,19 @@ export class DirectorySync {
   readonly #epochs: LeaderEpochs
   readonly #producerState: ProducerState
   readonly #roller: SegmentRoller
-  /** The directory is there, with its partition.metadata. */
+  /** True if the directory and its partition.metadata exist. */
   #isMade: boolean
-  /** The directory's own name in its parent is durable, or its number among the unsynced ones. */
+  /** 'synced' if the directory's entry in its parent is durable, else its SharedNames number. */
   #ownName: number | 'synced'
-  /** Counts changed names of small files, and how many of these changes are durable. */
+  /** The number of changes to the names of small files, and how many of them are durable. */
   #nameChanges = 0
   #namesSynced = 0
   /** Small files with unsynced bytes. */
   readonly #unsyncedFiles = new Set<string>()
-  /** Those of #unsyncedFiles that a background fsync includes and that were not written since. */
+  /** The files in #unsyncedFiles that the running fsync covers and that are unchanged since. */
   #syncing = new Set<string>()
 
-  /** `isClean`: the last stop was clean, so that all files found are synced. */
+  /** `isClean` means that the last shutdown was clean, so all existing files are synced. */
   constructor(
     context: LogContext,
     { topicId, isClean }: { readonly topicId: Uuid | undefined; readonly isClean: boolean },
@@ -61,7 +61,7 @@ export class DirectorySync {
     this.#isMade = hasDirectory && (topicId === undefined || hasPartitionMetadata)
     const isNameUnsure = hasDirectory && !isClean
     this.#ownName = isNameUnsure ? context.names.made(parentOf(context.directory)) : 'synced'
-    // After an unclean stop the files that were found may be in the page cache only.
+    // After an unclean shutdown the existing files may be only in the page cache.
     for (const path of loaded.indexPaths) this.#unsyncedFiles.add(path)
     if (isClean) return
     if (!epochs.dirty && epochs.entries().length > 0) this.#unsyncedFiles.add(this.#epochsPath())
@@ -74,7 +74,7 @@ export class DirectorySync {
     return this.#isMade
   }
 
-  /** Makes the directory and its partition.metadata, before the first batch is written. */
+  /** Creates the directory and its partition.metadata, before the first batch is written. */
   make(): void {
     if (this.#isMade) return
     const { fs, directory, names } = this.#context
@@ -90,8 +90,9 @@ export class DirectorySync {
   writeEpochs(): void {
     if (!this.#epochs.dirty || !this.#isMade) return
     const path = this.#epochsPath()
-    // In place: some file systems make a rename over an existing file wait for the new bytes. If a
-    // power loss tears the file, its entry count shows it, and it is rebuilt from the batches.
+    // Written in place, because some file systems block a rename over an existing file until the
+    // new bytes are on disk. If a power loss tears the file, its entry count reveals that, and it
+    // is rebuilt from the batches.
     writeFile(this.#context.fs, path, Buffer.from(this.#epochs.format()))
     this.#unsyncedFiles.add(path)
     this.#syncing.delete(path)
@@ -99,12 +100,12 @@ export class DirectorySync {
     this.#nameChanges++
   }
 
-  /** A file was made or removed in the directory by its owner. */
+  /** Records that the log created or removed a file in the directory. */
   nameChanged(): void {
     this.#nameChanges++
   }
 
-  /** Syncs small files, index files, and the names in the directory and of it. */
+  /** Syncs the small files, the index files, the directory, and its entry in its parent. */
   sync(): void {
     const { fs, directory, names } = this.#context
     for (const path of [...this.#unsyncedFiles, ...this.#roller.indexesToSync()]) {
@@ -118,7 +119,7 @@ export class DirectorySync {
     this.#namesAreSynced(unsynced)
   }
 
-  /** As `sync`, in the background. Calls `done` once, at once where there is nothing to sync. */
+  /** Like `sync`, but in the background. Calls `done` once, immediately if nothing needs a sync. */
   syncLater(done: (error: Error | null) => void): void {
     const { fs, directory, names } = this.#context
     this.#syncing = new Set(this.#unsyncedFiles)

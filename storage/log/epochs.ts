@@ -1,8 +1,9 @@
-// The leader epochs of a log: at which offset each began (KIP-101). Owns the entries and the text
-// of `leader-epoch-checkpoint`; the log writes the file before the first batch of an epoch, so that
-// after a crash no batch stands there whose epoch nobody knows.
+// The start offset of each leader epoch in a log (KIP-101), like Apache Kafka's
+// LeaderEpochFileCache. This file also parses and formats `leader-epoch-checkpoint`. The log writes
+// that file before the first batch of an epoch, so that a process crash never leaves a batch with
+// an unknown epoch.
 //
-//   "0" | number of entries | one line "epoch startOffset" each, both rising
+//   "0" | number of entries | one line "epoch startOffset" each, both increasing
 import { formatCheckpoint, parseCheckpoint } from '../directory/checkpoint.ts'
 
 export interface EpochEntry {
@@ -13,11 +14,11 @@ export interface EpochEntry {
 export const LEADER_EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 
 export class LeaderEpochs {
-  /** The entries differ from the file. */
+  /** True if the entries differ from the file. */
   dirty = false
   #entries: EpochEntry[] = []
 
-  /** undefined when the text is not a leader epoch checkpoint. */
+  /** Returns undefined if the text is not a valid leader epoch checkpoint. */
   static parse(text: string): LeaderEpochs | undefined {
     const lines = parseCheckpoint(text)
     if (lines === undefined) return undefined
@@ -50,7 +51,7 @@ export class LeaderEpochs {
     return this.#entries[0]
   }
 
-  /** Notes that `epoch` begins at `startOffset`; contradicting entries at the end go. */
+  /** Records that `epoch` starts at `startOffset`, and drops trailing entries that conflict. */
   assign(epoch: number, startOffset: number): void {
     const latest = this.latest()
     if (latest !== undefined && latest.epoch === epoch && startOffset >= latest.startOffset) return
@@ -63,7 +64,9 @@ export class LeaderEpochs {
     this.dirty = true
   }
 
-  /** Where `epoch`, or the last known one before it, ended; undefined when that cannot be said. */
+  /**
+   * Returns where `epoch`, or the last known epoch before it, ends. Returns undefined if unknown.
+   */
   endOffsetFor(
     epoch: number,
     logEndOffset: number,
@@ -86,7 +89,7 @@ export class LeaderEpochs {
     return undefined
   }
 
-  /** The log now ends at `endOffset`. */
+  /** Drops the epochs that start at or after the new end of the log. */
   truncateFromEnd(endOffset: number): void {
     let last = this.latest()
     while (last !== undefined && last.startOffset >= endOffset) {
@@ -96,7 +99,7 @@ export class LeaderEpochs {
     }
   }
 
-  /** The log now starts at `startOffset`: the epoch that covers it begins there. */
+  /** Drops the epochs before `startOffset`. The epoch that covers it now starts there. */
   truncateFromStart(startOffset: number): void {
     let covering = -1
     while ((this.#entries[covering + 1]?.startOffset ?? Infinity) <= startOffset) covering++

@@ -1,4 +1,4 @@
-// For flush.ms: asks for an fsync so long after the first record that is not synced.
+// Implements flush.ms: requests an fsync that long after the first unsynced record was written.
 import type { Alarm } from '../../base/clock.ts'
 import type { LogContext } from '../segment/log-context.ts'
 
@@ -12,7 +12,7 @@ export class FlushAlarm {
     this.#sync = sync
   }
 
-  /** A record was written. Has no effect while the alarm runs. */
+  /** Called when a record is written. Has no effect if the alarm is already set. */
   start(): void {
     const { clock, limits } = this.#context
     if (limits.flushMs === Infinity || this.#alarm !== undefined) return
@@ -22,7 +22,7 @@ export class FlushAlarm {
     })
   }
 
-  /** Everything is synced, or never will be. */
+  /** Cancels the alarm, because everything is synced or the log has failed or closed. */
   stop(): void {
     this.#alarm?.cancel()
     this.#alarm = undefined

@@ -1,5 +1,5 @@
-// The parts of one log, and the offsets at which it begins, ends and is durable. Log (log.ts) owns
-// them; a truncation (truncation.ts) and the undo of a failed write (undo.ts) change them for it.
+// The components of one log and its start, end and durability offsets. Log (log.ts) owns them.
+// truncation.ts and undo.ts modify them on its behalf.
 import type { Uuid } from '../../base/uuid.ts'
 import { ProducerState } from '../producers/producer-state.ts'
 import { contextOf, type LogContext, type LogSettings } from '../segment/log-context.ts'
@@ -21,16 +21,20 @@ export interface LogOffsets {
   /** Offset of the next record. Includes records that are not written yet. */
   logEndOffset: number
   writtenEndOffset: number
-  /** End of the synced records. */
+  /** The end offset of the synced records. */
   recoveryPoint: number
-  /** End of the records that may be acknowledged. */
+  /** The end offset of the records that may be acknowledged. */
   promisedEndOffset: number
-  /** Where the log would end if it were opened now: compaction leaves gaps between offsets, and a
-   * truncation may end inside one. */
+  /**
+   * The offset at which the log would end if it were reopened now. It can be below logEndOffset,
+   * because compaction leaves offset gaps and a truncation may end inside one.
+   */
   lastBatchEnd: number
-  /** The first offset that was missing between two segments after an unclean stop; Infinity when
-   * none was. Compaction leaves such gaps, and a power loss can: it may take the end of a segment
-   * that was not synced and leave the next one. */
+  /**
+   * The first offset found missing between two segments after an unclean shutdown, or Infinity.
+   * Compaction leaves such gaps, but so can a power loss that drops the unsynced end of one segment
+   * and keeps the next.
+   */
   gapFrom: number
 }
 
@@ -51,12 +55,14 @@ export interface PartsOptions extends LogSettings, StopState {
   /** Topic id for `partition.metadata`, which the first write creates. */
   readonly topicId?: Uuid
   readonly producerIdExpirationMs: number
-  /** End of the compacted part, from cleaner-offset-checkpoint; default 0. */
+  /** The end of the compacted part, from cleaner-offset-checkpoint (default: 0). */
   readonly cleanedOffset?: number
 }
 
-/** Reads and repairs the files of a log. `isChanged`: index files, producer snapshot and leader
- * epochs on disk are older than the log. Throws LogFailure. */
+/**
+ * Reads and repairs a log's files, or throws LogFailure. `isChanged` means that the index files,
+ * producer snapshot and leader epochs on disk are older than the log.
+ */
 export function openParts(options: PartsOptions): LogParts & { readonly isChanged: boolean } {
   const context = contextOf(options)
   const producerState = new ProducerState(context, options.producerIdExpirationMs)

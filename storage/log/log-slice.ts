@@ -1,6 +1,6 @@
-// The result of a read of a log, as parts instead of one buffer. The newest batches are slices of
-// memory blocks, older ones one region of a segment's file. Reference counts keep blocks and files
-// alive until the bytes are sent.
+// The result of reading a log, as a list of parts instead of one buffer. The newest batches are
+// views of memory blocks, and older ones are one region of a segment file. Reference counts keep
+// the blocks and files alive until the bytes are sent.
 import { int64At } from '../../protocol/records/int.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { FileRegion } from '../segment/file-region.ts'
@@ -13,10 +13,12 @@ import type { TailBlock, TailCache } from '../segment/tail-cache.ts'
 export interface ReadOptions {
   /** Returns the first batch whole, even if it is larger than maxBytes. */
   readonly minOneMessage?: boolean
-  /** End offset: batches with a record at or above it are not returned. */
+  /** The exclusive end offset. Batches with a record at or above it are not returned. */
   readonly upTo?: number
-  /** No truncation can remove the records below `upTo`. Their pages may then go to a socket without
-   * being copied. Default false. */
+  /**
+   * True if no truncation can remove the records below `upTo`, so that their pages may be sent to a
+   * socket without copying (default: false).
+   */
   readonly isFinal?: boolean
 }
 
@@ -26,7 +28,9 @@ export interface LogSlice {
   readonly byteLength: number
   /** Base offset of the first batch, or -1 if the slice is empty. */
   readonly firstOffset: number
-  /** The first batch is cut, because it is larger than maxBytes. Never with minOneMessage. */
+  /**
+   * True if the first batch is incomplete because it exceeds maxBytes. Never with minOneMessage.
+   */
   readonly firstBatchCut: boolean
   /** Frees the parts, which are invalid afterwards. Call it when the bytes were sent. */
   release(): void
@@ -48,7 +52,7 @@ interface Source {
 
 interface Span {
   readonly offset: number
-  /** Exclusive, at most writtenEndOffset. */
+  /** The exclusive end offset, at most writtenEndOffset. */
   readonly end: number
   readonly maxBytes: number
   readonly minOneMessage: boolean

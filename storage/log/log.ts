@@ -1,11 +1,12 @@
-// The log of one partition (Apache's UnifiedLog and LocalLog): append, write, sync, roll, read,
-// delete, truncate. It knows batches, but no requests, high watermarks or replicas.
+// The log of one partition, like Apache Kafka's UnifiedLog and LocalLog. It appends, writes, syncs,
+// rolls, reads, deletes and truncates batches. Requests, high watermarks and replicas are handled
+// by its callers.
 //
-// `append` copies batches into memory; `flushWrites`, called once per turn, writes them to the
+// `append` copies batches into memory, and `flushWrites`, called once per tick, writes them to the
 // file. Only written records can be read, and only those below promisedEndOffset are acknowledged.
-// A failed write truncates memory back to writtenEndOffset and closes the log to writes
-// (LogFailure) until it is opened again, or until `resume` if only space or descriptors were
-// missing.
+// A failed write rolls memory back to writtenEndOffset, and the log then rejects writes with
+// LogFailure until it is reopened. If it only lacked disk space or file descriptors, `resume` is
+// enough.
 import { assert } from '../../base/assert.ts'
 import { BatchView, MAGIC_V2, nextBatch } from '../../protocol/records/batch.ts'
 import { shortageOf } from '../fs/shortage.ts'
@@ -32,21 +33,21 @@ import { removeSegments, restarting, truncating, Truncation } from './truncation
 import { AppendUndo } from './undo.ts'
 
 export interface LogOptions extends PartsOptions {
-  /** Called when the log gets something to write, once until the next flushWrites. */
+  /** Called on the first append after each flushWrites. */
   readonly onDirty?: (log: Log) => void
-  /** Limits how many logs fsync at the same time, to leave threads of the pool to readers. */
+  /** Limits how many logs fsync at the same time, to leave pool threads free for reads. */
   readonly syncSlots?: SyncSlots
   /** Called after a background fsync that acknowledgements wait for, and after one that failed. */
   readonly onSynced?: () => void
 }
 
-/** 'truncating': the log takes no appends until its end is removed (truncation.ts). */
+/** While 'truncating', the log accepts no appends (truncation.ts). */
 export type LogState = 'open' | 'truncating' | 'failed' | 'closed'
 
 /** Which records a truncation removes: those from an offset on, or all. */
 export type Truncated = 'end' | 'all'
 
-/** The batch being appended. Reused, as appends are synchronous. */
+/** A view of the batch being appended. It can be reused because appends are synchronous. */
 const appended = new BatchView(new Uint8Array(0))
 
 /** The log of one partition. Open it with `Log.open`. */
@@ -69,21 +70,23 @@ export class Log {
 
   #state: LogState = 'open'
   #failure: LogFailure | undefined
-  /** Of the appends that a failure has left in memory. Made by the first one. */
+  /** Rolls back the unwritten appends after a failure. Created when first needed. */
   #undo: AppendUndo | undefined
-  /** `resume` was called while the undo was running. */
+  /** True if `resume` was called while the rollback was running. */
   #isResumeDue = false
-  /** Index files, producer snapshot and leader epochs on disk are older than the log. */
+  /**
+   * True if the index files, producer snapshot and leader epochs on disk are older than the log.
+   */
   #isChanged: boolean
 
-  /** Made by the first background fsync. */
+  /** Created by the first background fsync. */
   #background: BackgroundSync | undefined
   readonly #flushAlarm: FlushAlarm
-  /** A background fsync will raise promisedEndOffset. */
+  /** True while a background fsync that will advance promisedEndOffset is pending. */
   #isPromiseDue = false
-  /** A cleaned segment is taking the place of older ones. */
+  /** Set while a cleaned segment is replacing older ones. */
   #swap: SegmentSwap | undefined
-  /** The last truncation, until the producers are those of the log again. */
+  /** The latest truncation. It stays set until the producer state has been rebuilt. */
   #truncation: Truncation | undefined
 
   /** Opens a log, or creates one. Throws LogFailure if its files cannot be read or repaired. */
@@ -133,20 +136,22 @@ export class Log {
   get logEndOffset(): number {
     return this.#offsets.logEndOffset
   }
-  /** End of the records in the file, and so of what can be read. */
+  /** The end offset of the records that are written to the file and can therefore be read. */
   get writtenEndOffset(): number {
     return this.#offsets.writtenEndOffset
   }
-  /** End of the synced records. */
+  /** The end offset of the synced records. */
   get recoveryPoint(): number {
     return this.#offsets.recoveryPoint
   }
-  /** End of the records that may be acknowledged and read by consumers. With flush.messages=N fewer
-   * than N records below it are not synced. */
+  /**
+   * The end offset of the records that may be acknowledged and read by consumers. With
+   * flush.messages=N, fewer than N records below it are unsynced.
+   */
   get promisedEndOffset(): number {
     return this.#offsets.promisedEndOffset
   }
-  /** Records may be missing from here on, as far as this log alone can tell; Infinity: nowhere. */
+  /** The first offset from which records may have been lost, or Infinity. See LogOffsets. */
   get gapFrom(): number {
     return this.#offsets.gapFrom
   }
@@ -161,8 +166,10 @@ export class Log {
     return this.#segments.sizeInBytes()
   }
 
-  /** For recovery-point-offset-checkpoint. Segments that begin below it must have index files, and
-   * the log must not end before it when it is opened. Apache Kafka expects the same. */
+  /**
+   * Returns the value for recovery-point-offset-checkpoint. Segments that start below it must have
+   * index files, and a reopened log must not end before it. Apache Kafka expects the same.
+   */
   checkpointableRecoveryPoint(): number {
     const point = Math.min(this.#offsets.recoveryPoint, this.#offsets.lastBatchEnd)
     // A clean close has written the index files of the active segment.
@@ -170,7 +177,7 @@ export class Log {
     return Math.min(point, this.#roller.firstUnfinished().baseOffset)
   }
 
-  // For retention, time searches and the cleaner, inside storage/.
+  // Accessors for retention, timestamp searches and the cleaner.
   segments(): SegmentList {
     return this.#segments
   }
@@ -182,12 +189,12 @@ export class Log {
     return { logStartOffset, logEndOffset, activeBaseOffset: this.#segments.active().baseOffset }
   }
 
-  /** Takes effect with the next append. */
+  /** Replaces the log's settings. They take effect with the next append. */
   configure(limits: LogLimits): void {
     this.#context.limits = limits
   }
 
-  /** What the log holds is what there is. */
+  /** Accepts the log's current contents as complete and forgets any suspected gap. */
   acceptGaps(): void {
     this.#offsets.gapFrom = Infinity
   }
@@ -199,9 +206,9 @@ export class Log {
   // Append and write
 
   /**
-   * Copies the batches in [start, end) into memory; flushWrites writes them. They already carry
-   * their offsets and leader epochs (at most `leaderEpoch`) and were accepted by
-   * `producers.validate`. Throws LogFailure when an index of the active segment cannot be read.
+   * Copies the batches in [start, end) into memory, for flushWrites to write. They must already
+   * have their offsets and leader epochs (at most `leaderEpoch`) and have passed producer
+   * validation. Throws LogFailure if an index of the active segment cannot be read.
    */
   append(batches: Uint8Array, start: number, end: number, leaderEpoch: number): void {
     for (let at = start; at < end;) {
@@ -211,8 +218,10 @@ export class Log {
     }
   }
 
-  /** As `append`, of the one batch that `bytes` are, without copying it: the log takes over the
-   * memory in which it was received. */
+  /**
+   * Like `append` for a single batch, but takes ownership of the buffer that it was received in
+   * instead of copying it.
+   */
   appendKept(bytes: Uint8Array, leaderEpoch: number, memory: KeptMemory): void {
     const size = nextBatch(bytes, 0, bytes.length)
     assert(size === bytes.length, 'the memory of exactly one batch is kept')
@@ -250,8 +259,10 @@ export class Log {
     this.#offsets.logEndOffset = this.#offsets.lastBatchEnd = batch.nextOffset
   }
 
-  /** Writes the appended batches, one write per block of memory, and the index files of segments
-   * that were rolled. Begins an fsync where flush.messages or flush.ms ask for one. */
+  /**
+   * Writes the appended batches, with one write per memory block, and the index files of rolled
+   * segments. Starts an fsync if flush.messages or flush.ms requires one.
+   */
   flushWrites(): LogFailure | undefined {
     if (!this.dirty) return this.#failure
     try {
@@ -279,7 +290,7 @@ export class Log {
     }
   }
 
-  /** The caller does not wait for the fsync that follows a roll, as in Kafka. */
+  /** Completes a roll. As in Kafka, the caller does not wait for the fsync that follows. */
   #finishRoll(): void {
     if (this.#roller.finish(this.#offsets.logStartOffset)) this.syncLater(() => undefined)
   }
@@ -296,7 +307,7 @@ export class Log {
     })
   }
 
-  /** As `sync`, in the background. At most one runs; calls made during it share the next. */
+  /** Like `sync`, but in the background. At most one runs, and calls during it share the next. */
   syncLater(done: SyncWaiter): void {
     this.#syncSoon(done, false)
   }
@@ -307,7 +318,7 @@ export class Log {
     this.#background.request(done, isUrgent)
   }
 
-  /** Calls `done` once, later. */
+  /** Syncs the segments and then the directory. Calls `done` once, asynchronously. */
   #syncInBackground(done: SyncWaiter): void {
     const failure = this.flushWrites()
     const target = this.#offsets.writtenEndOffset
@@ -319,11 +330,11 @@ export class Log {
       if (!this.#isUp()) return done(this.#failure)
       const segment = segments.shift()
       if (segment === undefined) this.#syncDirectoryLater(finish)
-      // Deleted meanwhile.
+      // The segment was deleted in the meantime.
       else if (segment.closed) next(null)
       else segment.syncLater(after)
     }
-    // What a failed fsync may have lost is served to nobody meanwhile.
+    // Handle a failed fsync without yielding the slot, so that possibly lost data is not served.
     const after = (error: Error | null): void => {
       if (error === null) this.#background!.pass(() => next(null))
       else next(error)
@@ -331,7 +342,7 @@ export class Log {
     const finish = (error: Error | null): void => {
       if (!this.#isUp()) return done(this.#failure)
       if (error !== null) return done(this.#failSync(error))
-      // Otherwise the log was truncated meanwhile, perhaps to before `target`.
+      // Skip this if the log was truncated in the meantime, perhaps to below `target`.
       if (cuts === this.cleaned.cuts) this.#synced(target)
       done(undefined)
     }
@@ -363,8 +374,10 @@ export class Log {
     if (this.#offsets.recoveryPoint >= this.#offsets.writtenEndOffset) this.#flushAlarm.stop()
   }
 
-  /** Raises promisedEndOffset to what is written. Where flush.messages records are not synced, that
-   * waits for a background fsync, which all records written meanwhile share. */
+  /**
+   * Advances promisedEndOffset to writtenEndOffset. If flush.messages or more records are unsynced,
+   * that waits for a background fsync, which all records written in the meantime share.
+   */
   #promise(): void {
     const { flushMessages } = this.#context.limits
     if (this.#offsets.writtenEndOffset - this.#offsets.recoveryPoint < flushMessages) {
@@ -387,13 +400,14 @@ export class Log {
 
   // Roll
 
-  /** Ends the active segment, unless it is empty. The next append goes to a new one. */
+  /** Seals the active segment, unless it is empty. The next append goes to a new segment. */
   roll(): LogFailure | undefined {
     return this.#change('roll', () => {
       const active = this.#segments.active()
       if (active.size === 0) return
       this.#isChanged = true
-      // The name of the new, empty file holds the end offset once older segments are deleted.
+      // Create the empty file now. Its name preserves the end offset once older segments are
+      // deleted.
       this.#roller.roll(active, this.#offsets.logEndOffset).file()
       this.#finishRoll()
     })
@@ -402,8 +416,9 @@ export class Log {
   // Read
 
   /**
-   * The bytes from the batch that holds `offset` on, of one segment, at most `maxBytes`; nothing at
-   * or above min(upTo, writtenEndOffset). Release the slice once its bytes are sent.
+   * Reads up to `maxBytes` from one segment, starting with the batch that contains `offset`.
+   * Returns nothing at or above min(upTo, writtenEndOffset). Release the slice once its bytes are
+   * sent.
    */
   read(offset: number, maxBytes: number, options: ReadOptions): LogSlice | 'OFFSET_OUT_OF_RANGE' {
     if (offset < this.#offsets.logStartOffset || offset > this.#offsets.logEndOffset)
@@ -422,8 +437,10 @@ export class Log {
     }
   }
 
-  /** The error to throw for a read that failed. Damage closes the log: any other answer could leave
-   * records out. */
+  /**
+   * Returns the error to throw for a failed read. Corruption fails the whole log, because any other
+   * response could silently omit records.
+   */
   failedRead(cause: unknown): LogFailure {
     if (cause instanceof LogFailure) return cause
     if (cause instanceof LogDamage) return this.#fail('read', cause)
@@ -431,8 +448,9 @@ export class Log {
   }
 
   /**
-   * Visits written batches, whole, from the one that holds `from` on. Stops after `maxBytes` or
-   * when `visit` returns false. Returns the offset to continue from, writtenEndOffset at the end.
+   * Visits whole written batches, starting with the one that contains `from`. Stops after
+   * `maxBytes` or when `visit` returns false. Returns the offset to continue from, which is
+   * writtenEndOffset at the end of the log.
    */
   forEachBatch(
     from: number,
@@ -454,7 +472,7 @@ export class Log {
     }
   }
 
-  /** The end offset of a leader epoch; undefined when the log does not know it. */
+  /** Returns the end offset of a leader epoch, or undefined if the log does not know the epoch. */
   endOffsetForEpoch(epoch: number): { epoch: number; endOffset: number } | undefined {
     return this.leaderEpochs.endOffsetFor(epoch, this.#offsets.logEndOffset)
   }
@@ -471,9 +489,11 @@ export class Log {
     this.leaderEpochs.truncateFromStart(offset)
   }
 
-  /** Deletes at most `maxSegments` segments below logStartOffset, the oldest first.
-   * `isStartDurable`: logStartOffset is in its checkpoint on disk. Otherwise the name of the first
-   * remaining segment has to tell the next opening where the log begins, and is synced first. */
+  /**
+   * Deletes at most `maxSegments` segments below logStartOffset, oldest first. `isStartDurable`
+   * means that logStartOffset is checkpointed. If it is not, recovery takes the log start from the
+   * name of the first remaining segment, so that name is synced first.
+   */
   dropBelowStart(maxSegments: number, isStartDurable = false): 'more' | 'done' | LogFailure {
     if (this.#state !== 'open') return this.#failure ?? 'done'
     if (this.#segments.floor(this.#offsets.logStartOffset) === 0) return 'done'
@@ -496,7 +516,9 @@ export class Log {
     }
   }
 
-  /** moveStartTo and dropBelowStart in one, for callers without a checkpoint of the start. */
+  /**
+   * Combines moveStartTo and dropBelowStart, for callers that do not checkpoint the start offset.
+   */
   deleteRecordsBefore(offset: number): LogFailure | undefined {
     if (this.#state !== 'open') return this.#failure
     this.moveStartTo(offset)
@@ -516,7 +538,7 @@ export class Log {
     return this.beginTruncation(offset, 'all') ?? this.#endTruncation()
   }
 
-  /** As truncateTo or, of 'all' records, truncateFullyAndStartAt, with `truncationStep`. */
+  /** Starts truncateTo, or truncateFullyAndStartAt for 'all'. Continue with `truncationStep`. */
   beginTruncation(offset: number, removed: Truncated = 'end'): LogFailure | undefined {
     this.endSwap()
     const failure = this.#endTruncation() ?? this.flushWrites()
@@ -532,9 +554,11 @@ export class Log {
     return undefined
   }
 
-  /** After 'waiting' `resume` is called once, later. After 'cut' the caller rewrites the recovery
-   * point checkpoint before it takes the next step. 'over': the log is open again, or has failed,
-   * or was closed. */
+  /**
+   * Runs one step of a truncation. After 'waiting', `resume` is called once, later. After 'cut',
+   * the caller must rewrite the recovery point checkpoint before the next step. 'over' means that
+   * the log is open again, has failed, or was closed.
+   */
   truncationStep(resume: () => void): 'more' | 'cut' | 'waiting' | 'over' {
     if (this.#state !== 'truncating') return 'over'
     try {
@@ -547,8 +571,10 @@ export class Log {
     return 'over'
   }
 
-  /** Takes the remaining steps of a truncation at once. 'cut': but for the reading of producers,
-   * before a close, as the next opening reads them. */
+  /**
+   * Finishes a truncation synchronously. With 'cut' it skips rebuilding the producer state, which
+   * is enough before a close, because the next open rebuilds it.
+   */
   #endTruncation(upTo: 'cut' | 'done' = 'done'): LogFailure | undefined {
     if (this.#state !== 'truncating') return undefined
     try {
@@ -566,10 +592,12 @@ export class Log {
     this.#promise()
   }
 
-  // Replace segments by a cleaned one
+  // Replace segments with a cleaned one
 
-  /** Begins to put a cleaned segment, which is on disk, in the place of the sealed segments it was
-   * made from. If that fails the log stays as it was, or has failed. Reads in flight go on. */
+  /**
+   * Starts replacing sealed segments with the cleaned segment built from them, which must be on
+   * disk. On failure the log is either unchanged or failed. Reads in flight continue.
+   */
   beginSwap(cleaned: CleanedSegment, old: readonly Segment[]): SegmentSwap {
     this.#assertOpen('clean')
     assert(this.#swap === undefined, 'one swap at a time')
@@ -584,7 +612,9 @@ export class Log {
     return this.#swap
   }
 
-  /** Completes a running swap at once: other changes of segment files must not meet it. */
+  /**
+   * Finishes a running swap synchronously, so that it cannot overlap other segment file changes.
+   */
   endSwap(): void {
     if (this.#state === 'open') this.#finishSwap()
   }
@@ -593,7 +623,7 @@ export class Log {
     try {
       this.#swap?.finish()
     } catch (cause) {
-      // The swap was undone and the log goes on, or the log has failed.
+      // Either the swap was rolled back and the log continues, or the log has failed.
       this.#reportCleanUp(cause)
     }
   }
@@ -602,7 +632,7 @@ export class Log {
     this.#swap = undefined
     if (cause instanceof HalfSwapped) {
       this.#fail('clean', cause)
-      // Also after an earlier failure: this one rules `resume` out.
+      // Overwrite any earlier failure, because this one must prevent `resume`.
       this.#failure = new LogFailure(this.directory, 'clean', cause)
     }
     if (cause !== undefined) return
@@ -623,7 +653,7 @@ export class Log {
     throw this.#failure ?? new LogFailure(this.directory, operation, why)
   }
 
-  /** Neither failed nor closed. */
+  /** Whether the log has neither failed nor been closed. */
   #isUp(): boolean {
     return this.#state === 'open' || this.#state === 'truncating'
   }
@@ -640,10 +670,9 @@ export class Log {
     return undefined
   }
 
-  /** Closes the log to writes and begins to bring memory back to what is in the files. Returns the
-   * first failure. */
+  /** Fails the log and starts rolling memory back to match the files. Returns the first failure. */
   #fail(operation: LogOperation, cause: unknown): LogFailure {
-    // Half a truncation rules `resume` out, whatever failed.
+    // Any failure during a truncation prevents `resume`, because the truncation is incomplete.
     const during = this.#state === 'truncating' ? 'truncate' : operation
     const failure = new LogFailure(this.directory, during, cause)
     this.#failure ??= failure
@@ -678,19 +707,21 @@ export class Log {
     report({ directory, file: directory, what: 'clean-up failed', cause })
   }
 
-  /** The log failed while it renamed or truncated files: only opening it again shows its state. */
+  /** Whether the log failed while renaming or truncating files, so that it must be reopened. */
   get isHalfDone(): boolean {
     const operation = this.#failure?.operation
     return operation === 'truncate' || operation === 'delete' || operation === 'clean'
   }
 
-  /** Opens the log to writes again after a failure for want of disk space or descriptors, without
-   * reading it again. Returns why that is not possible (yet). */
+  /**
+   * Accepts writes again after a shortage of disk space or file descriptors, without recovering the
+   * log from disk. Returns a failure if that is not possible, or not yet.
+   */
   resume(): LogFailure | undefined {
     if (this.#state !== 'failed') return this.#failure
     this.#finishSwap()
     if (shortageOf(this.#failure) === undefined || this.isHalfDone) return this.#failure
-    // The undo itself may have failed for the same want.
+    // The rollback itself may have failed because of the same shortage.
     if (this.#undo === undefined || this.#undo.state === 'none') this.#undoAppends()
     const undo = this.#undo!
     this.#isResumeDue = undo.state === 'running'
@@ -701,7 +732,7 @@ export class Log {
       const size = active.writtenSize === 0 ? 0 : active.file().handle.size()
       assert(size >= active.writtenSize, `${active.path} has the bytes that were written`)
       this.#roller.resume()
-      // Gives preallocated bytes back: after a crash zeros inside the log would look like damage.
+      // Trims preallocated space. After a crash, zeros inside the log would look like corruption.
       this.#roller.finish(this.#offsets.logStartOffset)
     } catch (error) {
       return new LogFailure(this.directory, 'open', error)
@@ -715,8 +746,10 @@ export class Log {
 
   // Close
 
-  /** Begins the fsyncs of `close` in the background, for a stop that closes many logs. Nothing may
-   * be appended afterwards. `done` is called once; `close` repeats what failed and reports it. */
+  /**
+   * Starts the fsyncs of `close` in the background, for a shutdown that closes many logs. Nothing
+   * may be appended afterwards. Calls `done` once. `close` retries and reports any failure.
+   */
   syncAhead(done: () => void): void {
     if (this.#state !== 'open' || this.flushWrites() !== undefined) return done()
     const segments = this.#segments.unsynced()
@@ -729,13 +762,15 @@ export class Log {
     this.#syncDirectoryLater(finish)
   }
 
-  /** Writes the files of a clean close, unsynced. `close` meets a returned error again. */
+  /**
+   * Writes the files of a clean close without a full sync. `close` retries after a returned error.
+   */
   finish(): unknown {
     this.endSwap()
     const failure = this.#endTruncation('cut') ?? this.flushWrites()
     if (failure !== undefined || this.#state !== 'open') return undefined
     try {
-      // Index files of sealed segments are still missing if a failure came between.
+      // Sealed segments may still lack index files after an earlier failure.
       this.#roller.finish(this.#offsets.logStartOffset)
       this.#roller.finishExpired()
       this.#segments.active().trim()
@@ -746,7 +781,7 @@ export class Log {
     return undefined
   }
 
-  /** Writes what a clean start would otherwise have to rebuild: epochs, indexes, producers. */
+  /** Writes what the next startup would otherwise rebuild: epochs, indexes and producer state. */
   #writeDerivedFiles(): void {
     if (!this.#directory.isMade) return
     if (this.#isChanged) {
@@ -755,7 +790,7 @@ export class Log {
       // Index files without a `.log` file would be removed as strays.
       active.file()
       active.writeIndexes({ sync: 'aborted' })
-      // An opening cannot see that a transaction index is missing; of the other indexes it can.
+      // Recovery detects a missing offset or time index, but not a missing transaction index.
       if (active.hasTxnIndex) this.#directory.nameChanged()
       if (this.#truncation === undefined) {
         this.#producerState.snapshotAt(this.#offsets.logEndOffset)
@@ -767,18 +802,20 @@ export class Log {
     }
   }
 
-  /** A clean close: writes and syncs what cannot be rebuilt. Reads in flight stay valid. */
+  /**
+   * Closes cleanly: writes and syncs everything that cannot be rebuilt. Reads in flight stay valid.
+   */
   close(): LogFailure | undefined {
     if (this.#state === 'closed') return this.#failure
     const unwritten = this.finish()
-    // Acknowledged records are synced even where there was no room for derived files.
+    // Acknowledged records are synced even if there was no space for the derived files.
     let failure = this.sync()
     if (unwritten !== undefined && this.#state === 'open') failure = this.#fail('close', unwritten)
     this.abandon()
     return failure
   }
 
-  /** Closes files and frees memory without writing anything: before the directory is removed. */
+  /** Closes files and frees memory without writing anything, for example before a deletion. */
   abandon(): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'

@@ -1,6 +1,6 @@
-// Restores the leader epochs while a log is opened. Compares leader-epoch-checkpoint with the
-// batches that the opening reads anyway. A missing, garbled or wrong file is rebuilt from the
-// headers of all batches; one that a crash left behind the log is continued.
+// Restores the leader epochs while a log is opened. It compares leader-epoch-checkpoint with the
+// batches that recovery reads anyway. A missing, corrupt or contradicted file is rebuilt from all
+// batch headers. A file that only lacks the newest epochs after a crash is extended.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { LEADER_EPOCH_CHECKPOINT, LeaderEpochs } from './epochs.ts'
 import { join } from '../fs/path.ts'
@@ -15,9 +15,9 @@ export class RecoveredEpochs {
   epochs = new LeaderEpochs()
   readonly #context: LogContext
   readonly #logStartOffset: number
-  /** Why the file cannot be used. */
+  /** The reason why the file cannot be used, if there is one. */
   #refuted: string | undefined
-  /** No batch was seen yet. */
+  /** True until the first batch has been seen. */
   #isFirst = true
 
   constructor(context: LogContext, logStartOffset: number) {
@@ -25,7 +25,7 @@ export class RecoveredEpochs {
     this.#logStartOffset = logStartOffset
   }
 
-  /** `isThere`: the directory lists the file. */
+  /** Reads the file. `isThere` says whether the directory listing contains it. */
   read(isThere: boolean): void {
     const bytes = isThere ? readFile(this.#context.fs, this.#path()) : undefined
     const parsed = bytes === undefined ? undefined : LeaderEpochs.parse(bytes.toString())
@@ -34,8 +34,8 @@ export class RecoveredEpochs {
   }
 
   /**
-   * Compares a batch of the log. `isContinued`: all batches before it were seen too, so that a new
-   * epoch begins with this one. Otherwise it may have begun earlier.
+   * Checks a batch against the epochs. `isContinued` means that all earlier batches were seen too,
+   * so a new epoch starts with this batch. Otherwise it may have started earlier.
    */
   see(batch: BatchView, isContinued: boolean): void {
     const { partitionLeaderEpoch: epoch, baseOffset, lastOffset } = batch
@@ -54,7 +54,7 @@ export class RecoveredEpochs {
     }
   }
 
-  /** Returns the right epochs, once the end of the log is known. */
+  /** Returns the correct epochs. Call it once the end of the log is known. */
   settle(segments: SegmentList, end: number): LeaderEpochs {
     if (this.#refuted === undefined && this.#beginsLate(segments)) {
       this.#refuted = 'it begins behind the log'
@@ -64,8 +64,10 @@ export class RecoveredEpochs {
     return this.epochs
   }
 
-  /** The file was truncated for a new logStartOffset that never reached its checkpoint, so the log
-   * begins at the old one again. */
+  /**
+   * Whether the file was truncated for a new logStartOffset that was never checkpointed, so that
+   * the log starts at the old offset again.
+   */
   #beginsLate(segments: SegmentList): boolean {
     const known = this.epochs.earliest()?.startOffset ?? Infinity
     const start = this.#logStartOffset

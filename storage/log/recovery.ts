@@ -1,7 +1,7 @@
-// Opens the files in a partition's directory: completes interrupted operations, finds the end of
-// the log, and rebuilds what is derived from it. After an unclean stop every batch from the segment
-// of the recovery point on is checked (segment-recovery.ts); after a clean one only the last
-// batches.
+// Opens the files in a partition's directory, like Apache Kafka's LogLoader. It completes
+// interrupted operations, finds the end of the log, and rebuilds derived state. After an unclean
+// shutdown it checks every batch from the segment that holds the recovery point onward
+// (segment-recovery.ts). After a clean shutdown it checks only the last batches.
 import { checkBatch } from '../../protocol/records/batch.ts'
 import { LEADER_EPOCH_CHECKPOINT, type LeaderEpochs } from './epochs.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -29,18 +29,20 @@ export interface LoadedLog {
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly recoveryPoint: number
-  /** As LogOffsets. */
+  /** See `LogOffsets.gapFrom`. */
   readonly gapFrom: number
   readonly hasDirectory: boolean
   readonly hasPartitionMetadata: boolean
   /** Index files of sealed segments that may be in the page cache only. */
   readonly indexPaths: readonly string[]
-  /** Derived files are older than the log: a clean close has to write them. */
+  /** True if the derived files are older than the log, so that a clean close must write them. */
   readonly changed: boolean
 }
 
-/** Throws LogFailure when files cannot be read, or are damaged where truncation could lose records
- * that were synced. */
+/**
+ * Loads a log. Throws LogFailure if its files cannot be read, or if they are corrupt at a point
+ * where truncating could lose synced records.
+ */
 export function loadLog(context: LogContext, stop: StopState, producers: ProducerState): LoadedLog {
   let loader: Loader | undefined
   try {
@@ -103,7 +105,7 @@ function open(loader: Loader, found: Found): LoadedLog {
   }
 }
 
-/** Whether a file is of a segment that an interrupted truncation had begun to remove. */
+/** Whether a file belongs to a segment that an interrupted truncation had started to remove. */
 function isCutOff(name: string, end: number): boolean {
   return (names.offsetInName(name, names.LOG_SUFFIX + names.DELETED_SUFFIX) ?? -1) >= end
 }
@@ -111,8 +113,10 @@ function isCutOff(name: string, end: number): boolean {
 class Loader {
   segments: SegmentList
   readonly recovery: SegmentRecovery
-  /** Segments with missing index files whose batches were not all read. They may have lost a
-   * transaction index too, which does not show. */
+  /**
+   * Segments with missing index files whose batches were not all read. They may also have lost a
+   * transaction index, which cannot be detected directly.
+   */
   readonly unindexed: Segment[] = []
   readonly #context: LogContext
   readonly #stop: StopState
@@ -130,7 +134,7 @@ class Loader {
     return this.#epochs.epochs
   }
 
-  /** Returns the end offset. */
+  /** Loads the segments and returns the log end offset. */
   load(files: readonly string[]): number {
     const bases = names.offsetsInNames(files, names.LOG_SUFFIX)
     const listed = new Set(files)
@@ -167,9 +171,11 @@ class Loader {
     return this.recovery.recoverFrom(this.segments, first)
   }
 
-  /** Index of the segment that holds the recovery point. If the segment before it has batches
-   * beyond its base, its roll was undone and a power loss brought the removed file back: then the
-   * one before. */
+  /**
+   * Returns the index of the first segment to check, normally the one that holds the recovery
+   * point. If the previous segment extends past that segment's base offset, a roll was undone and a
+   * power loss brought the removed file back, so checking starts at the previous segment.
+   */
   #firstUnsure(recoveryPoint: number): number {
     const index = this.segments.floor(recoveryPoint)
     const before = this.segments.at(index - 1)
@@ -183,8 +189,10 @@ class Loader {
     }
   }
 
-  /** Removes segments below logStartOffset, which a crash has left. After a power loss some may be
-   * missing in between. */
+  /**
+   * Removes segments below logStartOffset that a crash left over. After a power loss they may not
+   * be contiguous.
+   */
   #dropBelowStart(): void {
     const count = this.segments.floor(this.#stop.logStartOffset)
     if (count > 0) removeSegmentsLater(this.#context, this.segments.removeFirst(count))
@@ -232,8 +240,10 @@ class Loader {
     return end
   }
 
-  /** The first segment with a damaged transaction index. It is rebuilt from the batches from there
-   * on. */
+  /**
+   * Returns the first segment with a corrupt transaction index. Recovery starts there to rebuild
+   * it.
+   */
   #damagedTxnIndex(): number | undefined {
     const { fs } = this.#context
     for (let i = 0; i < this.segments.length; i++) {
@@ -249,8 +259,11 @@ class Loader {
     return undefined
   }
 
-  /** Checks that the log reaches the recovery point: synced records may be missing. After an
-   * unclean stop the log may also have been truncated without a new checkpoint. */
+  /**
+   * Checks that the log reaches the recovery point, since otherwise synced records are missing.
+   * This is fatal only after a clean shutdown. After an unclean one, the log may have been
+   * truncated before a new checkpoint was written.
+   */
   #meetRecoveryPoint(end: number): void {
     const { cleanShutdown, recoveryPoint = 0, repair = false, logStartOffset } = this.#stop
     // Records below logStartOffset were deleted.
@@ -262,7 +275,7 @@ class Loader {
     this.#report({ file: path, what, position: writtenSize, cause })
   }
 
-  /** logStartOffset lies behind all batches: empties the log, which continues there. */
+  /** Empties a log whose logStartOffset is beyond all its batches. The log continues there. */
   #startOver(end: number): number {
     const { directory } = this.#context
     const hasBatches = [...this.segments].some(({ writtenSize }) => writtenSize > 0)
@@ -277,8 +290,10 @@ class Loader {
     return Segment.create(this.#context, this.#stop.logStartOffset)
   }
 
-  /** Rebuilds missing index files now, before reads wait for them. Damage in existing ones is found
-   * at their first use. */
+  /**
+   * Rebuilds missing index files now, so that reads do not wait for that. Corruption in existing
+   * index files is detected on first use.
+   */
   #completeIndexes(files: ReadonlySet<string>): void {
     for (const segment of this.segments) {
       if (segment.baseOffset >= this.recovery.rescannedFrom) return
@@ -287,7 +302,7 @@ class Loader {
       )
       const isActive = segment === this.segments.active()
       if (!missing || (isActive && segment.writtenSize === 0)) continue
-      // The check of the last batches has rebuilt those of the active segment.
+      // The check of the last batches has already rebuilt the active segment's indexes.
       if (!isActive) segment.rebuildIndexes('a file is missing')
       this.unindexed.push(segment)
     }
@@ -301,8 +316,10 @@ class Loader {
     }
   }
 
-  /** Syncs the directory before appends: otherwise a power loss could bring truncated segments back
-   * behind new records. */
+  /**
+   * Syncs the directory before any append. Otherwise a power loss could bring truncated segments
+   * back after newer records.
+   */
   keepNames(): void {
     this.#context.fs.syncDirectory(this.#context.directory)
   }
@@ -324,7 +341,7 @@ class Loader {
   }
 }
 
-/** undefined without the directory. */
+/** Lists a directory, or returns undefined if it does not exist. */
 function list(fs: FileSystem, directory: string): string[] | undefined {
   try {
     return fs.readdir(directory)

@@ -1,9 +1,10 @@
-// Which segments of a log retention deletes: those below logStartOffset, above retention.bytes or
-// older than retention.ms, the oldest first and only below the high watermark. Raises
-// logStartOffset behind them; Log.dropBelowStart deletes them.
+// Decides which segments retention deletes: those below logStartOffset, beyond retention.bytes or
+// older than retention.ms, oldest first and only below the high watermark. This file advances
+// logStartOffset past them, and Log.dropBelowStart deletes them.
 //
-// The rules are Apache Kafka's. A segment is as old as its largest timestamp, or as its file when
-// no record has one. The active segment is deleted too when all its records have expired.
+// The rules are Apache Kafka's. A segment's age comes from its largest timestamp, or from its
+// file's modification time if no record has one. The active segment is deleted too once all its
+// records have expired.
 import type { FileSystem } from '../fs/fs.ts'
 import type { LogLimits } from '../segment/log-context.ts'
 import { LogFailure } from '../segment/log-failure.ts'
@@ -14,7 +15,7 @@ import type { SegmentList } from '../segment/segment-list.ts'
 interface RetainedLog {
   readonly fs: FileSystem
   readonly limits: LogLimits
-  /** Wall time, milliseconds. */
+  /** The wall-clock time in milliseconds. */
   readonly now: number
   readonly logStartOffset: number
   readonly logEndOffset: number
@@ -24,17 +25,19 @@ interface RetainedLog {
 export interface Expired {
   /** Index of the first segment that stays, or the number of segments. */
   readonly end: number
-  /** Without those that were below logStartOffset before. */
+  /** The number of newly expired segments, excluding those already below logStartOffset. */
   readonly segments: number
   readonly bytes: number
-  /** `maxSegments` ended the search: more may have expired. */
+  /** True if the search stopped at `maxSegments`, so more segments may have expired. */
   readonly more: boolean
-  /** A closed segment stays because its newest record is dated in the future. */
+  /** True if a sealed segment is kept because its newest timestamp is in the future. */
   readonly heldByFuture: boolean
 }
 
-/** Moves logStartOffset behind at most `maxSegments` expired segments. Returns a failure, and
- * leaves the log as it was, when an index cannot be read. */
+/**
+ * Advances logStartOffset past at most `maxSegments` expired segments. If an index cannot be read,
+ * returns a failure and leaves the log unchanged.
+ */
 export function expireSegments(
   log: Log,
   highWatermark: number,
@@ -52,7 +55,7 @@ export function expireSegments(
     return new LogFailure(directory, 'read', error)
   }
   if (expired.end === segments.length) {
-    // Before the roll, which writes no index files for segments below logStartOffset.
+    // Do this first, so that the roll skips the index files of the expired segment.
     log.moveStartTo(logEndOffset)
     return log.roll() ?? expired
   }
@@ -97,7 +100,7 @@ function expiredSegments(segments: SegmentList, log: RetainedLog, maxSegments: n
   }
 }
 
-/** Everything in the segment is below the high watermark; an active one that is empty stays. */
+/** Whether the whole segment is below the high watermark. False for an empty active segment. */
 function isReplicated(segments: SegmentList, index: number, log: RetainedLog): boolean {
   const next = segments.at(index + 1)
   if (next === undefined && segments.at(index)!.size === 0) return false

@@ -1,7 +1,7 @@
-// Reads whole segments after an unclean stop: checks each batch, and rebuilds indexes, epochs and
-// timestamps on the way. A torn end that was never synced is truncated. Any other damage ends the
-// opening and changes nothing, unless `repair` is set. Which segments to read is decided in
-// recovery.ts.
+// Recovers whole segments after an unclean shutdown. It checks each batch and rebuilds indexes,
+// epochs and timestamps along the way. A torn tail that was never synced is truncated. Any other
+// corruption fails the open without changing anything, unless `repair` is set. recovery.ts decides
+// which segments to read.
 import { type BatchView, checkBatch } from '../../protocol/records/batch.ts'
 import { isLegacyMessage } from '../segment/batch-scan.ts'
 import { judgeDamage, type Verdict } from '../segment/damage.ts'
@@ -15,27 +15,31 @@ import type { SegmentList } from '../segment/segment-list.ts'
 
 const CHECK_WINDOW_BYTES = 1024 * 1024
 
-/** What is known of the last stop. */
+/** What is known about the last shutdown. */
 export interface StopState {
-  /** The last stop wrote the clean marker. The last batches are checked nevertheless. */
+  /** True if the clean shutdown marker was written. The last batches are checked even then. */
   readonly cleanShutdown: boolean
-  /** The log has no directory yet: none is looked for. */
+  /** True if the log has no directory yet, so there is nothing to list. */
   readonly isNew?: boolean
-  /** From the checkpoints of the log directory, 0 where they do not name this log; undefined where
-   * there is no usable checkpoint, so that the synced end is unknown. */
+  /**
+   * The checkpointed recovery point, or 0 if the checkpoint has no entry for this log. undefined if
+   * there is no usable checkpoint, so the end of the synced records is unknown.
+   */
   readonly recoveryPoint: number | undefined
   readonly logStartOffset: number
-  /** After an unclean stop every batch is checked, and the log truncated at the first damaged one,
-   * even if that loses synced records. Without it such a log does not open. */
+  /**
+   * If true, recovery after an unclean shutdown checks every batch and truncates the log at the
+   * first corrupt one, even if that loses synced records. Otherwise such a log fails to open.
+   */
   readonly repair?: boolean
 }
 
 export class SegmentRecovery {
-  /** Base of the first segment that was read; Infinity when none was. */
+  /** The base offset of the first segment that was read, or Infinity if none was. */
   rescannedFrom = Infinity
   /** The first offset that is missing between two segments; Infinity when none is. */
   gapFrom = Infinity
-  /** A batch of an idempotent or transactional producer was read. */
+  /** True if any batch of an idempotent or transactional producer was read. */
   hasProducers = false
   readonly #context: LogContext
   readonly #stop: StopState
@@ -55,7 +59,7 @@ export class SegmentRecovery {
     for (let i = first; i < segments.length; i++) {
       const { baseOffset } = segments.at(i)!
       if (i > first && baseOffset < end) {
-        // A power loss brought this name back after a truncation.
+        // A truncation had removed this segment, and a power loss brought its file back.
         this.#dropAfter(segments, i - 1)
         return end
       }
@@ -65,8 +69,11 @@ export class SegmentRecovery {
     return end
   }
 
-  /** Writes the indexes of the sealed segments that were read, once their aborted transactions are
-   * known. Returns all paths: files that were right already may be in the page cache only. */
+  /**
+   * Writes the indexes of the sealed segments that were read, once their aborted transactions are
+   * known. Returns all their paths, because even files that were already correct may be only in the
+   * page cache.
+   */
   writeIndexes(segments: SegmentList): string[] {
     const paths: string[] = []
     for (let i = 0; i < segments.length - 1; i++) {
@@ -102,7 +109,7 @@ export class SegmentRecovery {
     return end
   }
 
-  /** No sound batch begins at `position`: truncates there, or throws LogDamage. */
+  /** Handles invalid bytes at `position`: truncates the log there, or throws LogDamage. */
   #meetDamage(
     segments: SegmentList,
     index: number,
@@ -113,7 +120,7 @@ export class SegmentRecovery {
     if (verdict === 'inside' && this.#stop.repair !== true) {
       throw new LogDamage(segment.path, position, why)
     }
-    // Later segments first: if this is interrupted, the next opening must find the damage again.
+    // Remove later segments first, so that an interrupted recovery finds the corruption again.
     if (verdict !== 'padding') this.#dropAfter(segments, index)
     const lostBytes = segment.writtenSize - position
     const what = verdict === 'padding' ? 'zeros cut off' : 'tail truncated'
@@ -153,7 +160,9 @@ export class SegmentRecovery {
   }
 }
 
-/** What is wrong with a batch behind one that ended at `end`; undefined when it is sound. */
+/**
+ * Describes what is wrong with a batch that follows offset `end`, or returns undefined if valid.
+ */
 function whatIsWrong(batch: BatchView, segmentBase: number, end: number): string | undefined {
   if (batch.baseOffset < end) return `the batch has offset ${batch.baseOffset} instead of ${end}`
   if (batch.lastOffset - segmentBase > MAX_RELATIVE_OFFSET) {

@@ -1,6 +1,6 @@
-// Ends the active segment and begins the next. A new segment takes batches at once; the index files
-// of the sealed one and the producer snapshot are written with the next write. Owns which of these
-// files are not written, or not synced.
+// Rolls a log: seals the active segment and starts the next. The new segment accepts batches
+// immediately, while the sealed segment's index files and the producer snapshot are written with
+// the next write. This file tracks which of those files are still unwritten or unsynced.
 import { pushAll } from '../../base/arrays.ts'
 import { removeFile } from '../fs/whole-file.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
@@ -16,10 +16,12 @@ export class SegmentRoller {
   readonly #sealed: Segment[] = []
   /** Sealed segments whose index files are not synced. */
   #written: Segment[] = []
-  /** Those of #written that a running fsync includes. */
+  /** The segments in #written that the running fsync covers. */
   #syncing: Segment[] = []
-  /** Sealed segments below logStartOffset. They are deleted without ever getting index files; until
-   * then a crash can restore the old logStartOffset. */
+  /**
+   * Sealed segments below logStartOffset. They are normally deleted without getting index files,
+   * but until then a crash can restore the old logStartOffset.
+   */
   #expired: readonly Segment[] = NONE
 
   constructor(context: LogContext, segments: SegmentList, producerState: ProducerState) {
@@ -57,14 +59,16 @@ export class SegmentRoller {
     return isWritten
   }
 
-  /** Before a clean close: expired segments that are not deleted yet get index files too, because
-   * the next opening may not know the new logStartOffset. */
+  /**
+   * Called before a clean close. Writes index files for expired segments that still exist, because
+   * the next open may not know the new logStartOffset.
+   */
   finishExpired(): void {
     for (const segment of this.#expired) if (!segment.closed) this.#writeIndexes(segment)
   }
 
   #writeIndexes(segment: Segment): void {
-    // An empty segment gets a file too: its name may hold the start of the log.
+    // An empty segment gets a file too, because its name may record the start of the log.
     segment.file()
     segment.trim()
     segment.writeIndexes({ sync: 'none' })
@@ -73,8 +77,7 @@ export class SegmentRoller {
     this.#expired = this.#expired.filter((other) => other !== segment)
   }
 
-  /** The oldest segment without index files on disk; the active one when all sealed ones have
-   * them. */
+  /** Returns the oldest segment whose index files are not synced, or else the active segment. */
   firstUnfinished(): Segment {
     const active = this.#segments.active()
     if (this.#expired.length > 0) this.#expired = this.#expired.filter(({ closed }) => !closed)
@@ -84,7 +87,7 @@ export class SegmentRoller {
     return written !== undefined && written.baseOffset < expired.baseOffset ? written : expired
   }
 
-  /** Index files were made since the last fsync. */
+  /** Whether index files were created since the last fsync. */
   get hasUnsyncedNames(): boolean {
     return this.#written.length > 0
   }
@@ -109,7 +112,7 @@ export class SegmentRoller {
     this.#syncing = []
   }
 
-  /** After a failed write: removes new segments whose batches were never written. */
+  /** After a failed write, removes the new segments whose batches were never written. */
   undo(): void {
     const { fs, directory } = this.#context
     const segments = this.#segments
@@ -119,12 +122,14 @@ export class SegmentRoller {
         segment.removeIndexFiles()
         removeFile(fs, segment.path)
       }
-      // A removed name that a power loss brought back would end the segment before it too early.
+      // If a power loss brought the removed file back, it would end the previous segment too early.
       fs.syncDirectory(directory)
     }
   }
 
-  /** The log accepts writes again after a failure, which may have made a sealed segment active. */
+  /**
+   * Called when the log resumes after a failure, which may have made a sealed segment active again.
+   */
   resume(): void {
     const active = this.#segments.active()
     const sealed = this.#sealed.splice(0).filter((segment) => !segment.closed)

@@ -1,6 +1,6 @@
-// The newest batches of one log, in blocks of the tail cache, oldest first. The last blocks can
-// hold batches that are not written yet. A block in the middle may have been evicted, so a reader
-// checks that the next block continues the last one.
+// Keeps the newest batches of one log in blocks of the tail cache, oldest first. The last blocks
+// may hold batches that are not written yet. A block in the middle may have been evicted, so
+// readers must check that each block continues the previous one.
 import { assert } from '../../base/assert.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type {
@@ -11,7 +11,7 @@ import type {
   TailCache,
 } from '../segment/tail-cache.ts'
 
-/** The segment that will hold a batch, and does not count it yet. */
+/** The segment that will hold a batch. Its size does not include the batch yet. */
 interface Destination {
   readonly baseOffset: number
   readonly size: number
@@ -25,7 +25,7 @@ export class TailArena implements BlockOwner {
     this.#tail = tail
   }
 
-  /** Copies the batch behind the last one. */
+  /** Copies the batch to the end of the last block, or into a new block. */
   append(batch: BatchView, bytes: number, segment: Destination, logEndOffset: number): void {
     let block = this.#blocks[this.#blocks.length - 1]
     if (
@@ -46,7 +46,7 @@ export class TailArena implements BlockOwner {
     block.used += bytes
   }
 
-  /** As `append`, without a copy: the batch stays in `memory`. */
+  /** Like `append`, but leaves the batch in `memory` instead of copying it. */
   keep(batch: BatchView, memory: KeptMemory, segment: Destination, logEndOffset: number): void {
     const bytes = batch.buffer.subarray(batch.start, batch.end)
     const block = this.#tail.keep(this, bytes, placeIn(segment, logEndOffset), memory)
@@ -90,8 +90,10 @@ export class TailArena implements BlockOwner {
     }
   }
 
-  /** Drops the blocks of the segments from one base offset to another, which were replaced by a
-   * cleaned segment: the blocks' file positions are no longer true. */
+  /**
+   * Drops the blocks of a range of segments that a cleaned segment has replaced, because their file
+   * positions are no longer valid.
+   */
   dropSegments(firstBaseOffset: number, lastBaseOffset: number): void {
     const gone = this.#blocks.filter(
       ({ segmentBaseOffset: base }) => base >= firstBaseOffset && base <= lastBaseOffset,

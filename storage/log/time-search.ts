@@ -1,8 +1,8 @@
-// Finds offsets by timestamp, down to the record inside a batch (ListOffsets). A binary search
-// finds the first segment whose largest timestamp reaches the target (time-maxima.ts); in it the
-// first such batch is looked up, and in that the first record at or above logStartOffset. A batch
-// that unfolds to much is read a piece in each step; the search begins anew where compaction or
-// retention has taken the segment meanwhile.
+// Finds offsets by timestamp for ListOffsets, down to the exact record. A binary search finds the
+// first segment whose largest timestamp reaches the target (time-maxima.ts). The search then finds
+// the first such batch, and in it the first matching record at or above logStartOffset. A batch
+// that decompresses to a large size is read one chunk per step. If compaction or retention removes
+// the segment in the meantime, the search restarts.
 import { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
@@ -27,13 +27,13 @@ export interface Decompression {
   readonly maxDecompressedBytes: number
 }
 
-/** A search in steps. Most have only one. */
+/** A search that runs in steps. Most searches take only one. */
 export type TimeSearch = Generator<void, TimestampOffset | undefined>
 
-/** Whether the record is the one. */
+/** Returns whether a record is the one being searched for. */
 type Accept = (timestamp: number, offset: number) => boolean
 
-/** A segment has left the log while one of its batches was read. */
+/** Signals that a segment was removed from the log while one of its batches was being read. */
 const GONE = Symbol('gone')
 type Found = TimestampOffset | undefined | typeof GONE
 
@@ -68,7 +68,7 @@ function* firstReaching(
   decompression: Decompression,
 ): Generator<void, Found> {
   const segments = log.segments()
-  // In the segment that holds logStartOffset, only deleted records may reach the target.
+  // In the segment that holds logStartOffset, the only matches may be deleted records.
   const start = segments.floor(log.logStartOffset)
   const found = yield* reaching(log, segments.at(start)!, target, decompression)
   if (found !== undefined) return found
@@ -119,7 +119,7 @@ function latestSegment(log: Log): Segment | undefined {
   return later
 }
 
-/** An offset below which no batch of the segment reaches the target, from a checked index entry. */
+/** Returns an offset below which no batch reaches the target, using a verified index entry. */
 function startFor(log: Log, segment: Segment, target: number): number {
   const { time } = segment.indexes()
   const entry = time.lookup(target)
@@ -135,7 +135,7 @@ function startFor(log: Log, segment: Segment, target: number): number {
 interface Search {
   readonly directory: string
   readonly decompression: Decompression
-  /** Whether the batch may have the record. */
+  /** Whether the batch may contain the record. */
   readonly wants: (batch: BatchView) => boolean
   readonly accept: Accept
 }
@@ -172,7 +172,7 @@ function inWhole(batch: BatchView, search: Search): TimestampOffset | undefined 
   return firstAccepted(batch, cursor, search.accept)
 }
 
-/** The bytes of the batch are nobody else's. */
+/** Searches a large batch in chunks. Its buffer must not be reused between the steps. */
 function* inPieces(batch: BatchView, search: Search): Generator<void, TimestampOffset | undefined> {
   const { maxDecompressedBytes: maxBytes } = search.decompression
   const cursor = new RecordCursor()

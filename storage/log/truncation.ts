@@ -1,15 +1,14 @@
-// Removes the end of a log, or all of it, so that a crash or a power loss at any point leaves a log
-// that opens: with the removed records, without them, or with those before some point. In steps:
-// a follower that diverges may have to cut thousands of logs, and to replay a large segment for
-// each.
+// Truncates a log partly or fully. A crash or power loss at any point leaves a log that opens, with
+// all, none or a prefix of the removed records. The work runs in steps, because a diverging
+// follower may have to truncate thousands of logs and replay a large segment for each.
 //
-//   1. The removed segments -> .deleted, the newest first. The index files of the segment that the
-//      log now ends in go; fsync of the directory. A power loss that brought such names back would
-//      leave a hole in the log, and index entries for missing batches.
-//   2. That segment is truncated; fsync. Otherwise old batches could come back behind new ones.
-//   3. The owner of the log writes its recovery point checkpoint, which may lie behind the new end:
-//      before the log grows again, or a recovery would take new records for synced ones.
-//   4. The producers are read from their last snapshot and the batches behind it.
+// 1. Rename the removed segments to .deleted, newest first. Remove the index files of the segment
+//    in which the log now ends, and fsync the directory. If a power loss brought those names back,
+//    the log would have a hole, and index entries for missing batches.
+// 2. Truncate that segment and fsync it. Otherwise old batches could reappear after new ones.
+// 3. The log's owner rewrites the recovery point checkpoint, which may be beyond the new end. This
+//    must happen before the log grows again, or recovery would mistake new records for synced ones.
+// 4. Rebuild the producer state from the last snapshot and the batches after it.
 import type { Clock } from '../../base/clock.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import { removeSegmentsLater } from '../segment/segment-removal.ts'
@@ -17,13 +16,15 @@ import { Segment } from '../segment/segment.ts'
 import type { SyncSlots } from './background-sync.ts'
 import type { LogParts } from './log-parts.ts'
 
-/** Has to be done before the next step: at once, or in the background. */
+/**
+ * An fsync that must finish before the next step. It can run synchronously or in the background.
+ */
 interface DueSync {
   now(): void
   later(done: (error: Error | null) => void): void
 }
 
-/** Where a truncation may pause. 'cut': the files are as they will be; step 3 is due. */
+/** A point where a truncation can pause. 'cut' means that the files are final and step 3 is due. */
 type Rest = 'more' | 'cut' | DueSync
 
 export type TruncationSteps = Generator<Rest, void>
@@ -34,7 +35,7 @@ export class Truncation {
   readonly #slots: SyncSlots | undefined
   #sync: DueSync | undefined
   #syncError: Error | null = null
-  /** Only the producers are still to be read. */
+  /** True once the files are truncated and only the producer state remains to be rebuilt. */
   #isCut = false
 
   /** `slots` limit the background fsyncs of all logs. */
@@ -44,7 +45,7 @@ export class Truncation {
     this.#slots = slots
   }
 
-  /** After 'waiting' `resume` is called once, later. Throws what failed. */
+  /** Runs one step, or throws. After 'waiting', `resume` is called once, later. */
   step(resume: () => void): 'more' | 'cut' | 'waiting' | 'done' {
     if (this.#sync !== undefined) return 'waiting'
     const rest = this.#advance()
@@ -52,14 +53,14 @@ export class Truncation {
     this.#sync = rest
     if (this.#slots === undefined) this.#syncLater(rest, resume)
     else {
-      // A follower is out of sync until it is done.
+      // The sync is urgent, because the follower cannot fetch until it is done.
       const isUrgent = (): boolean => true
       this.#slots.take({ begin: () => this.#syncLater(rest, resume), isUrgent })
     }
     return 'waiting'
   }
 
-  /** Takes the remaining steps at once, up to and without the reading of producers, or all. */
+  /** Runs the remaining steps synchronously. With 'cut', stops before rebuilding producer state. */
   finish(upTo: 'cut' | 'done'): void {
     if (upTo === 'cut' && this.#isCut) return
     for (;;) {
@@ -71,7 +72,7 @@ export class Truncation {
     }
   }
 
-  /** The log is closed or has failed: a background fsync that did not begin must not. */
+  /** Cancels a background fsync that has not started, because the log is closed or has failed. */
   abandon(): void {
     this.#sync = undefined
   }
@@ -85,7 +86,7 @@ export class Truncation {
       }
       resume()
     }
-    // Otherwise `finish` has done it meanwhile, or the files are closed.
+    // Otherwise `finish` has already done the sync, or the files are closed.
     if (this.#sync === sync) sync.later(done)
     else this.#clock.endOfTurn(() => done(null))
   }
@@ -101,10 +102,12 @@ export class Truncation {
   }
 }
 
-/** Removes the records from `offset` on, which is above logStartOffset or the end of the log. */
+/**
+ * Removes the records from `offset` on. `offset` is above logStartOffset or at least the log end.
+ */
 export function* truncating(parts: LogParts, offset: number): TruncationSteps {
   const { segments, offsets, producerState, directory, leaderEpochs } = parts
-  // Then no earlier record tells of a producer either.
+  // If the log has no producers now, its earlier records need not be replayed to find any.
   const isSilent = producerState.producers.size === 0
   const isShorter = offset < offsets.logEndOffset
   if (isShorter) yield* cutting(parts, offset)
@@ -139,13 +142,13 @@ export function* restarting(parts: LogParts, offset: number): TruncationSteps {
   const segment = Segment.create(context, offset)
   yield* removing(parts, segments.replaceAll(segment))
   directory.make()
-  // Its name keeps the end offset of the empty log.
+  // The file's name records the end offset of the empty log.
   segment.file()
   leaderEpochs.clear()
   directory.writeEpochs()
   parts.producerState.restartAt(offset)
-  // In the background the names only: what else is new there goes with the next fsync of the log,
-  // of which one may be running.
+  // In the background, sync only the directory entries. Other new files are covered by the log's
+  // own fsyncs, one of which may be running.
   yield { ...syncOfNames(context), now: () => directory.sync() }
   yield 'cut'
 }
@@ -157,7 +160,7 @@ function syncOfNames({ fs, directory }: LogContext): DueSync {
   }
 }
 
-/** Takes records from `offset` on away from readers, before the files are truncated. */
+/** Hides the records from `offset` on from readers, before the files are truncated. */
 function endAt({ offsets, arena, roller, cleaned }: LogParts, offset: number): void {
   offsets.logEndOffset = offsets.writtenEndOffset = offsets.lastBatchEnd = offset
   offsets.logStartOffset = Math.min(offsets.logStartOffset, offset)
@@ -169,9 +172,9 @@ function endAt({ offsets, arena, roller, cleaned }: LogParts, offset: number): v
   roller.truncated()
 }
 
-/** The newest first: a crash in between must leave a log without a hole. */
+/** Removes segments newest first, so that a crash in between leaves a log without a hole. */
 function* removing(parts: LogParts, segments: readonly Segment[]): TruncationSteps {
-  // They have left their log: nobody else closes those behind a rename that fails.
+  // Close all first. They are no longer in the log, so a failed rename would leak the rest.
   for (const segment of segments) segment.close()
   for (const segment of segments.toReversed()) {
     removeSegments(parts, [segment])
@@ -179,7 +182,7 @@ function* removing(parts: LogParts, segments: readonly Segment[]): TruncationSte
   }
 }
 
-/** Removes the files of segments that have left their log, in the order given. */
+/** Removes the files of segments that are no longer in the log, in the given order. */
 export function removeSegments(
   { context, producerState }: LogParts,
   segments: readonly Segment[],

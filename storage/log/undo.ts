@@ -1,15 +1,16 @@
-// Undoes appends whose write failed: brings memory back to what is in the files, and removes what
-// the write has left there. In slices, as the producers may have to be read from a whole segment.
+// Rolls back appends whose write failed: resets memory to match the files and removes any partly
+// written bytes. It runs in time slices, because rebuilding the producer state may read a whole
+// segment.
 import { inSlices } from '../../base/slices.ts'
 import type { LogParts } from './log-parts.ts'
 
 export class AppendUndo {
-  /** 'done': memory matches the files. */
+  /** 'done' means that memory matches the files. */
   state: 'none' | 'running' | 'done' = 'none'
-  /** Why the last one did not come to its end. */
+  /** The error that stopped the last rollback, if any. */
   error: unknown
 
-  /** The first slice, which is usually all, runs at once. Ends early when the log `isClosed`. */
+  /** Starts the rollback. The first slice, usually the only one, runs now. Stops if `isClosed`. */
   start(parts: LogParts, isClosed: () => boolean, ended: (error?: Error) => void): void {
     this.state = 'running'
     inSlices(parts.context.clock, undoing(parts, isClosed), (error) => {
@@ -30,7 +31,7 @@ function* undoing(parts: LogParts, isClosed: () => boolean): Generator<void, voi
   parts.roller.undo()
   const active = segments.active()
   active.truncateTo(active.writtenSize, end)
-  // A torn write may have left bytes behind the written end.
+  // A partial write may have left bytes after the written end.
   active.truncateFile()
   const steps = parts.producerState.rebuilding(segments, offsets.logStartOffset, end)
   while (!isClosed() && steps.next().done !== true) yield

@@ -1,10 +1,11 @@
-// Producer snapshots (`<20 digits>.snapshot`): the producers of a log up to the offset in the name.
+// Encodes and decodes producer snapshots (`<20 digits>.snapshot`), which hold a log's producer
+// state up to the offset in the file name.
 //
 //   i16 version 1 | u32 CRC-32C of all that follows | i32 count | count entries of 46 bytes:
 //   i64 producerId | i16 epoch | i32 lastSequence | i64 lastOffset | i32 offsetDelta
 //   | i64 timestamp | i32 coordinatorEpoch | i64 currentTxnFirstOffset (-1: none)
 //
-// Of each producer only the last batch is kept; lastSequence and lastOffset are -1 without one.
+// Only each producer's last batch is stored. lastSequence and lastOffset are -1 if it has none.
 import { crc32c } from '../../protocol/records/crc32c.ts'
 import {
   int16At,
@@ -41,7 +42,7 @@ export function encodeProducerSnapshot(producers: Iterable<ProducerEntry>, count
   return bytes
 }
 
-/** undefined when the bytes are not a whole, undamaged snapshot. */
+/** Returns undefined if the bytes are not a complete, valid snapshot. */
 export function decodeProducerSnapshot(bytes: Uint8Array): ProducerEntry[] | undefined {
   if (bytes.length < SNAPSHOT_HEADER_BYTES || int16At(bytes, 0) !== 1) return undefined
   if (uint32At(bytes, 2) !== crc32c(bytes, 6, bytes.length)) return undefined

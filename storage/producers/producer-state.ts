@@ -1,6 +1,7 @@
-// The producers of one log with what is stored of them (Apache's ProducerStateManager): snapshot
-// files, written at every roll and clean close, and the transaction indexes of segments. After an
-// opening or truncation the newest snapshot is loaded and the batches behind it are replayed.
+// Persists and restores the producer state of one log. It manages the snapshot files, written at
+// every roll and clean close, and the segments' transaction indexes. After an open or a truncation
+// it loads the newest snapshot and replays the batches after it. Together with producers.ts it
+// corresponds to Apache Kafka's ProducerStateManager.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { join } from '../fs/path.ts'
 import { readFile, removeFile, writeFile } from '../fs/whole-file.ts'
@@ -14,7 +15,7 @@ import { type AbortedTxn, TxnIndex } from '../segment/txn-index.ts'
 
 const SCAN_WINDOW_BYTES = 64 * 1024
 const LOOKUP_WINDOW_BYTES = 8 * 1024
-/** Bytes of log whose headers one step of a replay reads. */
+/** One step of a replay reads the batch headers in this many bytes of log. */
 const REPLAY_STEP_BYTES = 1024 * 1024
 /** Segments up to this size are replayed to check their transaction index. */
 const EXACT_CHECK_BYTES = 16 * 1024 * 1024
@@ -29,14 +30,15 @@ export class ProducerState {
   readonly producers = new Producers()
   readonly #context: LogContext
   readonly #expirationMs: number
-  /** Offsets of the snapshot files, rising. */
+  /** The offsets of the snapshot files, in ascending order. */
   #snapshots: number[] = []
-  /** The snapshot whose write failed. */
+  /** The offset of a snapshot whose write failed. */
   #unfinished: number | undefined
-  /** Taken at a roll, and written with the batches before it. */
+  /** Snapshots taken at a roll. They are written together with the batches before them. */
   #prepared: { readonly offset: number; readonly bytes: Buffer }[] = []
-  /** A snapshot was removed. If a power loss brought it back it would not match the log any
-   * more. */
+  /**
+   * True if a snapshot was removed. If a power loss brought it back, it would not match the log.
+   */
   namesChanged = false
 
   constructor(context: LogContext, expirationMs: number) {
@@ -74,7 +76,7 @@ export class ProducerState {
     removeFile(this.#context.fs, this.#path(offset))
   }
 
-  /** The log now ends at `end`. */
+  /** Removes the snapshots after `end`, which is the new end of the log. */
   dropSnapshotsBehind(end: number): void {
     this.#dropSnapshots((offset) => offset > end)
   }
@@ -85,9 +87,11 @@ export class ProducerState {
     this.namesChanged ||= gone.length > 0
   }
 
-  /** Takes over the snapshots in the directory. Keeps those at the base of a segment and that of a
-   * clean close; behind any other compaction may have removed batches, even the end of a
-   * transaction. */
+  /**
+   * Registers the snapshots found in the directory. Keeps only those at a segment's base offset and
+   * the one from a clean close. Compaction may have removed batches after any other snapshot, even
+   * the marker that ends a transaction.
+   */
   found(offsets: readonly number[], segments: SegmentList): void {
     const bases = new Set([...segments].map((segment) => segment.baseOffset))
     this.#snapshots = [...offsets].sort((a, b) => a - b)
@@ -99,10 +103,10 @@ export class ProducerState {
   }
 
   /**
-   * Brings the producers to `end`: loads the newest usable snapshot at or below `from.snapshot`
-   * (default `end`), removes later ones, and replays the batches behind it. Aborted transactions
-   * that end at `from.txn` or later are added to the transaction index of their segment, which has
-   * lost them. No batch from `from.silent` on has a producer id.
+   * Rebuilds the producer state up to `end`. It loads the newest usable snapshot at or below
+   * `from.snapshot` (default: `end`), removes later snapshots, and replays the batches after it.
+   * Aborted transactions that end at or after `from.txn` are added back to their segment's
+   * transaction index. The replay stops at `from.silent`, after which no batch has a producer id.
    */
   rebuild(
     segments: SegmentList,
@@ -114,7 +118,7 @@ export class ProducerState {
     while (steps.next().done !== true);
   }
 
-  /** As `rebuild`, in steps of bounded work. Until the last one the producers are incomplete. */
+  /** Like `rebuild`, but in steps of bounded work. The state is incomplete until the last step. */
   *rebuilding(
     segments: SegmentList,
     logStartOffset: number,
@@ -129,7 +133,7 @@ export class ProducerState {
     const last = Math.min(end, from.silent ?? end)
     yield* this.#replay(segments, Math.max(loaded, logStartOffset), last, from.txn ?? Infinity)
     // Compaction may have removed all batches of a transaction that was open at the snapshot, and
-    // then its marker: it would stay open, and read_committed consumers would wait for ever.
+    // then its marker. The transaction would stay open and block read_committed consumers forever.
     this.producers.restateTxns((entry, first) =>
       first < loaded ? firstLeft(segments, entry, Math.max(first, logStartOffset)) : first,
     )
@@ -145,8 +149,10 @@ export class ProducerState {
     return found
   }
 
-  /** The transaction index of a segment. Entries from a file are checked at their first use: the
-   * file has no checksum, and read_committed consumers skip what it names. */
+  /**
+   * Returns a segment's transaction index. Entries from a file are verified on first use, because
+   * the file has no checksum and read_committed consumers skip the records that it names.
+   */
   txnIndexOf(segments: SegmentList, index: number): TxnIndex {
     const segment = segments.at(index)!
     const told = segment.indexes().txn
@@ -163,8 +169,10 @@ export class ProducerState {
     return txn
   }
 
-  /** Restores the aborted transactions of segments that may have lost their index file, in the
-   * order of the log. Replays each, as a missing file does not tell whether there was one. */
+  /**
+   * Restores the aborted transactions of segments that may have lost their index file, given in log
+   * order. Each is replayed, because a missing file does not show whether one ever existed.
+   */
   restoreAborted(segments: SegmentList, lost: readonly Segment[]): void {
     for (const [segment, truth] of this.#abortedOf(segments, lost)) {
       const { txn } = segment.indexes()
@@ -173,7 +181,7 @@ export class ProducerState {
     }
   }
 
-  /** All records were removed, and the log continues at `offset`. */
+  /** Resets the state after all records were removed and the log continues at `offset`. */
   restartAt(offset: number): void {
     this.#prepared = []
     this.producers.clear()
@@ -191,7 +199,7 @@ export class ProducerState {
         this.producers.load(entries, clock.now(), this.#expirationMs)
         return offset
       }
-      // The file is missing when its write had failed.
+      // The file is missing if its write had failed.
       if (bytes !== undefined) {
         report({ directory, file: this.#path(offset), what: 'snapshot dropped' })
       }
@@ -201,7 +209,7 @@ export class ProducerState {
     return 0
   }
 
-  /** The producers at `offset`, from its snapshot; undefined without one. */
+  /** Returns the producer state at `offset` from its snapshot, or undefined if there is none. */
   #producersAt(segments: SegmentList, offset: number): Producers | undefined {
     const isStart = offset === 0 && segments.first().baseOffset === 0
     if (!isStart && !this.#snapshots.includes(offset)) return undefined
@@ -213,8 +221,11 @@ export class ProducerState {
     return producers
   }
 
-  /** The aborted transactions of `wanted` segments, which rise. Each is replayed from the last
-   * snapshot before it, from the end of the previous one, or from the start of the log. */
+  /**
+   * Computes the aborted transactions of the `wanted` segments, given in log order. Each replay
+   * starts at the nearest earlier snapshot, the end of the previous wanted segment, or the log
+   * start.
+   */
   #abortedOf(segments: SegmentList, wanted: readonly Segment[]): Map<Segment, TxnIndex> {
     const found = new Map<Segment, TxnIndex>()
     let producers = new Producers()
@@ -236,7 +247,7 @@ export class ProducerState {
     return found
   }
 
-  /** The newest usable snapshot from `from` up to `to`. */
+  /** Returns the newest usable snapshot with an offset in [from, to]. */
   #snapshotIn(
     segments: SegmentList,
     from: number,
@@ -281,7 +292,9 @@ export class ProducerState {
     return encodeProducerSnapshot(this.producers.entries(), this.producers.size)
   }
 
-  /** Not synced: a torn snapshot fails its checksum, and the log is replayed instead. */
+  /**
+   * Writes a snapshot without a sync. A torn snapshot fails its checksum, and the log is replayed.
+   */
   #write(offset: number, bytes: Buffer): void {
     // Registered first, so that a partly written file is removed with the others.
     if (!this.#snapshots.includes(offset)) this.#snapshots.push(offset)
@@ -319,8 +332,7 @@ function firstLeft(
   return undefined
 }
 
-/** The transaction index that a replay of the segment yields. `producers` is the state at its
- * base. */
+/** Builds a segment's transaction index by replay. `producers` is the state at its base offset. */
 function abortedIn(segment: Segment, producers: Producers): TxnIndex {
   const txn = new TxnIndex()
   if (segment.writtenSize === 0) return txn
@@ -334,14 +346,16 @@ function abortedIn(segment: Segment, producers: Producers): TxnIndex {
   return txn
 }
 
-/** The segment of an index, and its log. */
+/** The segment that an index belongs to, and all segments of its log. */
 interface IndexPlace {
   readonly segments: SegmentList
   readonly segment: Segment
 }
 
-/** Whether the index in the file hides the same records as the replayed one. Entries whose batches
- * compaction has removed are accepted: they hide nothing. */
+/**
+ * Whether the stored index hides the same records as the replayed one. Entries whose batches were
+ * removed by compaction are accepted, because they hide nothing.
+ */
 function agrees(told: TxnIndex, truth: TxnIndex, place: IndexPlace): boolean {
   const byMarker = new Map(told.entries().map((entry) => [entry.lastOffset, entry]))
   for (const entry of truth.entries()) {
@@ -354,8 +368,10 @@ function agrees(told: TxnIndex, truth: TxnIndex, place: IndexPlace): boolean {
   )
 }
 
-/** Whether the entries name aborted transactions, as far as their batches still exist. For segments
- * that are too large to replay. */
+/**
+ * Whether the entries match aborted transactions, as far as their batches still exist. Used for
+ * segments that are too large to replay or have no snapshot.
+ */
 function isPossible(told: TxnIndex, place: IndexPlace): boolean {
   return fromFile(told).every((entry) => isEntryPossible(entry, place))
 }
@@ -379,7 +395,7 @@ function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexPlace): 
   return isBegin !== false
 }
 
-/** A smaller last stable offset only makes readers look further than they have to. */
+/** Compares two entries. A lower stored last stable offset is fine: readers only search further. */
 function saysTheSame(told: AbortedTxn, truth: AbortedTxn, segments: SegmentList): boolean {
   if (told.producerId !== truth.producerId) return false
   if (told.lastStableOffset > truth.lastStableOffset) return false
@@ -388,8 +404,10 @@ function saysTheSame(told: AbortedTxn, truth: AbortedTxn, segments: SegmentList)
   return isAt(segments, told.firstOffset, () => true) === undefined
 }
 
-/** The result of `judge` for the batch that begins at `offset`; false when `offset` is inside a
- * batch, undefined when no batch has it. */
+/**
+ * Returns the result of `judge` for the batch that starts at `offset`. Returns false if `offset` is
+ * inside a batch, and undefined if no batch contains it.
+ */
 function isAt(
   segments: SegmentList,
   offset: number,

@@ -1,6 +1,7 @@
-// The producers of a log (KIP-98): epoch, last five batches and open transaction of each.
-// `validate` judges a batch that a client or coordinator wants to append; `apply` takes in a batch
-// that was appended or is replayed. Owns no file (producer-state.ts) and knows no request.
+// The in-memory state of a log's idempotent and transactional producers (KIP-98): each one's epoch,
+// last five batches and open transaction. `validate` checks a batch that a client or coordinator
+// wants to append, and `apply` records a batch that was appended or replayed. producer-state.ts
+// persists this state.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { CONTROL_TYPES } from '../../protocol/records/control.ts'
 import { int16At, int32At } from '../../protocol/records/int.ts'
@@ -22,13 +23,13 @@ export interface ProducerEntry {
   readonly producerId: number
   epoch: number
   coordinatorEpoch: number
-  /** Milliseconds; of the last batch or marker. */
+  /** The timestamp of the last batch or marker, in milliseconds. */
   lastTimestamp: number
-  /** undefined without an open transaction. */
+  /** undefined if no transaction is open. */
   currentTxnFirstOffset: number | undefined
-  /** Oldest first, at most BATCHES_TO_RETAIN, all of `epoch`. */
+  /** The latest batches in `epoch`, oldest first, at most BATCHES_TO_RETAIN. */
   readonly batches: ProducerBatch[]
-  /** Read from a snapshot, which holds the last batch only. */
+  /** True if the entry was loaded from a snapshot, which holds only the last batch. */
   isPartial?: boolean
 }
 
@@ -42,7 +43,7 @@ export interface UnretainedBatches {
 export interface CompletedTxn {
   readonly producerId: number
   readonly firstOffset: number
-  /** The marker's. */
+  /** The offset of the transaction marker. */
   readonly lastOffset: number
   readonly isAborted: boolean
 }
@@ -64,10 +65,10 @@ export type ProducerVerdict =
       readonly unretained?: UnretainedBatches
     }
 
-/** Who appends; a replica takes in what its leader has judged and validates nothing. */
+/** The source of an append. Followers do not validate, because their leader already has. */
 export type AppendOrigin = 'client' | 'coordinator'
 
-/** What the transaction coordinator said of a producer before its first batch (KIP-890). */
+/** The result of verifying a producer with the transaction coordinator (KIP-890). */
 export interface Verification {
   readonly supportsEpochBump: boolean
   readonly lowestSequence: number
@@ -84,16 +85,16 @@ const OUT_OF_ORDER = { kind: 'error', error: 'OUT_OF_ORDER_SEQUENCE_NUMBER' } as
 const BAD_TXN_STATE: ProducerVerdict = { kind: 'error', error: 'INVALID_TXN_STATE' }
 const FENCED: ProducerVerdict = { kind: 'error', error: 'TRANSACTION_COORDINATOR_FENCED' }
 
-/** Of every log without producers, or without transactions: most of many have none. */
+/** Shared by all logs without producers or transactions, which saves memory with many logs. */
 const NO_ENTRIES: ReadonlyMap<number, ProducerEntry> = new Map()
 const NO_OPEN_TXNS: ReadonlyMap<number, OpenTxn> = new Map()
 const NO_COMPLETED_TXNS: ReadonlyMap<number, CompletedTxn> = new Map()
 
 export class Producers {
   #entries = NO_ENTRIES as Map<number, ProducerEntry>
-  /** By first offset, which is the order of insertion. */
+  /** Open transactions by first offset, which is also the insertion order. */
   #ongoing = NO_OPEN_TXNS as Map<number, OpenTxn>
-  /** Decided, but the marker is not below the high watermark yet. By first offset. */
+  /** Completed transactions whose marker is not below the high watermark yet, by first offset. */
   #unreplicated = NO_COMPLETED_TXNS as Map<number, CompletedTxn>
 
   get size(): number {
@@ -108,7 +109,7 @@ export class Producers {
     return this.#entries.values()
   }
 
-  /** Judges a data batch before its offsets are assigned, in the order in which Kafka does. */
+  /** Validates a data batch before it is appended, with the checks in the same order as Kafka's. */
   validate(batch: BatchView, origin: AppendOrigin, verification?: Verification): ProducerVerdict {
     if (!batch.hasProducerId) return ACCEPTED
     const entry = this.#entries.get(batch.producerId)
@@ -125,7 +126,10 @@ export class Producers {
     return ACCEPTED
   }
 
-  /** Judges a transaction marker; `transactionVersion` 2 raises the epoch with each (KIP-890). */
+  /**
+   * Validates a transaction marker. In `transactionVersion` 2 each marker bumps the epoch
+   * (KIP-890).
+   */
   validateMarker(
     producerId: number,
     producerEpoch: number,
@@ -141,7 +145,9 @@ export class Producers {
     return entry.coordinatorEpoch > marker.coordinatorEpoch ? FENCED : ACCEPTED
   }
 
-  /** Takes in a batch that has its offsets; returns the transaction that its marker ends. */
+  /**
+   * Records a batch that has its offsets. If it is a marker, returns the transaction that it ends.
+   */
   apply(batch: BatchView): CompletedTxn | undefined {
     if (!batch.hasProducerId) return undefined
     if (batch.isControl) {
@@ -165,7 +171,9 @@ export class Producers {
     return undefined
   }
 
-  /** The last stable offset right behind `completed`'s marker, other transactions considered. */
+  /**
+   * Returns the last stable offset just after `completed` ends, given the other open transactions.
+   */
   lastStableOffset(completed: CompletedTxn): number {
     for (const txn of this.#ongoing.values()) {
       if (txn.producerId !== completed.producerId) return txn.firstOffset
@@ -173,7 +181,9 @@ export class Producers {
     return completed.lastOffset + 1
   }
 
-  /** The first offset of a transaction that readers of committed records must not pass. */
+  /**
+   * Returns the first offset of the oldest transaction that read_committed consumers cannot pass.
+   */
   firstUnstableOffset(): number | undefined {
     let first: number | undefined
     for (const firstOffset of this.#ongoing.keys()) {
@@ -193,14 +203,16 @@ export class Producers {
     }
   }
 
-  /** Forgets producers without an open transaction that were silent for `expirationMs`. */
+  /** Removes producers that have no open transaction and were inactive for `expirationMs`. */
   expire(now: number, expirationMs: number): void {
     for (const [producerId, entry] of this.#entries) {
       if (isExpired(entry, now, expirationMs)) this.#entries.delete(producerId)
     }
   }
 
-  /** Open transactions begin where `firstOf` says, or have ended where it says nothing. */
+  /**
+   * Resets each open transaction's first offset to the result of `firstOf`. undefined closes it.
+   */
   restateTxns(firstOf: (entry: ProducerEntry, firstOffset: number) => number | undefined): void {
     if (this.#ongoing.size === 0) return
     const open: OpenTxn[] = []
@@ -214,7 +226,7 @@ export class Producers {
     this.#beginAll(open)
   }
 
-  /** Replaces everything by the entries of a snapshot. */
+  /** Replaces the whole state with the entries of a snapshot. */
   load(entries: readonly ProducerEntry[], now: number, expirationMs: number): void {
     this.clear()
     const open: OpenTxn[] = []
@@ -268,7 +280,7 @@ export class Producers {
     return completed
   }
 
-  /** The producer's entry in the batch's epoch; another epoch forgets the batches of the last. */
+  /** Returns the entry for the batch's producer. A change of epoch clears its retained batches. */
   #entryFor(batch: BatchView): ProducerEntry {
     const producerId = batch.producerId
     const epoch = batch.producerEpoch
@@ -345,7 +357,7 @@ function isExpired(entry: ProducerEntry, now: number, expirationMs: number): boo
 export interface EndTxnMarker {
   readonly isAbort: boolean
   readonly coordinatorEpoch: number
-  /** Milliseconds. */
+  /** The marker's timestamp in milliseconds. */
   readonly timestamp: number
 }
 

@@ -1,12 +1,12 @@
-// The end of a transaction in the log of a partition that it wrote to: a control batch of one
-// record. `endTxnMarker` in producers.ts reads it.
+// Builds transaction markers. A marker is a control batch with one record, which ends a transaction
+// in each partition that it wrote to. `endTxnMarker` in producers.ts parses it.
 import { buildControlBatch, CONTROL_TYPES } from '../../protocol/records/control.ts'
 import { putInt16, putInt32 } from '../../protocol/records/int.ts'
 
 export interface TxnMarker {
   readonly producerId: number
   readonly producerEpoch: number
-  /** Leader epoch of the coordinator's partition: an older one is fenced. */
+  /** The leader epoch of the coordinator's partition. Markers with an older epoch are fenced. */
   readonly coordinatorEpoch: number
   readonly isCommit: boolean
 }

@@ -1,5 +1,5 @@
-// Walks the batches of a log file: by their headers only, or whole. Stops at the first bytes that
-// are no batch; what that means (a torn tail, damage) its callers decide.
+// Scans the batches of a log file, either headers only or whole batches. A scan stops at the first
+// bytes that are not a batch. The caller decides whether that is a torn tail or corruption.
 import {
   BatchView,
   LOG_OVERHEAD,
@@ -10,12 +10,12 @@ import {
 import { int32At, int64At } from '../../protocol/records/int.ts'
 import type { FileHandle } from '../fs/fs.ts'
 
-/** Bytes of a batch that include a transaction marker, the only record of its batch. */
+/** Enough bytes to cover a batch header and a transaction marker, the only record of its batch. */
 const HEAD_BYTES = RECORD_BATCH_OVERHEAD + 48
 
 const ZERO_WINDOW_BYTES = 64 * 1024
 
-/** Offset, length, CRC, magic, attributes, null key, null value. */
+/** The smallest legacy message: offset, length, CRC, magic, attributes, null key and null value. */
 const LEGACY_LEAST_BYTES = 26
 const LEGACY_CRC_AT = 12
 
@@ -28,8 +28,9 @@ export interface ByteRange {
 export type VisitBatch = (batch: BatchView, position: number) => boolean | void
 
 /**
- * Shows the header of each batch in the range, and of a control batch the records' first 48 bytes.
- * Returns where it stopped: `to`, a batch for which `visit` said false, or bytes that are no batch.
+ * Visits the header of each batch in the range, plus the first 48 bytes of a control batch's
+ * records. Returns the position where it stopped: `to`, a batch for which `visit` returned false,
+ * or bytes that are not a batch.
  */
 export function scanHeaders(
   file: FileHandle,
@@ -56,7 +57,7 @@ export function scanHeaders(
   return position
 }
 
-/** As scanHeaders, but every batch is whole in memory while it is visited. */
+/** Like scanHeaders, but each batch is completely in memory while it is visited. */
 export function scanBatches(
   file: FileHandle,
   { from, to }: ByteRange,
@@ -85,9 +86,11 @@ export function scanBatches(
   return position
 }
 
-/** Whether a whole message of magic 0 or 1 (before Kafka 0.11) begins there. Such a log is refused,
- * not truncated. Only the checksum tells a message from a batch that a power loss left half
- * zero. */
+/**
+ * Whether a complete message with magic 0 or 1 (before Kafka 0.11) starts at `from`. Such a log is
+ * rejected, not truncated. Only the checksum distinguishes a message from a batch that a power loss
+ * partly zeroed.
+ */
 export function isLegacyMessage(file: FileHandle, { from, to }: ByteRange): boolean {
   const head = Buffer.alloc(MAGIC_AT + 1)
   if (readFully(file, head, head.length, from) < head.length) return false
@@ -98,8 +101,10 @@ export function isLegacyMessage(file: FileHandle, { from, to }: ByteRange): bool
   return crc32(message.subarray(LEGACY_CRC_AT + 4)) === message.readUInt32BE(LEGACY_CRC_AT)
 }
 
-/** Whether the range is a preallocated rest of the file. It can be a gigabyte, so only the first
- * and last bytes are compared with zero. */
+/**
+ * Whether the range is unused preallocated space. It can be a gigabyte long, so only its first and
+ * last bytes are checked for zeros.
+ */
 export function isZeroTail(file: FileHandle, { from, to }: ByteRange): boolean {
   const window = Buffer.alloc(Math.min(ZERO_WINDOW_BYTES, to - from))
   for (const at of [from, to - window.length]) {
@@ -109,8 +114,7 @@ export function isZeroTail(file: FileHandle, { from, to }: ByteRange): boolean {
   return to > from
 }
 
-/** The checksum of the old formats (CRC-32, not CRC-32C). Slow, but only for a log that is
- * refused. */
+/** The checksum of the legacy formats (CRC-32, not CRC-32C). It is slow but rarely needed. */
 function crc32(bytes: Uint8Array): number {
   let crc = -1
   for (const byte of bytes) {
@@ -135,7 +139,7 @@ export function readFully(
   return done
 }
 
-/** Size of the batch at `at`, 0 when no batch of magic 2 with at most `limit` bytes is there. */
+/** Returns the size of the batch at `at`, or 0 unless it has magic 2 and at most `limit` bytes. */
 function batchBytes(buffer: Uint8Array, at: number, limit: number): number {
   if (limit < RECORD_BATCH_OVERHEAD || buffer[at + MAGIC_AT] !== MAGIC_V2) return 0
   const size = int32At(buffer, at + 8) + LOG_OVERHEAD

@@ -15,7 +15,7 @@ import {
 } from './segment-file.ts'
 import type { TxnIndex } from './txn-index.ts'
 
-/** Positions in an index have 31 bits. */
+/** Positions in an index have 31 bits, which limits the size of a segment. */
 const MOST_BYTES = 0x7fff_ffff
 
 export class CleanedSegment {
@@ -70,7 +70,7 @@ export class CleanedSegment {
     return end < this.#bufferBytes
   }
 
-  /** Writes the buffer. Calls `done` later; nothing may be appended until then. */
+  /** Writes the buffer and calls `done` later. Nothing may be appended until then. */
   write(done: (error: Error | null) => void): void {
     const bytes = this.#pendingBytes
     this.#pendingBytes = 0
@@ -116,13 +116,13 @@ export class CleanedSegment {
     return suffixes.map((suffix) => this.#segment.pathOf(suffix))
   }
 
-  /** The compaction was given up. */
+  /** Deletes the files of an abandoned compaction. */
   remove(): void {
     this.#segment.close()
     this.#removeFiles()
   }
 
-  /** Renames the files first: unlinking large ones takes a while, and a new attempt may begin. */
+  /** Renames the files first, because unlinking large files is slow and a new attempt may start. */
   #removeFiles(): void {
     const { fs } = this.#context
     const paths: string[] = []

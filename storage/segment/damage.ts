@@ -1,6 +1,6 @@
-// Judges bytes of a log file that are no sound batch: either the end of a write that a crash tore,
-// which is truncated, or damage below the synced end, where only `repair` may truncate. Changes
-// nothing. Apache Kafka truncates in both cases, and loses all records behind the damage.
+// Classifies invalid bytes in a log file, without changing anything. They are either a write that a
+// crash tore, which is truncated, or corruption of synced data, which only `repair` may truncate.
+// Apache Kafka truncates in both cases and loses all records after the corruption.
 import {
   checkBatch,
   LOG_OVERHEAD,
@@ -14,39 +14,40 @@ import type { FileHandle } from '../fs/fs.ts'
 import { MAX_RELATIVE_OFFSET } from './offset-index.ts'
 
 const WINDOW_BYTES = 1024 * 1024
-/** A power loss leaves unwritten places inside a file as zeros, at least a sector long. */
+/** A power loss leaves unwritten ranges inside a file as zeros, at least one sector long. */
 const SECTOR_BYTES = 512
-/** So many zeros at the end of a file are unwritten bytes. A record may end with fewer. */
+/** This many zeros at the end of a file count as unwritten. A valid record may end with fewer. */
 const TORN_BYTES = 16
 
 /**
- * padding: zeros in the place of nothing, all records are there (a file that was allocated ahead);
- * torn: the end of what was written, or a place that a power loss took before it was synced;
- * inside: records that were synced, or that have sound ones behind them.
+ * The kinds of invalid bytes:
+ * - padding: preallocated zeros. No record is missing.
+ * - torn: an incomplete last write, or a range that a power loss dropped before it was synced.
+ * - inside: corruption of records that were synced or that are followed by valid ones.
  */
 export type Verdict = 'padding' | 'torn' | 'inside'
 
 export interface Surroundings {
-  /** The offset behind the last sound batch. */
+  /** The offset after the last valid batch. */
   readonly end: number
-  /** The recovery point; undefined when it is unknown. */
+  /** The recovery point, or undefined if it is unknown. */
   readonly flushed: number | undefined
-  /** Base offset of the next segment with bytes; undefined in the last. */
+  /** The base offset of the next non-empty segment, or undefined if there is none. */
   readonly nextBase: number | undefined
 }
 
-/** `range` reaches from the first byte that is no sound batch to the end of the file. */
+/** Classifies `range`, which runs from the first invalid byte to the end of the file. */
 export function judgeDamage(file: FileHandle, range: ByteRange, around: Surroundings): Verdict {
   const { end, flushed, nextBase } = around
   const isFlushed = flushed !== undefined && end < flushed
-  // Compares only both ends, as a preallocated rest can be a gigabyte. Anything in the middle of it
-  // would be truncated too.
+  // Only both ends are checked, because preallocated space can be a gigabyte long. Anything in the
+  // middle would be truncated too.
   const isLast = nextBase === undefined && flushed !== undefined && !isFlushed
   if (isLast && isZeroTail(file, range)) return 'padding'
   const zeros = zeroRuns(file, range)
   const isPadding = zeros.trailing === range.to - range.from
   if (isPadding && (nextBase === undefined ? !isFlushed : nextBase === end)) return 'padding'
-  // A whole batch whose offsets do not follow: its header, or the one before it, is damaged.
+  // An intact batch here has unexpected offsets, so its header or the previous one is corrupt.
   if (isFlushed || startsSoundly(file, range)) return 'inside'
   const sound = soundBatchBehind(file, range, end)
   if (sound === undefined && nextBase === undefined) return 'torn'
@@ -59,7 +60,7 @@ export function judgeDamage(file: FileHandle, range: ByteRange, around: Surround
   return isTorn || isCutShort(file, range) ? 'torn' : 'inside'
 }
 
-/** The header that stands there promises more bytes than there are. */
+/** Whether the header at `from` is incomplete or declares more bytes than the file has. */
 function isCutShort(file: FileHandle, { from, to }: ByteRange): boolean {
   if (to - from < RECORD_BATCH_OVERHEAD) return true
   const head = Buffer.alloc(RECORD_BATCH_OVERHEAD)
@@ -67,7 +68,7 @@ function isCutShort(file: FileHandle, { from, to }: ByteRange): boolean {
   return head[MAGIC_AT] === MAGIC_V2 && int32At(head, 8) + LOG_OVERHEAD > to - from
 }
 
-/** Where the next sound batch with offsets behind `offset` stands, whatever the bytes between. */
+/** Searches the range byte by byte for the next valid batch with a base offset above `offset`. */
 function soundBatchBehind(file: FileHandle, range: ByteRange, offset: number): number | undefined {
   const window = Buffer.allocUnsafe(Math.min(WINDOW_BYTES, range.to - range.from))
   let start = range.from + 1

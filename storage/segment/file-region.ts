@@ -1,19 +1,21 @@
-// Bytes of a log file that are sent without being read into memory first: a file, a position and a
-// length. A read of old records becomes one of these (log/log-slice.ts); the connection decides how
-// the bytes get to the socket.
+// A byte range of a log file that can be sent without first being read into memory. Reads of old
+// records return one (log/log-slice.ts), and the connection decides how to get the bytes to the
+// socket.
 import { assert } from '../../base/assert.ts'
 import type { Region } from '../../protocol/wire/part.ts'
 import type { FileHandle } from '../fs/fs.ts'
 
-/** Position at which a truncation has cut a file since the region was made; Infinity without one.
- * Other batches may stand behind it by now. */
+/**
+ * The position at which the file was truncated since the region was created, or Infinity. Different
+ * batches may have been written after that position since.
+ */
 export interface FileCut {
   position: number
 }
 
 export interface RegionOrigin {
   readonly cut: FileCut
-  /** No truncation can remove these bytes any more. */
+  /** True if no truncation can remove these bytes any more. */
   readonly isFinal: boolean
 }
 
@@ -33,20 +35,22 @@ export class FileRegion implements Region {
     this.#origin = origin
   }
 
-  /** Descriptor of a file whose pages may go to a socket as they are; -1 when the bytes have to be
-   * copied. A socket keeps pages until its peer has read them, and a truncation changes the page
-   * in which it cuts, so only final bytes are sent in this way. */
+  /**
+   * The file descriptor to use for zero-copy sending, or -1 if the bytes must be copied. A socket
+   * holds on to pages until its peer has read them, and a truncation modifies the page at the cut,
+   * so only final bytes are sent this way.
+   */
   get descriptor(): number {
     return this.#origin.isFinal ? this.handle.fd : -1
   }
 
-  /** Bytes [from, to) of it. Valid as long as the region is. */
+  /** Returns bytes [from, to) of the region. The result is valid as long as the region is. */
   section(from: number, to: number): FileRegion {
     assert(from >= 0 && from <= to && to <= this.byteLength, 'a section stays inside its region')
     return new FileRegion(this.handle, this.position + from, to - from, this.#origin)
   }
 
-  /** Bytes behind a cut are of other batches, or none. */
+  /** Whether a truncation has removed part of the region, which may now hold other batches. */
   #isCut(): boolean {
     return this.position + this.byteLength > this.#origin.cut.position
   }
@@ -65,12 +69,12 @@ export class FileRegion implements Region {
     }
   }
 
-  /** A file on a disk has pages that are not in memory; one in memory has not. */
+  /** Whether a read may block on the disk. False for in-memory files. */
   get mayWait(): boolean {
     return this.handle.fd >= 0
   }
 
-  /** As readInto, to the start of `buffer`, without stopping the event loop. */
+  /** Like readInto, but asynchronous, and fills `buffer` from its start. */
   readLater(
     buffer: Uint8Array,
     from: number,

@@ -1,6 +1,6 @@
-// Removes files in the background after a delay, one after another: many logs may delete segments
-// at once, and unlinking a gigabyte takes a while. One instance for all logs of a process. Removals
-// that are left at a stop are done by the next opening.
+// Deletes files in the background after a delay, one removal at a time, because many logs may
+// delete segments at once and unlinking a gigabyte is slow. All logs of a process share one
+// instance. Files that remain at shutdown are deleted when their log is next opened.
 import type { Clock } from '../../base/clock.ts'
 
 export interface FileRemoval {
@@ -14,7 +14,7 @@ interface Waiting extends Pick<FileRemoval, 'remove'> {
   readonly due: number
 }
 
-/** A removal is the files of one segment, about four. */
+/** One removal covers the files of one segment, usually about four. */
 const REMOVALS_PER_SLICE = 20
 const PAUSE_MS = 1
 
@@ -24,7 +24,7 @@ export class FileRemovals {
   readonly #waiting: Waiting[] = []
   /** Time of the alarm, Infinity without one. */
   #armedFor = Infinity
-  /** One at a time: each holds a thread of the pool, which reads need too. */
+  /** Only one runs at a time, because each occupies a pool thread that reads need too. */
   #isRemoving = false
 
   constructor(clock: Clock) {
@@ -43,7 +43,7 @@ export class FileRemovals {
     if (when >= this.#armedFor) return
     this.#armedFor = when
     this.#clock.at(when, () => {
-      // Replaced by an earlier alarm.
+      // This alarm was superseded by an earlier one.
       if (this.#armedFor !== when) return
       this.#armedFor = Infinity
       this.#isRemoving = true
@@ -51,7 +51,7 @@ export class FileRemovals {
     })
   }
 
-  /** At most `most`, one after the other. */
+  /** Runs up to the given number of due removals, one after the other. */
   #removeNext(most: number): void {
     const next = this.#waiting[0]
     const now = this.#clock.monotonic()

@@ -1,5 +1,5 @@
-// Surroundings of a log: the machine it runs on, the budgets it shares with the other logs of the
-// process, its directory, and its settings, which can change while it is open.
+// The environment of a log: its file system and clock, the budgets that it shares with the other
+// logs of the process, its directory, and its settings, which can change while it is open.
 import type { Clock } from '../../base/clock.ts'
 import { below, type Random } from '../../base/random.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -17,16 +17,16 @@ export interface LogLimits {
   /** Infinity for no limit. */
   readonly retentionBytes: number
   readonly retentionMs: number
-  /** Records age from their arrival and not from their timestamps. Default: false. */
+  /** If true, records age from their arrival time instead of their timestamps (default: false). */
   readonly agesByArrival?: boolean
   readonly segmentBytes: number
   readonly segmentMs: number
   readonly segmentJitterMs: number
   readonly segmentIndexBytes: number
   readonly indexIntervalBytes: number
-  /** A sync after so many records; Infinity for never. */
+  /** Sync after this many records, or Infinity for never. */
   readonly flushMessages: number
-  /** A sync so long after the first unsynced record; Infinity for never. */
+  /** Sync this long after the first unsynced record, or Infinity for never. */
   readonly flushMs: number
   readonly fileDeleteDelayMs: number
   /** Allocates the full length of a segment's file with its first write. */
@@ -49,7 +49,7 @@ export interface LogContext {
 
 export interface LogSettings {
   readonly fs: FileSystem
-  /** Budgets shared with other logs. Without it this log has no limits. */
+  /** Budgets shared with other logs. If omitted, open files and index memory are unlimited. */
   readonly shared?: LogShared
   /** The partition's directory. The first write creates it. */
   readonly directory: string
@@ -93,8 +93,10 @@ export interface LogShared {
   readonly names: SharedNames
 }
 
-/** Makes budgets to share between logs. Without limits all files stay open and all indexes that
- * were read stay in memory. */
+/**
+ * Creates budgets to share between logs. Without limits, all files stay open and all loaded indexes
+ * stay in memory.
+ */
 export function logShared(
   fs: FileSystem,
   limits: { readonly openFiles?: number; readonly indexBytes?: number } = {},
@@ -107,18 +109,20 @@ export function logShared(
   }
 }
 
-/** Names of partition directories in a log directory: one fsync of the log directory makes all
- * names durable that were made before it. */
+/**
+ * Shares fsyncs of a log directory between its partitions. One fsync makes the names of all
+ * partition directories created before it durable.
+ */
 export class SharedNames {
   readonly #fs: FileSystem
-  /** By directory: how many names were made in it, and how many of these are durable. */
+  /** For each directory, the number of entries created in it and how many of those are durable. */
   readonly #directories = new Map<string, { made: number; synced: number }>()
 
   constructor(fs: FileSystem) {
     this.#fs = fs
   }
 
-  /** A name was made in the directory. Returns its number, for `sync`. */
+  /** Records a new entry in the directory. Returns its sequence number, to pass to `sync`. */
   made(directory: string): number {
     let counts = this.#directories.get(directory)
     if (counts === undefined) {
@@ -128,7 +132,7 @@ export class SharedNames {
     return ++counts.made
   }
 
-  /** The name is durable when this returns. */
+  /** Makes the entry with this sequence number durable. */
   sync(directory: string, name: number): void {
     const counts = this.#directories.get(directory)
     if (counts !== undefined && name <= counts.synced) return
@@ -137,7 +141,9 @@ export class SharedNames {
     if (counts !== undefined) counts.synced = Math.max(counts.synced, made)
   }
 
-  /** As `sync`, in the background; `done` is called at once where there is nothing to do. */
+  /**
+   * Like `sync`, but in the background. Calls `done` immediately if the entry is already durable.
+   */
   syncLater(directory: string, name: number, done: (error: Error | null) => void): void {
     const counts = this.#directories.get(directory)
     if (counts !== undefined && name <= counts.synced) return done(null)

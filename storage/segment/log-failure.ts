@@ -14,8 +14,10 @@ export type LogOperation =
   | 'delete'
   | 'clean'
 
-/** Damage below the synced end of a log. Records may be lost, so the file is left unchanged until
- * an operator decides. */
+/**
+ * Corruption in the synced part of a log. Records may be lost, so the file is left unchanged until
+ * an operator decides what to do.
+ */
 export class LogDamage extends Error {
   override readonly name = 'LogDamage'
   readonly file: string
@@ -28,8 +30,7 @@ export class LogDamage extends Error {
   }
 }
 
-/** An operation on a log failed. The log accepts no more writes. `code` is the Kafka error to
- * answer. */
+/** An operation on a log failed. `code` is the Kafka error to respond with. */
 export class LogFailure extends Error {
   override readonly name = 'LogFailure'
   readonly code = 'KAFKA_STORAGE_ERROR'

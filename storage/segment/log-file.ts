@@ -1,6 +1,6 @@
-// The `.log` file of one segment (Apache's FileRecords): opened by its first use, appended to,
-// synced, truncated and scanned. Owns its length, and how much of it and of its name is durable.
-// Does not interpret the batches.
+// The `.log` file of one segment, like Apache Kafka's FileRecords. It is opened on first use and
+// can be appended to, synced, truncated and scanned. It tracks the file's length, how much of it is
+// synced, and whether its name is durable.
 import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { join } from '../fs/path.ts'
@@ -19,17 +19,17 @@ export interface OpenRegion {
 
 const SCAN_WINDOW_BYTES = 64 * 1024
 const WRITE_BYTES = 256 * 1024
-/** A power loss could bring back what was cut off. */
+/** Marks a file whose length is not synced, so a power loss could bring truncated bytes back. */
 const LENGTH_UNSYNCED = -1
 
 export class LogFile implements FileOwner {
-  /** Stands behind the usual name while a swap is not complete. */
+  /** Appended to the normal file name while a compaction or swap is incomplete. */
   nameSuffix: string
   /** Bytes in the file. */
   written: number
-  /** The file exists: it was found, or made by its first use. */
+  /** True if the file exists, because it was found or has been created by its first use. */
   isThere: boolean
-  /** The name of the file is durable. */
+  /** True if the file's directory entry is durable. */
   nameSynced: boolean
   readonly #context: LogContext
   readonly #baseOffset: number
@@ -39,14 +39,14 @@ export class LogFile implements FileOwner {
   #closeError: unknown
   /** How many of the written bytes are synced, or LENGTH_UNSYNCED. */
   #synced: number
-  /** Zeros follow the written bytes. */
+  /** True if preallocated zeros follow the written bytes. */
   #isPreallocated = false
-  /** Counts truncations: an fsync begun before one says nothing about later bytes. */
+  /** Counts truncations. An fsync that started before one does not cover bytes written after it. */
   #cuts = 0
-  /** Told to the regions that are made from now on. */
+  /** Shared with the regions created from now on, so that they notice the next truncation. */
   #cut: FileCut = { position: Infinity }
 
-  /** `bytes`: the length of an existing file. */
+  /** `bytes` is the length of an existing file, or undefined for a new one. */
   constructor(
     context: LogContext,
     baseOffset: number,
@@ -75,7 +75,7 @@ export class LogFile implements FileOwner {
     return this.#isClosed
   }
 
-  /** The open file, which the first use makes. Retain it to use it after this turn. */
+  /** Returns the open file, creating it on first use. Retain it to use it after this tick. */
   open(): SharedFile {
     assert(!this.#isClosed, 'a closed segment has no file')
     const file = (this.#file ??= this.#openFile())
@@ -95,7 +95,7 @@ export class LogFile implements FileOwner {
     this.#file = undefined
     if (!this.#isClosed) this.#closeError ??= cause
     if (!this.#isClosed || cause === undefined) return
-    // Its log is closed and was synced before: there is no later fsync to report this.
+    // The log was synced and closed, so no later fsync could report this error.
     const { directory, report } = this.#context
     report({ directory, file: this.path, what: 'clean-up failed', cause })
   }
@@ -103,7 +103,7 @@ export class LogFile implements FileOwner {
   /** After an unclean shutdown the file's bytes may still be in the page cache only: treats them as
    * unsynced. */
   distrust(): void {
-    // Also those of an empty file: truncated bytes may still be on disk.
+    // This applies to an empty file too, because truncated bytes may still be on disk.
     this.#synced = LENGTH_UNSYNCED
     this.nameSynced = false
   }
@@ -118,7 +118,7 @@ export class LogFile implements FileOwner {
     this.written += end - start
   }
 
-  /** As `write`, of the first `bytes`, in the background. One write at a time. */
+  /** Writes the first `bytes` of `from` in the background. Only one write may run at a time. */
   writeLater(from: Uint8Array, bytes: number, done: (error: Error | null) => void): void {
     const file = this.#fileToWrite()
     file.retain()
@@ -139,7 +139,7 @@ export class LogFile implements FileOwner {
     return file
   }
 
-  /** Gives preallocated bytes back. Nothing is appended afterwards. */
+  /** Releases unused preallocated space. Nothing is appended afterwards. */
   trim(): void {
     if (!this.#isPreallocated) return
     this.truncate()
@@ -154,7 +154,7 @@ export class LogFile implements FileOwner {
     this.#synced = this.written
   }
 
-  /** As `sync`, in the background. Bytes written meanwhile wait for the next one. */
+  /** Like `sync`, but in the background. Bytes written in the meantime need another sync. */
   syncLater(done: (error: Error | null) => void): void {
     const target = this.written
     const cuts = this.#cuts
@@ -174,11 +174,11 @@ export class LogFile implements FileOwner {
     })
   }
 
-  /** As Segment.region. */
+  /** See Segment.region. */
   region(position: number, length: number, isFinal: boolean): OpenRegion {
     const file = this.open()
-    // Once the response is being sent, a short file can only close the connection, which clients
-    // retry for ever.
+    // Check the size now. Once the response is being sent, the only option is to close the
+    // connection, and clients would retry forever.
     const size = file.handle.size()
     if (size < position + length) throw new LogDamage(this.path, size, 'the file ends too early')
     file.retain()
@@ -186,7 +186,7 @@ export class LogFile implements FileOwner {
     return { file, region }
   }
 
-  /** Forgets the bytes behind `position`; `truncate` then removes them. */
+  /** Discards the bytes from `position` on. `truncate` then removes them from the file. */
   cutTo(position: number): void {
     this.#cuts++
     this.#cut.position = position
@@ -196,13 +196,15 @@ export class LogFile implements FileOwner {
     this.#isPreallocated = false
   }
 
-  /** Removes bytes behind the written end. */
+  /** Removes any bytes after the written end. */
   truncate(): void {
     this.open().handle.truncate(this.written)
   }
 
-  /** Visits headers of written batches from `from` on. Returns where it stopped; `damaged` when it
-   * was not `visit` that stopped it. */
+  /**
+   * Visits the headers of written batches, starting at `from`. Returns where it stopped, and
+   * `damaged` if invalid bytes stopped it.
+   */
   scan(
     from: number,
     windowBytes: number,
@@ -237,7 +239,7 @@ export class LogFile implements FileOwner {
     }
   }
 
-  /** Closes the file for good. Reads in flight keep it open until they end. */
+  /** Closes the file permanently. Reads in flight keep it open until they finish. */
   close(): void {
     this.#isClosed = true
     const file = this.#file

@@ -1,9 +1,11 @@
-// From when on the newest record of a segment ages, for retention and compaction.
+// Determines the time from which a segment's age is measured, for retention and compaction.
 import type { LogContext } from './log-context.ts'
 import type { Segment } from './segment.ts'
 
-/** The largest timestamp, or the arrival of the last record where ages count from that. A segment
- * that has none is as old as its file. */
+/**
+ * Returns the largest timestamp, or the last arrival time if `agesByArrival` is set. Falls back on
+ * the file's modification time.
+ */
 export function newestTime(
   segment: Segment,
   { fs, limits }: Pick<LogContext, 'fs' | 'limits'>,

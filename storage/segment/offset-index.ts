@@ -1,21 +1,21 @@
-// The sparse offset index of a segment (`.index`): which file position to start scanning from for
-// an offset. Owns the entries in memory and their bytes; files belong to the segment.
+// The sparse offset index of a segment (`.index`), which maps an offset to the file position to
+// start scanning from. This file holds and encodes the entries, and the segment does the I/O.
 //
 //   entry (8 bytes): i32 last offset of a batch minus the segment's base | i32 its position
 //
-// Offsets and positions both rise. A file may be padded with zeros: Kafka preallocates active
-// indexes.
+// Offsets and positions both increase. A file may be padded with zeros, because Kafka preallocates
+// active indexes.
 import { int32At, putInt32 } from '../../protocol/records/int.ts'
 
 export const OFFSET_INDEX_ENTRY_BYTES = 8
 export const MAX_RELATIVE_OFFSET = 0x7fff_ffff
-/** Of every index that has no entry yet: most partitions are small. */
+/** Shared by all empty indexes, because most partitions are small. */
 const NO_PAIRS = new Int32Array(0)
 
 export class OffsetIndex {
   readonly baseOffset: number
   count = 0
-  /** The entries may differ from those of the file. */
+  /** True if the entries may differ from the file. */
   changed = false
   /** Pairs: relative offset, position. */
   #pairs = NO_PAIRS
@@ -24,7 +24,7 @@ export class OffsetIndex {
     this.baseOffset = baseOffset
   }
 
-  /** undefined when the bytes cannot be the index of a log file of `logBytes` bytes. */
+  /** Returns undefined if the bytes are not a valid index for a log file of `logBytes` bytes. */
   static decode(baseOffset: number, bytes: Uint8Array, logBytes: number): OffsetIndex | undefined {
     if (bytes.length % OFFSET_INDEX_ENTRY_BYTES !== 0) return undefined
     const index = new OffsetIndex(baseOffset)
@@ -87,7 +87,7 @@ export class OffsetIndex {
     return low - 1
   }
 
-  /** The first entry whose position is at or behind `position`; `count` when there is none. */
+  /** Returns the first entry at or after `position`, or `count` if there is none. */
   #firstFrom(position: number): number {
     let low = 0
     let high = this.count
@@ -99,7 +99,7 @@ export class OffsetIndex {
     return low
   }
 
-  /** Drops entries of batches at or behind `position`. */
+  /** Drops the entries of batches at or after `position`. */
   truncateToPosition(position: number): void {
     const count = this.#firstFrom(position)
     this.changed ||= count < this.count

@@ -1,22 +1,22 @@
-// The open `.log` files of all logs of a process, within a budget. Beyond it files that were not
-// used lately are closed, and opened again by their next use. A file stays open while a read, write
-// or fsync uses it, so the number of open files can exceed the budget.
+// Limits the number of open `.log` files across all logs of a process. Over the budget, files that
+// were not used recently are closed and then reopened on their next use. A file stays open while a
+// read, write or fsync uses it, so the budget can be exceeded.
 //
-// Files with unsynced bytes are closed last, and without an fsync: the segment still counts these
-// bytes as unsynced, and the next fsync goes through a new descriptor of the same file, which POSIX
-// allows. A write-back error in between is reported to the next fsync of the file (Linux from 4.17
-// on, as long as the inode is in memory); PostgreSQL relies on the same. An fsync before closing
-// would make every append beyond the budget wait for the disk, which no setting of Kafka asks for.
+// Files with unsynced bytes are closed last, and without an fsync. The segment still counts those
+// bytes as unsynced, and the next fsync uses a new descriptor for the same file, which POSIX
+// allows. A write-back error in between is reported to that fsync (on Linux 4.17 and later, while
+// the inode is in memory). PostgreSQL relies on the same behaviour. An fsync before closing would
+// make every append over the budget wait for the disk, which no Kafka setting asks for.
 import { assert } from '../../base/assert.ts'
 import type { FileHandle, FileSystem } from '../fs/fs.ts'
 import { SparingFileSystem } from '../fs/sparing-fs.ts'
 import { type Evictable, SecondChance } from './second-chance.ts'
 
-/** Closes one file in so many at once: finding them costs more than closing them. */
+/** An eviction closes one in this many open files, because finding them costs more than closing. */
 const SHARE = 16
 
 export class OpenFiles {
-  /** The given file system. When descriptors have run out it closes files of this budget. */
+  /** Wraps the given file system, and closes some of these files when descriptors run out. */
   readonly fs: FileSystem
   readonly budget: number
   readonly #files = new SecondChance<SharedFile>()
@@ -38,7 +38,7 @@ export class OpenFiles {
     return file
   }
 
-  /** The owner is done with it. Reads in flight keep it open. */
+  /** Releases the owner's reference. Reads in flight keep the file open. */
   close(file: SharedFile): void {
     this.#files.delete(file)
     file.release()
@@ -53,7 +53,7 @@ export class OpenFiles {
 
 /** Holds one of the references to a file. */
 export interface FileOwner {
-  /** A power loss would take bytes of the file. */
+  /** True if a power loss could lose bytes of the file. */
   readonly hasUnsyncedBytes: boolean
   /** The file was closed; its next use opens it again. `error` is what the close threw. */
   fileClosed(error: unknown): void
@@ -77,7 +77,9 @@ export class SharedFile implements Evictable {
     this.#references++
   }
 
-  /** A close that fails has freed the descriptor all the same, so only the owner is told. */
+  /**
+   * Drops a reference. A failed close still frees the descriptor, so only the owner is notified.
+   */
   release(): void {
     assert(this.#references > 0, 'a file is released once per reference')
     this.#references--
@@ -94,7 +96,7 @@ export class SharedFile implements Evictable {
     return true
   }
 
-  /** Returns what it threw. */
+  /** Closes the handle and returns the error, if any. */
   #close(): unknown {
     try {
       this.handle.close()

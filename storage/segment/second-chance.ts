@@ -1,16 +1,18 @@
-// Chooses what to evict when a budget is spent, by the clock algorithm with a second chance:
-// marking an item as used costs one assignment. Knows neither the items nor the budget.
+// Chooses what to evict from a full cache, using the second-chance (clock) algorithm. Marking an
+// item as used costs only one assignment.
 
 export interface Evictable {
   /** Set by every use, cleared when an eviction passes the item. */
   used: boolean
-  /** Frees the item and returns true, if that is possible now. Without `insists` it may also keep
-   * what is costly to lose. */
+  /**
+   * Frees the item if possible and returns whether it did. Unless forced, it may keep an item that
+   * is expensive to lose.
+   */
   evict(insists: boolean): boolean
 }
 
 export class SecondChance<Item extends Evictable> {
-  /** In the order of the next round. */
+  /** The items in the order in which the next round visits them. */
   readonly #items = new Set<Item>()
 
   get size(): number {

@@ -5,11 +5,11 @@ export const OFFSET_INDEX_SUFFIX = '.index'
 export const TIME_INDEX_SUFFIX = '.timeindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
-/** Waits for its removal. */
+/** Marks a file that is waiting to be deleted. */
 export const DELETED_SUFFIX = '.deleted'
-/** Half written by compaction. */
+/** Marks a file that compaction is still writing. */
 export const CLEANED_SUFFIX = '.cleaned'
-/** Complete, about to replace the segments it was made of. */
+/** Marks a complete cleaned file that is about to replace the segments it was built from. */
 export const SWAP_SUFFIX = '.swap'
 
 export const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const
@@ -18,7 +18,7 @@ export function segmentFileName(offset: number, suffix: string): string {
   return offset.toString().padStart(20, '0') + suffix
 }
 
-/** The offsets in the names of files with this suffix, rising. */
+/** Returns the offsets in the names of the files with this suffix, in ascending order. */
 export function offsetsInNames(listed: readonly string[], suffix: string): number[] {
   const offsets: number[] = []
   for (const name of listed) {

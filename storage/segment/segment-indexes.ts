@@ -1,6 +1,6 @@
-// The three indexes of one segment in memory: how they are read from their files, and when they are
-// dropped again. The files are derived from the log: when one is missing or wrong, the reason is
-// returned and the segment rebuilds them.
+// Loads the three indexes of a segment from their files and evicts them from memory again. The
+// files are derived from the log, so if one is missing or invalid, the loader returns the reason
+// and the segment rebuilds them.
 import type { FileSystem } from '../fs/fs.ts'
 import { readFile } from '../fs/whole-file.ts'
 import { OffsetIndex } from './offset-index.ts'
@@ -10,7 +10,7 @@ import { TimeIndex } from './time-index.ts'
 import { TxnIndex } from './txn-index.ts'
 
 export interface IndexOwner {
-  /** The indexes are no longer in memory. The next use reads them again. */
+  /** Called when the indexes are evicted from memory. The next use loads them again. */
   indexesDropped(): void
 }
 
@@ -19,7 +19,7 @@ export class SegmentIndexes implements Evictable {
   readonly time: TimeIndex
   readonly txn: TxnIndex
   used = true
-  /** What IndexBudget counts for them, 0 while they are not registered there. */
+  /** The bytes that IndexBudget counts for these indexes, or 0 if they are not registered. */
   registeredBytes = 0
   readonly #owner: IndexOwner
 
@@ -37,7 +37,7 @@ export class SegmentIndexes implements Evictable {
     return this.offset.memoryBytes() + this.time.memoryBytes() + this.txn.memoryBytes()
   }
 
-  /** The files have the same entries now. */
+  /** Marks the indexes as identical to their files. */
   saved(): void {
     this.offset.changed = this.time.changed = this.txn.changed = false
   }
@@ -49,9 +49,11 @@ export class SegmentIndexes implements Evictable {
   }
 }
 
-/** Bytes that the indexes of all logs of a process take in memory. Beyond the budget those not used
- * lately are dropped, and read from their files by their next use. Indexes that are newer than
- * their files stay, which is usual for the active segment. */
+/**
+ * Limits the memory used by the indexes of all logs in a process. Over the budget, indexes that
+ * were not used recently are evicted and then reloaded on their next use. Indexes that are newer
+ * than their files, as is usual for the active segment, are never evicted.
+ */
 export class IndexBudget {
   readonly budgetBytes: number
   bytes = 0
@@ -71,7 +73,7 @@ export class IndexBudget {
     while (this.bytes > this.budgetBytes && this.#indexes.evict(1) > 0);
   }
 
-  /** They are no longer in memory, or must stay there. */
+  /** Unregisters indexes that were evicted or must stay in memory. */
   remove(indexes: SegmentIndexes): void {
     this.#indexes.delete(indexes)
     this.bytes -= indexes.registeredBytes
@@ -79,10 +81,10 @@ export class IndexBudget {
   }
 }
 
-/** A longer log without any entry is either one large batch, or has lost its index. */
+/** A longer log file with an empty index either is one large batch or has lost its index. */
 export const SUSPICIOUS_BYTES = 64 * 1024
 export const EMPTY_INDEX = 'the offset index is empty'
-/** Its batches have no timestamps, or it has lost its index. */
+/** Either the batches have no timestamps or the index was lost. */
 export const EMPTY_TIME_INDEX = 'the time index is empty'
 
 interface IndexedSegment {
@@ -93,7 +95,7 @@ interface IndexedSegment {
   pathOf(suffix: string): string
 }
 
-/** The indexes, or why they cannot be used for the log file beside them. */
+/** Returns the indexes, or a string that says why they cannot be used with the log file. */
 export function loadIndexes(
   fs: FileSystem,
   segment: IndexedSegment,
@@ -117,7 +119,7 @@ export function loadIndexes(
   return indexes
 }
 
-/** Empty where there never was a file; undefined when the file is damaged, or gone since. */
+/** Returns an empty index if there never was a file, or undefined if it is corrupt or gone. */
 export function loadTxnIndex(fs: FileSystem, segment: IndexedSegment): TxnIndex | undefined {
   if (!segment.hasTxnIndex) return new TxnIndex()
   const bytes = readFile(fs, segment.pathOf(TXN_INDEX_SUFFIX))

@@ -1,5 +1,5 @@
-// The segments of a log in the order of their base offsets; the last one is appended to. There is
-// always one. Searches by offset, and the walk over all written batches.
+// The segments of a log, ordered by base offset. There is always at least one, and the last is the
+// active segment. Provides lookup by offset and iteration over all written batches.
 import { replaceRange } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
@@ -14,7 +14,7 @@ export class SegmentList {
   #sealedBytes: number | undefined
   /** All segments before this index are synced, names included. */
   #unsettledFrom = 0
-  /** Made by the first search by time. */
+  /** Created by the first timestamp search. */
   #times: TimeMaxima | undefined
 
   constructor(segments: Segment[]) {
@@ -45,7 +45,7 @@ export class SegmentList {
     this.#segments.push(segment)
   }
 
-  /** For searches by time. */
+  /** Returns the running maxima that timestamp searches use. */
   times(): TimeMaxima {
     this.#times ??= new TimeMaxima(this)
     return this.#times
@@ -63,21 +63,21 @@ export class SegmentList {
     return low - 1
   }
 
-  /** Takes out `count` segments from the front. */
+  /** Removes and returns the first `count` segments. */
   removeFirst(count: number): Segment[] {
     assert(count < this.#segments.length, 'the active segment stays')
     this.#forget()
     return this.#segments.splice(0, count)
   }
 
-  /** Takes out the segments behind `index`. */
+  /** Removes and returns the segments after `index`. */
   removeAfter(index: number): Segment[] {
     assert(index >= 0, 'a log has a segment')
     this.#forget()
     return this.#segments.splice(index + 1)
   }
 
-  /** Puts one segment in the place of all. */
+  /** Replaces all segments with one, and returns the old ones. */
   replaceAll(segment: Segment): Segment[] {
     this.#forget()
     return this.#segments.splice(0, this.#segments.length, segment)
@@ -93,7 +93,7 @@ export class SegmentList {
     replaceRange(this.#segments, at, old.length, by)
   }
 
-  /** Takes constant time. */
+  /** Returns the total size. The size of the sealed segments is cached. */
   sizeInBytes(): number {
     this.#sealedBytes ??= this.#segments.slice(0, -1).reduce((sum, { size }) => sum + size, 0)
     return this.#sealedBytes + this.active().size
@@ -104,7 +104,7 @@ export class SegmentList {
     return this.#unsettled().filter((segment) => segment.hasUnsyncedBytes)
   }
 
-  /** Segments whose file has no durable name. */
+  /** Returns the segments whose file's directory entry is not synced yet. */
   unnamed(): Segment[] {
     return this.#unsettled().filter((segment) => segment.hasFile && !segment.nameSynced)
   }
@@ -121,7 +121,7 @@ export class SegmentList {
     return this.#segments.slice(this.#unsettledFrom)
   }
 
-  /** Segments were replaced or removed, or a sealed one is active again. */
+  /** Clears the caches after segments were replaced or removed, or a sealed one became active. */
   #forget(): void {
     this.#sealedBytes = undefined
     this.#unsettledFrom = 0
@@ -133,9 +133,9 @@ export class SegmentList {
   }
 
   /**
-   * Visits whole written batches from the one that holds `from` on, until `maxBytes` are passed or
-   * `visit` returns false. Returns the offset behind the last visited batch (at least `from`), and
-   * the position of damage that ended the walk.
+   * Visits whole written batches, starting with the one that contains `from`, until `maxBytes` is
+   * reached or `visit` returns false. Returns the offset after the last visited batch (at least
+   * `from`), and the position of any corruption that stopped the scan.
    */
   walk(
     from: number,

@@ -1,5 +1,5 @@
-// Removes the files of segments that left their log. They are renamed to `.deleted` at once, so
-// that no opening takes them for segments, and unlinked after file.delete.delay.ms.
+// Deletes the files of segments that were removed from their log. They are renamed to `.deleted`
+// immediately, so that recovery ignores them, and unlinked after file.delete.delay.ms.
 import { removeFilesInOrder, renameIfThere } from '../fs/whole-file.ts'
 import type { LogContext } from './log-context.ts'
 import { DELETED_SUFFIX, INDEX_SUFFIXES, LOG_SUFFIX } from './segment-file.ts'
@@ -9,7 +9,7 @@ import type { Segment } from './segment.ts'
 export function removeSegmentsLater(context: LogContext, segments: readonly Segment[]): void {
   const { fs } = context
   const removals: string[][] = []
-  // They have left their log: nobody else closes those behind a rename that fails.
+  // Close all first. They are no longer in the log, so a failed rename would leak the rest.
   for (const segment of segments) segment.close()
   for (const segment of segments) {
     const renamed: string[] = []
@@ -22,7 +22,7 @@ export function removeSegmentsLater(context: LogContext, segments: readonly Segm
   removeFilesLater(context, removals)
 }
 
-/** Removes files that nobody opens any more, after their delay. */
+/** Schedules files that are no longer opened for deletion after `delayMs`. */
 export function removeFilesLater(
   { fs, removals, limits, report, directory }: LogContext,
   ofSegments: readonly (readonly string[])[],

@@ -1,17 +1,17 @@
-// Replaces the files of sealed segments by those of a cleaned one, so that a crash or a power loss
-// at any point leaves a log with either the old records or the new ones. `SegmentSwap` does it step
-// by step; `settleSwaps` completes or undoes at an opening what a crash interrupted. A swap that
-// fails is undone, and the log continues as it was.
+// Replaces the files of sealed segments with those of a cleaned segment, so that a crash or power
+// loss at any point leaves either the old records or the new ones. `SegmentSwap` does this step by
+// step. When a log is opened, `settleSwaps` completes or rolls back a swap that a crash
+// interrupted. A swap that fails is rolled back, and the log continues unchanged.
 //
-//   1. X.cleaned -> X.swap with all bytes on disk; fsync of the directory. From here on the swap is
-//      decided, and the new segment is read in place of the old ones.
-//   2. old files -> .deleted. With several old segments another fsync follows: after step 3 a
-//      restart would no longer see that one of them was left.
-//   3. X.swap -> X; fsync.
+// 1. With all bytes on disk, rename X.cleaned to X.swap and fsync the directory. This commits the
+//    swap, and readers now use the new segment instead of the old ones.
+// 2. Rename the old files to .deleted. If there are several old segments, fsync again, because
+//    after step 3 a restart could no longer tell that one of them is obsolete.
+// 3. Rename X.swap to X and fsync.
 //
-// Fsyncs run in the background, renames do not: a rename that waited for a thread could run after
-// the log was truncated, reopened or deleted, and take away files of the next one. For the same
-// reason the log completes a running swap before it touches segment files itself.
+// Fsyncs run in the background, but renames do not. A rename that waited for a thread could run
+// after the log was truncated, reopened or deleted, and take away its successor's files. For the
+// same reason, the log completes a running swap before it touches segment files itself.
 import { minOf } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileSystem } from '../fs/fs.ts'
@@ -23,21 +23,27 @@ import { Segment } from './segment.ts'
 import * as names from './segment-file.ts'
 import type { CleanedSegment } from './cleaned-segment.ts'
 
-/** A swap failed and could not be undone: only opening the log again shows which files it has. Has
- * no `cause`, so that a full disk is not taken for a failure that the log can resume from. */
+/**
+ * Thrown when a swap failed and could not be rolled back, so the log must be reopened. It has no
+ * `cause`, so that a full disk is not mistaken for a failure that the log can resume from.
+ */
 export class HalfSwapped extends Error {
   override readonly name = 'HalfSwapped'
 }
 
-/** What a swap changes in its log. */
+/** The callbacks through which a swap updates its log. */
 export interface SwappedLog {
   /** Readers get `to` in place of `from` from now on. */
   exchange(from: readonly Segment[], to: readonly Segment[]): void
-  /** Called once. With a cause the swap was undone, or the cause is HalfSwapped. */
+  /**
+   * Called once at the end. A cause means that the swap was rolled back, unless it is HalfSwapped.
+   */
   ended(cause?: unknown): void
 }
 
-/** Where a swap may pause. After 'sync' the directory has to be synced first. */
+/**
+ * A point where a swap can pause. After 'sync', the directory must be synced before it continues.
+ */
 type Rest = 'more' | 'sync'
 
 export class SegmentSwap {
@@ -54,7 +60,7 @@ export class SegmentSwap {
   /** Counts fsyncs, to ignore the result of one that `finish` did not wait for. */
   #syncs = 0
 
-  /** `cleaned` is on disk. The base offsets of `old` rise. */
+  /** `cleaned` must be on disk, and `old` must be in log order. */
   constructor(
     context: LogContext,
     cleaned: CleanedSegment,
@@ -72,7 +78,7 @@ export class SegmentSwap {
     return this.#state === 'undone'
   }
 
-  /** Renames a few files. After 'waiting' `resume` is called, later. Throws where it failed. */
+  /** Renames a few files, or throws. After 'waiting', `resume` is called later. */
   step(resume: () => void): 'more' | 'waiting' | 'done' {
     if (this.#state === 'done') return 'done'
     if (this.#state === 'syncing') return 'waiting'
@@ -92,7 +98,7 @@ export class SegmentSwap {
     return 'waiting'
   }
 
-  /** Completes the swap at once, and waits for the disk. */
+  /** Completes the swap synchronously, including its fsyncs. */
   finish(): void {
     let isSyncDue = this.#state === 'syncing'
     if (isSyncDue) this.#state = 'going'
@@ -103,7 +109,7 @@ export class SegmentSwap {
     }
   }
 
-  /** The log is closed. The next opening completes the swap. */
+  /** Stops because the log is closed. The next open completes or rolls back the swap. */
   abandon(): void {
     this.#syncs++
     this.#state = 'stuck'
@@ -158,8 +164,8 @@ export class SegmentSwap {
       const [log, ...indexes] = paths
       places.rename(swapped(log!), final(log!))
       segment.renamed({ log: '', indexes: names.SWAP_SUFFIX })
-      // If an index got its name on disk before the log did, it would count as one of the old
-      // segment.
+      // If an index's rename reached the disk before the log's, it would pass for the old
+      // segment's.
       if (cleaned.hasTxnIndex) yield 'sync'
       for (const path of indexes) places.rename(swapped(path), final(path))
       segment.renamed({ log: '', indexes: '' })
@@ -181,8 +187,10 @@ export class SegmentSwap {
     return segment
   }
 
-  /** The directory is synced in between: the old files must have their names back before the new
-   * ones get a suffix that a restart removes. */
+  /**
+   * Reverts the renames, syncing the directory in between. The old files must have their names back
+   * before the new ones get a suffix that makes a restart delete them.
+   */
   *#undo(renames: readonly Renames[], cause: unknown): Generator<Rest, void> {
     try {
       for (const done of renames) {
@@ -204,8 +212,10 @@ export class SegmentSwap {
   }
 }
 
-/** A `.cleaned` file of an earlier attempt, which could not be removed then, would make a restart
- * undo this swap. */
+/**
+ * Removes `.cleaned` files left by an earlier attempt, which would make a restart roll back this
+ * swap.
+ */
 function removeStrays({ fs, directory }: LogContext, cleaned: readonly string[]): void {
   const ours = new Set(cleaned)
   for (const name of fs.readdir(directory)) {
@@ -253,9 +263,12 @@ function final(cleanedPath: string): string {
 const ALL_SUFFIXES = [names.LOG_SUFFIX, ...names.INDEX_SUFFIXES]
 const SCAN_WINDOW_BYTES = 64 * 1024
 
-/** Settles what a crash interrupted, by Kafka's rules: `.deleted` and `.cleaned` files are removed.
- * `.swap` files are complete and replace the segments they were made from, unless a `.cleaned` file
- * has the same or a lower offset: then the swap was not decided. Returns the remaining names. */
+/**
+ * Finishes operations that a crash interrupted, by Kafka's rules. `.deleted` and `.cleaned` files
+ * are removed. `.swap` files are complete and replace the segments that they were built from,
+ * unless a `.cleaned` file has the same or a lower offset, which means that the swap was not
+ * committed. Returns the remaining file names.
+ */
 export function settleSwaps(context: LogContext, files: readonly string[]): string[] {
   if (!files.some(isLeftOver)) return [...files]
   const { fs, directory } = context
@@ -279,7 +292,7 @@ export function settleSwaps(context: LogContext, files: readonly string[]): stri
     })
     if (replaced) remove(name)
   }
-  // An old segment that came back beside the new one would double its records.
+  // If a power loss brought an old segment back next to the new one, records would be duplicated.
   if (swaps.length > 0) fs.syncDirectory(directory)
   for (const name of swaps) {
     const target = name.slice(0, -names.SWAP_SUFFIX.length)

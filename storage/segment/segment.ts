@@ -1,11 +1,9 @@
-// One segment of a log: a run of batches in a `.log` file (log-file.ts), with the offset, time and
-// transaction index that find them. Owns what an append adds to the indexes and what a truncation
-// takes away, which timestamps it holds, and whether memory or the index files are newer. Knows
-// nothing of other segments, leader epochs or producers.
+// One segment of a log, like Apache Kafka's LogSegment: a sequence of batches in a `.log` file
+// (log-file.ts) with its offset, time and transaction indexes. It updates the indexes on append and
+// truncation, tracks its timestamps, and knows whether the index files are out of date.
 //
-// Indexes are read from their files at first use, checked against the batches, rebuilt where they
-// are wrong, and dropped from memory again when the budget of all logs is spent
-// (segment-indexes.ts).
+// Indexes are loaded on first use, checked against the batches, and rebuilt if they are wrong. They
+// are evicted from memory when the budget shared by all logs is exceeded (segment-indexes.ts).
 import { assert } from '../../base/assert.ts'
 import { type BatchView, RECORD_BATCH_OVERHEAD } from '../../protocol/records/batch.ts'
 import { join } from '../fs/path.ts'
@@ -30,45 +28,49 @@ import { TxnIndex } from './txn-index.ts'
 
 const LOOKUP_WINDOW_BYTES = 8 * 1024
 const SCAN_WINDOW_BYTES = 64 * 1024
-/** How far behind the last entry of a time index a larger timestamp is looked for. */
+/** How many bytes after the last time index entry are checked for a larger timestamp. */
 const TIME_CHECK_BYTES = 1024 * 1024
 
 interface SegmentOrigin {
-  /** Default: drawn anew. */
+  /** Default: a new random value. */
   readonly rollJitterMs?: number
   /** Length of an existing file. */
   readonly bytes?: number
-  /** Stands behind the usual names of the files while a swap is not complete. */
+  /** Appended to the normal file names while a compaction or swap is incomplete. */
   readonly nameSuffix?: string
-  /** There is a `.txnindex` file. */
+  /** True if a `.txnindex` file exists. */
   readonly hasTxnIndex?: boolean
 }
 
-/** Which index files `writeIndexes` syncs. 'aborted': the transaction index only, because an
- * opening cannot see that it is missing. 'none': the caller syncs them. */
+/**
+ * Which index files `writeIndexes` syncs. 'aborted' syncs only the transaction index, because
+ * recovery cannot detect that it is missing. With 'none', the caller syncs them.
+ */
 type SyncedIndexes = 'all' | 'aborted' | 'none'
 
 export class Segment implements IndexOwner {
   readonly baseOffset: number
   readonly rollJitterMs: number
-  /** Bytes appended. */
+  /** The number of bytes appended, including those not written yet. */
   size: number
-  /** There is a `.txnindex` file. */
+  /** True if a `.txnindex` file exists. */
   hasTxnIndex: boolean
-  /** The offset or time index in memory is newer than its file. */
+  /** True if an index was rebuilt in memory and its file must be rewritten. */
   indexesDiffer = false
   readonly #context: LogContext
   readonly #file: LogFile
-  /** undefined while they are in their files only. */
+  /** undefined while the indexes are not loaded. */
   #indexes: SegmentIndexes | undefined
   #indexSuffix: string
   #areIndexFilesRemoved = false
-  /** Since the last entry of the offset index. */
+  /** The bytes appended since the last offset index entry. */
   #bytesSinceEntry = 0
 
-  /** Wall time, milliseconds. */
+  /** The wall-clock time at which this object was created or the segment was emptied. */
   #createdMs: number
-  /** Of the first batch. undefined in an empty segment, or when not read yet. */
+  /**
+   * The largest timestamp of the first batch. undefined if the segment is empty or not read yet.
+   */
   #firstTimestamp: number | undefined
   /** undefined when not read yet; -1 when no record has a timestamp. */
   #maxTimestamp: number | undefined
@@ -89,7 +91,7 @@ export class Segment implements IndexOwner {
     this.#createdMs = context.clock.now()
   }
 
-  /** A new segment. Its file is made by the first write (or `file`). */
+  /** Creates an empty segment. Its file is created by the first write or by `file`. */
   static create(context: LogContext, baseOffset: number): Segment {
     const segment = new Segment(context, baseOffset, {})
     segment.beginReplay()
@@ -124,25 +126,27 @@ export class Segment implements IndexOwner {
   get hasFile(): boolean {
     return this.#file.isThere
   }
-  /** The name of the file is durable. */
+  /** Whether the file's directory entry is durable. */
   get nameSynced(): boolean {
     return this.#file.nameSynced
   }
   get isPreallocated(): boolean {
     return this.#file.isPreallocated
   }
-  /** The segment is deleted, or its log closed. */
+  /** Whether the segment was deleted or its log was closed. */
   get closed(): boolean {
     return this.#file.isClosed
   }
 
-  /** The open file, which the first use makes. Retain it to use it after this turn. */
+  /** Returns the open file, creating it on first use. Retain it to use it after this tick. */
   file(): SharedFile {
     return this.#file.open()
   }
 
-  /** Bytes [position, position + length), to be read or sent later; release the file then.
-   * `isFinal`: no truncation can remove them. */
+  /**
+   * Returns bytes [position, position + length) as a region to read or send later. Release the file
+   * afterwards. `isFinal` means that no truncation can remove the bytes.
+   */
   region(position: number, length: number, isFinal: boolean): OpenRegion {
     return this.#file.region(position, length, isFinal)
   }
@@ -165,13 +169,13 @@ export class Segment implements IndexOwner {
     return time.count >= Math.floor(segmentIndexBytes / TIME_INDEX_ENTRY_BYTES) - 1
   }
 
-  /** As old as the difference to its first batch, or as its creation without timestamps. */
+  /** Returns the time since the first batch's timestamp, or since creation if it has none. */
   #ageMs(messageTimestamp: number): number {
     const first = this.firstBatchTimestamp() ?? -1
     return first >= 0 ? messageTimestamp - first : this.#context.clock.now() - this.#createdMs
   }
 
-  /** Counts a batch that is appended at the end: size, timestamps, index entries. */
+  /** Updates the size, timestamps and indexes for a batch that is appended. */
   noteBatch(batch: BatchView): void {
     const { offset, time } = this.indexesToChange()
     const { maxTimestamp } = batch
@@ -190,7 +194,7 @@ export class Segment implements IndexOwner {
     this.size += bytes
   }
 
-  /** Continues the count of bytes since the last index entry, before appends to an opened log. */
+  /** Restores the byte count since the last index entry, before appending to a reopened log. */
   resumeAppends(): void {
     const { offset } = this.indexes()
     const last = offset.count === 0 ? 0 : offset.positionAt(offset.count - 1)
@@ -203,12 +207,12 @@ export class Segment implements IndexOwner {
     this.arrivedMs = this.#context.clock.now()
   }
 
-  /** As `write`, of the first `bytes`, in the background. One write at a time. */
+  /** Writes the first `bytes` of `from` in the background. Only one write may run at a time. */
   writeLater(from: Uint8Array, bytes: number, done: (error: Error | null) => void): void {
     this.#file.writeLater(from, bytes, done)
   }
 
-  /** Gives preallocated bytes back. Nothing is appended afterwards. */
+  /** Releases unused preallocated space. Nothing is appended afterwards. */
   trim(): void {
     this.#file.trim()
   }
@@ -217,7 +221,7 @@ export class Segment implements IndexOwner {
     this.#file.sync()
   }
 
-  /** As `sync`, in the background. Bytes written meanwhile wait for the next one. */
+  /** Like `sync`, but in the background. Bytes written in the meantime need another sync. */
   syncLater(done: (error: Error | null) => void): void {
     this.#file.syncLater(done)
   }
@@ -230,8 +234,10 @@ export class Segment implements IndexOwner {
 
   // Look up
 
-  /** Position of the first batch with a record at `offset` or behind it, or writtenSize. Throws
-   * LogDamage where no batch begins. */
+  /**
+   * Returns the position of the first batch with a record at or after `offset`, or writtenSize.
+   * Throws LogDamage if it finds invalid bytes.
+   */
   positionOf(offset: number): number {
     if (offset <= this.baseOffset) return 0
     for (let isRebuilt = false; ; isRebuilt = true) {
@@ -269,7 +275,7 @@ export class Segment implements IndexOwner {
     return found
   }
 
-  /** The offset behind the last written batch; baseOffset when the segment is empty. */
+  /** Returns the offset after the last written batch, or baseOffset if the segment is empty. */
   lastBatchEnd(): number {
     const { offset } = this.indexes()
     const from = offset.count === 0 ? 0 : offset.positionAt(offset.count - 1)
@@ -281,8 +287,10 @@ export class Segment implements IndexOwner {
     return end
   }
 
-  /** Visits headers of written batches from `from` on. Returns where `visit` stopped it. Throws
-   * LogDamage where no batch begins. */
+  /**
+   * Visits the headers of written batches, starting at `from`, and returns where it stopped. Throws
+   * LogDamage if it finds invalid bytes.
+   */
   scan(from: number, windowBytes: number, visit: VisitBatch): number {
     const { position, damaged } = this.#file.scan(from, windowBytes, visit)
     if (damaged) throw this.damageAt(position)
@@ -304,7 +312,7 @@ export class Segment implements IndexOwner {
   maxTimestamp(): number {
     if (this.#maxTimestamp === undefined) {
       const { time } = this.indexes()
-      // A rebuild of the index has read every batch.
+      // If loading rebuilt the index, that has already set the timestamp.
       if (this.#maxTimestamp !== undefined) return this.#maxTimestamp
       this.#maxTimestamp = time.lastTimestamp()
       this.#offsetOfMaxTimestamp = time.count === 0 ? -1 : time.offsetAt(time.count - 1)
@@ -329,13 +337,15 @@ export class Segment implements IndexOwner {
     return this.#firstTimestamp
   }
 
-  /** Reads the largest timestamp of an active segment: its time index knows it only up to the last
-   * entry. */
+  /**
+   * Reads the largest timestamp of an active segment. Its time index does not cover the batches
+   * after the last entry.
+   */
   readMaxTimestamp(): void {
     const { offset, time } = this.indexes()
     this.#maxTimestamp = undefined
     let largest = this.maxTimestamp()
-    // A scan would make the file of a new segment.
+    // A scan would create the file of a new segment.
     if (this.writtenSize === 0) return
     const entry = time.count === 0 ? -1 : offset.lookup(time.offsetAt(time.count - 1))
     this.scan(entry < 0 ? 0 : offset.positionAt(entry), LOOKUP_WINDOW_BYTES, (batch) => {
@@ -362,20 +372,23 @@ export class Segment implements IndexOwner {
 
   // Indexes
 
-  /** The indexes, from their files if need be. Do not keep them: they may be dropped from
-   * memory. */
+  /**
+   * Returns the indexes, loading them if needed. Do not store them, because they may be evicted.
+   */
   indexes(): SegmentIndexes {
     const indexes = this.#indexes ?? this.#loadIndexes()
     indexes.used = true
     return indexes
   }
 
-  /** The indexes, to add entries. They stay in memory until they are written: files without the
-   * newest batches would look damaged. */
+  /**
+   * Returns the indexes for modification. They stay in memory until they are written, because files
+   * without the newest batches would look corrupt.
+   */
   indexesToChange(): SegmentIndexes {
     const indexes = this.indexes()
     indexes.offset.changed = true
-    // Where memory is short they have just been dropped.
+    // Under memory pressure they may have been evicted as soon as they were loaded.
     this.#indexes = indexes
     return indexes
   }
@@ -392,14 +405,16 @@ export class Segment implements IndexOwner {
     }
     const indexes = this.#indexes
     assert(indexes !== undefined, 'a segment has its indexes')
-    // Where memory is short this drops them at once, and only the caller has them.
+    // Under memory pressure this evicts them immediately, and only the caller keeps them.
     if (indexes === loaded) this.#context.indexes.add(indexes)
     return indexes
   }
 
-  /** A time index has no checksum, and retention and searches by time rely on it. Checks the batch
-   * of its last entry, and that no larger timestamp follows soon: then the index has lost its
-   * end. */
+  /**
+   * Verifies a time index, which has no checksum although retention and timestamp searches rely on
+   * it. The last entry must match its batch. A larger timestamp shortly after that batch means that
+   * the index has lost its end.
+   */
   #isTimeIndexTrue(time: TimeIndex): boolean {
     const last = time.count - 1
     const from = last < 0 ? 0 : this.positionOf(time.offsetAt(last))
@@ -415,7 +430,7 @@ export class Segment implements IndexOwner {
     return isTrue
   }
 
-  /** Aborted transactions end in this segment. */
+  /** Whether any aborted transaction ends in this segment. */
   get hasAbortedTxns(): boolean {
     return this.#indexes === undefined ? this.hasTxnIndex : this.#indexes.txn.count > 0
   }
@@ -439,7 +454,7 @@ export class Segment implements IndexOwner {
 
   #restart(txn: TxnIndex): void {
     const offset = new OffsetIndex(this.baseOffset)
-    // The files, if there are any, hold something else.
+    // Any existing index files no longer match.
     offset.changed = true
     const time = new TimeIndex(this.baseOffset)
     this.#setIndexes(new SegmentIndexes(this, { offset, time, txn }))
@@ -456,7 +471,7 @@ export class Segment implements IndexOwner {
     const offsetOfMaxTimestamp = this.#offsetOfMaxTimestamp
     const txn = this.#indexes?.txn ?? loadTxnIndex(this.#context.fs, this)
     if (txn === undefined) {
-      // Each opening of the log rebuilds a damaged one, so it was damaged since.
+      // Opening the log rebuilds a corrupt transaction index, so this one was damaged since then.
       const path = this.pathOf(names.TXN_INDEX_SUFFIX)
       throw new LogDamage(path, 0, 'there is no transaction index')
     }
@@ -470,7 +485,7 @@ export class Segment implements IndexOwner {
         this.#offsetOfMaxTimestamp = offsetOfMaxTimestamp
       }
     } catch (error) {
-      // Later look-ups would trust half an index.
+      // Later lookups must not trust a partial index.
       this.indexesDropped()
       throw error
     } finally {
@@ -504,16 +519,19 @@ export class Segment implements IndexOwner {
     this.#indexes = indexes
   }
 
-  /** The budget for indexes in memory is spent. The next use reads them from their files. */
+  /** Evicts the indexes from memory. The next use loads them from their files. */
   indexesDropped(): void {
     this.#setIndexes(undefined)
   }
 
   // Index files
 
-  /** Writes the index files, the time index with a final entry for the largest timestamp. `isKnown`
-   * skips files that have the same content already. `isTxnFirst` makes the transaction index
-   * durable before the files exist whose absence makes an opening rebuild all three. */
+  /**
+   * Writes the index files, after adding a final time index entry for the largest timestamp.
+   * `isKnown` skips files that already have the same content. `isTxnFirst` makes the transaction
+   * index durable before writing the other two, because recovery rebuilds all three only if one of
+   * those two is missing.
+   */
   writeIndexes(how: {
     readonly sync: SyncedIndexes
     readonly isKnown?: boolean
@@ -539,14 +557,16 @@ export class Segment implements IndexOwner {
     if (txn.count > 0) write(txnPath, txn.encode(), sync !== 'none')
     else if (this.hasTxnIndex) removeFile(fs, txnPath)
     this.hasTxnIndex = txn.count > 0
-    // Where memory is short these are others, read from the new files.
+    // Under memory pressure these may be new objects, loaded from the files just written.
     this.indexes().saved()
     this.#context.indexes.add(this.indexes())
     this.indexesDiffer = false
   }
 
-  /** Removes the index files, before a truncation: until they are written again, also after a
-   * crash, no entry names a batch that was cut off or replaced. */
+  /**
+   * Removes the index files before a truncation, so that even after a crash no entry points to a
+   * batch that was removed or replaced.
+   */
   removeIndexFiles(): void {
     if (this.#areIndexFilesRemoved) return
     // Keeps the indexes in memory, where they would otherwise be dropped and read from the files.
@@ -565,7 +585,7 @@ export class Segment implements IndexOwner {
 
   // Truncate and close
 
-  /** Cuts the segment at `position`, where the batch of `offset` begins. */
+  /** Truncates the segment at `position`, where the batch that contains `offset` starts. */
   truncateTo(position: number, offset: number): void {
     const { offset: offsets, time, txn } = this.indexesToChange()
     offsets.truncateToPosition(position)
@@ -574,7 +594,7 @@ export class Segment implements IndexOwner {
     this.size = position
     this.#bytesSinceEntry = 0
     if (position === 0) {
-      // Its age counts from now.
+      // The age of the now empty segment counts from here.
       this.#createdMs = this.#context.clock.now()
       this.#firstTimestamp = undefined
     }
@@ -583,23 +603,23 @@ export class Segment implements IndexOwner {
       this.removeIndexFiles()
       this.#file.truncate()
     }
-    // A search begins at the last time entry, which may lie far back.
+    // Rescan only if needed, because the scan starts at the last time entry, which may be far back.
     const isMaxLeft = this.#maxTimestamp !== undefined && this.#offsetOfMaxTimestamp < offset
     if (position === 0 || !isMaxLeft) this.readMaxTimestamp()
   }
 
-  /** Removes bytes that a torn write has left behind the written end. */
+  /** Removes bytes that a partial write left after the written end. */
   truncateFile(): void {
     if (this.hasFile) this.#file.truncate()
   }
 
-  /** A swap has renamed the files to their usual names with these suffixes. */
+  /** Records that a swap has renamed the files to their normal names plus these suffixes. */
   renamed(suffixes: { readonly log: string; readonly indexes: string }): void {
     this.#file.nameSuffix = suffixes.log
     this.#indexSuffix = suffixes.indexes
   }
 
-  /** Closes the file for good. Reads in flight keep it open until they end. */
+  /** Closes the file permanently. Reads in flight keep it open until they finish. */
   close(): void {
     this.#file.close()
     if (this.#indexes !== undefined) this.#context.indexes.remove(this.#indexes)

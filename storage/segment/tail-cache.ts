@@ -1,19 +1,18 @@
-// The newest batches of all logs, in memory. Batches are copied once into a block, from which they
-// are written to their file and served to consumers at the end of the log. A large batch is a block
-// of its own, where it was received. Owns the blocks, their sizes, and which are evicted first when
-// the budget is spent. Knows no file.
+// Caches the newest batches of all logs in memory. A batch is copied once into a block, from which
+// it is written to its file and served to consumers at the end of the log. A large batch becomes
+// its own block, in the buffer that it was received in. This file manages block sizes and eviction.
 //
-// A block counts references: one of its log until it is evicted, one of each read in flight. At
-// zero its buffer is reused, so a slice must not be used after its release.
+// Blocks are reference counted: the log holds one reference until eviction, and each read in flight
+// holds one. At zero the buffer is reused, so a slice must not be used after its release.
 import { assert } from '../../base/assert.ts'
 
 /** Block sizes. The blocks of a log grow while it keeps filling them. */
 const BLOCK_BYTES = [16 * 1024, 64 * 1024, 256 * 1024, 1024 * 1024] as const
-/** Most bytes of free buffers that are kept per size. */
+/** The maximum bytes of free buffers that are pooled for each size. */
 const MAX_FREE_BYTES = 4 * 1024 * 1024
 const SCRATCH_BYTES = 64 * 1024
 
-/** The log of a block. */
+/** The log that a block belongs to. */
 export interface BlockOwner {
   blockEvicted(block: TailBlock): void
 }
@@ -24,18 +23,18 @@ export interface BlockPlace {
   readonly firstOffset: number
 }
 
-/** Memory in which a batch was received, and which its log has taken over. */
+/** A receive buffer that the log has taken ownership of, together with the batch in it. */
 export interface KeptMemory {
   /** At least the size of the batch. */
   readonly byteLength: number
-  /** Gives it back: nobody reads the batch any more. */
+  /** Returns the buffer to its pool once nothing reads the batch any more. */
   release(): void
 }
 
 export class TailBlock {
   readonly owner: BlockOwner
   readonly buffer: Uint8Array
-  /** What `buffer` is a view of, when it was not made here. */
+  /** The receive buffer that `buffer` is a view of, if the cache did not allocate it. */
   readonly kept: KeptMemory | undefined
   /** Bytes appended, and how many of them are in the file. */
   used = 0
@@ -43,9 +42,9 @@ export class TailBlock {
   /** The segment of these batches, and the block's position in its file. */
   readonly segmentBaseOffset: number
   readonly filePosition: number
-  /** The log end offset when the block was taken. */
+  /** The log end offset when the block was allocated. */
   readonly firstOffset: number
-  /** Of each batch: its last offset, and its position in the block. */
+  /** The last offset of each batch, and its position in the block. */
   readonly lastOffsets: number[] = []
   readonly starts: number[] = []
   references = 1
@@ -65,12 +64,14 @@ export class TailBlock {
     return this.kept === undefined ? this.buffer.length : this.kept.byteLength
   }
 
-  /** The offset behind the last batch. */
+  /** The offset after the last batch. */
   get nextOffset(): number {
     return (this.lastOffsets[this.lastOffsets.length - 1] ?? this.firstOffset - 1) + 1
   }
 
-  /** Index of the first batch with a record at `offset` or behind it, or the number of batches. */
+  /**
+   * Returns the index of the first batch with a record at or after `offset`, or the batch count.
+   */
   batchFor(offset: number): number {
     let low = 0
     let high = this.lastOffsets.length
@@ -82,7 +83,7 @@ export class TailBlock {
     return low
   }
 
-  /** Drops batches at and behind file position `position`. */
+  /** Drops the batches at and after file position `position`. */
   truncateTo(position: number): void {
     const kept = Math.max(0, position - this.filePosition)
     while (this.starts.length > 0 && this.starts.at(-1)! >= kept) {
@@ -99,8 +100,10 @@ export class TailCache {
   readonly budgetBytes: number
   /** Bytes of all blocks that are not evicted. */
   residentBytes = 0
-  /** Least recently used first. Blocks with unwritten bytes cannot be evicted: they leave this set
-   * when an eviction meets them, and return when they are written (`touch`). */
+  /**
+   * Least recently used first. Blocks with unwritten bytes cannot be evicted. They leave this set
+   * when an eviction reaches them, and return once they are written (`touch`).
+   */
   readonly #blocks = new Set<TailBlock>()
   readonly #free = new Map<number, Uint8Array[]>()
   #scratch: Buffer | undefined
@@ -121,7 +124,7 @@ export class TailCache {
     return this.#add(new TailBlock(owner, buffer, place))
   }
 
-  /** A block that is `batch` where it was received. Nothing fits behind it. */
+  /** Wraps `batch` as a block in the buffer that it was received in. Nothing more fits into it. */
   keep(owner: BlockOwner, batch: Uint8Array, place: BlockPlace, memory: KeptMemory): TailBlock {
     return this.#add(new TailBlock(owner, batch, place, memory))
   }
@@ -190,7 +193,7 @@ export class TailCache {
   }
 }
 
-/** One size above the last block, unless that takes a large part of the budget. */
+/** Picks the next size above the last block, unless that would take a large part of the budget. */
 function blockBytesFor(bytes: number, previous: TailBlock | undefined, budget: number): number {
   const last = previous === undefined ? 0 : previous.buffer.length
   for (const size of BLOCK_BYTES) {

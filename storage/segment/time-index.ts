@@ -1,22 +1,22 @@
-// The sparse time index of a segment (`.timeindex`): from which offset on a timestamp can be found.
-// Owns the entries in memory and their bytes; files belong to the segment.
+// The sparse time index of a segment (`.timeindex`), which maps a timestamp to the offset to start
+// searching from. This file holds and encodes the entries, and the segment does the I/O.
 //
 //   entry (12 bytes): i64 largest timestamp so far | i32 last offset of its batch minus the base
 //
-// Timestamps rise, offsets do not fall. The last entry of a sealed segment is its largest
-// timestamp.
+// Timestamps increase and offsets never decrease. The last entry of a sealed segment holds its
+// largest timestamp.
 import { int32At, int64At, putInt32, putInt64 } from '../../protocol/records/int.ts'
 import { isZero } from './offset-index.ts'
 
 export const TIME_INDEX_ENTRY_BYTES = 12
-/** Of every index that has no entry yet. */
+/** Shared by all empty indexes. */
 const NO_TIMESTAMPS = new Float64Array(0)
 const NO_RELATIVES = new Int32Array(0)
 
 export class TimeIndex {
   readonly baseOffset: number
   count = 0
-  /** The entries may differ from those of the file. */
+  /** True if the entries may differ from the file. */
   changed = false
   #timestamps = NO_TIMESTAMPS
   #relatives = NO_RELATIVES
@@ -25,7 +25,7 @@ export class TimeIndex {
     this.baseOffset = baseOffset
   }
 
-  /** undefined when the bytes cannot be a time index. */
+  /** Returns undefined if the bytes are not a valid time index. */
   static decode(baseOffset: number, bytes: Uint8Array): TimeIndex | undefined {
     if (bytes.length % TIME_INDEX_ENTRY_BYTES !== 0) return undefined
     const index = new TimeIndex(baseOffset)
@@ -75,7 +75,7 @@ export class TimeIndex {
     return this.baseOffset + this.#relatives[entry]!
   }
 
-  /** -1 when empty. */
+  /** Returns the timestamp of the last entry, or -1 if the index is empty. */
   lastTimestamp(): number {
     return this.count === 0 ? -1 : this.#timestamps[this.count - 1]!
   }

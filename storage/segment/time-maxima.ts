@@ -1,9 +1,9 @@
-// The largest timestamps of the sealed segments of a log, as a running maximum: timestamps need not
-// rise from segment to segment, but the running maximum does, so the first segment that reaches a
-// time is found by binary search. Each segment is asked once; what is known is given up when
-// segments come or go elsewhere than at the end. Knows no batch.
+// Keeps a running maximum of the largest timestamps of a log's sealed segments. Timestamps need not
+// increase from segment to segment, but the running maximum never decreases, so a binary search can
+// find the first segment that reaches a given time. Each segment is queried once. The cache is
+// cleared on any change other than a new segment at the end.
 
-/** What is asked of a segment: the time index of one that was never asked is read for it. */
+/** The parts of a segment used here. The first `maxTimestamp` call may read its time index. */
 interface TimedSegment {
   readonly writtenSize: number
   maxTimestamp(): number
@@ -16,9 +16,9 @@ interface Segments {
 
 export class TimeMaxima {
   readonly #segments: Segments
-  /** Where the running maximum begins. */
+  /** The index of the segment at which the running maximum starts. */
   #from = 0
-  /** The largest of the segments from `#from` up to this place; all of them are sealed. */
+  /** Entry i is the largest timestamp in the sealed segments from `#from` to `#from` + i. */
   #maxima: number[] = []
 
   constructor(segments: Segments) {
@@ -29,8 +29,10 @@ export class TimeMaxima {
     this.#maxima = []
   }
 
-  /** The first segment from `from` on whose largest timestamp is at or above `target`: its place,
-   * or -1. The last segment is asked each time, as it grows. */
+  /**
+   * Returns the index of the first segment, starting at `from`, whose largest timestamp is at least
+   * `target`, or -1. The active segment is queried each time, because it grows.
+   */
   firstReaching(from: number, target: number): number {
     const last = this.#segments.length - 1
     if (from !== this.#from) this.forget()
@@ -40,16 +42,16 @@ export class TimeMaxima {
     return this.#ofLast(from) >= target ? last : -1
   }
 
-  /** The first of the segments from `from` on that hold the largest timestamp; -1 without any. */
+  /** Returns the first segment, starting at `from`, that holds the largest timestamp, or -1. */
   latest(from: number): number {
-    // So all sealed ones are asked, up to the first that nothing can exceed.
+    // Searching for Infinity fills the cache for all sealed segments.
     this.firstReaching(from, Infinity)
     const largest = this.#maxima.at(-1) ?? -Infinity
     if (this.#ofLast(from) > largest) return this.#segments.length - 1
     return this.#maxima.length === 0 ? -1 : this.#search(largest)
   }
 
-  /** Of the segment that is appended to; -Infinity while nothing of it is written. */
+  /** Returns the active segment's largest timestamp, or -Infinity if nothing is written to it. */
   #ofLast(from: number): number {
     const last = this.#segments.length - 1
     const segment = last < from ? undefined : this.#segments.at(last)
@@ -69,7 +71,7 @@ export class TimeMaxima {
     return -1
   }
 
-  /** The largest of what is known reaches it. */
+  /** Binary search in the cache. The last cached maximum must be at least `target`. */
   #search(target: number): number {
     let low = 0
     let high = this.#maxima.length - 1

@@ -1,5 +1,6 @@
-// The aborted transactions of a segment (`.txnindex`), in the order of their markers. Owns the
-// entries in memory and their bytes; files belong to the segment, which has none without entries.
+// The aborted transactions of a segment (`.txnindex`), in the order of their markers. This file
+// holds and encodes the entries, and the segment does the I/O. A segment without entries has no
+// file.
 //
 //   entry (34 bytes): i16 version 0 | i64 producerId | i64 firstOffset | i64 lastOffset (the abort
 //   marker's) | i64 lastStableOffset (when the marker was written)
@@ -14,17 +15,19 @@ export interface AbortedTxn {
   readonly lastStableOffset: number
 }
 
-/** Of an entry in memory, about. */
+/** The approximate size of one entry in memory. */
 const OBJECT_BYTES = 64
 
 export class TxnIndex {
-  /** The entries may differ from those of the file. */
+  /** True if the entries may differ from the file. */
   changed = false
-  /** So many of the first entries came from a file and were not held against the batches yet. */
+  /**
+   * The number of leading entries that came from a file and are not yet verified against the log.
+   */
   unchecked = 0
   readonly #entries: AbortedTxn[] = []
 
-  /** undefined when the bytes cannot be the transaction index of a segment from `baseOffset` on. */
+  /** Returns undefined if the bytes are not a valid index for a segment at `baseOffset`. */
   static decode(baseOffset: number, bytes: Uint8Array): TxnIndex | undefined {
     if (bytes.length % TXN_INDEX_ENTRY_BYTES !== 0) return undefined
     const index = new TxnIndex()
@@ -75,7 +78,7 @@ export class TxnIndex {
     return this.#entries.length * OBJECT_BYTES
   }
 
-  /** Takes over what came to `other` since it was read from its file. */
+  /** Appends the entries that were added to `other` since it was read from its file. */
   take(other: TxnIndex): void {
     const end = this.#lastOffset()
     for (const entry of other.entries().slice(other.unchecked)) {
@@ -83,8 +86,10 @@ export class TxnIndex {
     }
   }
 
-  /** Adds to `into` what overlaps [fetchOffset, upperBound); true when no later segment can add
-   * more. */
+  /**
+   * Adds the entries that overlap [fetchOffset, upperBound) to `into`. Returns true if no later
+   * segment can have more.
+   */
   collect(fetchOffset: number, upperBound: number, into: AbortedTxn[]): boolean {
     for (const entry of this.#entries) {
       if (entry.lastOffset >= fetchOffset && entry.firstOffset < upperBound) into.push(entry)
@@ -93,13 +98,13 @@ export class TxnIndex {
     return false
   }
 
-  /** Drops transactions whose marker is at `offset` or behind it. */
+  /** Drops the transactions whose marker is at or after `offset`. */
   truncateTo(offset: number): void {
     while (this.#lastOffset() >= offset) {
       this.#entries.pop()
       this.changed = true
     }
-    // What is appended in their place does not come from the file.
+    // Entries that are appended in their place will not come from the file.
     this.unchecked = Math.min(this.unchecked, this.count)
   }
 

@@ -1,9 +1,10 @@
-// The leader's append of one batch: checks in Apache Kafka's order, stamps offset, leader epoch and
-// time into the header in place, and gives the bytes to the log. Walks records over one reused
-// cursor; only a batch that must be recompressed is decoded into objects. Refusals are values.
+// Appends one batch on the leader. It validates the batch in the same order as Apache Kafka, writes
+// the offset, leader epoch and timestamp into the header in place, and passes the bytes to the log.
+// Records are scanned with one reused cursor, and only a batch that must be recompressed is decoded
+// into objects. Rejections are returned as values, not thrown.
 //
-// Of most batches the accelerator says that they are fine. All others go through the checks here,
-// which alone decide what is wrong.
+// The native accelerator confirms that most batches are valid. All other batches go through the
+// checks in this file, which alone decide which error is returned.
 import { accelerator, SEEN } from '../../../base/accelerator.ts'
 import {
   type BatchFault,
@@ -41,37 +42,39 @@ export interface AppendResult {
   /** -1 on failure. */
   readonly baseOffset: number
   readonly lastOffset: number
-  /** Milliseconds, -1 unless the topic stamps the append time. */
+  /** The append time in milliseconds, or -1 unless the topic uses LogAppendTime. */
   readonly logAppendTimeMs: number
-  /** -1 where the failure says nothing of the log. */
+  /** -1 if the error does not report a log start offset. */
   readonly logStartOffset: number
 }
 
 export interface AppendRequest {
   readonly bytes: Uint8Array
-  /** Version of the Produce request: zstd needs 7. Coordinators pass the newest. */
+  /** The Produce request version. zstd needs version 7 or later. Coordinators pass the newest. */
   readonly version: number
   readonly origin: AppendOrigin
-  /** Of the first write of a transaction. */
+  /** The result of transaction verification, needed for the first write of a transaction. */
   readonly verification?: Verification | undefined
-  /** Where the bytes were received, when that could be kept. */
+  /** The receive buffer that holds the bytes, if the log may take ownership of it. */
   readonly received?: ReceivedIn
-  /** What `examine` has found in these bytes. */
+  /** The result of `examine` for these bytes. */
   readonly examined?: Examined | undefined
 }
 
-/** What the records of a batch lead to, known before its append. */
+/** The result of validating the records of a batch ahead of its append. */
 export interface Examined {
   readonly refusal: AppendResult | undefined
   readonly maxTimestamp: number
   readonly rebuild: boolean
-  /** What `rebuild` has led to; the batch takes it with it. */
+  /** The rebuilt batch, if `rebuild` is true. It is appended instead of the original. */
   readonly rebuilt?: Uint8Array
 }
 
 export interface ReceivedIn {
-  /** Lets the log have the memory of which `batch` is a view; undefined when others need it too, or
-   * it is much larger. */
+  /**
+   * Hands the buffer that `batch` is a view of over to the log. Returns undefined if the buffer is
+   * still needed elsewhere or is much larger than the batch.
+   */
   keepMemory(batch: Uint8Array): KeptMemory | undefined
 }
 
@@ -80,34 +83,36 @@ export interface AppendTarget {
   readonly leaderEpoch: number
   readonly settings: PartitionSettings
   readonly codecs: Codecs
-  /** Wall time, milliseconds. */
+  /** Returns the wall-clock time in milliseconds. */
   now(): number
 }
 
 const NONE = 0
 const LZ4 = 3
 const ZSTD = 4
-/** To load the accelerator takes as long as to check so many bytes without it: a start that is sent
- * little does without. */
+/**
+ * Loading the accelerator takes as long as validating this many bytes without it, so a broker that
+ * receives little data never loads it.
+ */
 const ACCELERATED_AFTER_BYTES = 64 * 1024
 const MAGIC_AT = 16
 const LENGTH_AT = 8
 const SMALLEST_MESSAGE_BYTES = 14
 
-/** The accelerator looks at so much of lz4 at once. */
+/** The maximum decompressed size of an lz4 batch that the accelerator validates. */
 const ACCELERATED_BYTES = 8 * 1024 * 1024
-/** Records that unfold to more are compressed piece by piece, before the append. */
+/** Records that decompress to more than this are recompressed incrementally, before the append. */
 const REBUILT_WHOLE_BYTES = 256 * 1024
 
-/** Smaller batches are copied: a log has them in few blocks. */
+/** Smaller batches are copied instead of kept, so that the log holds them in few blocks. */
 const KEPT_FROM_BYTES = 64 * 1024
 
 const view = new BatchView(new Uint8Array(0))
 const cursor = new RecordCursor()
-/** Up to ACCELERATED_AFTER_BYTES. */
+/** Bytes validated without the accelerator. Counting stops at ACCELERATED_AFTER_BYTES. */
 let checkedBytes = 0
 
-/** Appends the one batch that `bytes` holds. The bytes may be changed, and are copied or kept. */
+/** Appends the single batch in `bytes`. The bytes may be modified, and are copied or kept. */
 export function appendBatch(target: AppendTarget, request: AppendRequest): AppendResult {
   const form = checkForm(request)
   if (form !== undefined) return form
@@ -153,7 +158,7 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   return accepted(log, baseOffset, lastOffset, settings.logAppendTime ? now : -1)
 }
 
-/** Whether the records of a request may unfold to so much that `needsExamination` is to be asked. */
+/** Whether the records may decompress to enough bytes that `needsExamination` must be called. */
 export function isLarge(bytes: Uint8Array): boolean {
   if (bytes.length < RECORD_BATCH_OVERHEAD) return false
   const { codec } = view.at(bytes, 0)
@@ -161,7 +166,7 @@ export function isLarge(bytes: Uint8Array): boolean {
   return unfoldsToMore(codec, bytes.subarray(RECORD_BATCH_OVERHEAD), REBUILT_WHOLE_BYTES)
 }
 
-/** Whether `examine` should look at the records of a large batch before their append. */
+/** Whether a large batch should be validated incrementally by `examine` before its append. */
 export function needsExamination(bytes: Uint8Array, { targetCodec }: PartitionSettings): boolean {
   const batch = view.at(bytes, 0)
   const { codec } = batch
@@ -171,9 +176,9 @@ export function needsExamination(bytes: Uint8Array, { targetCodec }: PartitionSe
 }
 
 /**
- * Looks at the records of a batch that unfolds to much, a block in each step: it can take seconds,
- * and the unfolded batch may be larger than the memory. Returns undefined where the append refuses
- * the batch for its header, or looks at no records.
+ * Validates the records of a large batch, one block per step. This can take seconds, and the
+ * decompressed batch may not fit in memory. Returns undefined if the append will reject the batch
+ * for its header or will not validate its records.
  */
 export function* examine(
   target: AppendTarget,
@@ -181,13 +186,13 @@ export function* examine(
 ): Generator<void, Examined | undefined> {
   const { settings, log } = target
   if (checkForm(request) !== undefined || !mustWalk(settings)) return undefined
-  // Between the steps other batches are appended, with a view and a cursor of their own.
+  // Other batches are appended between the steps, so the shared view and cursor cannot be used.
   const batch = new BatchView(request.bytes)
   const records = new RecordCursor()
   if (checkHeader(batch, target, request.origin, false) !== undefined) return undefined
   const now = target.now()
   const checks = new RecordChecks(batch, settings, now)
-  // Without a codec the batch would be as large as what it unfolds to.
+  // If the topic stores batches uncompressed, the decompressed size is also the stored size.
   const isPlainAfter = settings.targetCodec === NONE
   const most = isPlainAfter ? settings.maxMessageBytes : Infinity
   const maxBytes = Math.min(settings.decompressedMaxBytes, most)
@@ -208,12 +213,15 @@ export function* examine(
 
 const NOTHING_FOUND = { maxTimestamp: -1, rebuild: false }
 
-/** Without keys compaction could not keep a record, another codec needs all of them. */
+/** Whether records must be scanned. Compaction needs keys, and recompression needs all records. */
 function mustWalk({ validateRecords, targetCodec, compacted }: PartitionSettings): boolean {
   return validateRecords || targetCodec !== -1 || compacted
 }
 
-/** Exactly one whole batch of magic 2: what every Produce request is asked for, before any log. */
+/**
+ * Checks that the bytes are exactly one complete batch with magic 2. This applies to every Produce
+ * request, before any log is involved.
+ */
 export function checkForm({
   bytes,
   version,
@@ -237,7 +245,7 @@ export function checkForm({
   return undefined
 }
 
-/** `isSummed`: the checksum is known to be right. */
+/** Validates the batch header. Skips the CRC check if the caller has already verified the CRC. */
 function checkHeader(
   batch: BatchView,
   { log, settings }: AppendTarget,
@@ -254,16 +262,19 @@ function checkHeader(
   return fault === undefined ? undefined : refuseFault(fault, log.logStartOffset)
 }
 
-/** What the last walk saw; nobody keeps it. */
+/** The result of the most recent record scan. The next batch overwrites it. */
 const walked = {
   /** The largest timestamp of the records. */
   maxTimestamp: -1,
-  /** The bytes cannot stay: another codec is wanted, or inner offsets have gaps. */
+  /** True if the batch must be re-encoded: it needs another codec, or its offsets have gaps. */
   rebuild: false,
 }
 
-/** Whether the checksum is right and `walk` would refuse nothing and rebuild nothing; then what it
- * would have seen stands in `walked`. False also for what the accelerator does not know. */
+/**
+ * The fast path. Returns true if the CRC is correct and a record scan would neither reject nor
+ * rebuild the batch, and then stores the scan result in `walked`. Also returns false for batches
+ * that the accelerator cannot handle.
+ */
 function isSeenFine(batch: BatchView, settings: PartitionSettings, now: number): boolean {
   const { codec, sizeInBytes } = batch
   if (sizeInBytes > settings.maxMessageBytes) return false
@@ -294,8 +305,10 @@ function isSeenFine(batch: BatchView, settings: PartitionSettings, now: number):
   return true
 }
 
-/** Looks at every record: well-formed, keyed where it must be, its time within bounds. What it saw
- * stands in `walked`, unless it refuses the batch. */
+/**
+ * Checks that every record is well formed, has a key if one is required, and has a timestamp within
+ * bounds. Stores the result in `walked` unless it rejects the batch.
+ */
 function walk(batch: BatchView, target: AppendTarget, now: number): AppendResult | undefined {
   const { settings, log, codecs } = target
   const isPlain = batch.codec === NONE
@@ -308,14 +321,14 @@ function walk(batch: BatchView, target: AppendTarget, now: number): AppendResult
   return judge(batch, target, cursor, checks)
 }
 
-/** As `walk`, of records that were looked at before. */
+/** Restores the result of an earlier `examine` call, in place of a record scan. */
 function recall({ refusal, maxTimestamp, rebuild }: Examined): AppendResult | undefined {
   walked.maxTimestamp = maxTimestamp
   walked.rebuild = rebuild
   return refusal
 }
 
-/** What follows from the records of a batch that were all looked at. */
+/** Turns a finished record scan into an error result, or stores its findings in `walked`. */
 function judge(
   batch: BatchView,
   { settings, log }: AppendTarget,
@@ -334,7 +347,7 @@ function judge(
   return undefined
 }
 
-/** Decodes the batch and writes it again with the topic's codec and dense offsets. */
+/** Decodes the batch and re-encodes it with the topic's codec and consecutive offsets. */
 function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView | AppendResult {
   const { settings, codecs, log } = target
   const records = decodeRecords(batch.buffer, codecs, settings.decompressedMaxBytes, batch.start)
@@ -358,7 +371,7 @@ function rebuild(batch: BatchView, target: AppendTarget, now: number): BatchView
   return view.at(bytes, 0)
 }
 
-/** As `rebuild`, without ever holding the records unfolded. */
+/** Like `rebuild`, but never holds all decompressed records in memory. */
 function* rebuildInPieces(
   batch: BatchView,
   { settings, log }: AppendTarget,
@@ -387,12 +400,14 @@ function* rebuildInPieces(
   })
 }
 
-/** Apache Kafka writes no negative time either, though it keeps one that it need not write. */
+/**
+ * Like Apache Kafka, rejects timestamps below -1 when re-encoding, but not in unchanged batches.
+ */
 function isWritableTime(timestamp: number): boolean {
   return timestamp >= -1 && Number.isSafeInteger(timestamp)
 }
 
-/** A batch that is in the log already: it gets the answer that it had the first time. */
+/** Builds the result for a batch that is already in the log: the same as for its first append. */
 function duplicate(
   log: Log,
   batch: { lastOffset: number; offsetDelta: number; timestamp: number },
@@ -401,7 +416,7 @@ function duplicate(
   return accepted(log, lastOffset - offsetDelta, lastOffset, time)
 }
 
-/** One literal with every field: a spread that is then extended costs microseconds. */
+/** Lists every field in one literal, because extending a spread object costs microseconds. */
 function accepted(log: Log, baseOffset: number, lastOffset: number, time: number): AppendResult {
   return {
     errorCode: errors.NONE,
@@ -441,7 +456,9 @@ function refuseFault(fault: BatchFault | { error: string }, logStartOffset: numb
   return refuse(code, code === errors.INVALID_RECORD ? logStartOffset : -1)
 }
 
-/** Bytes that their codec cannot read: Apache Kafka does not expect them and says only that. */
+/**
+ * Rejects bytes that cannot be decompressed. Apache Kafka reports UNKNOWN_SERVER_ERROR for them.
+ */
 function refuseBytes(fault: { error: string }, logStartOffset: number): AppendResult {
   const isUnexpected =
     fault.error === 'CORRUPT_MESSAGE' || fault.error === 'UNSUPPORTED_COMPRESSION_TYPE'

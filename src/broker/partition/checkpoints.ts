@@ -1,7 +1,7 @@
-// The checkpoint files of a log directory: what was synced, the high watermarks, the starts of the
-// logs, up to where they are compacted, and whose the directories are. They are written together:
-// in the background for everybody who has asked by then, or at once where nothing may come between.
-// Knows of a partition what it says of itself, and no request.
+// Manages the checkpoint files of one log directory: recovery points, high watermarks, log start
+// offsets, cleaner offsets and topic ids. The files are written together, either in the background
+// (one write serves all callers so far) or synchronously when nothing may happen in between. In
+// Apache Kafka this is part of LogManager.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -25,52 +25,57 @@ export interface CheckpointsOptions {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly directory: string
-  /** Those that are open; may be gone through over several turns. */
+  /** Lists the open partitions. The iteration may span several ticks. */
   readonly opened: () => Iterable<Partition>
-  /** Could not be opened: what the files say of them stays. */
+  /** Names of partitions that could not be opened. Their checkpoint entries are preserved. */
   readonly offline: ReadonlySet<string>
-  /** Of topics whose partitions here are all open: then it is certain whose the directories are. */
+  /**
+   * Lists the ids of topics whose local partitions are all open, which proves that the directories
+   * belong to those ids.
+   */
   readonly topicIds: () => Iterable<readonly [string, Uuid]>
-  /** True when the directory is offline for that failure. */
+  /** Reports an I/O error. Returns true if the log directory is offline as a result. */
   readonly failed: (error: unknown) => boolean
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   readonly note: (level: 'info' | 'warn' | 'error', line: string) => void
 }
 
-/** What the files said of a partition when they were read. */
+/** The offsets that the checkpoint files held for a partition when they were read. */
 export interface CheckpointedEnds {
-  /** undefined: no checkpoint says what was synced by the last process. */
+  /** undefined if no checkpoint records how much the previous process had synced. */
   readonly recoveryPoint: number | undefined
   readonly logStartOffset: number
   readonly cleanedOffset: number
   readonly highWatermark: number
 }
 
-/** By file, in the order in which they are to be written: what it is to hold. */
+/** The contents to write, by file name, in the order in which the files are written. */
 type Texts = ReadonlyMap<string, string>
 type Told = (isWritten: boolean) => void
 
-/** A row of each file costs about a microsecond. */
+/** Formatting one entry for each file takes about a microsecond per partition. */
 const PARTITIONS_PER_STEP = 100
 
 export class OffsetCheckpoints {
   readonly #options: CheckpointsOptions
   readonly #isFlushUnknown: boolean
-  /** A partition that is about to be moved here. */
+  /** The name of a partition that is about to be moved into this directory. */
   #expected: string | undefined
-  /** What was read at the start, by file and partition, zeros left out; of what is open now the
-   * files say something newer. */
+  /**
+   * The entries read at startup, by file and partition, without zeros. For partitions that are open
+   * now, the files hold newer values.
+   */
   readonly #read: ReadonlyMap<string, Map<string, number>>
-  /** There are partitions that are still to be opened: what was read of them stays. */
+  /** True while partitions remain to be opened. Their entries are preserved until then. */
   #isOpening = true
-  /** By file: the text that is in it, where that is certain. */
+  /** The current content of each file, if it is known for certain. */
   readonly #written = new Map<string, string>()
-  /** Topics of which the files may say more than zeros. */
+  /** Topics that may have non-zero entries in the files. */
   #named = new Set<string>()
-  /** Removed topics that the files may still name, with the round in which they were removed. */
+  /** Removed topics that may still appear in the files, with the round of their removal. */
   readonly #stale = new Map<string, number>()
   readonly #marks = new Marks()
-  /** Counts the times that texts were made; of the last one are those that are to stay. */
+  /** Incremented for each write. Only the contents of the latest round may end up in the files. */
   #round = 0
   #isLate = false
   #background: 'idle' | 'asked' | 'writing' = 'idle'
@@ -99,20 +104,22 @@ export class OffsetCheckpoints {
     }
   }
 
-  /** All partitions of this node are open, but for those that cannot be. */
+  /** Signals that all partitions of this node are open, except those that cannot be opened. */
   allOpened(): void {
     this.#isOpening = false
   }
 
-  /** The partition is made anew: what the files say under its name is of another. True when they
-   * say anything; it has to be gone before the new one is written to. */
+  /**
+   * Drops the entries under this name, because they belong to an earlier partition. Returns true if
+   * the files may have any. They must be rewritten before the new partition is written to.
+   */
   disown(topic: string, index: number): boolean {
     let isNamed = this.#stale.has(topic)
     for (const rows of this.#read.values()) isNamed = rows.delete(`${topic}-${index}`) || isNamed
     return isNamed
   }
 
-  /** The name is free: what the files say under it is of nobody. */
+  /** Drops the entries of a removed topic, whose name can now be reused. */
   topicRemoved({ name, partitions }: TopicImage): void {
     let isNamed = this.#background === 'writing'
     for (const rows of this.#read.values()) {
@@ -122,8 +129,10 @@ export class OffsetCheckpoints {
     if (isNamed || this.#named.has(name)) this.#stale.set(name, this.#round)
   }
 
-  /** Writes what is to hold for a partition whose directory is about to arrive: rows of its name
-   * that are missing or older would be believed after a crash. False when it cannot. */
+  /**
+   * Writes the entries of a partition whose directory is about to be moved here. Otherwise missing
+   * or outdated entries under its name would be trusted after a crash. Returns false on failure.
+   */
   expect(topic: string, index: number, ends: CheckpointedEnds): boolean {
     const name = `${topic}-${index}`
     this.#read.get(RECOVERY_POINT_CHECKPOINT)!.set(name, ends.recoveryPoint ?? 0)
@@ -137,13 +146,15 @@ export class OffsetCheckpoints {
     return isWritten
   }
 
-  /** It was moved to another directory: its rows are of nobody. */
+  /** Schedules a rewrite after a partition has moved to another log directory. */
   partitionLeft(topic: string): void {
     this.#stale.set(topic, this.#round)
     if (this.#state === 'open') this.writeLater()
   }
 
-  /** Writes the files that have changed; false, and a line, when it cannot. */
+  /**
+   * Synchronously writes the files that have changed. Logs an error and returns false on failure.
+   */
   write(): boolean {
     const round = ++this.#round
     const named = new Set<string>()
@@ -158,7 +169,10 @@ export class OffsetCheckpoints {
     return !this.#isLate
   }
 
-  /** As `write`, in the background: who asks before it begins shares it, who asks later the next. */
+  /**
+   * Like `write`, but in the background. Calls made before a write starts share that write, and
+   * later calls share the next one.
+   */
   writeLater(told: Told = () => undefined): void {
     this.#waiting.push(told)
     if (this.#background !== 'idle') return
@@ -166,13 +180,15 @@ export class OffsetCheckpoints {
     this.#options.clock.endOfTurn(() => this.#begin())
   }
 
-  /** As `writeLater`, if anything has moved since the last call: for rounds nobody waits for. */
+  /**
+   * Calls `writeLater` if an offset has changed or the last write failed. Used for periodic writes.
+   */
   writeIfMoved(): void {
     const { offline, opened } = this.#options
     if (haveMoved(this.#marks, opened(), offline.size) || this.#isLate) this.writeLater()
   }
 
-  /** The last time, at once. What waits is told. */
+  /** Writes the files a last time, synchronously, and notifies all waiting callers. */
   close(): boolean {
     this.#state = 'closed'
     const isWritten = this.write()
@@ -180,7 +196,7 @@ export class OffsetCheckpoints {
     return isWritten
   }
 
-  /** Its disk has failed: nothing is written any more. */
+  /** Stops all writing because the disk has failed. */
   abandon(): void {
     this.#state = 'closed'
     this.#isLate = true
@@ -209,7 +225,7 @@ export class OffsetCheckpoints {
     }
     const isWanted = (): boolean => round === this.#round
     const done = (error: Error | null): void => {
-      // Otherwise a later write, which was done at once, has said how it ended.
+      // If this write was superseded, the later synchronous write has recorded the outcome.
       if (isWanted()) {
         if (error === null) this.#succeeded(round, named)
         else this.#failed(error)
@@ -231,7 +247,7 @@ export class OffsetCheckpoints {
     this.#options.clock.endOfTurn(() => this.#begin())
   }
 
-  /** `named`: the topics of which the files now say more than zeros. */
+  /** Records a successful write. `named` holds the topics that now have non-zero entries. */
   #succeeded(round: number, named: Set<string>): void {
     this.#named = named
     for (const [topic, removedIn] of this.#stale) {
@@ -242,7 +258,7 @@ export class OffsetCheckpoints {
     this.#isLate = false
   }
 
-  /** The last ones stay in force: they are older, and so more is checked after a crash. */
+  /** The previous checkpoints stay valid. They are older, so recovery after a crash checks more. */
   #failed(error: unknown): void {
     if (this.#options.failed(error)) return
     if (!this.#isLate) {
@@ -252,7 +268,7 @@ export class OffsetCheckpoints {
     this.#isLate = true
   }
 
-  /** What may still be asked for, or has to be said again, is of those that are offline. */
+  /** Drops the entries read at startup. Only offline or incoming partitions still need theirs. */
   #forgetRead(): void {
     const { offline } = this.#options
     for (const rows of this.#read.values()) {
@@ -285,7 +301,7 @@ export class OffsetCheckpoints {
       starts.push(`${name} ${log.logStartOffset}`)
       // Only logs that were compacted have an entry.
       if (settings.compacted && log.cleaned.upTo > 0) cleaned.push(`${name} ${log.cleaned.upTo}`)
-      // The high watermark of a single replica is where its log ends, whatever the file says.
+      // With a single replica the high watermark is the log end offset, whatever the file says.
       const isPromised = partition.isReplicated && highWatermark > 0
       if (point > 0 || log.logStartOffset > 0 || isPromised) named.add(topic)
       if (this.#isOpening) isOpen.add(`${topic}-${index}`)
@@ -302,7 +318,8 @@ export class OffsetCheckpoints {
     }
     const texts = new Map([
       [RECOVERY_POINT_CHECKPOINT, formatCheckpoint(points)],
-      // Before the starts: a log that begins behind its high watermark looks damaged to Apache.
+      // Written before the log start offsets, because Apache Kafka treats a log that starts after
+      // its high watermark as corrupt.
       [HIGH_WATERMARK_CHECKPOINT, formatCheckpoint(watermarks)],
       [TOPIC_IDS, formatTopicIds(this.#options.topicIds())],
     ])
@@ -312,7 +329,7 @@ export class OffsetCheckpoints {
     return texts.set(LOG_START_OFFSET_CHECKPOINT, formatCheckpoint(starts))
   }
 
-  /** Those that are not open, and whose rows stay. */
+  /** Returns the partitions that are not open but whose entries must be preserved. */
   #others(isOpen: ReadonlySet<string>): Set<string> {
     const others = new Set(this.#options.offline)
     if (this.#expected !== undefined) others.add(this.#expected)
@@ -323,7 +340,7 @@ export class OffsetCheckpoints {
     return others
   }
 
-  /** The files that are to be written, and `'names'` where the directory is synced. */
+  /** Returns the files to write in order, with `'names'` wherever the directory must be synced. */
   #steps(texts: Texts): string[] {
     const changed = [...texts.keys()].filter((file) => this.#written.get(file) !== texts.get(file))
     const before = changed.filter((file) => file !== LOG_START_OFFSET_CHECKPOINT)
@@ -371,7 +388,7 @@ export class OffsetCheckpoints {
       this.#written.delete(step)
       exchanged.push(step)
       const path = join(directory, step)
-      // A write at once may come between, and has its own temporary file.
+      // A synchronous write may run in between, so each kind has its own temporary file.
       const place = { path, temporary: `${path}.later.tmp` }
       exchangeFileLater(fs, place, texts.get(step)!, { isWanted, done: next })
     }

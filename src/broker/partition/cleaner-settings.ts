@@ -1,12 +1,12 @@
-// What the broker's configuration means to the log cleaner. The one place that knows which keys
-// those are; all of them but log.cleaner.enable may change while the broker runs.
+// Derives the log cleaner's settings from the broker configuration. All of these keys except
+// log.cleaner.enable can change while the broker runs.
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import type { CleaningLimits } from '../../../storage/cleaner/cleaning.ts'
 
 export interface CleanerSettings {
   readonly enabled: boolean
   readonly backoffMs: number
-  /** Read and written together. */
+  /** The limit for bytes read plus bytes written. */
   readonly maxBytesPerSecond: number
   readonly limits: CleaningLimits
 }
@@ -15,7 +15,8 @@ const LEAST_BUFFER_BYTES = 16 * 1024
 const MOST_BUFFER_BYTES = 1024 * 1024
 
 export function cleanerSettings(layers: ConfigLayers): CleanerSettings {
-  // One thread: log.cleaner.threads divides nothing. Half of the buffers reads, half writes.
+  // There is one cleaner, so the size is not divided by log.cleaner.threads. Half of the buffer
+  // space is for reading and half for writing.
   const bufferBytes = effectiveValue(layers, 'log.cleaner.io.buffer.size') / 2
   return {
     enabled: effectiveValue(layers, 'log.cleaner.enable'),

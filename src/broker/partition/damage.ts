@@ -1,11 +1,11 @@
-// What the log says of files that were repaired, and of those that only a person may decide on.
+// Formats log messages about files that were repaired and about damage that needs an operator.
 import { isError } from '../../../base/built-in-types.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { type LogDamage, LogFailure, type LogReport } from '../../../storage/segment/log-failure.ts'
 import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
 
-/** What was repaired, as one line. */
+/** Describes a repair in one line. */
 export function reportLine({ file, what, position, lostBytes, cause }: LogReport): string {
   const where = position === undefined ? file : `${file} at byte ${position}`
   const lost = lostBytes === undefined ? '' : `, ${lostBytes} bytes cut off`
@@ -14,7 +14,7 @@ export function reportLine({ file, what, position, lostBytes, cause }: LogReport
   return `${what}: ${where}${lost}${why}`
 }
 
-/** Behind the line on a partition that serves no more; empty where nothing can be said. */
+/** Returns repair advice to append to the message about a damaged partition, or an empty string. */
 export function whatToDo(failure: unknown, fs: FileSystem): string {
   if (!(failure instanceof LogFailure) || failure.damage === undefined) return ''
   const { damage, directory } = failure
@@ -26,7 +26,7 @@ export function whatToDo(failure: unknown, fs: FileSystem): string {
   )
 }
 
-/** Of the damaged segment and those that follow. */
+/** Returns the number of bytes from the damaged position to the end of the log. */
 function bytesBehind({ file, position }: LogDamage, directory: string, fs: FileSystem): number {
   const from = nameOf(file)
   const names = fs.readdir(directory).filter((name) => name.endsWith(LOG_SUFFIX) && name >= from)

@@ -1,7 +1,7 @@
-// The partition directories of one log directory: whose each is, which are put aside and which go.
-// A directory is only as good as the topic id in it: after a crash between the commit of a deletion
-// and its rename, the name of a re-created topic still leads to the records of the old one.
-// Knows no log; the names are Apache Kafka's (`-delete`, `-stray`, `-future`).
+// Manages the partition directories in one log directory: checks which topic owns each one, and
+// renames or removes them. Ownership is decided by the topic id inside, not by the name. After a
+// crash between the commit of a deletion and the rename, the name of a recreated topic still leads
+// to the records of the old one. The suffixes are Apache Kafka's (`-delete`, `-stray`, `-future`).
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { inSlices } from '../../../base/slices.ts'
@@ -31,20 +31,23 @@ export interface DirectoriesOptions {
   readonly clock: Clock
   readonly random: Random
   readonly directory: string
-  /** Whether the metadata log says so; asked at the start, of topics that are not there. */
+  /** Whether the metadata log records the deletion of this topic. Asked for unknown topic ids. */
   wasDeleted?(topicId: Uuid): boolean
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-/** What the metadata says of a partition: its topic, and whether its replica is in this
- * directory, in another one of this broker, or on other brokers only. */
+/**
+ * Looks a partition up in the metadata. Returns its topic id and where its replica belongs: in this
+ * log directory ('here'), in another one of this broker ('beside'), or only on other brokers
+ * ('gone').
+ */
 export type AssignedPlace = (
   topic: string,
   index: number,
 ) => { readonly topicId: Uuid; readonly where: 'here' | 'beside' | 'gone' } | undefined
 
-/** In a copy that may lag: the id of the log directory from which the partition moves. */
+/** A marker file in a future replica that may be incomplete. It holds the source directory's id. */
 export const MOVING_FROM = 'samsa.moving.from'
 
 /** Time between attempts while Windows reports that a file is in use. */
@@ -53,20 +56,22 @@ export const IN_USE_RETRY_MS = 200
 export class PartitionDirectories {
   readonly #options: DirectoriesOptions
   readonly #toRemove: string[] = []
-  /** Of deleted partitions, which still have their names. */
+  /** Directories of deleted partitions that have not been renamed yet. */
   readonly #leaving = new Set<string>()
-  /** Counts renames, and those that a power loss cannot undo. */
+  /** The number of renames, and how many of them have been synced and survive a power loss. */
   #renamed = 0
   #durable = 0
   #isSyncing = false
   #isSettled = false
-  /** Names that were there at the start or were claimed since; any other is not on the disk. By the
-   * name itself, or without case where the file system ignores it. */
+  /**
+   * Directory names that existed at startup or were claimed since. No other name is on disk. The
+   * key is the name, in lower case if the file system ignores case.
+   */
   #seen: Map<string, string> | undefined
   #ignoresCase = false
-  /** Copies that an earlier process began, by the name of their partition. */
+  /** Paths of future replicas left by an earlier process, by partition name. */
   #futures: Map<string, string[]> | undefined
-  /** Of the last process, by name. */
+  /** The topic ids that the previous process checkpointed, by topic name. */
   readonly #topicIds: ReadonlyMap<string, Uuid>
   /** Directories whose files could not be removed yet, because they are in use. */
   readonly #toRemoveAgain: string[] = []
@@ -86,7 +91,7 @@ export class PartitionDirectories {
     return join(this.#options.directory, `${topic}-${index}`)
   }
 
-  /** Whether there is a directory that is the partition's, or may be. Changes nothing. */
+  /** Whether a directory exists that belongs, or may belong, to the partition. Changes nothing. */
   holds(topic: string, index: number, topicId: Uuid): boolean {
     const name = `${topic}-${index}`
     if (this.#names().get(this.#keyOf(name)) !== name || this.#leaving.has(name)) return false
@@ -97,8 +102,11 @@ export class PartitionDirectories {
     return fs.stat(path) !== undefined && fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
   }
 
-  /** Whether the partition's directory is there; one of another topic of that name is put aside
-   * first. Throws what the file system throws. Costs no file operation for a new name. */
+  /**
+   * Reserves the partition's directory name and reports whether the directory exists. A directory
+   * of another topic with the same name is renamed first. Throws file system errors. A new name
+   * needs no file operation.
+   */
   claim(topic: string, index: number, topicId: Uuid): 'found' | 'missing' {
     const { fs } = this.#options
     const name = `${topic}-${index}`
@@ -119,7 +127,7 @@ export class PartitionDirectories {
     if (owner === topicId) return 'found'
     if (owner === undefined && fs.stat(path) === undefined) return 'missing'
     if ((owner ?? undefined) === undefined) {
-      // A start that ended between the directory's making and its first file left nothing to lose.
+      // If the process stopped before it created the first segment, there are no records to lose.
       const isEmpty = !fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
       if (isEmpty && owner === undefined) return 'found'
       if (isEmpty || this.#topicIds.get(topic) === topicId) {
@@ -138,14 +146,16 @@ export class PartitionDirectories {
     return 'missing'
   }
 
-  /** The partition is deleted: its directory, if there is one, goes with `removeReleased`. */
+  /** Marks the directory of a deleted partition, if it exists, for removal by `removeReleased`. */
   release(topic: string, index: number): void {
     const name = `${topic}-${index}`
     if (this.#names().get(this.#keyOf(name)) === name) this.#leaving.add(name)
   }
 
-  /** Renames the released directories, a first slice of them at once, and removes their files in
-   * the background. */
+  /**
+   * Renames the released directories in time slices, starting immediately, and deletes their files
+   * in the background.
+   */
   removeReleased(): void {
     if (this.#isLeaving) return
     this.#isLeaving = true
@@ -155,7 +165,7 @@ export class PartitionDirectories {
     })
   }
 
-  /** Copies of partitions that an earlier process began. */
+  /** Lists the future replicas left by an earlier process. */
   futures(): { readonly topic: string; readonly index: number; readonly path: string }[] {
     return [...this.#futurePaths().values()].flat().map((path) => {
       const { topic, partition: index } = parsePartitionDirectory(nameOf(path))!
@@ -163,13 +173,15 @@ export class PartitionDirectories {
     })
   }
 
-  /** The path of one of `futures` that is of this partition. */
+  /** Returns the path of this partition's entry in `futures`, if it has one. */
   futureOf(topic: string, index: number, topicId: Uuid): string | undefined {
     const paths = this.#futurePaths().get(`${topic}-${index}`)
     return paths?.find((path) => readPartitionMetadata(this.#options.fs, path) === topicId)
   }
 
-  /** A directory for a copy of the partition, which is durable: it says that a move has begun. */
+  /**
+   * Durably creates the directory of a future replica. Its presence records that a move started.
+   */
   makeFuture(topic: string, index: number, topicId: Uuid, from: Uuid): string {
     const { fs, random, directory } = this.#options
     const path = join(directory, futureName(topic, index, uniqueId(random)))
@@ -186,28 +198,30 @@ export class PartitionDirectories {
     return path
   }
 
-  /** The id of the log directory that may have more than this copy. undefined for a copy that was
-   * whole, and for one that Apache Kafka made. */
+  /**
+   * Returns the id of the source log directory, which may have more records than this copy. Returns
+   * undefined for a complete copy and for a copy made by Apache Kafka.
+   */
   sourceOf(future: string): Uuid | undefined {
     const id = readFile(this.#options.fs, join(future, MOVING_FROM))?.toString()
-    // A crash may have torn it, before anything was copied.
+    // A crash may have left the file incomplete, but only before anything was copied.
     return id !== undefined && /^[\w-]{22}$/.test(id) ? id : undefined
   }
 
-  /** The copy has all records, durably: a start may take it. */
+  /** Durably marks the copy as complete, so that the next startup may use it. */
   markWhole(future: string): void {
     const { fs } = this.#options
     if (removeFile(fs, join(future, MOVING_FROM))) fs.syncDirectory(future)
   }
 
-  /** Undoes `markWhole`, durably, before the source takes new records. */
+  /** Durably marks the copy as incomplete again. Call this before the source takes new records. */
   markIncomplete(future: string, from: Uuid): void {
     const { fs } = this.#options
     writeFile(fs, join(future, MOVING_FROM), Buffer.from(from), true)
     fs.syncDirectory(future)
   }
 
-  /** The copy becomes the partition's directory, durably. */
+  /** Durably renames the future replica so that it becomes the partition's directory. */
   promote(future: string, topic: string, index: number): void {
     const { fs, directory } = this.#options
     const name = `${topic}-${index}`
@@ -228,7 +242,7 @@ export class PartitionDirectories {
     this.#scheduleRemoval()
   }
 
-  /** As `release`, and no start finds the directory under its name when this returns. Throws. */
+  /** Like `release`, but the rename is durable when this returns. Throws file system errors. */
   removeNow(topic: string, index: number): void {
     const { fs, random, directory } = this.#options
     const path = this.pathOf(topic, index)
@@ -240,8 +254,10 @@ export class PartitionDirectories {
     this.#scheduleRemoval()
   }
 
-  /** At start: continues removals that an earlier process began, removes replicas that a
-   * reassignment took from this broker meanwhile, and renames directories of unknown topics. */
+  /**
+   * Runs at startup. Resumes unfinished removals, removes replicas that were reassigned to other
+   * brokers in the meantime, and renames directories of unknown topics to `-stray`.
+   */
   *settle(assigned: AssignedPlace): Generator<void, void> {
     const { directory } = this.#options
     for (const name of this.#names().values()) {
@@ -260,7 +276,7 @@ export class PartitionDirectories {
 
   #removeOrPutAside(name: string, topic: string, place: ReturnType<AssignedPlace>): void {
     const path = join(this.#options.directory, name)
-    // What a power loss tore says nothing; the last process may have noted it.
+    // If a power loss corrupted partition.metadata, fall back on the checkpointed topic id.
     const owner = readPartitionMetadata(this.#options.fs, path) ?? this.#topicIds.get(topic)
     const isOfTopic = owner !== undefined && owner === place?.topicId
     if ((isOfTopic && place.where === 'gone') || this.#isDeleted(owner)) {
@@ -280,8 +296,10 @@ export class PartitionDirectories {
     }
   }
 
-  /** Whether no start would find anything that was released under its old name, after a power loss
-   * neither. If one would, this is seen to in the background. */
+  /**
+   * Whether all released directories have been renamed durably, so that no startup can find them
+   * under their old names. If only the sync is missing, it is started in the background.
+   */
   mayForgetDeleted(): boolean {
     if (this.#leaving.size > 0 || !this.#isSettled) return false
     if (this.#durable === this.#renamed) return true
@@ -300,14 +318,16 @@ export class PartitionDirectories {
     this.#options.note('warn', line)
   }
 
-  /** What was released gets its new name, or the next start would take it for a stray. */
+  /**
+   * Renames the released directories now. Otherwise the next startup would treat them as strays.
+   */
   close(): void {
     this.#state = 'closed'
     for (const name of this.#leaving) this.#rename(name)
     this.#leaving.clear()
   }
 
-  /** Its disk has failed: nothing is renamed or removed any more. */
+  /** Stops all renames and removals because the disk has failed. */
   abandon(): void {
     this.#state = 'closed'
     this.#leaving.clear()
@@ -357,7 +377,7 @@ export class PartitionDirectories {
     if (inUse !== undefined) throw inUse
   }
 
-  /** If the directory is in use, it stays in `#leaving` for a retry and the error is returned. */
+  /** Renames a directory for removal. If it is in use, schedules a retry and returns the error. */
   #rename(name: string): unknown {
     const { fs, random, directory } = this.#options
     const path = join(directory, name)
@@ -372,7 +392,7 @@ export class PartitionDirectories {
       }
       if (codeOf(error) !== 'ENOENT') {
         this.#leaving.delete(name)
-        // Its topic id keeps it from being served; the next start tries again.
+        // Its topic id prevents the directory from being served. The next startup tries again.
         this.#options.note('error', `${path} could not be removed: ${String(error)}`)
         return undefined
       }
@@ -398,8 +418,10 @@ export class PartitionDirectories {
     })
   }
 
-  /** The last process may have ended before it had renamed the topic's directories, or a power loss
-   * brought the old names back. */
+  /**
+   * Whether the directory's topic was deleted. The previous process may have exited before renaming
+   * the directory, or a power loss may have undone the rename.
+   */
   #isDeleted(owner: Uuid | null | undefined): boolean {
     return typeof owner === 'string' && this.#options.wasDeleted?.(owner) === true
   }

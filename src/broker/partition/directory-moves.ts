@@ -1,7 +1,8 @@
-// Moves of partitions to another log directory of this broker (AlterReplicaLogDirs, KIP-113). A
-// future replica catches up in slices while the partition serves. Then the controller is told of
-// the new directory, and only when the metadata names it does the copy take the place of the log:
-// whichever directory fails, the metadata never names one that has nothing of the partition.
+// Moves partitions between the log directories of this broker (AlterReplicaLogDirs, KIP-113). A
+// future replica catches up in time slices while the partition keeps serving. Then the broker
+// reports the new directory to the controller, and the copy replaces the log only after the
+// metadata names that directory. So whichever directory fails, the metadata never names one that
+// holds no data of the partition.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -15,13 +16,16 @@ import type { LogDirectory } from './log-directory.ts'
 import type { Partition } from './partition.ts'
 import { closed } from './stop-syncs.ts'
 
-/** What a move needs of the metadata and of the configuration. */
+/** The metadata and configuration that a move depends on. */
 export interface MoveRules {
   /** replica.alter.log.dirs.io.max.bytes.per.second */
   bytesPerSecond(): number
-  /** The metadata names this directory for the partition, or is of a level that names none. */
+  /**
+   * Whether the metadata assigns the partition to this directory. Also true if the metadata version
+   * has no directory assignments.
+   */
   isAssigned(partition: Partition, directoryId: Uuid): boolean
-  /** `DirectoryMoves.toAssign` has another answer for the partition. */
+  /** Called when the result of `toAssign` may have changed for the partition. */
   reassign(partition: Partition): void
 }
 
@@ -32,7 +36,7 @@ export interface DirectoryMovesOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly directories: LogDirectories
-  /** The log of the partition in the directory where it is placed. Throws LogFailure. */
+  /** Opens the partition's log in its current log directory. Throws LogFailure. */
   open(partition: Partition, stop: LogStop): Log
   openFuture(partition: Partition, path: string): Log
   readonly fencing: Pick<Fencing, 'isStarved' | 'moved' | 'pause' | 'unpause'>
@@ -44,7 +48,7 @@ interface Move {
   readonly partition: Partition
   readonly target: LogDirectory
   readonly future: FutureReplica
-  /** It is synced before each later step, so that little is left for the last one. */
+  /** The copy is synced before each later step, so that the last step has little left to sync. */
   step: 'copying' | 'syncing' | 'assigning' | 'syncing again' | 'finishing'
   /** Set while both logs are closed and a rename is retried, because a file is in use (Windows). */
   blocked?: { readonly sinceMs: number; isSourceRemoved: boolean; isReported: boolean }
@@ -56,11 +60,11 @@ function isTold({ step }: Move): boolean {
 
 const STEP_BYTES = 256 * 1024
 const SLICE_MS = 4
-/** Where time stands still, as in tests. */
+/** Limits a slice when the clock does not advance, as in tests. */
 const MOST_STEPS = 32
-/** Between two looks while every move waits: for a sync, the controller or a truncation. */
+/** The polling interval while all moves wait for a sync, the controller or a truncation. */
 const WAIT_MS = 50
-/** A changed throttle counts within this time. */
+/** A change of the throttle takes effect within this time. */
 const LONGEST_PAUSE_MS = 1000
 /** A move is cancelled if its source directory stays in use for this long. */
 const MAX_BLOCKED_MS = 5000
@@ -68,7 +72,7 @@ const MAX_BLOCKED_MS = 5000
 export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions
   readonly #moves = new Map<Partition, Move>()
-  /** Bytes that the throttle has not allowed yet, as of a monotonic time. */
+  /** Bytes copied beyond what the throttle allows, as of the monotonic time `at`. */
   #debt = { bytes: 0, at: 0 }
   #next: Deadline | 'this turn' | undefined
 
@@ -76,11 +80,11 @@ export class DirectoryMoves {
     this.#options = options
   }
 
-  /** Ends a move to any other directory. Throws what the file system throws. */
+  /** Starts a move and cancels any move to another directory. Throws file system errors. */
   begin(partition: Partition, target: LogDirectory): void {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
-    // The copy may be the only one by now.
+    // The source may already be removed, which makes the copy the only replica here.
     if (running?.blocked !== undefined) throw new Error('its previous move is being completed')
     if (running !== undefined) this.#giveUp(running)
     const from = this.#options.directories.of(partition)!
@@ -92,8 +96,10 @@ export class DirectoryMoves {
     this.#goOn(0)
   }
 
-  /** At start: moves of an earlier process, of Apache Kafka too, begin again. Their copies go,
-   * because the log may have been truncated since. */
+  /**
+   * At startup, restarts the moves of an earlier process, including Apache Kafka's. The old copies
+   * are removed, because the log may have been truncated since they were made.
+   */
   *resume(held: (topic: string, index: number) => Partition | 'offline' | undefined) {
     const { directories, note } = this.#options
     for (const target of directories.online()) {
@@ -113,13 +119,13 @@ export class DirectoryMoves {
     }
   }
 
-  /** The directory that the metadata is to name for a partition that moves. */
+  /** Returns the target directory of a move once it should be reported to the controller. */
   toAssign(partition: Partition): LogDirectory | undefined {
     const move = this.#moves.get(partition)
     return move !== undefined && isTold(move) && move.target.isOnline ? move.target : undefined
   }
 
-  /** Partitions for which the metadata may name this directory, although they are not there yet. */
+  /** Returns the partitions that the metadata may assign to this directory before they arrive. */
   assignedAhead(directory: LogDirectory): Partition[] {
     const moves = [...this.#moves.values()]
     return moves.flatMap((move) =>
@@ -132,12 +138,14 @@ export class DirectoryMoves {
     return move && { directory: move.target, log: move.future.log }
   }
 
-  /** The copies stay, and tell the next start what is to move. Returns false if the log of a
-   * blocked move was closed without a sync. */
+  /**
+   * Stops all moves. The copies stay on disk, so that the next startup restarts the moves. Returns
+   * false if the log of a blocked move was closed without a sync.
+   */
   stop(): boolean {
     const isClean = [...this.#moves.values()].every(({ blocked }) => blocked === undefined)
     for (const { future, target } of this.#moves.values()) {
-      // Apache Kafka would go on with the copy; that it fails to close loses nothing.
+      // Close the copy so that Apache Kafka could continue it. A failure to close loses no data.
       if (target.isOnline) closed(future.log)
       else future.log.abandon()
     }
@@ -157,8 +165,10 @@ export class DirectoryMoves {
     if (afterMs === 0) clock.endOfTurn(run)
   }
 
-  /** Returns how long to wait for the next one. The oldest move comes first: two that share the
-   * disk would both hold their room twice as long. */
+  /**
+   * Runs one time slice and returns the delay until the next. The oldest move goes first, because
+   * two moves that share the disk would both occupy double space for twice as long.
+   */
   #slice(): number {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
@@ -181,7 +191,7 @@ export class DirectoryMoves {
     return pauseMs < 1 ? 0 : pauseMs
   }
 
-  /** False when the move waits, or is over. */
+  /** Advances a move by one step. Returns false if the move is waiting or has ended. */
   #step(move: Move): boolean {
     const { partition, target, future } = move
     const { directories, note } = this.#options
@@ -194,7 +204,7 @@ export class DirectoryMoves {
     if (partition.state === 'deleted' || isLost) return this.#giveUp(move)
     const source = partition.log
     const isServed = partition.state === 'leader' || partition.state === 'follower'
-    // A full disk is a reason to move, and its logs can be read.
+    // A partition on a full disk can still be read, and a full disk is a reason to move it.
     const isWhole = isServed || this.#options.fencing.isStarved(partition)
     // A follower truncates its log at a gap. A leader keeps it: compaction leaves gaps too.
     const awaitsTruncation = !partition.leads && source.gapFrom < Infinity
@@ -225,7 +235,7 @@ export class DirectoryMoves {
       step === 'assigning' && this.#options.rules().isAssigned(partition, target.id)
     if (step !== 'copying' && !isAssigned) return false
     move.step = isAssigned ? 'syncing again' : 'syncing'
-    // A failure is met again by the next step.
+    // If the sync fails, the next step runs into the same failure and handles it.
     future.log.syncLater(() => {
       move.step = isAssigned ? 'finishing' : 'assigning'
       if (!isAssigned && this.#moves.get(partition) === move)
@@ -234,14 +244,17 @@ export class DirectoryMoves {
     return false
   }
 
-  /** In one turn, so that no record comes between. Throws only before the log is touched. */
+  /**
+   * Completes the move in one tick, so no record is appended in between. Throws only before the
+   * source log is touched.
+   */
   #finish(move: Move): void {
     const { partition, target, future } = move
     const { topic, index, log: source, highWatermark } = partition
     future.close(source)
     const { logStartOffset, logEndOffset: recoveryPoint, cleaned } = source
     const ends = { logStartOffset, recoveryPoint, highWatermark, cleanedOffset: cleaned.upTo }
-    // What was copied before a compaction has to be compacted once more.
+    // If the source was compacted during the move, the copy must be compacted again.
     if (future.log.sizeInBytes() !== source.sizeInBytes()) ends.cleanedOffset = 0
     if (!target.checkpoints.expect(topic, index, ends)) {
       throw new Error('its offset checkpoints cannot be written')
@@ -260,7 +273,8 @@ export class DirectoryMoves {
     let blamed = from
     try {
       if (!target.isOnline) throw new Error('that log directory is offline')
-      // A start that finds only the copy takes it; one that found both could not tell them apart.
+      // Remove the source first. A startup that finds only the copy uses it, but one that found
+      // both under the same name could not tell them apart.
       if (blocked?.isSourceRemoved !== true) from.names.removeNow(topic, index)
       blamed = target
       directories.set(partition, target)

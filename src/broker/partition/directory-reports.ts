@@ -1,6 +1,7 @@
-// Tells the controller in which log directory this broker's replicas are, where the metadata names
-// another one or none (AssignReplicasToDirs, KIP-858): the broker has chosen one of several, a
-// partition moves, or a disk was replaced. Whoever leads is the controller's affair.
+// Reports the log directory of each replica to the controller when the metadata names another
+// directory or none (AssignReplicasToDirs, KIP-858). That happens when the broker has chosen one of
+// several directories, a partition moves, or a disk was replaced. Apache Kafka's counterpart is
+// AssignmentsManager.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ReplyTo, RequestTo } from '../controller/calls.ts'
@@ -13,23 +14,23 @@ type Place = Pick<PartitionImage, 'topicId' | 'index'>
 
 export interface DirectoryReportsOptions {
   readonly nodeId: number
-  /** Where this broker's replica is; undefined where that is not known. */
+  /** Returns the id of the directory that holds this broker's replica, or undefined if unknown. */
   directoryOf(topic: string, partition: PartitionImage): Uuid | undefined
   brokerEpoch(): number
   readonly image: () => MetadataImage
   assignReplicas(request: RequestTo<'assignReplicasToDirs'>, answer: (reply: Answer) => void): void
-  /** Runs `again` after a while, unless the broker stops. */
+  /** Runs `again` after a delay, unless the broker stops. */
   later(again: () => void): void
 }
 
-/** Replicas in one request, as in Apache Kafka. */
+/** The maximum number of replicas in one request, as in Apache Kafka. */
 const MOST_REPLICAS = 2250
 
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
-  /** By topic id and index. */
+  /** Partitions to report, by topic id and index. */
   readonly #due = new Map<string, Place>()
-  /** Keys that are sent whatever the metadata says, and who waits until none is left. */
+  /** Keys to report even if the metadata already agrees, and the callbacks that wait for them. */
   readonly #insisted = new Set<string>()
   readonly #waiting: (() => void)[] = []
   #isAsking = false
@@ -38,14 +39,16 @@ export class DirectoryReports {
     this.#options = options
   }
 
-  /** The metadata has changed the partition, or it is in another directory than before. */
+  /** Queues a report if needed. Call it when the partition's metadata or directory has changed. */
   check({ topicId, index }: Place): void {
     const place = { topicId, index }
     if (this.#misplacedIn(place) !== undefined) this.#due.set(keyOf(place), place)
   }
 
-  /** Says where these are, also if the metadata does: an earlier report may be on its way. Calls
-   * `done` when the controller has taken it. */
+  /**
+   * Reports these partitions even if the metadata agrees, because an earlier report may still be in
+   * flight. Calls `done` when the controller has accepted the report.
+   */
   insist(places: readonly Place[], done: () => void): void {
     if (places.length === 0) return done()
     this.#waiting.push(done)
@@ -57,7 +60,7 @@ export class DirectoryReports {
     this.send()
   }
 
-  /** Sends what `check` has found. */
+  /** Sends the reports that `check` has queued. */
   send(): void {
     if (this.#isAsking) return
     this.#tellWaiting()
@@ -94,14 +97,16 @@ export class DirectoryReports {
     })
   }
 
-  /** While no request is on its way: what is not due has arrived. */
+  /**
+   * Called with no request in flight, when every key that is no longer queued has been delivered.
+   */
   #tellWaiting(): void {
     for (const key of this.#insisted) if (!this.#due.has(key)) this.#insisted.delete(key)
     if (this.#insisted.size > 0) return
     for (const done of this.#waiting.splice(0)) done()
   }
 
-  /** The directory of the replica, if the metadata names another. */
+  /** Returns the replica's directory id if it has to be reported. */
   #misplacedIn(place: Place): Uuid | undefined {
     const { nodeId } = this.#options
     const image = this.#options.image()

@@ -1,5 +1,6 @@
-// Partitions whose log has failed, until they serve again: for want of room they wait for some and
-// go on by themselves, anything else waits for somebody who has their log opened anew. Says why.
+// Tracks partitions that are fenced because their log failed, and logs the reason. A partition that
+// ran out of disk space or file descriptors resumes automatically. After any other failure it stays
+// fenced until its log is reopened.
 import type { Log } from '../../../storage/log/log.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
@@ -9,23 +10,23 @@ import type { Partition } from './partition.ts'
 
 export interface FencingOptions {
   readonly fs: FileSystem
-  /** Told of each that serves no more, and of each that does again. */
+  /** Called when a partition stops serving. `reopened` is called when it serves again. */
   fenced(partition: Partition): void
   reopened(partition: Partition): void
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
 export class Fencing {
   readonly #options: FencingOptions
   readonly #directories: LogDirectories
-  /** False when it was deleted, or everything is closed. */
+  /** Returns false if the partition was deleted or the broker has closed its logs. */
   readonly #isOurs: (partition: Partition) => boolean
-  /** As `reopen`, by whoever knows how to open its log. */
+  /** Calls `reopen` through the owner, which knows how to open the partition's log. */
   readonly #openAgain: (partition: Partition) => void
-  /** Fenced partitions of which other brokers have replicas. */
+  /** Fenced partitions that have replicas on other brokers. */
   readonly #replicated = new Set<Partition>()
-  /** Those that were last fenced for want of room. */
+  /** Partitions that were last fenced for lack of disk space or file descriptors. */
   readonly #starved = new WeakSet<Partition>()
   /** Partitions that are fenced without a failure, until their directory can be renamed. */
   readonly #paused = new WeakSet<Partition>()
@@ -42,13 +43,16 @@ export class Fencing {
     this.#openAgain = openAgain
   }
 
-  /** For want of room it waits; what failed otherwise is not to be believed before it was read. */
+  /**
+   * Handles a newly fenced partition. After a resource shortage it waits to resume. After any other
+   * failure its log cannot be trusted until it has been recovered from disk.
+   */
   fenced(partition: Partition): void {
     if (this.#paused.has(partition)) return this.#options.fenced(partition)
     const { failure } = partition.log
     this.#starved.delete(partition)
     const directory = this.#directories.of(partition)
-    // The controller hears of the directory, and one line has said it for all of its partitions.
+    // A failed directory is reported to the controller and logged once for all its partitions.
     if (this.#directories.failed(directory, failure)) return this.#options.fenced(partition)
     if (partition.isReplicated) this.#replicated.add(partition)
     const isStarved = shortageOf(failure) !== undefined
@@ -60,7 +64,7 @@ export class Fencing {
     this.#options.fenced(partition)
     if (!isStarved) return
     this.#starved.add(partition)
-    // Its log goes on at once, if it can: what is below its start can go, which makes room.
+    // Resume the log now if possible, so that segments below its start offset can free up space.
     partition.log.resume()
     const isWaiting = (): boolean => this.#isFenced(partition)
     const resume = (): unknown => this.#resume(partition)
@@ -68,8 +72,8 @@ export class Fencing {
   }
 
   /**
-   * Opens the log of a fenced partition anew, whatever it was fenced for: it is read and repaired
-   * as after a crash. Throws LogFailure when that fails; the partition stays fenced then.
+   * Reopens the log of a fenced partition, whatever the failure was, and recovers it as after a
+   * crash. Throws LogFailure if that fails, and the partition then stays fenced.
    */
   reopen(
     partition: Partition,
@@ -82,7 +86,8 @@ export class Fencing {
     if (!this.#isFenced(partition)) return
     const { log } = partition
     if (partition.isReplicated && shortageOf(log.failure) === undefined) {
-      // What it may have lost it has told others to have: a new start leaves the ISR first.
+      // The log may have lost records that it acknowledged to other brokers. A restart leaves the
+      // ISR first.
       throw new Error(`${partition.name} has other replicas: restart this broker instead`)
     }
     log.abandon()
@@ -95,7 +100,7 @@ export class Fencing {
     return this.#starved.has(partition) && this.#isFenced(partition)
   }
 
-  /** Its log is in another directory now: it waits no more for room in the former one. */
+  /** Resumes a partition that was waiting for space, now that it is in another log directory. */
   moved(partition: Partition): void {
     if (this.isStarved(partition)) this.#reopened(partition, partition.log)
   }

@@ -1,6 +1,6 @@
-// Incremental fetch sessions (KIP-227): what a consumer or follower asked for last time and what it
-// was told, so that an idle partition costs no bytes. Knows nothing of logs: the Fetch handler
-// reads the partitions that a context lists and hands the results back to be filtered.
+// Incremental fetch sessions (KIP-227). A session remembers what a consumer or follower last
+// requested and received, so that an idle partition costs no bytes. The Fetch handler reads the
+// partitions that a context lists and passes the results back to be filtered.
 import type { Uuid } from '../../../base/uuid.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -9,7 +9,7 @@ const INVALID_SESSION_ID = 0
 const INITIAL_EPOCH = 0
 const FINAL_EPOCH = -1
 
-/** One partition of a fetch: what was asked, and, in a session, what the reader was told last. */
+/** One partition of a fetch: the request parameters and, in a session, the offsets last sent. */
 export interface FetchPartition {
   readonly key: string
   /** null while the topic id is not known (version 13 and above). */
@@ -25,13 +25,13 @@ export interface FetchPartition {
   toldLogStartOffset: number
 }
 
-/** The part of a partition's reply that decides whether it must be sent. */
+/** The fields of a partition's response that decide whether it must be sent. */
 export interface FetchOutcome {
   readonly errorCode: number
   readonly highWatermark: number
   readonly logStartOffset: number
   readonly recordsBytes: number
-  /** A preferred replica or a diverging epoch is in the reply. */
+  /** True if the response has a preferred replica or a diverging epoch. */
   readonly mustSend: boolean
 }
 
@@ -46,12 +46,12 @@ export interface FetchSessionRequest {
 }
 
 export interface FetchContext {
-  /** Not NONE: the reply carries this code and nothing else. */
+  /** If this is not NONE, the response carries only this error code. */
   readonly errorCode: number
   readonly partitions: Iterable<FetchPartition>
-  /** `finish` opens a session with the partitions that were read. */
+  /** True if `finish` will try to create a session with the partitions that were read. */
   readonly isFirst: boolean
-  /** Which of `partitions` (by position in `outcomes`) the reply must carry. */
+  /** Decides which partitions the response must include, by their position in `outcomes`. */
   finish(read: readonly FetchPartition[], outcomes: readonly FetchOutcome[]): FetchReplyFrame
 }
 
@@ -64,13 +64,15 @@ export interface FetchReplyFrame {
 
 export interface FetchSessionLimits {
   readonly slots: number
-  /** A session untouched for so long may be evicted by any other (milliseconds). */
+  /** A session that is unused for this many milliseconds may be evicted by any new session. */
   readonly evictionMs: number
-  /** That all sessions together may list: a peer adds to its session as it likes. */
+  /** The maximum number of partitions in all sessions together. Clients can add any number. */
   readonly partitions: number
 }
 
-/** Sessions are identified by topic id from version 13 on, by name before; never mixed. */
+/**
+ * Returns a partition's key in a session: by topic id from Fetch version 13 on, otherwise by name.
+ */
 export function fetchKey(topic: string | null, topicId: Uuid, partition: number): string {
   return topicId === ZERO_UUID ? `${partition}:${topic}` : `${partition}:${topicId}`
 }
@@ -82,7 +84,7 @@ interface Session {
   readonly createdAt: number
   usedAt: number
   epoch: number
-  /** In the order in which they are read; one that returned data moves to the end. */
+  /** The partitions in read order. A partition that returned data moves to the end. */
   readonly partitions: Map<string, FetchPartition>
 }
 
@@ -92,9 +94,9 @@ export class FetchSessions {
   readonly #uint32: () => number
   /** Least recently used first. */
   readonly #sessions = new Map<number, Session>()
-  /** Listed by all sessions. */
+  /** The total number of partitions in all sessions. */
   #partitions = 0
-  /** Sessions that had to make room for another one. */
+  /** The number of sessions that were evicted to make room for a new one. */
   evicted = 0
 
   constructor(limits: FetchSessionLimits, monotonic: () => number, uint32: () => number) {
@@ -107,7 +109,7 @@ export class FetchSessions {
     return this.#sessions.size
   }
 
-  /** Opens the context of one request; `nameOf` resolves a topic id that was unknown before. */
+  /** Creates the context of one request. `nameOf` resolves topic ids that were unknown before. */
   begin(request: FetchSessionRequest, nameOf: (id: Uuid) => string | undefined): FetchContext {
     if (request.sessionEpoch === INITIAL_EPOCH || request.sessionEpoch === FINAL_EPOCH) {
       this.#drop(this.#sessions.get(request.sessionId))
@@ -130,7 +132,7 @@ export class FetchSessions {
       return sessionless(request.partitions)
     }
     if (grown > 0 && this.#partitions > this.#limits.partitions) {
-      // It asks for everything anew, and gets it without a session if that is still too much.
+      // The client will send a full fetch, which is served without a session if it is too large.
       this.#drop(session)
       return refused(errors.FETCH_SESSION_ID_NOT_FOUND)
     }
@@ -189,8 +191,11 @@ export class FetchSessions {
     this.#partitions -= session.partitions.size
   }
 
-  /** Kafka's rule: the least recently used if stale, else the least valuable of those that this
-   * kind of request may displace; followers count more than consumers, then larger sessions. */
+  /**
+   * Picks a session to evict, by Apache Kafka's rule: the least recently used one if it is stale,
+   * otherwise the least valuable one that this request may displace. Followers rank above
+   * consumers, and then larger sessions above smaller ones.
+   */
   #victim(isFollower: boolean, size: number, now: number): Session | undefined {
     const oldest = this.#sessions.values().next().value
     if (oldest === undefined || now - oldest.usedAt > this.#limits.evictionMs) return oldest
@@ -248,7 +253,7 @@ function incremental(
     partitions: session.partitions.values(),
     isFirst: false,
     finish(read, outcomes) {
-      // The session moved on while this request was parked: a duplicate of it was served.
+      // The session advanced while this request was waiting, because a duplicate was served.
       if (session.epoch !== expectedEpoch) {
         return { errorCode: errors.INVALID_FETCH_SESSION_EPOCH, sessionId: session.id, send: [] }
       }
@@ -266,7 +271,7 @@ function incremental(
   }
 }
 
-/** Notes what the reader is told; false when it knows all of it already. */
+/** Records the offsets sent to the client. Returns false if the response has nothing new. */
 function tell(partition: FetchPartition, outcome: FetchOutcome): boolean {
   let news = outcome.recordsBytes > 0 || outcome.mustSend
   if (partition.toldHighWatermark !== outcome.highWatermark) {

@@ -1,6 +1,6 @@
-// The copy of a partition's log that grows in another log directory (KIP-113), under the name that
-// Apache Kafka gives it. It takes whole batches as a follower does, and begins anew when the log
-// is truncated, or retention overtakes it. Does not decide when it takes the place of the log.
+// A future replica: the copy of a partition's log that is built in another log directory during a
+// move (KIP-113). It appends whole batches like a follower, and starts over if the source is
+// truncated or retention deletes records that were not copied yet.
 import { LEADER_EPOCH_CHECKPOINT } from '../../../storage/log/epochs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { syncFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -8,7 +8,7 @@ import type { Log } from '../../../storage/log/log.ts'
 
 export class FutureReplica {
   readonly log: Log
-  /** What it is a copy of: a partition gets another log when that is reopened. */
+  /** The log being copied. A partition gets a new Log object when it is reopened. */
   #source: Log | undefined
   #cuts = 0
 
@@ -16,7 +16,7 @@ export class FutureReplica {
     this.log = log
   }
 
-  /** Copies about so many bytes and returns how many. Throws LogFailure, of either log. */
+  /** Copies about `maxBytes` and returns the byte count. Throws LogFailure if either log fails. */
   copy(source: Log, maxBytes: number): number {
     const { log } = this
     const isStale = source !== this.#source || source.cleaned.cuts !== this.#cuts
@@ -45,12 +45,13 @@ export class FutureReplica {
     return isCurrent && this.log.logEndOffset === source.logEndOffset
   }
 
-  /** Everything is on disk when this returns. Throws. */
+  /** Closes the copy. Everything is on disk when this returns. Throws on failure. */
   close(source: Log): void {
     const { fs, directory } = this.log.context()
     const failure = this.log.close()
     if (failure !== undefined) throw failure
-    // Batches do not tell of leader epochs without records, nor where a compacted one began.
+    // Copy the epochs too. Batches do not show an epoch without records, or where an epoch began if
+    // its first records were compacted away.
     const path = join(directory, LEADER_EPOCH_CHECKPOINT)
     writeFile(fs, path, Buffer.from(source.leaderEpochs.format()))
     syncFile(fs, path)
@@ -69,5 +70,5 @@ export class FutureReplica {
   }
 }
 
-/** Nobody waits for a copy: it is synced when it has caught up. */
+/** Disables flush.messages and flush.ms. A copy is synced when it has caught up. */
 const UNHURRIED = { flushMessages: Infinity, flushMs: Infinity }

@@ -1,6 +1,5 @@
-// Topics that were removed, until nothing of them is left but directories that wait for their
-// removal: who waits for a partition is told, its log is let go of, its directory is renamed. In
-// slices, a first one at once. Owns what is still to be done; knows no image.
+// Cleans up deleted partitions: fails their waiting requests, closes their logs and renames their
+// directories for removal. The work runs in time slices, starting immediately.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { LogDirectories } from './log-directories.ts'
@@ -14,7 +13,9 @@ export interface LeavingOptions {
 export class Leaving {
   readonly #options: LeavingOptions
   readonly #directories: LogDirectories
-  /** By topic: a name may have been used, and removed, once more. */
+  /**
+   * Pending work by topic name. A name can be reused and deleted again, so there may be several.
+   */
   readonly #works = new Map<string, Iterator<void>[]>()
   #isRunning = false
 
@@ -23,7 +24,7 @@ export class Leaving {
     this.#directories = directories
   }
 
-  /** `partitions` are those of `indexes` that are open. */
+  /** Queues the partitions in `indexes`. `partitions` holds the open ones, by index. */
   add(
     topic: string,
     indexes: readonly number[],
@@ -35,7 +36,7 @@ export class Leaving {
     else before.push(work)
   }
 
-  /** Begins with what was added, unless it has begun. */
+  /** Starts processing the queue if it is idle. */
   run(): void {
     if (this.#isRunning || this.#works.size === 0) return
     this.#isRunning = true
@@ -45,7 +46,7 @@ export class Leaving {
     })
   }
 
-  /** Before the name is used again. */
+  /** Finishes the topic's pending work now. Call this before the name is reused. */
   finish(topic: string): void {
     for (const work of this.#works.get(topic) ?? []) while (work.next().done !== true);
   }
@@ -71,7 +72,7 @@ export class Leaving {
       const partition = partitions[index]
       try {
         partition?.markDeleted()
-        // Before its directory: a name that is used again must not be written to by it.
+        // Close the log first, so that it cannot write into a new directory of the same name.
         partition?.log.abandon()
       } catch (error) {
         this.#options.unexpected(error)

@@ -1,5 +1,4 @@
-// From a topic's effective configuration to what its partitions and logs act on. The one place that
-// knows which keys those are.
+// Derives the settings of partitions and logs from a topic's effective configuration.
 import type { TopicConfig } from '../../config/topic.ts'
 import { COMPRESSION_TYPES } from '../../../protocol/records/batch.ts'
 import type { TopicLimits } from './partitions.ts'
@@ -52,12 +51,12 @@ export function topicLimits(config: TopicConfig, broker: BrokerLimits): TopicLim
   }
 }
 
-/** Kafka's hidden key for tests: segments below the public minimum. */
+/** internal.segment.bytes is Kafka's internal key for tests. It allows sizes below the minimum. */
 function segmentBytes(config: TopicConfig): number {
   return config['internal.segment.bytes'] ?? config['segment.bytes']
 }
 
-/** The active segment is never compacted: one that waits for compaction is closed in time. */
+/** The active segment is never compacted, so it must roll within max.compaction.lag.ms. */
 function segmentMs(config: TopicConfig): number {
   return config['cleanup.policy'].includes('compact')
     ? Math.min(config['segment.ms'], config['max.compaction.lag.ms'])
@@ -68,13 +67,13 @@ function orNoLimit(value: number): number {
   return value < 0 ? Infinity : value
 }
 
-/** -1 for `producer`: keep what was sent. */
+/** Returns the codec id, or -1 for `producer`, which keeps the producer's codec. */
 function codecOf(type: string): number {
   if (type === 'producer') return -1
   return type === 'uncompressed' ? 0 : COMPRESSION_TYPES.findIndex((name) => name === type)
 }
 
-/** lz4 is written at one level only (docs/not-supported.md), snappy has none. */
+/** lz4 is always written at the same level (docs/not-supported.md), and snappy has no levels. */
 function levelOf(config: TopicConfig): number | undefined {
   switch (config['compression.type']) {
     case 'gzip':

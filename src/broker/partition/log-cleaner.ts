@@ -1,8 +1,8 @@
-// Compacts the logs of topics with the policy `compact`, whether this broker leads or follows, one at
-// a time and a short slice per turn:
-// looks every log.cleaner.backoff.ms for the log with the most to gain, drives its cleaning, keeps
-// to log.cleaner.io.max.bytes.per.second. A log that cannot be cleaned serves on and is tried again
-// later and later. Knows no file; what remains of a log is storage/cleaner's affair.
+// Schedules compaction for topics with cleanup.policy=compact, on leaders and followers alike.
+// Every log.cleaner.backoff.ms it picks the log with the highest dirty ratio and compacts it in
+// short time slices, throttled by log.cleaner.io.max.bytes.per.second. A log that fails to compact
+// keeps serving and is retried with exponential backoff. The compaction itself is in
+// storage/cleaner. Apache Kafka's counterpart has the same name.
 import { assert } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -24,21 +24,23 @@ export interface LogCleanerOptions {
   readonly random: Random
   readonly codecs: Codecs
   readonly partitions: Partitions
-  /** As the configuration is now. */
+  /** Returns the current settings. */
   readonly settings: () => CleanerSettings
-  /** Lets go of records of these partitions that have had their time (`compact,delete`): as often
-   * as the cleaner looks, as in Apache Kafka. */
+  /**
+   * Applies retention to these partitions (cleanup.policy=compact,delete). As in Apache Kafka, this
+   * runs each time the cleaner looks for work.
+   */
   readonly retain: (partitions: readonly Partition[]) => void
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   readonly note: (level: 'info' | 'warn', line: string) => void
-  /** The partition's log may have failed: who waits for it is told. */
+  /** Called when the partition's log may have failed, so that waiting requests are notified. */
   readonly touched: (partition: Partition) => void
 }
 
 type Answer = (round: CompactionRound | Error) => void
 
 interface Order {
-  /** Still to be cleaned, the next one last. */
+  /** The partitions that remain to be cleaned. The next one is at the end. */
   readonly partitions: Partition[]
   readonly round: { -readonly [Name in keyof CompactionRound]: number }
   readonly answer: Answer
@@ -53,17 +55,20 @@ interface Job {
 
 interface Failure {
   readonly attempts: number
-  /** Monotonic. */
+  /** The monotonic time of the next attempt. */
   readonly retryAt: number
 }
 
-/** Of the time between two inputs; a step is a small part of it. */
+/** How long the cleaner runs before it yields to I/O. One step takes a small part of this. */
 const SLICE_MS = 2
 const STEP_BYTES = 32 * 1024
-/** Where time stands still, as in tests. */
+/** Limits a slice when the clock does not advance, as in tests. */
 const MOST_STEPS = 1000
 const PARTITIONS_PER_TURN = 100
-/** As much time that was lost to late timers is made up for; Apache Kafka looks as often. */
+/**
+ * The throttle makes up for at most this much time lost to late timers. It equals the check
+ * interval of Apache Kafka's throttler.
+ */
 const MAKE_UP_MS = 300
 const LEAST_RETRY_MS = 15_000
 const MOST_RETRY_MS = 3_600_000
@@ -76,7 +81,7 @@ export class LogCleaner {
   #state: 'idle' | 'looking' | 'cleaning' | 'stopped' = 'idle'
   #job: Job | undefined
   #next: Deadline | undefined
-  /** Monotonic: what was read and written so far is within the limit. */
+  /** The monotonic time at which the I/O done so far is within the throttle's limit. */
   #paidAt = 0
 
   constructor(options: LogCleanerOptions) {
@@ -96,8 +101,10 @@ export class LogCleaner {
     for (const { answer } of this.#orders.splice(0)) answer(new Error('The broker stops.'))
   }
 
-  /** Cleans all that may be cleaned of these partitions, however little it is, before anything
-   * else; `answer` is told later. */
+  /**
+   * Compacts these partitions ahead of scheduled work, regardless of their dirty ratio. Calls the
+   * callback asynchronously with the totals or an error.
+   */
   compact(partitions: readonly Partition[], answer: Answer): void {
     const round = { bytesRead: 0, bytesWritten: 0, recordsRead: 0, recordsRemoved: 0 }
     this.#orders.push({ partitions: [...partitions].reverse(), round, answer })
@@ -147,12 +154,12 @@ export class LogCleaner {
     this.#lookForOrders()
   }
 
-  /** Looks at some partitions in a turn and cleans the one with the largest dirty part. */
+  /** Checks a few partitions per tick, then cleans the due one with the highest dirty ratio. */
   #search(left: Partition[], found: Partition | undefined, ratio = -1): void {
     let best = found
     let bestRatio = ratio
     const { clock } = this.#options
-    // Whether a record has waited for too long may stand in a file.
+    // Checking max.compaction.lag.ms may need a file read, so the slice is limited by time too.
     const until = clock.monotonic() + SLICE_MS
     for (let n = 0; n < PARTITIONS_PER_TURN && clock.monotonic() <= until; n++) {
       const partition = left.pop()
@@ -169,7 +176,7 @@ export class LogCleaner {
       })
       return
     }
-    // Once more, since turns may have passed.
+    // Check again, because the search may have taken several ticks.
     const part = best === undefined ? undefined : this.#partOf(best)
     if (best !== undefined && part !== undefined && isDue(part, best)) this.#start(best, part)
     else this.#lookLater()
@@ -286,7 +293,7 @@ export class LogCleaner {
     this.#lookForOrders()
   }
 
-  /** What was not ordered comes at its own time. */
+  /** Continues with the next on-demand request, or waits for the next scheduled check. */
   #lookForOrders(): void {
     this.#state = 'idle'
     if (this.#orders.length > 0) this.#look()
@@ -305,7 +312,7 @@ export class LogCleaner {
   }
 }
 
-/** There is something to clean, and either enough of it or for too long. */
+/** Whether the log has dirty bytes and either exceeds the dirty ratio or is overdue. */
 function isDue(part: CleanablePart, { settings }: Partition): boolean {
   if (part.dirtyBytes === 0) return false
   return part.isOverdue || dirtyRatio(part) > settings.compaction.minCleanableDirtyRatio

@@ -1,6 +1,6 @@
-// The log directories of a broker (log.dirs, KIP-112 and KIP-858): in which of them each partition
-// is or will be, and which have failed. With one directory nothing is looked up or remembered.
-// Opens no log.
+// The log directories of a broker (log.dirs, KIP-112 and KIP-858). Tracks which directory holds or
+// will hold each partition, and which directories have failed. With a single directory there is
+// nothing to look up or track.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
@@ -14,42 +14,44 @@ import { MOVING_FROM } from './directories.ts'
 import { LogDirectory, type LogDirectoryOptions, type UsableDirectory } from './log-directory.ts'
 import type { Partition } from './partition.ts'
 
-/** 'offline': it could not be used at the start. */
+/** An entry of log.dirs. It is `offline` if it could not be used at startup. */
 export type ConfiguredDirectory =
   | UsableDirectory
   | { readonly path: string; readonly offline: true }
 
 export interface LogDirectoriesOptions extends Omit<LogDirectoryOptions, 'topicIds' | 'failed'> {
   readonly nodeId: number
-  /** That of the metadata log, which may be none of them. */
+  /** The directory of the metadata log, which need not be one of log.dirs. */
   readonly directory: string
   readonly logDirectories: readonly ConfiguredDirectory[]
-  /** What relative paths begin at; by default the root. */
+  /** The base for relative paths (default: the root directory). */
   readonly workingDirectory?: string
   /** cordoned.log.dirs */
   isCordoned?(path: string): boolean
   topicIds(of: LogDirectory): Iterable<readonly [string, Uuid]>
-  /** It has just gone offline. */
+  /** Called when a directory has just gone offline. */
   directoryFailed(directory: LogDirectory): void
 }
 
 type Place = Pick<Partition, 'topic' | 'index'>
 
-/** Wishes for replicas that are not here yet; beyond it the oldest is forgotten. */
+/** The maximum number of remembered directory preferences. Beyond it, the oldest is dropped. */
 const MOST_WISHES = 100_000
 
 export class LogDirectories {
-  /** As configured, in that order. */
+  /** The configured paths, in their configured order. */
   readonly paths: readonly string[]
-  /** Those that were usable at the start. */
+  /** The directories that were usable at startup. */
   readonly all: readonly LogDirectory[]
   readonly #options: LogDirectoriesOptions
   readonly #only: LogDirectory | undefined
   readonly #places = new Map<string, LogDirectory>()
-  /** Partitions whose records may be where they cannot be read. They stay offline. With the id of
-   * that directory, where the metadata has to be told of it. */
+  /**
+   * Partitions that stay offline because their records may be in an unreadable directory. The value
+   * is that directory's id if it has to be reported to the controller.
+   */
   readonly #lost = new Map<string, Uuid | undefined>()
-  /** Ids of directories that the metadata names and log.dirs does not, each told of once. */
+  /** Directory ids that are in the metadata but not in log.dirs. Each is logged once. */
   readonly #missed = new Set<Uuid>()
   readonly #wishes = new Map<string, LogDirectory>()
 
@@ -81,7 +83,7 @@ export class LogDirectories {
     return this.online().length < this.paths.length
   }
 
-  /** How clients are told of a directory, and may name it. */
+  /** Returns the absolute path, which is how clients see and name a log directory. */
   absolute(path: string): string {
     return absolutePath(path, this.#options.workingDirectory ?? '/')
   }
@@ -90,22 +92,22 @@ export class LogDirectories {
     return this.#options.isCordoned?.(path) === true
   }
 
-  /** Of a partition that was placed. */
+  /** Returns the directory of a partition that `place` has assigned. */
   of({ topic, index }: Place): LogDirectory | undefined {
     return this.#only ?? this.#places.get(`${topic}-${index}`)
   }
 
-  /** Its records may be where they cannot be read, and it has no place. */
+  /** Whether the partition has no directory because its records may be in an unreadable one. */
   isLost({ topic, index }: Place): boolean {
     return this.#lost.has(`${topic}-${index}`)
   }
 
-  /** Of a lost partition: the id of the missing directory from which it was moving. */
+  /** For a lost partition, returns the id of the missing directory that it was moving from. */
   movedFrom({ topic, index }: Place): Uuid | undefined {
     return this.#lost.get(`${topic}-${index}`)
   }
 
-  /** Those whose logs are open; may be gone through over several turns. */
+  /** Lists the open partitions in a directory. The iteration may span several ticks. */
   *partitionsIn(directory: LogDirectory): Generator<Partition, void> {
     for (const partition of this.#options.opened()) {
       if (this.of(partition) === directory) yield partition
@@ -113,8 +115,9 @@ export class LogDirectories {
   }
 
   /**
-   * Finds the replica of this broker, or a place for it; undefined where its records may be in a
-   * directory that is offline. `isStarting`: an earlier process may have had the replica.
+   * Finds the directory of this broker's replica, or chooses one. Returns undefined if the records
+   * may be in an offline directory. `isStarting` means that an earlier process may have had the
+   * replica.
    */
   place(
     topic: TopicImage,
@@ -140,13 +143,13 @@ export class LogDirectories {
     directory.count++
   }
 
-  /** AlterReplicaLogDirs comes before a reassignment has brought the replica here. */
+  /** Remembers the preferred directory when AlterReplicaLogDirs arrives before the replica does. */
   wish({ topic, index }: Place, directory: LogDirectory): void {
     if (this.#wishes.size >= MOST_WISHES) this.#wishes.delete(this.#wishes.keys().next().value!)
     this.#wishes.set(`${topic}-${index}`, directory)
   }
 
-  /** The replica is deleted: its directory goes with `removeReleased`. */
+  /** Forgets a deleted replica and marks its directory for removal by `removeReleased`. */
   release(topic: string, index: number): void {
     for (const { names, isOnline } of this.all) if (isOnline) names.release(topic, index)
     if (this.#only !== undefined) return
@@ -162,9 +165,9 @@ export class LogDirectories {
   }
 
   /**
-   * An operation on the directory has failed. True when it is offline now. It is not for want of
-   * room or for one damaged file, nor where the broker has nothing to go on with: the directory is
-   * its last, or has the metadata log.
+   * Reports a failed operation and returns true if the directory is now offline. A resource
+   * shortage or a single damaged file does not take a directory offline. The last online directory
+   * and the one with the metadata log always stay online, because the broker needs them.
    */
   failed(directory: LogDirectory | undefined, error: unknown): boolean {
     if (directory === undefined) return false
@@ -180,12 +183,12 @@ export class LogDirectories {
 
   // Checkpoints: each directory has its own files.
 
-  /** False when they could not be written somewhere. */
+  /** Writes the checkpoints of all online directories. Returns false if any write failed. */
   write(): boolean {
     return this.online().filter(({ checkpoints }) => !checkpoints.write()).length === 0
   }
 
-  /** Those of the directories of these partitions, in the background. */
+  /** Writes the checkpoints of the directories that hold these partitions, in the background. */
   writeLater(partitions: readonly Place[], told?: (isWritten: boolean) => void): void {
     const concerned = this.online().filter((each) =>
       partitions.some((one) => this.of(one) === each),
@@ -206,8 +209,10 @@ export class LogDirectories {
     for (const { checkpoints } of this.online()) checkpoints.writeIfMoved()
   }
 
-  /** Open files take records after their directory was removed, and a new partition makes it
-   * again: no write would tell. */
+  /**
+   * Checks that the directory still exists. Writes would not notice its removal, because open files
+   * keep accepting data and a new partition recreates the directory.
+   */
   #lookAt(directory: LogDirectory): void {
     try {
       this.#options.fs.open(join(directory.path, META_PROPERTIES), 'read').close()
@@ -234,7 +239,7 @@ export class LogDirectories {
     const [arriving] = this.#having('future', topic, partition.index)
     const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
     if (this.hasOffline()) {
-      // A new replica would be empty, and could lead in place of the one that has the records.
+      // A new replica would be empty, and could become leader instead of the one with the records.
       const mayBeThere = isUnknown ? isStarting && mayLead : assigned === undefined
       if (mayBeThere || arriving !== undefined) return undefined
     }
@@ -244,8 +249,10 @@ export class LogDirectories {
     return arriving ?? assigned ?? this.#emptiest(name)
   }
 
-  /** The metadata names the target of a move before the last records are copied. Without the
-   * directory that has those, the copy must not lead. */
+  /**
+   * Whether a future replica must stay offline. The metadata names the target of a move before the
+   * last records are copied, so the copy must not lead if the source directory is missing.
+   */
   #holdsBack({ names }: LogDirectory, topic: TopicImage, index: number): boolean {
     const future = names.futureOf(topic.name, index, topic.id)!
     const sourceId = names.sourceOf(future)
@@ -261,7 +268,9 @@ export class LogDirectories {
     return true
   }
 
-  /** A disk that is not mounted looks like a new one. */
+  /**
+   * Warns once about a missing directory, because an unmounted disk looks like a new, empty one.
+   */
   #tellMissed(id: Uuid, example: string): void {
     if (this.#missed.has(id)) return
     this.#missed.add(id)
@@ -280,18 +289,22 @@ export class LogDirectories {
         if (state === 'live') return names.holds(topic.name, index, topic.id)
         return names.futureOf(topic.name, index, topic.id) !== undefined
       } catch (error) {
-        // Otherwise it may have the partition: opening it there says what is wrong.
+        // If the directory stays online, assume that it has the partition. Opening it will report
+        // the error.
         return !this.failed(directory, error)
       }
     })
   }
 
-  /** By the number of partitions, as in Apache Kafka: a size says little of a new partition. */
+  /**
+   * Picks the preferred directory, or else the one with the fewest partitions, as Apache Kafka
+   * does. Size is a poor measure, because new partitions are empty.
+   */
   #emptiest(name: string): LogDirectory {
     const open = this.online().filter(({ path }) => !this.isCordoned(path))
     const wished = this.#wishes.get(name)
     if (wished !== undefined && open.includes(wished)) return wished
-    // The controller may have placed the replica before it heard that all are cordoned.
+    // The controller may have assigned the replica before it learned that all are cordoned.
     const allowed = open.length > 0 ? open : this.online()
     return allowed.reduce((best, each) => (each.count < best.count ? each : best))
   }

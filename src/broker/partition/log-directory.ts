@@ -1,5 +1,5 @@
-// One of log.dirs while the broker runs: the directories of its partitions, its checkpoint files,
-// and what waits for room on its disk. Which partitions it has is decided in `log-directories.ts`.
+// The runtime state of one entry of log.dirs: its partition directories, its checkpoint files, and
+// the logs that wait for space on its disk. `log-directories.ts` decides which partitions it holds.
 import type { Uuid } from '../../../base/uuid.ts'
 import { type CheckpointsOptions, OffsetCheckpoints } from './checkpoints.ts'
 import { type DirectoriesOptions, PartitionDirectories } from './directories.ts'
@@ -9,7 +9,7 @@ import { Reopening, type ReopeningOptions } from './reopening.ts'
 export interface UsableDirectory {
   readonly path: string
   readonly id: Uuid
-  /** The last stop wrote everything there and said so. */
+  /** True if the last shutdown synced everything here and left the clean shutdown marker. */
   readonly cleanShutdown: boolean
 }
 
@@ -25,13 +25,13 @@ export class LogDirectory implements UsableDirectory {
   readonly names: PartitionDirectories
   readonly checkpoints: OffsetCheckpoints
   readonly reopening: Reopening
-  /** Partitions that lie here without an open log, by name: what the checkpoints say stays. */
+  /** Names of partitions here whose log is not open. Their checkpoint entries are preserved. */
   readonly unopenable = new Set<string>()
-  /** How many partitions it has; counted only where there are several directories. */
+  /** The number of partitions here. Only counted if there are several directories. */
   count = 0
-  /** False once it has failed: nothing is read or written there until the next start. */
+  /** False after a failure. Nothing is read or written here until the broker restarts. */
   isOnline = true
-  /** The controller is not to hear yet that it has failed. */
+  /** True while the failure must not be reported to the controller yet. */
   isFailureHeldBack = false
 
   constructor({ path, id, cleanShutdown }: UsableDirectory, options: LogDirectoryOptions) {

@@ -1,5 +1,5 @@
-// Opens the log of a partition in the directory where it is placed, with what the checkpoints there
-// say of it. Owns what all logs of a broker share; does not know which are open.
+// Opens a partition's log in its log directory, using the offsets from that directory's
+// checkpoints. Also owns the resources that all logs of a broker share.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -19,23 +19,23 @@ export interface LogOpenerOptions {
   readonly clock: Clock
   readonly random: Random
   readonly tail: TailCache
-  /** What logs share; each has its own without it. */
+  /** Resources shared between logs. If omitted, the opener creates its own. */
   readonly shared?: LogShared
   readonly producerIdExpirationMs: () => number
-  /** Logs that are damaged are cut, as far as it takes. */
+  /** If true, damaged logs are truncated as far as necessary instead of failing to open. */
   readonly repair?: boolean
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
 interface Told {
-  /** A sync that acknowledgements wait for has ended. */
+  /** Called when an fsync that acknowledgements wait for has finished. */
   synced(topic: string, index: number): void
-  /** Its checkpoints have rows under the name of a partition that is made anew. */
+  /** Called when the directory's checkpoints have old entries under the name of a new partition. */
   hasStaleRows(directory: LogDirectory): void
 }
 
-/** Of the four threads of the pool two are left to those who read from the disk. */
+/** Leaves two of the thread pool's four threads free for disk reads. */
 const MOST_SYNCS = 2
 const NEW_LOG = { recoveryPoint: 0, logStartOffset: 0, cleanedOffset: 0 }
 
@@ -55,7 +55,7 @@ export class LogOpener {
     this.#ofAll = { fs, clock, random, tail, shared, repair, report, syncSlots, removals }
   }
 
-  /** `stop`: how the log was left, where that was in this process. Throws. */
+  /** Opens the log, or throws. `stop` describes how this process last closed it, if it did. */
   open(
     { topic, topicId, index }: PartitionIdentity,
     limits: LogOptions['limits'],
@@ -64,12 +64,13 @@ export class LogOpener {
     const directory = this.#directories.of({ topic, index })!
     const { names, checkpoints } = directory
     let isFound = names.claim(topic, index, topicId) === 'found'
-    // A move had removed the former directory, and its process ended before the last step.
+    // A move may have removed the source directory and then been interrupted before its last step.
     const mayBeMoved = !isFound && this.#directories.areSeveral
     const future = mayBeMoved ? names.futureOf(topic, index, topicId) : undefined
     if (future !== undefined) names.promote(future, topic, index)
     isFound ||= future !== undefined
-    // Checkpoints are by name: without its directory the partition is new, and they are of another.
+    // Checkpoints are keyed by name. A partition without a directory is new, so any entries belong
+    // to an earlier partition.
     if (!isFound && checkpoints.disown(topic, index)) this.#told.hasStaleRows(directory)
     const ends = isFound ? checkpoints.of(`${topic}-${index}`) : NEW_LOG
     return Log.open({
@@ -79,7 +80,7 @@ export class LogOpener {
       directory: names.pathOf(topic, index),
       topicId,
       limits,
-      // The mark of a clean stop does not speak for copies.
+      // The clean shutdown marker does not cover future replicas.
       cleanShutdown: directory.cleanShutdown && future === undefined,
       isNew: !isFound,
       recoveryPoint: ends.recoveryPoint,
@@ -89,7 +90,7 @@ export class LogOpener {
     })
   }
 
-  /** An empty log for a copy of the partition, in a directory that was just made. Throws. */
+  /** Opens an empty log for a future replica in a newly created directory. Throws on failure. */
   openFuture({ topicId, log: { limits } }: Partition, directory: string): Log {
     const producerIdExpirationMs = this.#options.producerIdExpirationMs()
     const own = { directory, topicId, limits, producerIdExpirationMs, cleanShutdown: true }

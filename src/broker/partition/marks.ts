@@ -1,8 +1,11 @@
-// Whether anything has moved since the last round: numbers, told in the same order each time. What
-// thousands of partitions say again and again costs a comparison each, and nothing is made for it.
+// Detects whether any number in a sequence has changed since the previous round. The numbers must
+// be passed in the same order each time. Each costs one comparison and no allocation, which matters
+// with thousands of partitions.
 import type { Partition } from './partition.ts'
 
-/** Whether the offset checkpoints would say something new. `others`: how many are not open. */
+/**
+ * Whether the offset checkpoints would change. `others` counts the partitions that are not open.
+ */
 export function haveMoved(marks: Marks, open: Iterable<Partition>, others: number): boolean {
   marks.begin()
   for (const { log, highWatermark } of open) {
@@ -36,7 +39,7 @@ export class Marks {
     this.#values[this.#next++] = value
   }
 
-  /** True when a number is another than in the last round, or there are more or fewer. */
+  /** Ends the round. Returns true if any number, or the count of numbers, has changed. */
   end(): boolean {
     const moved = this.#moved || this.#next !== this.#count
     this.#count = this.#next

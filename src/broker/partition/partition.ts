@@ -1,9 +1,12 @@
-// One partition of which this broker has a replica: its log, its leader epoch, its high watermark.
-// As the leader it appends for clients, and wakes those who wait for the written end (acks=1,
-// followers) or the high watermark (acks=all, consumers); as a follower it takes over the leader's
-// batches. With one replica the high watermark is the end of what the log promises to keep
-// (flush.messages), with several it is what all replicas in sync have. Knows neither requests nor
-// metadata: limits and epochs are given to it.
+// A partition that has a replica on this broker, with its log, leader epoch and high watermark.
+// Apache Kafka's counterpart has the same name.
+//
+// As the leader it appends for clients and wakes the requests that wait for a write (acks=1,
+// followers) or for the high watermark (acks=all, consumers). As a follower it appends the leader's
+// batches. With one replica, the high watermark is the end of the records that are written, and
+// synced if flush.messages requires it. With several, it is the offset that all in-sync replicas
+// have reached. The owner passes in settings and epochs, so this file does not depend on requests
+// or metadata.
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -27,7 +30,7 @@ import { type AppendWaiter, type ReadWaiter, Waiters } from './waiters.ts'
 
 export type Isolation = 'read_uncommitted' | 'read_committed' | 'log_end'
 
-/** 'truncating': a follower whose log is being cut to that of its leader (truncations.ts). */
+/** 'truncating' is a follower whose log is being truncated to match its leader (truncations.ts). */
 export type PartitionState = 'leader' | 'follower' | 'truncating' | 'failed' | 'deleted'
 
 export interface PartitionRead {
@@ -35,7 +38,7 @@ export interface PartitionRead {
   readonly highWatermark: number
   readonly lastStableOffset: number
   readonly logStartOffset: number
-  /** null where nothing was read because of an error. */
+  /** null if the read failed. */
   readonly records: LogSlice | null
 }
 
@@ -45,35 +48,37 @@ export interface PartitionIdentity {
   readonly index: number
 }
 
-/** What the metadata makes of this broker's replica. Absent where there is only one. */
+/** The role that the metadata gives this broker's replica. Absent if it is the only replica. */
 export interface ReplicaRole {
   readonly ownId: number
   readonly leads: boolean
   readonly assignment: Assignment
-  /** Monotonic, milliseconds. */
+  /** The monotonic time in milliseconds. */
   readonly now: number
 }
 
 export interface PartitionSurroundings {
   readonly leaderEpoch: number
   readonly role?: ReplicaRole | undefined
-  /** Of its checkpoint: what was replicated when this broker ran the last time. */
+  /** The checkpointed high watermark from the broker's previous run. */
   readonly highWatermark?: number
   readonly settings: PartitionSettings
   readonly codecs: Codecs
-  /** Wall time, milliseconds. */
+  /** Returns the wall-clock time in milliseconds. */
   readonly now: () => number
-  /** Told what a waiter threw: the others are told nevertheless. */
+  /** Called with an error that a waiter threw. The other waiters are still notified. */
   readonly unexpected: (error: unknown) => void
-  /** Who may join the replicas in sync, and the monotonic time. undefined while the metadata speaks
-   * of an earlier process of this broker: it may name others in sync than there were when the last
-   * records were written, and nothing is replicated for what it says. */
+  /**
+   * Returns the rules for joining the ISR, and the monotonic time. Returns undefined while the
+   * metadata still describes an earlier process of this broker. That ISR may differ from the one in
+   * force when the last records were written, so the high watermark must not advance on its basis.
+   */
   readonly isrLimits?: (() => readonly [IsrLimits, number] | undefined) | undefined
-  /** A read has failed. True when its log directory is offline for that. */
+  /** Reports a failed read. Returns true if the log directory is offline as a result. */
   readonly diskFailed?: (partition: Partition, error: unknown) => boolean
   /** Names of the topics that only a mirror writes to. */
   readonly mirrored?: ReadonlySet<string>
-  /** Told when the partition serves no more until it is reopened. */
+  /** Called when the partition stops serving until it is reopened. */
   readonly fenced: (partition: Partition) => void
 }
 
@@ -81,7 +86,7 @@ export class Partition implements AppendTarget {
   readonly topic: string
   readonly topicId: Uuid
   readonly index: number
-  /** Another one when the partition was reopened or moved. */
+  /** Replaced when the partition is reopened or moved. */
   log: Log
   readonly codecs: Codecs
   readonly now: () => number
@@ -91,18 +96,20 @@ export class Partition implements AppendTarget {
   readonly #diskFailed: PartitionSurroundings['diskFailed']
   readonly #isrLimits: PartitionSurroundings['isrLimits']
   readonly #mirrored: PartitionSurroundings['mirrored']
-  /** As the metadata said last, also while the log has failed; undefined for the only replica. */
+  /**
+   * The latest role from the metadata, kept even if the log fails. undefined for a sole replica.
+   */
   #role: ReplicaRole | undefined
   #state: PartitionState = 'leader'
   #leaderEpoch: number
-  /** End offset when the current leader epoch began: nothing before it was promised by this one. */
+  /** The log end offset at the start of the current leader epoch. */
   #epochStartOffset: number
   #highWatermark: number
-  /** Of the leader, with more than one replica. */
+  /** The followers' progress. Set only on a leader with more than one replica. */
   #replicas: Replicas | undefined
-  /** The written end that followers were last woken for. */
+  /** The end offset at which followers were last woken. */
   #toldEnd = 0
-  /** As the leader last said, at a follower. */
+  /** On a follower, the high watermark that the leader last reported. */
   #leaderHighWatermark = 0
   readonly #waiters: Waiters
 
@@ -129,7 +136,7 @@ export class Partition implements AppendTarget {
     const replicated = Math.min(around.highWatermark ?? 0, logEndOffset, gapFrom)
     this.#highWatermark =
       role === undefined ? promisedEndOffset : Math.max(logStartOffset, replicated)
-    // A recovery cannot know which of the transactions that it replayed were replicated.
+    // Recovery cannot know which of the transactions that it replayed were replicated.
     log.producers.onHighWatermark(this.#highWatermark)
     if (role !== undefined && !role.leads) {
       this.#state = 'follower'
@@ -150,21 +157,25 @@ export class Partition implements AppendTarget {
   get state(): PartitionState {
     return this.#state
   }
-  /** The metadata makes this broker the leader, whether its log can serve or not. Of a log that is
-   * being truncated only afterwards. */
+  /**
+   * Whether the metadata makes this broker the leader, even if the log has failed. During a
+   * truncation this stays false until the truncation ends.
+   */
   get leads(): boolean {
     return this.#state === 'leader' || (!this.follows && this.#role?.leads !== false)
   }
-  /** The log is that of a follower, whatever the metadata says by now. */
+  /** Whether the partition currently acts as a follower, even if the metadata has since changed. */
   get follows(): boolean {
     return this.#state === 'follower' || this.#state === 'truncating'
   }
-  /** It has not always been the only replica and led: it goes by its role after a failure, so each
-   * change has to come as one. */
+  /**
+   * True once the partition has been anything other than a sole, leading replica. From then on
+   * every change must come through `takeRole`, because the role is restored after a failure.
+   */
   get hasRole(): boolean {
     return this.#role !== undefined
   }
-  /** Other brokers have replicas too. */
+  /** Whether other brokers have replicas too. */
   get isReplicated(): boolean {
     return this.#role !== undefined && this.#role.assignment.replicas.length > 1
   }
@@ -177,33 +188,38 @@ export class Partition implements AppendTarget {
   get highWatermark(): number {
     return this.#highWatermark
   }
-  /** Who follows; undefined where this broker does not lead, or has the only replica. */
+  /**
+   * The followers' progress, or undefined if this broker is not the leader or has the only replica.
+   */
   get replicas(): Replicas | undefined {
     return this.#replicas
   }
-  /** Replicated records that this follower has not fetched yet. */
+  /** The number of offsets by which this follower is behind the leader's high watermark. */
   get lag(): number {
     return this.follows ? Math.max(0, this.#leaderHighWatermark - this.log.logEndOffset) : 0
   }
   get lastStableOffset(): number {
     const unstable = this.log.producers.firstUnstableOffset() ?? Infinity
-    // The first records of an open transaction may be deleted.
+    // The first records of an open transaction may already have been deleted.
     return Math.min(Math.max(unstable, this.log.logStartOffset), this.#highWatermark)
   }
 
-  /** NONE, or why a request of this epoch (-1: not given) is not served here. */
+  /**
+   * Returns NONE if a request with this leader epoch (-1 for none) can be served, else an error.
+   */
   check(currentLeaderEpoch: number, by: 'leader' | 'any replica' = 'leader'): number {
     if (this.#state === 'deleted') return errors.UNKNOWN_TOPIC_OR_PARTITION
     if (this.#state === 'follower' && by === 'leader') return errors.NOT_LEADER_OR_FOLLOWER
     if (this.#state === 'truncating') return errors.NOT_LEADER_OR_FOLLOWER
-    // A sync or a deletion may have failed since the last turn.
+    // A sync or a deletion may have failed since the last tick.
     if (this.#state === 'failed' || this.log.state !== 'open') return errors.KAFKA_STORAGE_ERROR
     return this.#checkEpoch(currentLeaderEpoch)
   }
 
   /**
-   * As `check`, for consumers. They retry KAFKA_STORAGE_ERROR in silence, so if the log is damaged
-   * for good they are given their position, and reading then fails with CORRUPT_MESSAGE.
+   * Like `check`, but for consumers, which silently retry KAFKA_STORAGE_ERROR. If the log is
+   * permanently damaged, this check passes so that they get their position, and the read then fails
+   * with CORRUPT_MESSAGE.
    */
   checkForReading(currentLeaderEpoch: number, by: 'leader' | 'any replica' = 'leader'): number {
     if (this.#isDamagedForGood()) return this.#checkEpoch(currentLeaderEpoch)
@@ -222,7 +238,7 @@ export class Partition implements AppendTarget {
       : errors.UNKNOWN_LEADER_EPOCH
   }
 
-  /** The metadata changed the replicas, or who leads them. */
+  /** Applies a metadata change to the replicas or the leader. */
   takeRole(role: ReplicaRole): void {
     const { assignment, leads, ownId, now } = role
     const { leaderEpoch, replicas } = assignment
@@ -241,8 +257,7 @@ export class Partition implements AppendTarget {
     if (wasFollower) this.log.producers.onHighWatermark(this.#highWatermark)
   }
 
-  /** Whoever waits for this broker's appends is refused before the log is cut to the new leader's.
-   * */
+  /** Becomes a follower. Waiting produce requests fail before the log can be truncated. */
   #follow(leaderEpoch: number): void {
     this.#leaderEpoch = leaderEpoch
     this.#replicas = undefined
@@ -253,8 +268,10 @@ export class Partition implements AppendTarget {
     this.#waiters.wakeReaders()
   }
 
-  /** Takes over whole batches of the leader, with their offsets and epochs. They are written at the
-   * end of the turn, and the high watermark moves then. Throws LogFailure. */
+  /**
+   * Appends whole batches from the leader, keeping their offsets and epochs. They are written at
+   * the end of the tick, and the high watermark advances then. Throws LogFailure.
+   */
   replicate(
     batches: Uint8Array,
     leader: { readonly highWatermark: number; readonly logStartOffset: number },
@@ -264,22 +281,26 @@ export class Partition implements AppendTarget {
     this.#leaderHighWatermark = leader.highWatermark
   }
 
-  /** The log was cut, or begins elsewhere. After an unclean election records may be gone that had
-   * been replicated: their offsets are promised anew. */
+  /**
+   * Adjusts the high watermark after the log was truncated or restarted at another offset. An
+   * unclean election can remove committed records, so the high watermark may decrease.
+   */
   wasCut(): void {
     const { logStartOffset, logEndOffset } = this.log
     this.#highWatermark = Math.max(logStartOffset, Math.min(this.#highWatermark, logEndOffset))
     this.#leaderHighWatermark = Math.min(this.#leaderHighWatermark, this.#highWatermark)
   }
 
-  /** Takes no batches and serves no reads until `truncated`. */
+  /** Stops appends and reads until `truncated` is called. */
   beginTruncation(): void {
     assert(this.#state === 'follower', 'only a follower is truncated')
     this.#state = 'truncating'
   }
 
-  /** Takes on the role that the metadata has given to the partition meanwhile. True when it is
-   * another than before. */
+  /**
+   * Ends a truncation and applies the role that the metadata has assigned in the meantime. Returns
+   * true if the role or the leader epoch has changed.
+   */
   truncated(): boolean {
     if (this.#state !== 'truncating') return false
     const leaderEpoch = this.#leaderEpoch
@@ -288,25 +309,25 @@ export class Partition implements AppendTarget {
     return this.leads || this.#leaderEpoch !== leaderEpoch
   }
 
-  /** A follower's fetch: what it has moves the high watermark at the end of the turn. */
+  /** Records a follower's fetch. Its progress moves the high watermark at the end of the tick. */
   fetchedBy(fetch: FollowerFetch, now: number): void {
     this.#replicas?.fetched(fetch, this.log.promisedEndOffset, now)
   }
 
-  /** The metadata log gave this partition a new leader epoch, and us the leadership. */
+  /** Starts a new leader epoch with this broker as the leader. */
   becomeLeader(leaderEpoch: number): void {
     if (leaderEpoch === this.#leaderEpoch) return
     assert(leaderEpoch > this.#leaderEpoch, 'a leader epoch never goes back')
     this.#leaderEpoch = leaderEpoch
     this.#epochStartOffset = this.log.logEndOffset
     this.log.acceptGaps()
-    // Followers compare epochs with our log, so the start is noted before the first append.
+    // Followers compare their epochs with this log, so record the start before the first append.
     this.log.leaderEpochs.assign(leaderEpoch, this.log.logEndOffset)
   }
 
   /**
-   * Appends one batch that a client or a coordinator wrote: offsets and epoch are stamped in place,
-   * and the bytes are copied before this returns.
+   * Appends one batch from a client or a coordinator. The offset and epoch are written into the
+   * bytes in place, and the log copies the bytes or takes over their buffer before this returns.
    */
   append(request: AppendRequest): AppendResult {
     const errorCode = this.check(-1)
@@ -315,10 +336,11 @@ export class Partition implements AppendTarget {
     try {
       return appendBatch(this, request)
     } catch (error) {
-      // The search for a retried batch changes nothing, so its I/O error is that of any other read.
+      // The search for a retried batch changes nothing, so its I/O error is handled like any failed
+      // read.
       const isRead = error instanceof LogFailure && error.operation === 'read'
-      // Otherwise the log has failed, or an invariant broke in the middle: what this partition
-      // knows of its log is not to be believed.
+      // Otherwise the log has failed or an invariant was violated partway through the append, so
+      // the in-memory state can no longer be trusted.
       if (isRead) this.#readFailed(error)
       else this.fence()
       if (!(error instanceof LogFailure)) throw error
@@ -326,8 +348,11 @@ export class Partition implements AppendTarget {
     }
   }
 
-  /** The next offset is the source's. A local transaction that added this partition has no records
-   * in it, so it ends without a marker. Only the source can end a transaction that has records. */
+  /**
+   * Rejects a local write to a mirrored topic, whose offsets belong to the source cluster. A local
+   * transaction that added this partition has no records in it, so it ends without a marker. Only
+   * the source can end a transaction that has records.
+   */
   #notInMirror({ origin, bytes }: AppendRequest): AppendResult {
     if (origin === 'coordinator') {
       const producer = this.log.producers.get(new BatchView(bytes).producerId)
@@ -338,12 +363,12 @@ export class Partition implements AppendTarget {
     return { ...NOT_APPENDED, errorCode: errors.POLICY_VIOLATION, errorMessage }
   }
 
-  /** Looks at the records of a request before its append, in steps: see `needsExamination`. */
+  /** Validates the records of a large batch in steps, before its append. See `needsExamination`. */
   *examine(request: AppendRequest): Generator<void, Examined | undefined> {
     return this.check(-1) === errors.NONE ? yield* examine(this, request) : undefined
   }
 
-  /** Reads from `offset` on, as a consumer of that isolation may see it. */
+  /** Reads from `offset` up to the end that the isolation level allows. */
   read(request: {
     offset: number
     maxBytes: number
@@ -364,8 +389,10 @@ export class Partition implements AppendTarget {
     }
   }
 
-  /** A later segment holds records that a consumer of that isolation may see. A read from `offset`
-   * ends with its segment, so that waiting would not bring it more bytes. */
+  /**
+   * Whether the readable end of the log is in a later segment than `offset`. A read stops at the
+   * end of its segment, so in that case waiting would not return more bytes.
+   */
   goesOnBehindSegment(offset: number, isolation: Isolation): boolean {
     const end = this.#endFor(isolation)
     const segments = this.log.segments()
@@ -377,13 +404,13 @@ export class Partition implements AppendTarget {
     return isolation === 'read_committed' ? this.lastStableOffset : this.#highWatermark
   }
 
-  /** A slice, or the error code that is the answer. */
+  /** Returns a slice of the log, or the error code to respond with. */
   #readUpTo(
     upTo: number,
     request: { offset: number; maxBytes: number; minOneMessage: boolean; isolation: Isolation },
   ): LogSlice | number {
     const { offset, maxBytes, minOneMessage } = request
-    // What is replicated stays; a follower may read what a later leader does not have.
+    // Committed records are final. A follower may also read records that a later leader lacks.
     const isFinal = request.isolation !== 'log_end'
     return this.reading<LogSlice | number>(
       () => {
@@ -398,8 +425,10 @@ export class Partition implements AppendTarget {
     )
   }
 
-  /** What `look` finds in the log; what `refuse` says when its files cannot be read. Where they are
-   * damaged the partition serves no more: nothing that it knows of its log is to be believed. */
+  /**
+   * Runs a read of the log. If it throws, returns the result of the error callback instead. Damaged
+   * files fence the partition, because its in-memory state can no longer be trusted.
+   */
   reading<T>(look: () => T, refuse: (errorCode: number) => T): T {
     if (this.#isDamagedForGood()) return refuse(errors.CORRUPT_MESSAGE)
     try {
@@ -415,7 +444,7 @@ export class Partition implements AppendTarget {
     else if (this.#diskFailed?.(this, error) !== true) this.#unexpected(error)
   }
 
-  /** The waiter is told when what it requires is written (or also replicated). */
+  /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
   awaitAppend(waiter: AppendWaiter, replicated: boolean): void {
     this.#waiters.awaitAppend(waiter, replicated)
   }
@@ -428,7 +457,9 @@ export class Partition implements AppendTarget {
     this.#waiters.forget(waiter)
   }
 
-  /** End of the turn, after the write: moves the high watermark and tells who waits for it. */
+  /**
+   * Advances the high watermark and notifies waiters. Runs at the end of a tick, after the write.
+   */
   settle(): void {
     if (this.#state !== 'leader' && this.#state !== 'follower') return
     if (this.log.state === 'failed') {
@@ -466,22 +497,27 @@ export class Partition implements AppendTarget {
     return this.#replicas.replicatedEnd(promised, minInsyncReplicas, limits, now)
   }
 
-  /** Moves the log start; who waits for records there must look again. The segments below it go
-   * later (retention.ts). */
+  /**
+   * Advances the log start offset and wakes waiting readers. The segments below it are deleted
+   * later (retention.ts).
+   */
   deleteRecordsBefore(offset: number): void {
     this.log.moveStartTo(offset)
     this.#waiters.wakeReaders()
   }
 
-  /** Removes all records, so that the next one gets offset 0 again. Requests that wait for their
-   * own records are answered as served; readers that were further are told that their offset is
-   * out of range. Only for a partition with one replica. */
+  /**
+   * Removes all records, so that the next record gets offset 0. Waiting produce requests succeed,
+   * and readers at a later offset get OFFSET_OUT_OF_RANGE. Only for a partition with one replica.
+   */
   clear(): LogFailure | undefined {
     return this.log.logEndOffset === 0 ? undefined : this.cut(0, 'all')
   }
 
-  /** As `clear`, of the records from `offset` on, or of all; the next record gets `offset`. The
-   * caller has the offset checkpoints written. */
+  /**
+   * Like `clear`, but removes either the records from `offset` on or all records. The next record
+   * gets `offset`. The caller must write the offset checkpoints.
+   */
   cut(offset: number, removed: Truncated): LogFailure | undefined {
     assert(this.#state === 'leader' && this.#replicas === undefined, 'nobody follows')
     const { log } = this
@@ -495,7 +531,7 @@ export class Partition implements AppendTarget {
     return undefined
   }
 
-  /** Moves the log start behind what retention lets go, of at most `maxSegments` segments. */
+  /** Advances the log start offset past at most `maxSegments` expired segments. */
   retain(maxSegments: number): Expired | LogFailure {
     const start = this.log.logStartOffset
     const expired = expireSegments(this.log, this.#highWatermark, maxSegments)
@@ -503,20 +539,22 @@ export class Partition implements AppendTarget {
     return expired
   }
 
-  /** The topic is gone, or this broker's replica of it: everyone who waits is answered now. */
+  /** Marks the topic or this replica as deleted and fails all waiting requests. */
   markDeleted(errorCode: number = errors.UNKNOWN_TOPIC_OR_PARTITION): void {
     this.#end('deleted', errorCode)
   }
 
-  /** Nothing is appended any more, and who waits is told so: its state is not to be believed. */
+  /** Stops serving because the state can no longer be trusted, and fails all waiting requests. */
   fence(): void {
     if (this.#state !== 'failed' && this.#state !== 'deleted') {
       this.#end('failed', errors.KAFKA_STORAGE_ERROR)
     }
   }
 
-  /** Serves again, over `log`: the one that failed and goes on, or one opened in its place. Nobody
-   * who waits noticed, as everybody was told of the failure. */
+  /**
+   * Resumes serving with `log`, which is either the resumed log or a reopened one. No append is
+   * waiting, because all were failed when the partition was fenced.
+   */
   reopened(log: Log): void {
     assert(this.#state === 'failed', 'only what failed is reopened')
     assert(log.state === 'open', 'a partition serves over an open log')
@@ -530,7 +568,7 @@ export class Partition implements AppendTarget {
     this.#waiters.wakeReaders()
   }
 
-  /** Goes on over `log`, which has the same records in another log directory. */
+  /** Switches to `log`, which has the same records in another log directory. */
   moved(log: Log): void {
     assert(log.logEndOffset === this.log.logEndOffset, 'a moved log ends where it ended')
     this.log = log
@@ -538,7 +576,7 @@ export class Partition implements AppendTarget {
     if (this.#state === 'leader') log.leaderEpochs.assign(this.#leaderEpoch, log.logEndOffset)
   }
 
-  /** The leader may have been another one since the log failed or its truncation began. */
+  /** Reapplies the role. The leader may have changed since the failure or truncation began. */
   #resumeRole(role: ReplicaRole): void {
     this.#state = 'follower'
     this.wasCut()

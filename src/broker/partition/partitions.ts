@@ -1,7 +1,7 @@
-// All partitions that this node leads, as the published metadata says: opens their logs, gives them
-// new epochs and settings, ends and removes them. What a topic of thousands brings is done in
-// slices: its logs are opened in the background, or by whoever asks for one before. Owns which are
-// open. Knows no request.
+// Manages all partitions that have a replica on this broker, like Apache Kafka's ReplicaManager. It
+// follows the published metadata: it opens logs, applies new epochs and settings, and removes
+// deleted partitions. A topic can have thousands of partitions, so logs are opened in the
+// background in time slices, or on first use if that comes sooner.
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { inSlices, SliceQueue } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
@@ -35,51 +35,51 @@ import { Unopened, type UnopenedPartition } from './unopened.ts'
 export interface PartitionsOptions extends LogOpenerOptions {
   readonly deadlines: Deadlines
   readonly codecs: Codecs
-  /** That of the metadata log. */
+  /** The directory of the metadata log. */
   readonly directory: string
   readonly logDirectories: readonly ConfiguredDirectory[]
   readonly workingDirectory?: string
-  /** Without them nothing is moved between log directories. */
+  /** If omitted, partitions are never moved between log directories. */
   readonly moves?: () => MoveRules
   /** cordoned.log.dirs */
   isCordoned?(path: string): boolean
-  /** It has gone offline, and its partitions are fenced. */
+  /** Called when a log directory has gone offline. Its partitions are then fenced. */
   directoryFailed?(directory: LogDirectory): void
   readonly nodeId: number
-  /** While this is true, logs are opened in later turns: there may be many files to read. */
+  /** While this returns true, logs are opened in later ticks, because there may be many files. */
   isStarting?(): boolean
   settingsOf(image: MetadataImage, topic: string): TopicLimits
   readonly isrLimits?: PartitionSurroundings['isrLimits']
   wasDeleted?(topicId: Uuid): boolean
-  /** Told what somebody threw who waited for a partition. */
+  /** Called with unexpected errors, such as one thrown by a partition's waiter. */
   readonly unexpected: (error: unknown) => void
-  /** A partition serves no more until it is reopened: its log cannot be written. */
+  /** Called when a partition's log has failed. It does not serve until it is reopened. */
   fenced(partition: Partition): void
   reopened(partition: Partition): void
-  /** A sync came to its end: what waits for it is to be told in this turn. */
+  /** Schedules `partition.settle()` for the end of this tick, for example after an fsync. */
   settleSoon(partition: Partition): void
 }
 
-/** What a topic's configuration means to its partitions and to their logs. */
+/** The partition settings and log settings derived from a topic's configuration. */
 export interface TopicLimits {
   readonly partition: PartitionSettings
   readonly log: LogOptions['limits']
 }
 
-/** What a newly published image changed, as far as partitions are concerned. */
+/** The changes to topics in a newly published metadata image. */
 export interface TopicsChange {
   readonly removed: readonly TopicImage[]
-  /** Created, or with partitions whose leader, epoch or replicas changed. */
+  /** Topics that were created, or in which a partition's leader, epoch or replicas changed. */
   readonly changed: readonly TopicImage[]
   readonly configured: ReadonlySet<string>
 }
 
 export class Partitions {
-  /** What failed for want of room beside the metadata log, and goes on when there is some. */
+  /** Resumes writers that ran out of space or descriptors in the metadata log's directory. */
   readonly reopening: Reopening
   readonly directories: LogDirectories
   readonly truncations: Truncations
-  /** Names of the topics that only a mirror writes to (assembly/mirror-target.ts). */
+  /** Names of the topics that only a mirror writes to. */
   readonly mirrored = new Set<string>()
   readonly #options: PartitionsOptions
   readonly #logs: LogOpener
@@ -87,9 +87,9 @@ export class Partitions {
   readonly #fencing: Fencing
   readonly #moves: DirectoryMoves | undefined
   readonly #leaving: Leaving
-  /** The same for all of them, and made once. */
+  /** The options that all partitions share. */
   readonly #around: Omit<PartitionSurroundings, 'leaderEpoch' | 'settings'>
-  /** Could not be opened, by name: their topics. */
+  /** The partitions that could not be opened, as a map from partition name to topic. */
   readonly #offline = new Map<string, string>()
   /** Names of the offline partitions whose only in-sync replica is damaged. */
   readonly #damaged = new Set<string>()
@@ -98,9 +98,11 @@ export class Partitions {
   readonly #postponed = new Unopened<TopicLimits, ReplicaRole>()
   #isRetryScheduled = false
   #isOpening = false
-  /** Changes at the start, and what came behind them. */
+  /**
+   * Queues the metadata changes applied at startup, and any that arrive while those are pending.
+   */
   readonly #slices: SliceQueue
-  /** Batches that unfold to much are looked at one behind the other: so only one takes memory. */
+  /** Validates large batches one at a time, so that only one of them uses memory. */
   readonly examinations: SliceQueue
   readonly #withStaleRows = new Set<LogDirectory>()
   #state: 'open' | 'closed' = 'open'
@@ -154,14 +156,16 @@ export class Partitions {
     })
   }
 
-  /** A partition that this broker leads. With `topicId` only one of that topic: where the metadata
-   * is published in slices, the name may still be that of a deleted one. */
+  /**
+   * Returns the partition if this broker leads it. If `topicId` is given, it must match: while
+   * metadata is applied in slices, the name may still refer to a deleted topic.
+   */
   get(topic: string, index: number, topicId?: Uuid): Partition | undefined {
     const held = this.held(topic, index, topicId)
     return held?.leads === true ? held : undefined
   }
 
-  /** A partition of which this broker has a replica, whoever leads it. `topicId` as in `get`. */
+  /** Returns the partition if this broker has a replica of it, as leader or follower. See `get`. */
   held(topic: string, index: number, topicId?: Uuid): Partition | undefined {
     const held = this.#byTopic.get(topic)?.[index] ?? this.#openWaiting(topic, index)
     return topicId === undefined || held?.topicId === topicId ? held : undefined
@@ -173,14 +177,14 @@ export class Partitions {
     return waiting === undefined ? undefined : this.#openPartition(waiting)
   }
 
-  /** Why there is no such partition here: it is led elsewhere, or its files cannot be opened. */
+  /** Returns the error code for a partition that is led elsewhere or could not be opened. */
   absence(topic: string, index: number): number {
     return this.#offline.has(`${topic}-${index}`)
       ? errors.KAFKA_STORAGE_ERROR
       : errors.NOT_LEADER_OR_FOLLOWER
   }
 
-  /** As `absence`, for consumers: see `Partition.checkForReading`. */
+  /** Returns the error code for consumers of such a partition. See `Partition.checkForReading`. */
   absenceForReading(topic: string, index: number): number {
     const isDamaged = this.#damaged.has(`${topic}-${index}`)
     return isDamaged ? errors.CORRUPT_MESSAGE : this.absence(topic, index)
@@ -191,7 +195,7 @@ export class Partitions {
     return partitions.filter((partition) => partition !== undefined)
   }
 
-  /** One after the other, also over several turns; opens those that are not open yet. */
+  /** Lists all partitions and opens those that are not open yet. May span several ticks. */
   *all(): IterableIterator<Partition> {
     for (const [topic, { length }] of this.#byTopic) {
       for (let index = 0; index < length; index++) {
@@ -201,15 +205,17 @@ export class Partitions {
     }
   }
 
-  /** As `all`, without those that have no open log and so no records yet. */
+  /** Like `all`, but skips partitions whose log is not open. */
   *opened(): IterableIterator<Partition> {
     for (const partitions of this.#byTopic.values()) {
       for (const partition of partitions) if (partition !== undefined) yield partition
     }
   }
 
-  /** Makes the partitions what `image` says: at once, for a client may use them in this turn. Of
-   * very many, logs are opened and closed in the turns behind it. */
+  /**
+   * Applies a metadata change immediately, because a client may use the partitions in this tick. If
+   * there are very many, their logs are opened and closed in later ticks.
+   */
   publish(image: MetadataImage, change: TopicsChange): void {
     const isStarting = this.#options.isStarting?.() === true
     if (isStarting || !this.#slices.isIdle) return this.publishInSlices(image, change)
@@ -220,12 +226,12 @@ export class Partitions {
     this.#openInBackground()
   }
 
-  /** As publish, all of it in later turns: at start, when there are files to read. */
+  /** Like `publish`, but runs in time slices. Used at startup, when there are files to read. */
   publishInSlices(image: MetadataImage, change: TopicsChange): void {
     this.#slices.add(this.#apply(image, change))
   }
 
-  /** At start, when the first image is there: what lies around is removed or put aside. */
+  /** At startup, removes or renames partition directories that the first image does not assign. */
   settleDirectories(image: MetadataImage): void {
     const assignedIn =
       (directory: LogDirectory): AssignedPlace =>
@@ -236,26 +242,26 @@ export class Partitions {
         if (!partition.replicas.includes(this.#options.nodeId)) {
           return { topicId: topic.id, where: 'gone' }
         }
-        // One without a place is offline, and all that may be of it stays.
+        // A partition without a directory is offline, so keep every directory that may be its own.
         const place = this.directories.of({ topic: name, index }) ?? directory
         return { topicId: topic.id, where: place === directory ? 'here' : 'beside' }
       }
     this.#slices.add(this.#settle(assignedIn))
   }
 
-  /** As settled, without a turn between where there is nothing to wait for. */
+  /** Like `settled`, but calls `run` synchronously if nothing is pending. */
   whenSettled(run: () => void): void {
     this.#slices.whenIdle(run)
   }
 
-  /** The metadata knows this process: replicas that it names in sync are those of today. */
+  /** Called when the metadata contains this process's registration, so its ISRs are current. */
   registered(): void {
     for (const partition of this.opened()) {
       if (partition.isReplicated) this.#options.settleSoon(partition)
     }
   }
 
-  /** When everything that was published is done. */
+  /** Resolves when all published changes have been applied. */
   settled(): Promise<void> {
     return new Promise((resolve) => this.#slices.whenIdle(resolve))
   }
@@ -276,7 +282,7 @@ export class Partitions {
     )
   }
 
-  /** Begins to move the partition there. False when a disk does not let it. */
+  /** Starts moving the partition to `target`. Returns false if the move cannot be started. */
   move(partition: Partition, target: LogDirectory): boolean {
     if (partition.state === 'failed' && !this.directories.of(partition)?.isOnline) return false
     try {
@@ -297,16 +303,16 @@ export class Partitions {
     return this.#moves?.assignedAhead(directory) ?? []
   }
 
-  /** The id of the directory that the metadata is to name for this broker's replica. */
+  /** Returns the directory id that the metadata should name for this broker's replica. */
   toAssign(topic: string, index: number, topicId: Uuid): Uuid | undefined {
     const partition = this.held(topic, index, topicId)
     const moving = partition && this.#moves?.toAssign(partition)
     const directory = moving ?? this.directories.of({ topic, index })
-    // One that could not be opened has no place to tell of, unless that is why.
+    // Report nothing for a partition that could not be opened, unless its directory is offline.
     return partition !== undefined || directory?.isOnline === false ? directory?.id : undefined
   }
 
-  /** undefined when its disk does not say. */
+  /** Returns the disk's total and usable space, or undefined if it is offline or the call fails. */
   spaceOf(directory: LogDirectory): ReturnType<FileSystem['space']> | undefined {
     try {
       return directory.isOnline ? this.#options.fs.space(directory.path) : undefined
@@ -318,7 +324,7 @@ export class Partitions {
 
   #directoryFailed(directory: LogDirectory): void {
     this.#options.directoryFailed?.(directory)
-    // Not in the middle of an operation on one of them.
+    // Defer this, because an operation on one of the partitions may be in progress.
     this.#options.clock.endOfTurn(() => {
       for (const partition of this.directories.partitionsIn(directory)) {
         partition.fence()
@@ -328,7 +334,7 @@ export class Partitions {
     })
   }
 
-  /** Deletions first, as their names may be used again. */
+  /** Applies a change in steps. Deletions come first, because their names may be reused. */
   *#apply(image: MetadataImage, change: TopicsChange): Generator<void, void> {
     this.#remove(change.removed)
     for (const topic of change.changed) {
@@ -346,7 +352,9 @@ export class Partitions {
     return this.directories.online().filter(({ names }) => !names.mayForgetDeleted()).length === 0
   }
 
-  /** Syncs and closes every log, then writes the checkpoints. True when all of it worked. */
+  /**
+   * Syncs and closes every log, then writes the checkpoints. Returns true if all of it succeeded.
+   */
   close(): boolean {
     const steps = this.#close()
     for (;;) {
@@ -355,7 +363,7 @@ export class Partitions {
     }
   }
 
-  /** As close, a few partitions in each turn, once the disk has what it can be given together. */
+  /** Like `close`, but first syncs the logs concurrently and then closes a few in each tick. */
   async closeInSlices(): Promise<boolean> {
     const logs = Array.from(this.opened(), ({ log }) => log)
     if (this.#state === 'open') await syncTogether(logs, this.#options.clock)
@@ -400,7 +408,10 @@ export class Partitions {
     return clean && !this.directories.hasOffline()
   }
 
-  /** Of topics whose partitions here are all open: then it is certain whose the directories are. */
+  /**
+   * Returns the ids of topics whose local partitions are all open, which proves that the
+   * directories belong to those ids.
+   */
   #topicIds(): (readonly [string, Uuid])[] {
     const ids: (readonly [string, Uuid])[] = []
     const offline = new Set(this.#offline.values())
@@ -412,7 +423,7 @@ export class Partitions {
     return ids
   }
 
-  /** They are known from here on; those that are new are opened later, or by the first who asks. */
+  /** Registers a topic's partitions. New ones are opened in the background or on first use. */
   #announce(image: MetadataImage, topic: TopicImage): void {
     const isStarting = this.#options.isStarting?.() === true
     this.#leaving.finish(topic.name)
@@ -444,13 +455,15 @@ export class Partitions {
         known.becomeLeader(leaderEpoch)
       } else {
         known.takeRole({ ownId, leads: leader === ownId, assignment, now })
-        // Fewer replicas in sync, or another leader, may raise the high watermark without a write.
+        // A smaller ISR or a new leader may advance the high watermark without a write.
         this.#options.settleSoon(known)
       }
     }
   }
 
-  /** A reassignment has taken the replica from this broker: the others have all of the log. */
+  /**
+   * Removes a replica that a reassignment has moved away. The other replicas have the whole log.
+   */
   #letGo(topic: TopicImage, assignment: PartitionImage): void {
     const { index } = assignment
     const partitions = this.#byTopic.get(topic.name)!
@@ -485,7 +498,7 @@ export class Partitions {
     }
   }
 
-  /** undefined when its files cannot be read: everything else goes on without it. */
+  /** Opens a partition. On failure it marks only this partition offline and returns undefined. */
   #openPartition(waiting: UnopenedPartition<TopicLimits, ReplicaRole>): Partition | undefined {
     const { topic, index, leaderEpoch, role, limits } = waiting
     const partitions = this.#byTopic.get(topic)
@@ -534,7 +547,7 @@ export class Partitions {
 
   *#openPostponed(): Generator<void, void> {
     this.#isRetryScheduled = false
-    // A partition that fails again is added again, so the list is fixed first.
+    // A partition that fails again is added back, so iterate over a snapshot of the list.
     for (const { topic, index } of this.#postponed.list()) {
       const waiting = this.#postponed.take(topic, index)
       const partition = waiting && this.#openPartition(waiting)
@@ -553,19 +566,22 @@ export class Partitions {
     return true
   }
 
-  /** Some partition that others could lead, or have a replica of, cannot be written here. */
+  /** Whether any partition with replicas on other brokers is fenced here. */
   lacksReplica(): boolean {
     return this.#fencing.hasReplicated()
   }
 
-  /** Opens the log of a fenced partition anew. Throws LogFailure when that fails. */
+  /** Reopens the log of a fenced partition. Throws LogFailure if that fails. */
   reopen(partition: Partition): void {
     const { limits } = partition.log
     this.#fencing.reopen(partition, (stop) => this.#logs.open(partition, limits, stop))
   }
 
-  /** Otherwise a partition would begin, after a crash, where the one did that had its name before.
-   * While others are still to be opened, their rows must stay. */
+  /**
+   * Rewrites the checkpoints. Otherwise, after a crash, a new partition would inherit the offsets
+   * of an earlier one with the same name. The write waits while other partitions are still being
+   * opened, because their entries must be kept.
+   */
   #dropStaleRows(directory: LogDirectory): void {
     if (this.#slices.isIdle) directory.checkpoints.write()
     else this.#withStaleRows.add(directory)
@@ -586,8 +602,10 @@ export class Partitions {
     }
   }
 
-  /** The names are free when this returns. Who waits for a partition is told, and its directory is
-   * renamed, in slices, a first one at once. */
+  /**
+   * Removes topics. Their names can be reused when this returns. Waiting requests are failed and
+   * directories are renamed in time slices, starting immediately.
+   */
   #remove(topics: readonly TopicImage[]): void {
     for (const topic of topics) {
       const partitions = this.#byTopic.get(topic.name) ?? []

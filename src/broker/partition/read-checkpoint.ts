@@ -1,5 +1,5 @@
-// Reads the offset checkpoints of a data directory, and says in one line when one of them says
-// nothing: what follows from that. Nothing is ever half believed.
+// Reads an offset checkpoint file. A missing or corrupt file is ignored entirely, with a warning
+// that states the consequence.
 import {
   CLEANER_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
@@ -11,7 +11,7 @@ import {
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 
-/** Written together: where one of them is, the others were. */
+/** These files are written together, so if one exists, the others should too. */
 const TOGETHER = [RECOVERY_POINT_CHECKPOINT, HIGH_WATERMARK_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT]
 const WITHOUT: Readonly<Record<string, string>> = {
   [RECOVERY_POINT_CHECKPOINT]: 'after a crash the logs are recovered from their start',
@@ -19,7 +19,9 @@ const WITHOUT: Readonly<Record<string, string>> = {
   [CLEANER_CHECKPOINT]: 'compaction looks at every log whole',
 }
 
-/** By partition, without zeros; undefined when the file is empty or garbled, or was there once. */
+/**
+ * Returns the non-zero offsets by partition, or undefined if the file is empty, corrupt or lost.
+ */
 export function readCheckpoint(
   fs: FileSystem,
   directory: string,

@@ -1,12 +1,12 @@
-// What the leader asks of the records of a produced batch, whether they lie there whole or come in
-// pieces. Says what it saw; what becomes of the batch is for append.ts to say.
+// Validates the records of a produced batch on the leader, all at once or in chunks. It only
+// collects findings. append.ts decides what happens to the batch.
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { addTimestamp, type RecordCursor } from '../../../protocol/records/record.ts'
 import type { PartitionSettings } from './settings.ts'
 
-/** No array is longer. */
+/** The largest possible record size, which means no limit. */
 const MOST_BYTES = 0x7fff_ffff
-/** Of one batch; the answer names no more. */
+/** The maximum number of record errors that are reported for one batch. */
 const MOST_FAULTS = 10_000
 
 export interface RecordFaultAt {
@@ -17,16 +17,16 @@ export interface RecordFaultAt {
 export class RecordChecks {
   /** The largest timestamp of the records. */
   maxTimestamp = -1
-  /** Offsets differ from the places of the records in the batch. */
+  /** True if an offset delta differs from the record's position in the batch. */
   hasGaps = false
-  /** A record is larger than one may be. Nothing was looked at behind it. */
+  /** True if a record exceeds the size limit. The records after it were not checked. */
   isTooLarge = false
   faults: RecordFaultAt[] | undefined
   readonly #settings: PartitionSettings
   readonly #oldest: number
   readonly #newest: number
   readonly #baseTimestamp: number
-  /** The time that all records have, where the batch says so; no producer may. */
+  /** The timestamp of all records if the batch uses LogAppendTime, which producers may not set. */
   readonly #appendTime: number | undefined
   readonly #mostBytes: number
 
@@ -39,7 +39,7 @@ export class RecordChecks {
     this.#mostBytes = batch.codec === 0 ? MOST_BYTES : settings.decompressedRecordMaxBytes
   }
 
-  /** Takes the records that the cursor has. */
+  /** Checks the cursor's remaining records. */
   look(cursor: RecordCursor): void {
     const { logAppendTime, compacted } = this.#settings
     const [oldest, newest, base] = [this.#oldest, this.#newest, this.#baseTimestamp]
@@ -72,7 +72,7 @@ export class RecordChecks {
   }
 }
 
-/** The size of the record under the cursor without the length in front of it. */
+/** Returns the size of the current record without its length prefix. */
 function bodyBytes({ sizeInBytes }: RecordCursor): number {
   let lengthBytes = 1
   while ((sizeInBytes - lengthBytes) * 2 >= 2 ** (7 * lengthBytes)) lengthBytes++

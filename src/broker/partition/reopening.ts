@@ -1,7 +1,6 @@
-// What failed for want of space or descriptors, until it serves again. While something waits, looks
-// from time to time whether there is room, by taking some and giving it back, and lets all go on
-// when there is. Says when the room ran out and when it is back. Knows no log: whoever waits knows
-// how to go on.
+// Resumes writers that failed for lack of disk space or file descriptors. While any are waiting, it
+// periodically probes the directory by writing and deleting a file, and resumes them when the probe
+// succeeds. It logs when a shortage starts and ends.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
@@ -11,12 +10,12 @@ import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { type Shortage, shortageOf } from '../../../storage/fs/shortage.ts'
 import { WRITE_PROBE } from '../../config/data-directory.ts'
 
-/** Something that takes no writes any more and could, if there were room. */
+/** A writer that has stopped for lack of disk space or file descriptors. */
 export interface Starved {
   readonly name: string
-  /** False when it was deleted, or goes on already. */
+  /** Returns false if the writer was deleted or has already resumed. */
   isWaiting(): boolean
-  /** Goes on; returns why it cannot. */
+  /** Tries to resume. Returns the error on failure, or undefined on success. */
   resume(): unknown
 }
 
@@ -24,18 +23,18 @@ export interface ReopeningOptions {
   readonly fs: FileSystem
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** The log directory: where room is looked for. */
+  /** The log directory to probe. */
   readonly directory: string
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
-/** Between two looks. Longer each time that the room was gone again soon after it was there. */
+/** The delay between probes. It doubles whenever a shortage returns soon after it ended. */
 const FIRST_WAIT_MS = 500
 const LONGEST_WAIT_MS = 30_000
 const SOON_MS = 10_000
 
-/** So much is written, and so many files are open, before anybody goes on. */
+/** A probe must write this many bytes and open PROBE_HANDLES files before writers resume. */
 const PROBE_BYTES = 1024 * 1024
 const PROBE_WRITE_BYTES = 256 * 1024
 const PROBE_HANDLES = 8
@@ -45,9 +44,9 @@ const NAMES_IN_LINE = 3
 
 export class Reopening {
   readonly #options: ReopeningOptions
-  /** Not by name: a topic that was deleted leaves its name to another one, which may starve too. */
+  /** Not keyed by name, because a new topic can reuse a deleted topic's name and fail too. */
   readonly #waiting = new Set<Starved>()
-  /** Names that went on since the last line about it. */
+  /** Names of the writers that have resumed since the last log message. */
   #resumed: string[] = []
   #resumedAt = -Infinity
   #waitMs = FIRST_WAIT_MS
@@ -58,7 +57,7 @@ export class Reopening {
     this.#options = options
   }
 
-  /** Lets `starved` go on when there is room. `failure` is why it cannot go on now. */
+  /** Resumes the writer when resources are available. `failure` is the error that stopped it. */
   add(starved: Starved, failure: unknown): void {
     if (this.#state === 'stopped') return
     this.#waiting.add(starved)
@@ -86,12 +85,12 @@ export class Reopening {
     })
   }
 
-  /** In slices: a disk is full for all its partitions at once. */
+  /** Resumes writers in time slices, because a full disk stops all its partitions at once. */
   #resumeSome(left: Starved[]): void {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      // The room was not enough for all: the next look is for the others.
+      // There was not enough space for all writers. The rest wait for the next probe.
       if (!this.#resumeOne(next)) break
       if (clock.monotonic() < until || left.length === 0) continue
       clock.endOfTurn(() => this.#resumeSome(left))
@@ -102,7 +101,7 @@ export class Reopening {
     else this.#look = undefined
   }
 
-  /** False when it finds no room. */
+  /** Returns false if the writer runs into a shortage again. */
   #resumeOne(starved: Starved): boolean {
     const failure = starved.isWaiting() ? starved.resume() : 'gone'
     if (shortageOf(failure) !== undefined) return false
@@ -146,7 +145,7 @@ export class Reopening {
     }
   }
 
-  /** What statfs says is not to be relied on: there are quotas, and limits of the process. */
+  /** Probes with real files, because statfs does not reflect quotas or process limits. */
   #hasRoom(): boolean {
     const { fs, directory } = this.#options
     const path = join(directory, WRITE_PROBE)
@@ -158,7 +157,7 @@ export class Reopening {
         handles[0]!.write(bytes, 0, bytes.length, at)
       }
     } catch {
-      // Whatever it is: those who wait cannot go on yet.
+      // Whatever the error is, the writers cannot resume yet.
       return this.#givenBack(path, handles, false)
     }
     return this.#givenBack(path, handles, true)

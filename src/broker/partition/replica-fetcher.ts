@@ -1,7 +1,8 @@
-// The fetches of one broker from one leader, for all partitions that it follows there: appends what
-// the leader sends, cuts off what the leader does not have, and starts over where the leader's log
-// begins later. One request at a time, for everything. The offset asked for tells the leader what
-// this replica has, so records that flush.messages wants on the disk are synced before.
+// Fetches all partitions that this broker follows from one leader, like Apache Kafka's
+// ReplicaFetcherThread. It appends what the leader sends, truncates records that the leader does
+// not have, and restarts the log if the leader's log starts later. One request is in flight at a
+// time. The fetch offset tells the leader what this replica has, so records are synced first if
+// flush.messages requires it.
 import { minOf } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
@@ -30,51 +31,57 @@ export interface FetcherOptions {
   readonly partitionMaxBytes: number
   readonly backoffMs: number
   readonly throttle: ReplicationThrottle
-  /** The partition took records: they are written at the end of the turn. */
+  /** Schedules the partition to be written and settled at the end of the tick. */
   took(partition: Partition): void
-  /** Removes records from `offset` on, or all, in the background. The partition is no follower
-   * until that is done. */
+  /**
+   * Removes the records from `offset` on, or all records, in the background. The partition is in
+   * the 'truncating' state until that is done.
+   */
   truncate(partition: Partition, offset: number, removed?: Truncated): void
   note(line: string): void
 }
 
 interface Followed {
-  /** It had all that was committed when the leader last answered. */
+  /** True if the replica had reached the leader's high watermark at the last response. */
   isLevel: boolean
-  /** Not asked for before this time: the leader did not know it, or refused. */
+  /** The monotonic time before which the partition is not fetched, after an error. */
   notBefore: number
-  /** Between that refusal and the next request. */
+  /** The backoff to apply after the next error. */
   waitMs: number
 }
 
-/** After an election the leader may hear of it later than its followers, by milliseconds. The wait
- * doubles with each refusal, up to replica.fetch.backoff.ms. */
+/**
+ * The first backoff is short, because a new leader may learn of its election a few milliseconds
+ * after its followers. It doubles with each error, up to replica.fetch.backoff.ms.
+ */
 const FIRST_WAIT_MS = 20
 
-/** A disk that syncs more slowly holds up its own partitions only. */
+/**
+ * After this long the next fetch is sent anyway, so a slow fsync delays only its own partitions.
+ */
 const MOST_SYNC_WAIT_MS = 20
 
-/** ListOffsets: the first offset that the leader still has, and the end of its log. */
+/** ListOffsets timestamps for the leader's log start offset and log end offset. */
 const EARLIEST = -2
 const LATEST = -1
 
 const batch = new BatchView(new Uint8Array(0))
 
 export class ReplicaFetcher {
-  /** Fetch requests that were sent. */
+  /** The number of Fetch requests sent. */
   fetches = 0
   readonly #options: FetcherOptions
   readonly #link: Link
-  /** By partition, not by name: a deleted topic's name may be used again at once. */
+  /** Keyed by object, not by name, because a deleted topic's name may be reused immediately. */
   readonly #followed = new Map<Partition, Followed>()
   #state: 'idle' | 'asking' | 'stopped' = 'idle'
-  /** Partitions were added since the last request. */
+  /** True if partitions were added since the last request. */
   #hasNew = false
-  /** The next request waits for their syncs. */
+  /** The partitions whose fsync the next request is waiting for. */
   #syncing: readonly Partition[] = []
-  /** Monotonic time until which it does. */
+  /** The monotonic time until which the next request waits for those fsyncs. */
   #syncsUntil = -Infinity
-  /** Before the leader is asked again after it did not answer. */
+  /** The backoff to apply after the next failed request. */
   #waitMs = FIRST_WAIT_MS
   #retry: Deadline | undefined
 
@@ -89,18 +96,21 @@ export class ReplicaFetcher {
 
   add(partition: Partition): void {
     this.#followed.set(partition, { isLevel: false, notBefore: 0, waitMs: FIRST_WAIT_MS })
-    // A power loss may have taken records from the middle of the log. The leader has them, and this
-    // broker left the ISR when it registered.
+    // A power loss may have left a gap in the middle of the log. Truncating there is safe: the
+    // leader has the records, and this broker left the ISR when it registered.
     const { gapFrom, logStartOffset } = partition.log
     if (gapFrom < Infinity) this.#options.truncate(partition, Math.max(gapFrom, logStartOffset))
     if (this.#hasNew) return
     this.#hasNew = true
-    // Many come in one turn.
+    // Many partitions may be added in one tick.
     this.#options.clock.endOfTurn(() => this.#askForNew())
   }
 
-  /** Writes with acks=all wait for the new partitions, and the leader may hold the last request for
-   * replica.fetch.wait.max.ms: a new connection does not wait for the answer. */
+  /**
+   * Fetches newly added partitions now, because acks=all writes are waiting for them. The leader
+   * may hold the request in flight for replica.fetch.wait.max.ms, so the fetcher reconnects instead
+   * of waiting for its response.
+   */
   #askForNew(): void {
     if (!this.#hasNew || this.#state === 'stopped') return
     if (this.#state === 'asking' && this.#retry === undefined) this.#link.close(false)
@@ -111,7 +121,7 @@ export class ReplicaFetcher {
     this.#followed.delete(partition)
   }
 
-  /** Syncs may have come to their end. */
+  /** Sends the next request if the fsyncs that it was waiting for have finished. */
   endTurn(): void {
     if (this.#syncing.length === 0) return
     this.#syncing = this.#syncing.filter(isSyncing)
@@ -140,7 +150,7 @@ export class ReplicaFetcher {
       if (next < Infinity) this.#later(Math.max(next - now, FIRST_WAIT_MS))
       return
     }
-    // An offset that is asked for says that everything below it is in the file.
+    // A fetch offset tells the leader that all records below it have been written to the file.
     for (const [{ log }] of due) log.flushWrites()
     const partitions = due.map(([partition]) => partition).filter((one) => !isSyncing(one))
     const isSyncingSome = partitions.length < due.length
@@ -152,7 +162,7 @@ export class ReplicaFetcher {
     this.#state = 'asking'
     this.#hasNew = false
     const { nodeId, minBytes, maxBytes } = this.#options
-    // The leader may hold this request, and these partitions wait for the next one.
+    // Keep the wait short if partitions that were left out are waiting for the next request.
     const isBusy = followed.some(([one]) => one.state === 'truncating' || isSyncing(one))
     const maxWaitMs = Math.min(this.#options.maxWaitMs, isBusy ? FIRST_WAIT_MS : Infinity)
     const draft = () => ({
@@ -166,7 +176,7 @@ export class ReplicaFetcher {
     const asked = new Map(partitions.map((one) => [`${one.topicId} ${one.index}`, one]))
     const epochs = new Map(partitions.map((one) => [one, one.leaderEpoch]))
     this.fetches++
-    // The reply's bytes are borrowed: the logs copy the batches before the callback returns.
+    // The response buffer is borrowed. The logs copy the batches before the callback returns.
     this.#link.call({ api: Fetch, draft }, (result) => {
       if (this.#state === 'stopped') return
       if (!('reply' in result)) return this.#hasNew ? this.#next() : this.#failed()
@@ -181,7 +191,8 @@ export class ReplicaFetcher {
       this.#waitMs = FIRST_WAIT_MS
       const { clock } = this.#options
       this.#syncsUntil = clock.monotonic() + MOST_SYNC_WAIT_MS
-      // The next request says that what came is written, so it waits for the end of the turn.
+      // The next request confirms that these records are written, so it waits for the end of the
+      // tick.
       clock.endOfTurn(() => this.#next())
     })
   }
@@ -206,7 +217,9 @@ export class ReplicaFetcher {
     }))
   }
 
-  /** Neither the leader nor the log is another one than when the request was written. */
+  /**
+   * Whether the partition is still followed in the same leader epoch as when the request was built.
+   */
   #isStill(partition: Partition, epochs: ReadonlyMap<Partition, number>): boolean {
     return (
       this.#followed.has(partition) &&
@@ -240,7 +253,7 @@ export class ReplicaFetcher {
     const isEmpty = log.logStartOffset === log.logEndOffset
     if (isBehind && !isEmpty) return this.#delay(partition)
     if (isBehind) {
-      // The leader's first batch begins before its start offset, which this empty log took over.
+      // This empty log starts at the leader's log start offset, which is inside the first batch.
       const failure = log.truncateFullyAndStartAt(batch.baseOffset)
       if (failure !== undefined) throw failure
     }
@@ -263,7 +276,9 @@ export class ReplicaFetcher {
     this.#options.truncate(partition, offset)
   }
 
-  /** The leader's log begins behind the end of this one, or ends before it. */
+  /**
+   * Handles OFFSET_OUT_OF_RANGE: the leader's log starts after this one ends, or ends before it.
+   */
   #findRange(partition: Partition): void {
     this.#delay(partition)
     const { leaderEpoch } = partition
@@ -292,7 +307,7 @@ export class ReplicaFetcher {
   }
 
   #refused(partition: Partition, errorCode: number): void {
-    // Metadata is on its way, here or there: the next epoch brings the partition back.
+    // These errors are normal while new metadata is reaching this broker or the leader.
     const isUsual =
       errorCode === errors.NOT_LEADER_OR_FOLLOWER ||
       errorCode === errors.UNKNOWN_LEADER_EPOCH ||
@@ -312,7 +327,7 @@ export class ReplicaFetcher {
     followed.waitMs = Math.min(followed.waitMs * 2, backoffMs)
   }
 
-  /** The leader did not answer. */
+  /** Backs off after a request has failed as a whole. */
   #failed(): void {
     const waitMs = this.#waitMs
     this.#waitMs = Math.min(waitMs * 2, this.#options.backoffMs)
@@ -336,13 +351,13 @@ export class ReplicaFetcher {
 
 const EMPTY = Buffer.alloc(0)
 
-/** flush.messages wants records on the disk that are not there yet. */
+/** Whether flush.messages requires an fsync that has not finished yet. */
 function isSyncing({ state, log }: Partition): boolean {
   const isOpen = state === 'follower' && log.state === 'open'
   return isOpen && log.promisedEndOffset < log.logEndOffset
 }
 
-/** Where the whole batches in `bytes` end; the last one may be cut off. -1 when one is damaged. */
+/** Returns where the complete batches end (the last may be partial), or -1 if a CRC check fails. */
 function wholeBatches(bytes: Uint8Array): number {
   let at = 0
   while (at < bytes.length) {

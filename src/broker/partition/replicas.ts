@@ -1,27 +1,29 @@
-// What the leader of a partition knows of its replicas: how far each has the log, who is in sync
-// (ISR), and so how far the log is replicated. Pure state: knows neither logs nor connections.
+// The leader's view of a partition's replicas: how far each follower has fetched, which replicas
+// are in sync (ISR), and therefore how far the log is committed. It is pure state and does no I/O.
 import type { BrokerImage, PartitionImage } from '../controller/image.ts'
 
-/** What the metadata says of the partition's replicas. */
+/** The partition's replicas, ISR and epochs according to the metadata. */
 export type Assignment = Pick<PartitionImage, 'replicas' | 'isr' | 'leaderEpoch' | 'partitionEpoch'>
 
 interface Follower {
-  /** The offset after the last record that it has; -1 before its first fetch in this epoch. */
+  /** The follower's log end offset, or -1 before its first fetch in this epoch. */
   readonly endOffset: number
   readonly logStartOffset: number
-  /** Monotonic time at which it last had all that the leader had when it asked before. */
+  /** The latest monotonic time at which the leader had no records that the follower lacks now. */
   readonly caughtUpAt: number
   readonly fetchedAt: number
-  /** The leader's end at that fetch. */
+  /** The leader's end offset at the last fetch. */
   readonly leaderEnd: number
-  /** Of the process that fetches: a broker that came back with an empty disk has another one. */
+  /**
+   * The broker epoch of the fetching process. It changes on restart, perhaps with an empty disk.
+   */
   readonly brokerEpoch: number
 }
 
 export interface FollowerFetch {
   readonly replicaId: number
   readonly brokerEpoch: number
-  /** The follower has everything below it, from its log start on. */
+  /** The fetch offset. The follower has all records from its log start offset up to here. */
   readonly offset: number
   readonly logStartOffset: number
 }
@@ -34,11 +36,11 @@ export interface IsrMember {
 export interface IsrLimits {
   /** replica.lag.time.max.ms */
   readonly lagMaxMs: number
-  /** The epoch in which the broker is registered and serves; undefined where it is fenced. */
+  /** Returns the broker's epoch, or undefined if it is unregistered, fenced or shutting down. */
   liveEpoch(brokerId: number): number | undefined
 }
 
-/** Brokers that serve, as the metadata says; for IsrLimits. */
+/** Builds `IsrLimits.liveEpoch` from the brokers in the metadata. */
 export function liveEpochIn(
   brokers: ReadonlyMap<number, BrokerImage>,
 ): (brokerId: number) => number | undefined {
@@ -53,8 +55,10 @@ export class Replicas {
   readonly #ownId: number
   #assignment: Assignment
   #followers = new Map<number, Follower>()
-  /** Whom the controller was asked to take into the ISR, until the metadata answers or it refuses:
-   * it may have done so, and then a record without them is not replicated. */
+  /**
+   * The ISR members proposed to the controller, kept until the metadata changes or the proposal is
+   * rejected. The controller may already have accepted them, so the high watermark waits for them.
+   */
   readonly #proposed = new Set<number>()
   #isAsked = false
 
@@ -68,7 +72,7 @@ export class Replicas {
     return this.#assignment
   }
 
-  /** A newer state of the metadata. In a new leader epoch followers prove anew what they have. */
+  /** Applies newer metadata. A new leader epoch resets the followers' progress. */
   assign(assignment: Assignment, now: number): void {
     const before = this.#assignment
     if (assignment.partitionEpoch <= before.partitionEpoch) return
@@ -81,7 +85,7 @@ export class Replicas {
     return brokerId !== this.#ownId && this.#assignment.replicas.includes(brokerId)
   }
 
-  /** Of the followers in sync that have `offset`, the one with most of the log. */
+  /** Returns the in-sync follower with the highest end offset among those that have `offset`. */
   mostCompleteWith(offset: number, isAllowed: (id: number) => boolean): number | undefined {
     const candidates = this.#assignment.isr.flatMap((id) => {
       const follower = this.#followers.get(id)
@@ -95,7 +99,7 @@ export class Replicas {
     return best?.id
   }
 
-  /** The lowest log start of the followers that are alive; Infinity without any. */
+  /** Returns the lowest log start offset of the live followers, or Infinity if there are none. */
   lowestStart(isAlive: (id: number) => boolean): number {
     let lowest = Infinity
     for (const id of this.#assignment.replicas) {
@@ -116,10 +120,10 @@ export class Replicas {
   }
 
   /**
-   * The end of what every replica in sync has, and those that may join them already. With `limits`
-   * also those that are caught up and could join: a high watermark that runs ahead of a follower
-   * with slow fetches never lets it in. -1 while there are fewer in sync than min.insync.replicas
-   * asks for: then nothing more is committed.
+   * Returns the lowest end offset of the in-sync replicas and the proposed ones. With `limits`, it
+   * also counts followers that are caught up and eligible to join, because a follower with slow
+   * fetches could never join if the high watermark ran ahead of it. Returns -1 while the ISR is
+   * smaller than min.insync.replicas, so that nothing more is committed.
    */
   replicatedEnd(ownEnd: number, minInsync: number, limits?: IsrLimits, now = 0): number {
     const { replicas, isr } = this.#assignment
@@ -137,7 +141,7 @@ export class Replicas {
     return end
   }
 
-  /** The ISR as it should be, if it is another one. Nothing while a change is on its way. */
+  /** Returns the ISR to propose, or undefined if it is unchanged or a proposal is in flight. */
   isrToAsk(
     log: { readonly end: number; readonly highWatermark: number; readonly epochStart: number },
     limits: IsrLimits,
@@ -146,13 +150,13 @@ export class Replicas {
     if (this.#isAsked) return undefined
     const { replicas, isr } = this.#assignment
     const joinsFrom = Math.max(log.highWatermark, log.epochStart)
-    // By id, as Apache Kafka's leaders name it.
+    // Sorted by broker id, which is the order that Apache Kafka's leaders send.
     const isr2 = replicas
       .toSorted((a, b) => a - b)
       .filter((id) => this.#isInSync(id, { end: log.end, joinsFrom }, limits, now))
     const isSame = isr2.length === isr.length && isr2.every((id) => isr.includes(id))
-    // A follower that was proposed without an answer, and is gone, holds up the high watermark
-    // until the controller says that the ISR is as before.
+    // If a proposal got no response and its follower has since gone, that follower blocks the high
+    // watermark until the controller confirms that the ISR is unchanged.
     const isCertain = [...this.#proposed].every((id) => isr.includes(id))
     if (isSame && isCertain) return undefined
     this.#isAsked = true
@@ -176,13 +180,15 @@ export class Replicas {
     return isSameProcess && follower.endOffset >= log.joinsFrom
   }
 
-  /** The controller did not take the change; it may be asked for again. */
+  /** Clears the pending proposal, so that a new one can be made. */
   isrRefused(): void {
     this.#proposed.clear()
     this.#isAsked = false
   }
 
-  /** No answer: the controller may have taken the change. It is asked again. */
+  /**
+   * Allows a retry after no response. The proposal stays, since the controller may have applied it.
+   */
   isrUnanswered(): void {
     this.#isAsked = false
   }

@@ -1,5 +1,6 @@
-// Keeps the replicas of this broker in step with the metadata: each partition that it follows is
-// fetched from its leader, and for each that it leads the controller is told who is in sync.
+// Keeps replication in step with the metadata. It runs a fetcher for each leader that this broker
+// follows, and proposes ISR changes to the controller for the partitions that it leads. In Apache
+// Kafka these are ReplicaFetcherManager and AlterPartitionManager.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestTo, ReplyTo } from '../controller/calls.ts'
@@ -16,7 +17,7 @@ type Answer = ReplyTo<'alterPartition'> | { readonly refused: number }
 export interface ReplicationOptions extends FetcherOptions {
   readonly partitions: Partitions
   image(): MetadataImage
-  /** A connection to that broker's listener for brokers; undefined while it has none. */
+  /** Connects to that broker's inter-broker listener. Returns undefined if it has none yet. */
   connect(brokerId: number): Link | undefined
   alterPartition(request: Ask, answer: (reply: Answer) => void): void
   /** replica.lag.time.max.ms */
@@ -28,7 +29,7 @@ export class Replication {
   readonly #fetchers = new Map<number, ReplicaFetcher>()
   /** Which broker each followed partition is fetched from. */
   readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
-  /** Fetched from since the last look, and not all in sync. */
+  /** Partitions with an incomplete ISR that a follower has fetched since the last check. */
   readonly #maybeJoined = new Set<Partition>()
   #isAsking = false
   #isStopped = false
@@ -37,16 +38,18 @@ export class Replication {
     this.#options = options
   }
 
-  /** Follows what others lead by now; later changes come through `follow`. */
+  /** Starts fetching from the current leaders. Later changes arrive through `follow`. */
   start(): void {
     this.follow(this.#options.image().topicsByName.keys())
     this.#watchLag()
   }
 
-  /** The metadata changed these topics; their partitions have taken their roles. */
+  /**
+   * Updates the fetchers after a change to these topics, once the partitions have their new roles.
+   */
   follow(topics: Iterable<string>): void {
     const image = this.#options.image()
-    // Deletions first: a fetcher without partitions ends, and with it its connection.
+    // Handle deletions first. A fetcher without partitions stops and closes its connection.
     for (const partition of this.#sources.keys()) {
       if (partition.state === 'deleted') this.#leave(partition)
     }
@@ -60,8 +63,10 @@ export class Replication {
     }
   }
 
-  /** A broker that is fenced, or has fetched nothing for too long, holds up no high watermark any
-   * more. It need not have been in the ISR, so that no change of the partition says so. */
+  /**
+   * Recomputes pending high watermarks. A follower that is fenced or has lagged for too long no
+   * longer holds them back. It may not have been in the ISR, so no partition change signals this.
+   */
   settleWaiting(): void {
     for (const partition of this.#options.partitions.opened()) {
       const { state, replicas, highWatermark, log } = partition
@@ -70,18 +75,18 @@ export class Replication {
     }
   }
 
-  /** Fetch requests that were sent, by the broker that was asked. */
+  /** Returns the number of Fetch requests sent, by leader id. */
   fetches(): ReadonlyMap<number, number> {
     return new Map(Array.from(this.#fetchers, ([leader, { fetches }]) => [leader, fetches]))
   }
 
-  /** A follower has fetched: it may be in sync now. */
+  /** Notes that a follower has fetched, so it may be ready to join the ISR. */
   fetched(partition: Partition): void {
     const { isr, replicas } = partition.replicas?.assignment ?? { isr: [], replicas: [] }
     if (isr.length < replicas.length) this.#maybeJoined.add(partition)
   }
 
-  /** End of turn, when the high watermark has moved. */
+  /** Runs at the end of a tick, after the high watermarks have advanced. */
   endTurn(): void {
     for (const fetcher of this.#fetchers.values()) fetcher.endTurn()
     if (this.#maybeJoined.size === 0 || this.#isAsking) return
@@ -178,14 +183,14 @@ export class Replication {
         for (const { partition } of partitions) {
           const answer = ofTopic?.find((one) => one.partitionIndex === partition.index)
           settleIsr(partition, answer)
-          // Who was not taken in holds up the high watermark no longer.
+          // A follower that was not admitted to the ISR no longer holds back the high watermark.
           this.#options.took(partition)
         }
       }
     })
   }
 
-  /** Who falls behind does not say so. */
+  /** Checks periodically for lagging followers, because a stalled follower sends no requests. */
   #watchLag(): void {
     const { clock, deadlines, lagMaxMs, partitions } = this.#options
     deadlines.set(clock.monotonic() + lagMaxMs / 2, () => {
@@ -199,7 +204,10 @@ export class Replication {
 
 type PartitionAnswer = ReplyTo<'alterPartition'>['topics'][number]['partitions'][number]
 
-/** The metadata is the truth of what was taken; until it comes nothing else is asked for. */
+/**
+ * Handles an AlterPartition response. An accepted ISR takes effect only through the metadata, and
+ * no new proposal is made until that arrives.
+ */
 function settleIsr({ replicas }: Partition, answer: PartitionAnswer | undefined): void {
   if (replicas === undefined) return
   switch (answer?.errorCode) {
@@ -210,7 +218,7 @@ function settleIsr({ replicas }: Partition, answer: PartitionAnswer | undefined)
     case errors.OPERATION_NOT_ATTEMPTED:
       replicas.isrRefused()
       return
-    // The partition has changed, perhaps by this request, and the metadata will say how.
+    // The partition has changed, perhaps through this request. Wait for the new metadata.
     case errors.NEW_LEADER_ELECTED:
     case errors.FENCED_LEADER_EPOCH:
     case errors.INVALID_UPDATE_VERSION:

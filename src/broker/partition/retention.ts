@@ -1,7 +1,7 @@
-// Retention of all partitions. A round has three parts, each in slices, so that no turn gets long:
-// the start offsets of the logs move, they are written to their checkpoint, the segment files are
-// deleted. In this order a crash never brings back a record below a start offset that a client has
-// seen. storage/log/retention.ts decides which segments go.
+// Applies retention to all partitions. A round has three phases, each run in time slices to keep
+// ticks short: advance the log start offsets, checkpoint them, and delete the segment files. With
+// this order, a crash never brings back a record below a start offset that a client has seen.
+// storage/log/retention.ts decides which segments have expired.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
@@ -17,9 +17,12 @@ export interface RetentionOptions {
   /** log.retention.check.interval.ms and log.initial.task.delay.ms */
   readonly checkMs: number
   readonly initialDelayMs: number
-  /** One line for the log. */
+  /** Writes a line to the broker's log output. */
   note(level: 'info' | 'warn' | 'error', line: string): void
-  /** Its log may have failed: who waits for the partition is told at the end of the turn. */
+  /**
+   * Called when a log may have failed, so that waiting requests are notified at the end of the
+   * tick.
+   */
   touched(partition: Partition): void
 }
 
@@ -32,8 +35,10 @@ interface Round {
   readonly done: (round: RetentionRound) => void
 }
 
-/** A slice ends by whichever comes first. A log that does not move is 1; a segment that goes may
- * mean an index that is read, and an active one that is ended before. */
+/**
+ * A slice ends at the time limit or the work limit, whichever comes first. Checking a log counts as
+ * 1. An expired segment counts more, because it may need an index read or a roll.
+ */
 const SLICE_MS = 4
 const WORK_PER_SLICE = 100
 const WORK_PER_SEGMENT = 5
@@ -43,13 +48,13 @@ export class Retention {
   readonly #options: RetentionOptions
   #state: 'running' | 'stopped' = 'running'
   #next: Deadline | undefined
-  /** Rounds that nobody waits for. */
+  /** The kinds of background rounds that are running. */
   readonly #underWay = new Set<'all' | 'compacted'>()
-  /** Their logs hold segments below the start; true where that is written down. */
+  /** Partitions with segments below their log start offset. True if that offset is checkpointed. */
   readonly #toDrop = new Map<Partition, boolean>()
   #dropsScheduled = false
   #whenDropped: (() => void)[] = []
-  /** Starts that are still to be written down: how often, by partition. */
+  /** The number of pending checkpoint writes for each partition's log start offset. */
   readonly #unwritten = new Map<Partition, number>()
 
   constructor(options: RetentionOptions) {
@@ -65,13 +70,13 @@ export class Retention {
     if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
   }
 
-  /** One round over these partitions now. `done` is called once, when the files are gone. */
+  /** Runs one round on these partitions now. Calls `done` once, when the segments are deleted. */
   run(partitions: Iterable<Partition>, done: (round: RetentionRound) => void): void {
     const left = [...partitions].reverse()
     this.#look({ left, moved: new Set(), segments: 0, bytes: 0, heldByFuture: [], done })
   }
 
-  /** A round that nobody waits for; none while the one before of its kind goes on. */
+  /** Starts a background round, unless one of the same kind is still running. */
   patrol(kind: 'all' | 'compacted', partitions: Iterable<Partition>): void {
     if (this.#underWay.has(kind)) return
     this.#underWay.add(kind)
@@ -81,9 +86,11 @@ export class Retention {
     })
   }
 
-  /** The starts of these logs were moved: writes that down, together with those that others moved,
-   * and then lets go of the segments below them. `told` later: false when it could not be written;
-   * the segments go all the same, as a disk may be full. */
+  /**
+   * Checkpoints the new log start offsets of these partitions, then deletes the segments below
+   * them. The callback receives false if the checkpoint could not be written. The segments are
+   * deleted anyway, because the disk may be full.
+   */
   startsMoved(partitions: Iterable<Partition>, told: (isWritten: boolean) => void): void {
     const moved = [...partitions]
     for (const partition of moved) {
@@ -97,7 +104,9 @@ export class Retention {
     })
   }
 
-  /** What goes is what lies below the newest start: it waits for the last one. */
+  /**
+   * Deletion uses the newest log start offset, so it waits for the last pending checkpoint write.
+   */
   #startWritten(partition: Partition, isWritten: boolean): void {
     const left = this.#unwritten.get(partition)! - 1
     if (left > 0) {
@@ -111,7 +120,7 @@ export class Retention {
   #arm(delayMs: number): Deadline {
     const { clock, deadlines, checkMs } = this.#options
     return deadlines.set(clock.monotonic() + delayMs, () => {
-      // First: a round that fails is not the last one.
+      // Schedule the next round first, so that a failure does not stop retention.
       this.#next = this.#arm(checkMs)
       this.patrol('all', this.#options.partitions.opened())
     })
@@ -138,7 +147,7 @@ export class Retention {
     if (partition.log.state !== 'open') return 'done'
     const expired = partition.retain(SEGMENTS_PER_STEP)
     if (expired instanceof LogFailure) {
-      // No room to end the active segment: those before it go all the same, and make some.
+      // There is no space to roll the active segment. Deleting the earlier segments frees some.
       if (shortageOf(expired) !== undefined && partition.log.resume() === undefined) {
         round.moved.add(partition)
         return 'done'
@@ -148,7 +157,7 @@ export class Retention {
       return 'done'
     }
     if (expired.heldByFuture) round.heldByFuture.push(partition.name)
-    // A follower's start moves with that of its leader.
+    // A follower's log start offset also advances with the leader's.
     const { log } = partition
     if (expired.segments > 0 || log.segments().floor(log.logStartOffset) > 0) {
       round.moved.add(partition)
@@ -188,7 +197,9 @@ export class Retention {
     })
   }
 
-  /** What is still there at a stop goes when the log is opened again. */
+  /**
+   * Deletes segments for one slice. Any that remain at shutdown are deleted when the log reopens.
+   */
   #drop(): void {
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS

@@ -1,4 +1,4 @@
-// What retention and compaction did, as the package declares it: without anything of the broker.
+// Public result types of retention and compaction. This file imports nothing from the broker.
 
 /** Result of a retention round. */
 export interface RetentionRound {

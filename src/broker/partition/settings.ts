@@ -1,8 +1,8 @@
-// What a partition needs to know of its topic's configuration, as numbers and booleans. Derived
-// from the effective topic configuration by the composition root; changes apply to the next append.
+// The topic settings that a partition needs, as numbers and booleans. They are derived from the
+// effective topic configuration, and changes apply to the next append.
 import type { CompactionLag } from '../../../storage/cleaner/cleanable.ts'
 
-/** When a compacted log is cleaned, and what for how long stays of it. */
+/** Settings for when a log is compacted and how long tombstones are kept. */
 export interface CompactionSettings extends CompactionLag {
   readonly minCleanableDirtyRatio: number
   readonly deleteRetentionMs: number
@@ -12,26 +12,26 @@ export interface PartitionSettings {
   readonly maxMessageBytes: number
   readonly compacted: boolean
   readonly compaction: CompactionSettings
-  /** cleanup.policy has `delete`: records may be deleted by request. */
+  /** True if cleanup.policy includes `delete`, which also allows DeleteRecords requests. */
   readonly deletes: boolean
   readonly logAppendTime: boolean
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
-  /** 0-4, or -1 for `producer`: keep what the producer chose. */
+  /** A codec id from 0 to 4, or -1 to keep the producer's codec. */
   readonly targetCodec: number
-  /** Where the topic chose the codec; undefined: the codec's own. */
+  /** The compression level if the topic sets a codec, or undefined for the codec's default. */
   readonly targetLevel: number | undefined
   readonly minInsyncReplicas: number
   readonly segmentBytes: number
-  /** false: the header and the checksum of a batch are checked, its records are not walked. */
+  /** If false, only the header and CRC are checked, unless the topic compacts or sets a codec. */
   readonly validateRecords: boolean
-  /** Most bytes that one batch may decompress to. */
+  /** The maximum decompressed size of one batch. */
   readonly decompressedMaxBytes: number
-  /** Most bytes of one record of a compressed batch, its own length field aside. */
+  /** The maximum size of one record in a compressed batch, excluding its length prefix. */
   readonly decompressedRecordMaxBytes: number
 }
 
-/** Whether acks=all is to be refused. More replicas than it has no partition can be asked for. */
+/** Whether acks=all must be rejected. min.insync.replicas is capped at the replication factor. */
 export function lacksReplicas(
   partition: { readonly isr: readonly number[]; readonly replicas: readonly number[] },
   { minInsyncReplicas }: PartitionSettings,

@@ -1,5 +1,5 @@
-// A partition of __consumer_offsets as the log of its group shard: appends go through the leader's
-// own append, reads come from the written log. Knows no record of theirs.
+// Adapts a partition of an internal topic, such as __consumer_offsets, as the log of a coordinator
+// shard. Appends go through the normal leader append, and reads come from the written log.
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { BatchView, checkBatch } from '../../../protocol/records/batch.ts'
 import type { Part } from '../../../protocol/wire/part.ts'
@@ -48,8 +48,10 @@ export class PartitionShardLog {
     return this.#partition.log.writtenEndOffset
   }
 
-  /** Whole batches from the one that holds `offset` on, copied out of the log. Damage fences the
-   * partition and throws, so that a coordinator never serves from a part of its state. */
+  /**
+   * Returns a copy of whole batches, starting with the one that contains `offset`. Corruption
+   * fences the partition and throws, so that a coordinator never serves from partial state.
+   */
   read(offset: number, maxBytes: number): Uint8Array {
     try {
       return this.#readIntact(offset, maxBytes)
@@ -82,7 +84,7 @@ function* intactBatches(bytes: Uint8Array): Generator<BatchView, void> {
   }
 }
 
-/** The bytes of a read, which is released. */
+/** Copies the bytes of a slice and releases the slice. */
 export function copyRead(slice: LogSlice): Buffer {
   try {
     const bytes = Buffer.allocUnsafe(slice.byteLength)
@@ -90,7 +92,7 @@ export function copyRead(slice: LogSlice): Buffer {
     for (const part of slice.parts) at += copyPart(part, bytes, at)
     return bytes
   } finally {
-    // Otherwise a read that fails would keep the file open for ever.
+    // Otherwise a failed read would keep the file open forever.
     slice.release()
   }
 }

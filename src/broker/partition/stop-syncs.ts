@@ -1,12 +1,12 @@
-// The end of many logs: all of them write what is left to write, then what they have not on disk
-// goes there together, and last they are closed one after the other. In this order the file system
-// makes all new names durable at once: a name that is made between two syncs costs the second one a
-// commit of its journal. Knows nothing of partitions; what fails here the closing of its log tells.
+// Syncs many logs at shutdown. All logs first write their remaining files, then they are synced
+// concurrently, and finally the caller closes them one by one. This order lets the file system make
+// all new file names durable at once, whereas a file created between two syncs costs an extra
+// journal commit. Failures here are reported when the log is closed.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Log } from '../../../storage/log/log.ts'
 
-/** More share a commit of the file system's journal; each has a few files. */
+/** Concurrent syncs can share a commit of the file system's journal. Each log has a few files. */
 const LOGS_AT_ONCE = 8
 
 export function syncTogether(logs: readonly Log[], clock: Clock): Promise<void> {
@@ -38,7 +38,7 @@ function syncAll(logs: readonly Log[], clock: Clock): Promise<void> {
   })
 }
 
-/** Closes it; why it is not wholly on disk, undefined when it is. */
+/** Closes the log. Returns an error message if it is not fully on disk, otherwise undefined. */
 export function closed(log: Log): string | undefined {
   try {
     return log.close()?.message

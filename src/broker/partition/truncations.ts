@@ -1,8 +1,7 @@
-// Truncates the logs of followers to what their leaders have, in the background: after a leader of
-// thousands of partitions was killed, all of them may diverge at once. First the files of all logs
-// are truncated, then the offset checkpoints are written once for all, then the producers of each
-// log are read again. Until then a partition takes no batches and is not fetched, and a new role
-// that the metadata gives it waits. Does not decide where a log is cut (replica-fetcher.ts).
+// Truncates follower logs in the background, because thousands of partitions can diverge at once
+// when their leader is killed. It first truncates the files of all logs, then writes the offset
+// checkpoints once, and then rebuilds each log's producer state. Until then a partition accepts no
+// batches, is not fetched, and defers any new role. replica-fetcher.ts decides where to truncate.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Log, Truncated } from '../../../storage/log/log.ts'
@@ -13,28 +12,30 @@ export interface TruncationsOptions {
   readonly clock: Clock
   readonly directories: LogDirectories
   readonly unexpected: (error: unknown) => void
-  /** The partition was truncated, and has another role than before. */
+  /** Called when a truncation has finished and the partition's role has changed in the meantime. */
   readonly reopened: (partition: Partition) => void
 }
 
 interface Job {
   readonly partition: Partition
-  /** The partition has another one when it was reopened meanwhile. */
+  /** The log being truncated. `partition.log` differs if the partition has since been reopened. */
   readonly log: Log
 }
 
-/** After checkpoints that could not be written: without them no truncated log may grow. */
+/**
+ * The delay before a failed checkpoint write is retried. A truncated log must not grow until then.
+ */
 const RETRY_MS = 1000
 
 export class Truncations {
   readonly #options: TruncationsOptions
-  /** Their files are being truncated. */
+  /** Jobs whose files are being truncated. */
   readonly #cutting = new Set<Job>()
-  /** Those of #cutting that do not wait for an fsync. */
+  /** The jobs in #cutting that are not waiting for an fsync. */
   readonly #ready: Job[] = []
-  /** Truncated since the last round of checkpoints. */
+  /** Jobs that were truncated since the last checkpoint write. */
   #cut: Job[] = []
-  /** In the checkpoints. The producers of the first are being read. */
+  /** Checkpointed jobs whose producer state must be rebuilt. The first is in progress. */
   #unread: Job[] = []
   #isRunning = false
   #isStopped = false
@@ -43,7 +44,9 @@ export class Truncations {
     this.#options = options
   }
 
-  /** Removes the records of a follower from `offset` on, or all, so that it goes on at `offset`. */
+  /**
+   * Removes a follower's records from `offset` on, or all records. The log continues at `offset`.
+   */
   add(partition: Partition, offset: number, removed: Truncated = 'end'): void {
     const { log } = partition
     if (this.#isStopped) return
@@ -54,7 +57,7 @@ export class Truncations {
     this.#resume(job)
   }
 
-  /** Logs close on their own, in the middle too. */
+  /** Stops the work. A log can be closed safely in the middle of a truncation. */
   stop(): void {
     this.#isStopped = true
   }
@@ -64,7 +67,7 @@ export class Truncations {
     this.#run()
   }
 
-  /** One slice in each turn, however many logs there are. */
+  /** Runs one slice per tick, regardless of the number of logs. */
   #run(): void {
     if (this.#isRunning || this.#isStopped) return
     this.#isRunning = true
@@ -119,7 +122,7 @@ export class Truncations {
       }
       clock.at(clock.monotonic() + RETRY_MS, () => {
         this.#cut = this.#cut.concat(cut)
-        // Otherwise they share the round of those.
+        // Otherwise these jobs share the checkpoint write of the truncations in progress.
         if (this.#cutting.size === 0 && !this.#isStopped) this.#writeCheckpoints()
       })
     })
@@ -131,7 +134,7 @@ export class Truncations {
     this.#end(job)
   }
 
-  /** The log is open again, or has failed, or the partition was deleted. */
+  /** Ends a job whose log is open again, has failed, or was deleted. */
   #end({ partition, log }: Job): void {
     if (partition.log !== log) return
     if (log.state === 'failed') partition.fence()

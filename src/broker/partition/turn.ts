@@ -1,13 +1,14 @@
-// The end of an event-loop turn, in a fixed order: one write for each changed partition, high
-// watermarks, machines, waiting requests, and last the replies. A component that needs work at the
-// end of the turn registers it. If that work causes more, or takes too long, the rest runs in the
-// next turn. An exception is reported and does not stop the other steps: their replies are owed.
+// Runs the work at the end of an event-loop tick in a fixed order: one write for each changed
+// partition, then high watermarks, state machines, waiting requests, and finally responses.
+// Components register the work that they need. If it causes more work or takes too long, the rest
+// runs in the next tick. An exception is reported without stopping the other steps, whose responses
+// must still be sent.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { SLICE_MS } from '../../../base/slices.ts'
 import type { Partition } from './partition.ts'
 
-/** What was asked for before one end of a turn. */
+/** The work that was requested during one tick. */
 interface Batch {
   readonly dirty: Iterator<Partition>
   readonly afterWrites: readonly (() => void)[]
@@ -17,12 +18,14 @@ export class Turn {
   readonly #clock: Clock
   readonly #unexpected: (error: unknown) => void
   readonly #lastSteps: (() => void)[] = []
-  /** Oldest first; more than one only while there is more to write than time. */
+  /**
+   * Pending work, oldest first. There is more than one entry only if writes outlast their slice.
+   */
   readonly #batches: Batch[] = []
   #dirty = new Set<Partition>()
   #afterWrites: (() => void)[] = []
   #scheduled = false
-  /** The last steps of the turn that runs are still to come. */
+  /** True while the current run has not yet reached its final steps. */
   #endsLater = false
 
   constructor(clock: Clock, unexpected: (error: unknown) => void) {
@@ -30,26 +33,26 @@ export class Turn {
     this.#unexpected = unexpected
   }
 
-  /** Adds a step to the end of every turn: machines first, the reply flush last. */
+  /** Adds a step to the end of every tick. Add state machines first and the response flush last. */
   addStep(step: () => void): void {
     this.#lastSteps.push(step)
   }
 
-  /** `partition` took an append: it is written, and those who wait for that are told. */
+  /** Marks a partition as changed, so that it is written and its waiters are notified. */
   dirty(partition: Partition): void {
     this.#dirty.add(partition)
     this.#arm()
   }
 
-  /** Runs `waiter` after this turn's writes, before the replies leave. */
+  /** Runs `waiter` after this tick's writes and before the responses are sent. */
   afterWrites(waiter: () => void): void {
     this.#afterWrites.push(waiter)
     this.#arm()
   }
 
-  /** Makes sure that a turn's end comes, for replies and machines that have something to flush. */
+  /** Ensures that the final steps will run, for responses and state machines with data to flush. */
   schedule(): void {
-    // Those of this turn will do: else every turn that answers is followed by an empty one.
+    // The current run will do that. Otherwise every response would cause an extra, empty tick.
     if (!this.#endsLater) this.#arm()
   }
 
@@ -83,7 +86,7 @@ export class Turn {
     for (const waiter of waiters) this.#run(waiter)
   }
 
-  /** Until the time of a slice is over; returns those whose batch is written. */
+  /** Writes partitions until the slice ends. Returns the callbacks whose writes are all done. */
   #write(written: Partition[]): (() => void)[] {
     const waiters: (() => void)[] = []
     const end = this.#clock.monotonic() + SLICE_MS

@@ -1,5 +1,4 @@
-// Partitions that are known and whose logs are not open yet: a topic may bring thousands of them in
-// one turn. Owns who waits for it; knows neither files nor logs.
+// Holds the partitions whose logs have yet to be opened. A new topic may add thousands in one tick.
 import type { Uuid } from '../../../base/uuid.ts'
 
 export interface UnopenedPartition<Limits, Role> {
@@ -29,7 +28,7 @@ export class Unopened<Limits, Role> {
     return this.#topics.size === 0
   }
 
-  /** Another call for the same partition brings its newest epoch. */
+  /** Adds a partition. Adding it again updates its leader epoch and role. */
   add(added: UnopenedPartition<Limits, Role>): void {
     const { topic, topicId, index, leaderEpoch, role, limits } = added
     let waiting = this.#topics.get(topic)
@@ -55,12 +54,12 @@ export class Unopened<Limits, Role> {
     if (waiting !== undefined) waiting.limits = limits
   }
 
-  /** Those of a topic that is gone. */
+  /** Removes all partitions of a deleted topic. */
   forget(topic: string): void {
     this.#topics.delete(topic)
   }
 
-  /** It waits no more; undefined when it did not. */
+  /** Removes and returns a partition, or returns undefined if it was not waiting. */
   take(topic: string, index: number): UnopenedPartition<Limits, Role> | undefined {
     const waiting = this.#topics.get(topic)
     const partition = waiting?.partitions.get(index)
@@ -70,7 +69,7 @@ export class Unopened<Limits, Role> {
     return { topic, topicId: waiting.topicId, index, ...partition, limits: waiting.limits }
   }
 
-  /** Takes them one after the other, also those that come meanwhile. */
+  /** Removes and yields the partitions one by one, including any that are added meanwhile. */
   *takeAll(): Generator<UnopenedPartition<Limits, Role>, void> {
     for (const [topic, { partitions }] of this.#topics) {
       for (const index of partitions.keys()) {

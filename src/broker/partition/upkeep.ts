@@ -1,6 +1,6 @@
-// What partitions need from time to time: their offset checkpoints are written, and producers that
-// went away are forgotten, or a partition would remember everyone who ever wrote to it. Goes
-// through all partitions in slices, so that no turn gets long. Deletes no record.
+// Runs periodic tasks for all partitions: it writes the offset checkpoints and expires inactive
+// producer ids, which would otherwise accumulate forever. The work runs in slices to keep ticks
+// short. In Apache Kafka these are background tasks of LogManager.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Partition } from './partition.ts'
@@ -10,12 +10,14 @@ export interface UpkeepOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly partitions: Partitions
-  /** producer.id.expiration.ms, as it is now. */
+  /** Returns the current value of producer.id.expiration.ms. */
   readonly producerIdExpirationMs: () => number
   /** producer.id.expiration.check.interval.ms */
   readonly expirationCheckMs: number
-  /** Of each offset checkpoint file. They are written together, as the shortest of these says: what
-   * is behind the last one is read again after kill -9. */
+  /**
+   * The configured intervals of the checkpoint files. All files are written together, at the
+   * shortest interval. Data after the last checkpoint is recovered after a crash.
+   */
   readonly checkpointMs: readonly number[]
 }
 
@@ -24,7 +26,7 @@ const PARTITIONS_PER_TURN = 100
 
 export class Upkeep {
   readonly #options: UpkeepOptions
-  /** By what comes next. */
+  /** The next deadline of each task, by task name. */
   readonly #armed = new Map<string, Deadline>()
   #state: 'running' | 'stopped' = 'running'
 
@@ -52,7 +54,7 @@ export class Upkeep {
   #repeat(what: string, everyMs: number, run: () => void): void {
     const { clock, deadlines } = this.#options
     const next = deadlines.set(clock.monotonic() + everyMs, () => {
-      // First: a round that fails is not the last one.
+      // Schedule the next run first, so that a failure does not stop the task.
       this.#repeat(what, everyMs, run)
       run()
     })

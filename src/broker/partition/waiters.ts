@@ -1,28 +1,29 @@
-// Who waits for either end of a partition's log. Owns the order in which they are told, and that
-// one who throws stops none of the others. Knows no log.
+// Holds the requests that wait for a partition's log to be written, committed or readable, like
+// Apache Kafka's DelayedOperationPurgatory. Waiters are notified in order, and one that throws does
+// not affect the others.
 import { errors } from '../../../protocol/errors.ts'
 import type { Partition } from './partition.ts'
 
-/** Told when the log has grown to where it waits for, or can grow no more. */
+/** Notified when the log reaches the required offset, or when it no longer can. */
 export interface AppendWaiter {
-  /** The watermark that it waits for has to reach this offset (exclusive end). */
+  /** The offset (exclusive) that the written end or the high watermark must reach. */
   readonly requiredOffset: number
-  /** `errorCode` is NONE, or why the records are not (or no longer) there. */
+  /** `errorCode` is NONE on success, or else the reason why the append cannot be acknowledged. */
   settled(partition: Partition, errorCode: number): void
 }
 
-/** Told, once per turn, that records became readable or that the partition went away. */
+/** Notified when records become readable or the partition goes away. */
 export interface ReadWaiter {
   readable(partition: Partition): void
 }
 
 export class Waiters {
   readonly #partition: Partition
-  /** Told what a waiter threw. */
+  /** Called with an error that a waiter threw. */
   readonly #unexpected: (error: unknown) => void
   readonly #written: AppendWaiter[] = []
   readonly #replicated: AppendWaiter[] = []
-  /** undefined until somebody waits: of many partitions few are read. */
+  /** Created on first use, because most partitions have no waiting readers. */
   #readers: Set<ReadWaiter> | undefined
 
   constructor(partition: Partition, unexpected: (error: unknown) => void) {
@@ -30,7 +31,7 @@ export class Waiters {
     this.#unexpected = unexpected
   }
 
-  /** The waiter is told when what it requires is written (or also replicated). */
+  /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
   awaitAppend(waiter: AppendWaiter, replicated: boolean): void {
     const queue = replicated ? this.#replicated : this.#written
     queue.push(waiter)
@@ -45,13 +46,13 @@ export class Waiters {
     this.#readers?.delete(waiter)
   }
 
-  /** Everything below these ends is written, and replicated. */
+  /** Completes the waiters that the written end offset or the high watermark has reached. */
   settle(written: number, replicated: number): void {
     this.#settleUpTo(this.#written, written)
     this.#settleUpTo(this.#replicated, replicated)
   }
 
-  /** Nobody gets what it waits for. */
+  /** Fails all waiting appends with this error. */
   end(errorCode: number): void {
     for (const queue of [this.#written, this.#replicated]) {
       for (const waiter of queue.splice(0)) this.#tell(waiter, errorCode)
