@@ -1,6 +1,7 @@
-// Public entry of samsa: a broker inside another program. It takes the options of `samsa start` as
-// values, logs only to the given logger and never ends its host process.
-// Types come from where they are declared: those of the package hold nothing else of the broker.
+// The public entry point of the samsa package, for embedding a broker in an application. It takes
+// the options of `samsa start` as values, logs only to the given logger and never exits the
+// process. Types are exported directly from their declaring files, so that the package's
+// declarations include no broker internals.
 import type { RunningBroker } from './broker/assembly/running.ts'
 import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
@@ -17,10 +18,11 @@ export { StartFailure } from './config/start-failure.ts'
 export { createLogger, type Logger, type LogOptions, silentLogger } from '../base/logger.ts'
 
 /**
- * Starts a broker in this process. Resolves when clients can connect, and rejects with
- * StartFailure, whose `sentence` says what to change. The broker keeps the process alive until
- * `stop()` or `unref()`. In a test runner it does not, so that a forgotten `stop()` cannot hang the
- * run.
+ * Starts a broker in this process. Resolves when clients can connect. Rejects with a StartFailure
+ * whose `message` explains what to change.
+ *
+ * The broker keeps the process alive until you call `stop()` or `unref()`. In a test runner it does
+ * not, so that a forgotten `stop()` cannot hang the run.
  */
 export async function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {
   try {

@@ -1,6 +1,7 @@
-// The composition root: makes the parts of a broker. They start in the order of `partsOf` and stop
-// in the reverse order. The only file that knows everything; it decides nothing itself. It touches
-// the machine through its seams only: `local-broker.ts` hands over those of this process.
+// The broker's composition root, like Apache Kafka's BrokerServer. It creates and connects all
+// components, which start in the order of `partsOf` and stop in reverse order. It has no logic of
+// its own, and uses the host system only through injected interfaces. `local-broker.ts` supplies
+// the real implementations.
 import { writeCleanShutdown } from '../../storage/directory/identity.ts'
 import { BrokerLinks } from './assembly/broker-links.ts'
 import { type ClaimedNode, claimNode, type Server } from './assembly/claimed-node.ts'
@@ -43,7 +44,7 @@ import type { Replication } from './partition/replication.ts'
 export type { BrokerOptions, Seams } from './assembly/broker-options.ts'
 export type { BoundListener, RunningBroker } from './assembly/running.ts'
 
-/** What a simulation or a test looks at while the broker runs. */
+/** The broker internals that simulations and tests can inspect. */
 export type BrokerParts = Pick<
   Node,
   | 'authorizer'
@@ -62,8 +63,10 @@ export type BrokerParts = Pick<
   | 'turn'
 >
 
-/** Starts a broker. `watch` is called when its parts are made and before they start, which may take
- * as long as other nodes are missing. */
+/**
+ * Starts a broker. `watch` is called after the components are created and before they start,
+ * because starting blocks for as long as required nodes are unavailable.
+ */
 export async function startBrokerOn(
   seams: Seams,
   options: BrokerOptions,
@@ -145,15 +148,17 @@ interface Broker {
   readonly shareCalls: ShareStateCalls
   readonly metadata: Metadata
   readonly member: Membership
-  /** undefined for a node that is alone: it has nobody to follow. */
+  /** Undefined for a standalone node, which has no leaders to follow. */
   readonly replicas: Replication | undefined
   readonly coordinators: CoordinatorShards
   readonly care: LogCare
   readonly directories: DirectoryWatch
 }
 
-/** Makes all parts and opens the metadata log. Functions that a part is given may name later parts:
- * they are called when all of them are made. */
+/**
+ * Creates all components and opens the metadata log. Callbacks may refer to components that are
+ * created later, because they are not called until all components exist.
+ */
 function makeBroker(
   on: Surroundings,
   claimed: ClaimedNode,
@@ -168,7 +173,7 @@ function makeBroker(
     logDirectories: claimed.logDirectories,
     moves: () => directories,
     directoryFailed: (directory) => directories.failed(directory),
-    // Nobody asks for a partition before the listeners are open.
+    // No requests for a partition can arrive before the listeners are open.
     isStarting: () => parts.state === 'starting',
     wasDeleted: (topicId) => metadata.wasDeleted(topicId),
     isRegistered: () => metadata.self.isKnown,
@@ -275,7 +280,10 @@ function serverOf({ on, node, metadata }: Broker, options: BrokerOptions): Serve
   }
 }
 
-/** Machines first, the replies last. */
+/**
+ * Registers the work that runs at the end of each tick. State machines run first, so that their
+ * responses are flushed in the same tick.
+ */
 function addStepsOfTurn({ on, node, metadata, replicas }: Broker): void {
   const { turn, flushQueue } = on
   turn.addStep(() => metadata.flush())
@@ -286,7 +294,7 @@ function addStepsOfTurn({ on, node, metadata, replicas }: Broker): void {
   turn.addStep(() => replicas?.endTurn())
 }
 
-/** In the order of their start. */
+/** Returns the components in startup order. */
 function partsOf(broker: Broker): Part[] {
   const { on, node, listeners, shareCalls, metadata, member } = broker
   const { turn, fs } = on
@@ -295,7 +303,7 @@ function partsOf(broker: Broker): Part[] {
     metadata.isOnlyController() ? waited : on.fromOthers(waited)
   const close = (): Promise<void> => {
     const closing = listeners.close()
-    // Each takes itself out of the set.
+    // Each stopped request removes itself from the set.
     for (const waiting of node.parked) waiting.stop()
     groups.stop()
     transactions.stop()
@@ -324,7 +332,8 @@ function partsOf(broker: Broker): Part[] {
       },
     },
     certificatesOf(node),
-    // The other voters need this node for a majority, as it needs them.
+    // Open the controller listeners before registering, because the other voters may need this node
+    // for a majority.
     { name: 'the controller', start: () => listeners.open('controller'), stop: close },
     {
       name: 'the registration',
@@ -351,7 +360,7 @@ function partsOf(broker: Broker): Part[] {
   ]
 }
 
-/** What a broker has and a mere controller has not. */
+/** Returns the components that a broker needs but a controller-only node does not. */
 function partsOfTopics({
   on,
   node,
@@ -402,7 +411,10 @@ function partsOfTopics({
   ]
 }
 
-/** Before its first image a node has the certificates that its own metadata log names. */
+/**
+ * Updates the certificates from each published image. Until the first image, the node uses the
+ * certificates from its local metadata log.
+ */
 function certificatesOf(node: Node): Part {
   const follow = (): void => {
     if (node.metadata.image().offset >= 0) node.certificates?.follow(node.configLayers())

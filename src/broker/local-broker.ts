@@ -1,4 +1,5 @@
-// A broker on this machine: with its disk, or memory in its place, its network, clock and chance.
+// Starts a broker with the real network, clock and random numbers, and with either the real disk or
+// an in-memory file system.
 import { systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
@@ -13,7 +14,7 @@ import { fetchText } from '../net/fetch-text.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
 
-/** `watch` is told the parts before they start. */
+/** `watch` is called with the broker's components before they start. */
 export function startBroker(
   options: BrokerOptions,
   network: Network = tcpNetwork(),

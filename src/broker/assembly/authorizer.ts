@@ -1,11 +1,12 @@
-// The authorizer that the configuration asks for: Kafka's own, whose class `supported.ts` has checked.
+// Creates the authorizer if authorizer.class.name is set. `supported.ts` has already checked that
+// the class is Kafka's standard authorizer.
 import { superUsers } from '../../config/supported.ts'
 import { Authorizer } from '../controller/authorizer.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import { RefusalLog } from '../controller/refusal-log.ts'
 import type { Surroundings } from './surroundings.ts'
 
-/** null: everyone may do everything. */
+/** Returns null if no authorizer is configured, in which case every operation is allowed. */
 export function authorizerOf(
   { config, clock, log }: Pick<Surroundings, 'config' | 'clock' | 'log'>,
   image: () => MetadataImage,

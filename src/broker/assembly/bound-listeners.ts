@@ -1,5 +1,6 @@
-// The listeners of one broker: bound before it is ready, so that their ports are known, read when
-// it is, and closed first. Owns what the configuration says of each by its name.
+// Manages the listeners of one node and looks up their settings by name. Listeners are bound early
+// so that their ports are known, but requests are read only once the node is ready. On shutdown
+// they close first.
 import type { Connection, ConnectionContext } from '../../net/connection.ts'
 import type { ConnectionCount } from '../../net/connection-count.ts'
 import type { GateOptions } from '../../net/gate.ts'
@@ -16,20 +17,20 @@ import type { Door } from './listener-security.ts'
 import { bindFailure } from './start-failures.ts'
 
 export interface ListenerSurroundings {
-  /** By listener; a plain one has none. */
+  /** The TLS and SASL setup by listener name. Plaintext listeners have no entry. */
   readonly doors: ReadonlyMap<string, Door>
   readonly network: Network
   readonly count: ConnectionCount
   readonly rates: ConnectionRates
   readonly context: ConnectionContext
-  /** Time that a client has for its TLS handshake. */
+  /** The timeout for a client's TLS handshake. */
   readonly handshakeMs: number
-  /** Told of every connection that has closed. */
+  /** Called whenever a connection closes. */
   readonly closed: (connection: Connection) => void
 }
 
 export class BoundListeners {
-  /** Of the limits of addresses. */
+  /** Resolves the host names that appear in per-address connection limits. */
   readonly names: HostNames
   #around: ListenerSurroundings | undefined
   readonly #listeners: { readonly config: ListenerConfig; readonly listener: Listener }[] = []
@@ -38,7 +39,7 @@ export class BoundListeners {
     this.names = names
   }
 
-  /** Throws StartFailure for the first that cannot be bound. */
+  /** Binds all listeners. Throws StartFailure for the first listener that cannot be bound. */
   async bind(configs: readonly ListenerConfig[], around: ListenerSurroundings): Promise<void> {
     this.#around = around
     const movedByPort = configs.find((config) => !config.isController)
@@ -61,42 +62,44 @@ export class BoundListeners {
     }
   }
 
-  /** For a port whose connections count with those of the listeners. */
+  /**
+   * Returns the options that make a port's connections count toward the broker's connection limits.
+   */
   gateOptions(name: string, isController = false): GateOptions {
     const { count, rates, context } = this.#around!
     return { name, count, context, pace: (host) => rates.arrived(host, name, isController) }
   }
 
-  /** Settles when the names in the limits of addresses are resolved. Never rejects. */
+  /** Resolves the host names in per-address connection limits. Never rejects. */
   async resolveNames(): Promise<void> {
     await Promise.all([this.#around?.count.prepare(), this.#around?.rates.prepare()])
   }
 
-  /** Reads what those of that kind were sent. */
+  /** Starts reading requests on the controller listeners or on the client listeners. */
   open(whose: 'controller' | 'clients'): void {
     for (const { config, listener } of this.#listeners) {
       if (config.isController === (whose === 'controller')) listener.open()
     }
   }
 
-  /** The configuration may allow more connections than before. */
+  /** Admits waiting connections after a configuration change, which may have raised the limits. */
   limitsChanged(): void {
     this.#around?.count.callWaiting()
-    // Until a new name is resolved, its addresses have the usual limits.
+    // Until a new host name is resolved, the default limits apply to its addresses.
     void this.resolveNames()
   }
 
-  /** The certificate for new connections. */
+  /** Replaces the certificate that a listener presents to new connections. */
   renew(name: string, tls: ServerTls): void {
     this.#listeners.find(({ config }) => config.name === name)?.listener.renew(tls)
   }
 
-  /** The process may end although they listen. */
+  /** Allows the process to exit while the listeners are still open. */
   unref(): void {
     for (const { listener } of this.#listeners) listener.unref()
   }
 
-  /** Nothing is accepted from now on; resolves when everybody has gone. */
+  /** Stops accepting connections. Resolves when all existing connections have closed. */
   async close(): Promise<void> {
     await Promise.all(this.#listeners.map(({ listener }) => listener.close()))
   }
@@ -108,8 +111,10 @@ export class BoundListeners {
     }))
   }
 
-  /** As the metadata is to name them: those of the controller, or the others. `ownHost` is how
-   * other nodes call this one. */
+  /**
+   * Returns the endpoints to register in the metadata, for either the controller listeners or the
+   * broker listeners. `ownHost` is the host name by which other nodes reach this node.
+   */
   endpoints(ofController: boolean, ownHost?: string): EndpointImage[] {
     return this.#listeners
       .filter(({ config }) => config.isController === ofController)
@@ -120,7 +125,7 @@ export class BoundListeners {
     return this.#named(name)?.isController === true
   }
 
-  /** Clients are told the address that they connected to. */
+  /** Whether the listener advertises to each client the address that the client connected to. */
   answersByConnection(name: string): boolean {
     return this.#named(name)?.advertised === null
   }

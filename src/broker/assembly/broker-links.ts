@@ -1,5 +1,6 @@
-// Connections from this broker to the others, made when there is something to ask. Each purpose has
-// its own: on one connection answers come in order, and some wait for replicas.
+// Opens connections from this broker to other brokers on demand. Each purpose gets its own
+// connection, because responses on a connection arrive in order and some of them wait for
+// replication.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Read, Shape } from '../../../protocol/schema/field.ts'
@@ -33,7 +34,7 @@ const MAX_IN_FLIGHT = 10_000
 export class BrokerLinks implements BrokerCalls {
   readonly #parts: BrokerLinkParts
   readonly #pool = new BufferPool()
-  /** By broker and purpose. */
+  /** The open connections, keyed by broker ID and purpose. */
   readonly #links = new Map<string, Opened>()
   #isStopped = false
 

@@ -1,4 +1,5 @@
-// What a broker is started with: its options, and the seams it runs on.
+// The options for starting a broker, and the injected interfaces through which it uses the host
+// system.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -16,11 +17,14 @@ export interface BrokerOptions {
   /** Called once if the broker cannot continue, because its metadata log cannot be written. The
    * caller should stop it. */
   failed?(error: unknown): void
-  /** When it settles, a start that still waits for other nodes ends and rejects. */
+  /**
+   * When this promise settles, a startup that is still waiting for other nodes is aborted and
+   * rejects.
+   */
   readonly givenUp?: Promise<unknown>
-  /** Steps between the requests of clients and their handlers. */
+  /** Intercepts client requests before they reach their handlers. */
   readonly interceptor?: Interceptor
-  /** Keeps what clients ask and are refused, for people who look at it. */
+  /** Records client requests and errors for the console and for metrics. */
   readonly telemetry?: Telemetry | undefined
 }
 
@@ -29,14 +33,17 @@ export interface Seams {
   readonly random: Random
   readonly fs: FileSystem
   readonly network: Network
-  /** What relative paths of `fs` begin at; by default the root, as in memory. */
+  /**
+   * The directory that relative paths in `fs` are resolved against. Defaults to the root directory,
+   * as in the in-memory file system.
+   */
   readonly workingDirectory?: string
-  /** Where key stores, certificates and JAAS files lie; by default with the data. */
+  /** The file system that holds key stores, certificates and JAAS files. Defaults to `fs`. */
   readonly configFiles?: FileSystem
-  /** What listeners with TLS or a login need. Most brokers never load it. */
+  /** Loads the code for TLS and SASL listeners. Most brokers never need it. */
   readonly security?: () => Promise<typeof import('./listener-security.ts')>
-  /** Answers the console. Loaded at its first question. */
+  /** Loads the code that serves the console's queries. Called on the first query. */
   readonly reports?: () => Promise<typeof import('./node-report.ts')>
-  /** Reads a web address: the keys of a token server. */
+  /** Fetches the text at a URL. Used to download the signing keys of an OAuth token server. */
   readonly fetchText?: (url: string) => Promise<string>
 }

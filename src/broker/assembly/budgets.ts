@@ -1,6 +1,6 @@
-// What one broker may use of the process: descriptors for files and for connections, memory for
-// the tails and the indexes of logs. Descriptors are shared out once, at the start, so that a crowd
-// of clients cannot take those that partitions need, nor the other way round.
+// Sets one broker's resource limits: file descriptors for log files and connections, and memory for
+// the log tail cache and index cache. Descriptors are divided once at startup, so that clients
+// cannot use up the descriptors that partitions need, or vice versa.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
@@ -9,14 +9,16 @@ import type { BrokerConfig } from '../../config/load.ts'
 export interface Budgets {
   readonly logs: LogShared
   readonly tail: TailCache
-  /** Descriptors for connections. */
+  /** The number of file descriptors available for connections. */
   readonly connections: number
 }
 
-/** For Node itself, listeners, the lock, and files that are open for a moment. */
+/**
+ * Descriptors reserved for Node.js itself, listeners, the directory lock and briefly opened files.
+ */
 const RESERVED_DESCRIPTORS = 64
 const LEAST_DESCRIPTORS = 16
-/** More open files hold kernel memory and make no log faster. */
+/** Keeping more files open would use kernel memory without making the logs faster. */
 const MOST_OPEN_FILES = 8192
 
 export function budgets(fs: FileSystem, config: BrokerConfig): Budgets {
@@ -31,7 +33,10 @@ export function budgets(fs: FileSystem, config: BrokerConfig): Budgets {
   }
 }
 
-/** Half of `limit` for log files, unless `configured` says how many, and the rest for sockets. */
+/**
+ * Divides the descriptor limit between log files and sockets. Log files get `configured`
+ * descriptors, or by default about half of `limit`. Sockets get the rest.
+ */
 export function descriptorShares(
   limit: number,
   configured: number | null,

@@ -1,5 +1,5 @@
-// What a node takes hold of before its parts exist: its directories, its ports, and its
-// identity, for which a new node may have to ask the others.
+// Acquires the resources that a node needs before its components are created: its directories, its
+// ports and its identity. A new node may have to ask other nodes for the cluster ID.
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
@@ -34,12 +34,14 @@ import { configuredFeatures } from './first-features.ts'
 import { storedLayers } from './stored-layers.ts'
 import type { Surroundings } from './surroundings.ts'
 
-/** Who answers what the listeners receive. It is there before the first of them is opened. */
+/**
+ * Handles the requests that the listeners receive. It is set before the first listener is opened.
+ */
 export interface Server {
   readonly onRequest: OnRequest
   readonly closed: (connection: Connection) => void
   readonly image: () => MetadataImage
-  /** The broker's configuration as it is now. */
+  /** Returns the broker's current configuration, including dynamic changes. */
   readonly layers: () => ConfigLayers
 }
 
@@ -48,18 +50,26 @@ export interface ClaimedNode {
   readonly logDirectories: readonly ConfiguredDirectory[]
   readonly controllers: Controllers
   readonly listeners: BoundListeners
-  /** undefined where no connection is secured. */
+  /** Undefined if no listener or outgoing connection uses TLS or SASL. */
   readonly certificates: NodeCertificates | undefined
-  /** The ways to other nodes, encrypted and logged in as their listeners ask. */
+  /**
+   * The networks for connecting to other nodes, with the TLS and SASL that their listeners require.
+   */
   readonly toControllers: Network
   readonly toBrokers: Network
-  /** What the directory holds. Only once: nobody keeps the records of a whole log. */
+  /**
+   * Returns the loaded metadata log on the first call and undefined afterwards, so that its records
+   * can be garbage collected.
+   */
   readonly takeLoaded: () => LoadedDirectory | undefined
-  /** Called once, before a listener is opened. */
+  /** Sets the request handler. Call it once, before any listener is opened. */
   serveWith(server: Server): void
 }
 
-/** Throws StartFailure. Whatever it has taken is a part, and given back when the parts stop. */
+/**
+ * Locks the directories, binds the ports and determines the node's identity. Each resource is added
+ * to `parts` and released when they stop. Throws StartFailure.
+ */
 export async function claimNode(on: Surroundings, parts: Parts): Promise<ClaimedNode> {
   const { config, fs, directory, deadlines } = on
   await parts.start([{ name: 'timers', stop: () => deadlines.stop() }])
@@ -85,7 +95,7 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
       handshakeMs: config.get('samsa.login.timeout.ms'),
       closed: (connection) => server?.closed(connection),
     })
-  // Some of them may be bound when the next one cannot be.
+  // Register the cleanup first, because binding can fail after some listeners are already bound.
   await parts.start([{ name: 'listeners', stop: () => listeners.close() }])
   await names.prepare(connectionLimits(layers()).exceptions)
   await bind()
@@ -111,7 +121,7 @@ export async function claimNode(on: Surroundings, parts: Parts): Promise<Claimed
   return { identity, logDirectories, controllers, listeners, ...ways, takeLoaded, serveWith }
 }
 
-/** Reads all of them before it locks one: what is refused is left as it is. */
+/** Inspects all directories before locking any, so that a rejected directory is left unchanged. */
 async function claimDirectories(on: Surroundings, parts: Parts) {
   const { config, fs, directory } = on
   const others = new OtherDirectories(on)
@@ -127,7 +137,7 @@ async function claimDirectories(on: Surroundings, parts: Parts) {
   return { others, expected, inspection, controllers }
 }
 
-/** Formats those that are new. */
+/** Opens the data directories and formats any that are new. */
 function openDirectories(
   on: Surroundings,
   others: OtherDirectories,
@@ -148,7 +158,7 @@ function openDirectories(
 
 interface Security extends Pick<ClaimedNode, 'certificates' | 'toBrokers' | 'toControllers'> {
   readonly doors: ReadonlyMap<string, Door>
-  /** Those that a first start makes. */
+  /** The SCRAM users to create when the directory is formatted. */
   readonly users: readonly ScramUser[]
 }
 
@@ -171,7 +181,9 @@ async function securityOf(
   return { doors, certificates, ...ways, users: security.firstUsers(on) }
 }
 
-/** For a directory that has none yet; undefined: a new one. */
+/**
+ * Returns the cluster ID to use for an unformatted directory, or undefined to generate a new one.
+ */
 async function clusterIdToTake(
   on: Surroundings & Pick<ClaimedNode, 'toControllers'>,
   { owner: known }: Inspection,
@@ -189,7 +201,9 @@ function expectedQuorum(config: BrokerConfig): ExpectedQuorum {
   return { voters: voters && [...voters.keys()], isObserver: !isController(config) }
 }
 
-/** undefined: whichever the directory says. */
+/**
+ * Returns node.id, or undefined if it is not set and the ID stored in the directory should be used.
+ */
 function configuredNodeId(config: BrokerConfig): number | undefined {
   return config.sourceOf('node.id') === 'default' ? undefined : config.nodeId
 }

@@ -1,6 +1,7 @@
-// The cluster that an unformatted directory is going to belong to, where other nodes have a say:
-// the id that one of their controllers names; or, for the nodes of a new cluster, one that each of
-// them makes from controller.quorum.voters. `kafka-storage.sh format` says it beforehand.
+// Determines the cluster ID for an unformatted directory in a multi-node cluster. The node adopts
+// the ID that any controller reports. In a new cluster, every node derives the same ID from
+// controller.quorum.voters. In Apache Kafka, the ID is set in advance with `kafka-storage.sh
+// format`.
 import { createHash } from 'node:crypto'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -15,10 +16,13 @@ import type { Address, Network } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
 import { type Controllers, named, PATIENCE_MS, waitingFor } from './cluster.ts'
 
-/** DescribeCluster: the listener of a controller is asked. */
+/** The DescribeCluster endpoint type for a request sent to a controller listener. */
 const CONTROLLERS = 2
 const MAX_REPLY_BYTES = 1024 * 1024
-/** A new node listens while it asks, but does not answer yet. */
+/**
+ * The request timeout. A new node that is looking for the cluster ID accepts connections but does
+ * not respond yet.
+ */
 const SILENCE_MS = 1000
 const RETRY_MS = 200
 
@@ -26,7 +30,7 @@ export interface ClusterIdParts {
   readonly config: BrokerConfig
   readonly controllers: Controllers
   readonly nodeId: number
-  /** Without TLS and login. */
+  /** The plain network, without TLS or SASL. */
   readonly network: Network
   readonly toControllers: Network
   readonly clock: Clock
@@ -34,8 +38,11 @@ export interface ClusterIdParts {
   note(line: string): void
 }
 
-/** undefined for a node that is alone. Asks until a controller names an id, or until all of them
- * listen and none knows one: then the cluster is new. Rejects with StartFailure. */
+/**
+ * Polls the controllers until one reports a cluster ID, or until all of them are listening without
+ * responding, which means that the cluster is new. Returns undefined for a standalone node. Rejects
+ * with StartFailure on timeout.
+ */
 export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | undefined> {
   const { config, controllers, nodeId, clock, deadlines } = parts
   const others = [...controllers.voters].filter(([id]) => id !== nodeId)
@@ -62,7 +69,7 @@ export async function sharedClusterId(parts: ClusterIdParts): Promise<Uuid | und
   )
 }
 
-/** The first id that one of them names. */
+/** Queries all addresses at once and resolves with the first cluster ID that is reported. */
 function ask(
   parts: ClusterIdParts,
   addresses: readonly Address[],
@@ -106,8 +113,10 @@ function ask(
   })
 }
 
-/** A new node answers no handshake and no login either. Only a bare connection tells it from an
- * address that leads nowhere. */
+/**
+ * Checks whether anything listens at the address. A new node does not complete TLS or SASL
+ * handshakes, so only a plain TCP connection can distinguish it from an unreachable address.
+ */
 function findListener(
   { network, clock, deadlines }: ClusterIdParts,
   address: Address,
@@ -127,11 +136,12 @@ function findListener(
   })
 }
 
-/** The same for every node that names the same voters, in whatever order. */
+/** Derives a cluster ID from the voters. The result does not depend on their order. */
 function idOf(voters: ReadonlyMap<number, Address>): Uuid {
   const texts = [...voters].map(([id, { host, port }]) => `${id}@${host}:${port}`)
   const digest = createHash('sha256').update(texts.toSorted().join()).digest()
-  // No first letter is a dash then, which a command line takes for a flag.
+  // Clear the top bit so that the ID never starts with a dash, which a command line would parse as
+  // a flag.
   digest[0]! &= 0x7f
   return digest.toString('base64url', 0, 16)
 }

@@ -1,6 +1,6 @@
-// The other nodes of the metadata quorum, as the configuration or the data directory names them,
-// and how this one reaches them. undefined for a node that is alone and whose controller has no
-// port: then nothing of this exists.
+// Finds the nodes of the metadata quorum in the configuration or the data directory, and sets up
+// the connections to them. A standalone node without a controller listener needs none of this, and
+// its cluster options are undefined.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -14,17 +14,22 @@ import type { QuorumNetwork } from '../raft/quorum-network.ts'
 import { endpointOn } from '../raft/voter-set.ts'
 import type { Inspection } from './inspect-directory.ts'
 
-/** A reply holds at most a snapshot's part, or one batch of metadata records (8 MiB). */
+/** A response holds at most one snapshot chunk or one batch of metadata records (8 MiB). */
 const MAX_REPLY_BYTES = 64 * 1024 * 1024
-/** A broker that lives connects again and tells so at once when its connection is lost. */
+/**
+ * The time that a broker gets to reconnect. A live broker sends a heartbeat immediately after
+ * losing its connection.
+ */
 const RECONNECT_MS = 300
-/** Requests without a reply on one connection to a controller. */
+/** The maximum number of in-flight requests on one connection to a controller. */
 const MAX_IN_FLIGHT = 1000
-/** Addresses of controller.quorum.bootstrap.servers have no node ids: they get these and lower
- * ones, as in Apache Kafka. -1 is no node. */
+/**
+ * The addresses in controller.quorum.bootstrap.servers have no node IDs. As in Apache Kafka, they
+ * are numbered downward from this ID, because -1 means "no node".
+ */
 const FIRST_BOOTSTRAP_ID = -2
 
-/** A start that takes longer waits for other nodes, and says so. */
+/** If startup takes longer than this, the node logs that it is waiting for other nodes. */
 export const PATIENCE_MS = 1500
 
 export interface ClusterParts {
@@ -37,9 +42,11 @@ export interface ClusterParts {
   note(line: string): void
 }
 
-/** Where the controllers are. */
+/** The addresses of the controllers. */
 export interface Controllers {
-  /** By node id; empty for a broker that finds them through bootstrap servers. */
+  /**
+   * The voters' addresses by node ID. Empty for a broker that finds them through bootstrap servers.
+   */
   readonly voters: ReadonlyMap<number, Address>
   readonly bootstrap: readonly Address[]
 }
@@ -83,24 +90,34 @@ export function clusterOptions(parts: ClusterParts): ClusterOptions | undefined 
   }
 }
 
-/** This node began as the only controller. Others may have joined since. */
+/**
+ * Whether this node was the only controller when it started. Other controllers may have joined
+ * since.
+ */
 export function isFirstAlone({ voters }: Controllers, nodeId: number): boolean {
   return voters.size === 1 && voters.has(nodeId)
 }
 
-/** `addresses` by node id: those of the configuration, then what the log and others say. */
+/**
+ * `addresses` maps node IDs to addresses. It starts with the configured addresses and is updated
+ * from the metadata log and from responses.
+ */
 function quorumNetwork(parts: ClusterParts, addresses: Map<number, Address>): QuorumNetwork {
   const { config, identity, controllers } = parts
   const { nodeId } = identity
   const listener = config.get('controller.listener.names')?.[0]?.toUpperCase() ?? ''
-  // A controller may lead while the log does not name it: when it has just been removed.
+  // A controller that was just removed from the voter set can still be the leader, so it needs its
+  // own address.
   if (isController(config) && !addresses.has(nodeId)) addresses.set(nodeId, ownAddress(config))
   const bootstrap = controllers.bootstrap.map((address, i) => {
     const id = FIRST_BOOTSTRAP_ID - i
     addresses.set(id, address)
     return id
   })
-  /** The configuration knows better than any answer; what the log says may be old. */
+  /**
+   * While true, configured addresses take precedence over addresses learned from responses.
+   * Addresses from the log may be outdated.
+   */
   let isFixed = true
   const others = [...controllers.voters.keys()].filter((id) => id !== nodeId)
   let seeds = others.length > 0 ? others : bootstrap
@@ -144,7 +161,7 @@ export function named({ voters, bootstrap }: Controllers): string {
   ].join(', ')
 }
 
-/** One line for the log. */
+/** Returns the log message that lists the controllers that this node is waiting for. */
 export function waitingFor(controllers: Controllers): string {
   const rule =
     controllers.voters.size > 1
@@ -155,7 +172,7 @@ export function waitingFor(controllers: Controllers): string {
 
 function linkTo(
   parts: ClusterParts,
-  /** A node may listen elsewhere by the time of the next connection. */
+  /** Called for each new connection, because a node's address can change. */
   addressNow: () => Address,
   more: { readonly pool: BufferPool; readonly lost?: () => void },
 ): Link {
@@ -176,9 +193,12 @@ function linkTo(
   })
 }
 
-/** controller.quorum.voters; without it the voters of the directory; without those a controller is
- * alone, or waits for a vote where its bootstrap servers are others, and a broker asks them. Throws
- * StartFailure where the voters contradict each other, or are unknown. */
+/**
+ * Determines the controllers from controller.quorum.voters, or else from the voters stored in the
+ * directory. If neither names any, a broker uses the bootstrap servers. A controller then runs
+ * standalone, or waits to be added as a voter if its bootstrap servers are other nodes. Throws
+ * StartFailure if the voters are contradictory or unknown.
+ */
 export function controllersOf(
   config: BrokerConfig,
   nodeId: number,
@@ -221,15 +241,21 @@ function isOwn({ listeners }: BrokerConfig, { host, port }: Address): boolean {
   })
 }
 
-/** Where others find the controller of this node; nowhere if it has no port. */
+/**
+ * Returns the address of this node's controller listener. The port is 0 if there is no such
+ * listener.
+ */
 function ownAddress({ listeners }: BrokerConfig): Address {
   const own = listeners.find(({ isController }) => isController)
   const { host, port } = own?.advertised ?? own ?? { host: '', port: 0 }
   return { host: host === '' ? 'localhost' : host, port }
 }
 
-/** How other nodes call this one: as controller.quorum.voters does, else by the name of its
- * machine. undefined for a node that is alone. */
+/**
+ * Returns the host name by which other nodes reach this node: its entry in
+ * controller.quorum.voters, or else the machine's host name. Returns undefined for a standalone
+ * node.
+ */
 export function ownHost(
   controllers: Controllers,
   nodeId: number,
@@ -247,8 +273,10 @@ export function isBroker(config: BrokerConfig): boolean {
   return config.get('process.roles')?.includes('broker') ?? true
 }
 
-/** controller.quorum.voters by node id; undefined where it names none. Throws StartFailure where
- * two entries contradict each other. */
+/**
+ * Parses controller.quorum.voters into addresses by node ID. Returns undefined if the setting is
+ * empty. Throws StartFailure if a node ID appears twice.
+ */
 export function configuredVoters(config: BrokerConfig): ReadonlyMap<number, Address> | undefined {
   const entries = config.get('controller.quorum.voters')
   if (entries.length === 0) return undefined

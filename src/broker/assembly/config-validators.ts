@@ -1,5 +1,5 @@
-// What the controller asks of the configuration: the rules of src/config as the callbacks that the
-// controller defines, so that neither knows the other.
+// Adapts the validation rules in src/config to the callbacks that the controller defines, so that
+// neither module depends on the other.
 import { clientMetricsFault } from '../../config/client-metrics.ts'
 import { describeTopicConfigs, type DescribedConfig } from '../../config/describe.ts'
 import { validateBrokerConfigs, validateOtherBrokerConfigs } from '../../config/dynamic.ts'

@@ -1,4 +1,4 @@
-// What all connections of a broker share, with the limits of the configuration.
+// Creates the state that all connections of a broker share, including the configured limits.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -9,7 +9,10 @@ import { Heartbeats } from '../../net/heartbeats.ts'
 import type { PeerLog } from '../../net/peer-log.ts'
 import { ReceiveBudget } from '../../net/receive-budget.ts'
 
-/** How long the one connection that reads on while memory is short may take, milliseconds. */
+/**
+ * When receive memory is exhausted, only one connection keeps reading. This is its timeout for
+ * completing the request.
+ */
 const RECEIVE_PATIENCE_MS = 10_000
 
 export interface ConnectionParts {

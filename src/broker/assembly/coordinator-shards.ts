@@ -1,5 +1,5 @@
-// The coordinators of a broker, each with the internal topic whose partitions hold the logs of its
-// shards. A shard lives where its partition is led.
+// Manages the shards of a broker's coordinators. Each coordinator has an internal topic with one
+// shard per partition, and a shard runs on the leader of its partition.
 import type { Partition } from '../partition/partition.ts'
 import type { Partitions } from '../partition/partitions.ts'
 import { type ElectionParts, ShardElections } from './shard-elections.ts'
@@ -8,7 +8,7 @@ import type { Surroundings } from './surroundings.ts'
 export class CoordinatorShards {
   readonly #on: Surroundings
   readonly #partitions: Partitions
-  /** By internal topic. */
+  /** The shard elections of each coordinator, keyed by the name of its internal topic. */
   readonly #elections = new Map<string, ShardElections>()
 
   constructor(on: Surroundings, partitions: Partitions) {
@@ -20,17 +20,20 @@ export class CoordinatorShards {
     this.#elections.set(topic, new ShardElections({ ...this.#on, shards }))
   }
 
-  /** Elects the shards of all partitions that are led here. */
+  /** Elects the shards of all partitions that this broker leads. */
   start(): void {
     this.follow(this.#elections.keys())
   }
 
-  /** The metadata changed these topics. */
+  /** Updates the shards after the metadata of these topics has changed. */
   follow(topics: Iterable<string>): void {
     for (const topic of topics) this.#elections.get(topic)?.follow(this.#partitions.ofTopic(topic))
   }
 
-  /** For the coordinator of `topic`: its shard broke an invariant, or could not read its log. */
+  /**
+   * Returns the callback that the coordinator of `topic` calls when a shard violates an invariant
+   * or cannot read its log.
+   */
   failedIn(topic: string): (partition: number, error: unknown) => void {
     return (partition, error) => {
       this.#on.log.error(`the coordinator of ${topic}-${partition} stopped: ${String(error)}`)

@@ -1,6 +1,7 @@
-// Brings the records that share groups gave up to their dead letter topics: makes a missing topic,
-// and writes to the partition's leader, here or on another broker. A failure is noted in the log,
-// and the group goes on without these records, as in Apache Kafka.
+// Writes records that share groups have given up on to their dead letter topics, like Apache
+// Kafka's ShareGroupDLQStateManager. It creates the topic if necessary and writes to the partition
+// leader, which may be another broker. As in Apache Kafka, a failure is logged and the group
+// continues without these records.
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { effectiveValue } from '../../config/layers.ts'
@@ -23,7 +24,6 @@ import type { DeadLetters } from '../share/share-partition.ts'
 const MOST_ATTEMPTS = 5
 const FIRST_WAIT_MS = 1000
 
-/** Errors that another attempt may not meet. */
 const PASSING: ReadonlySet<number> = new Set([
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
@@ -35,7 +35,7 @@ const PASSING: ReadonlySet<number> = new Set([
 
 interface Delivery extends LetterSource {
   readonly topicId: string
-  /** The first offset that is not written yet. */
+  /** The first offset that has not been written yet. */
   next: number
   attempts: number
   readonly done: () => void
@@ -90,7 +90,10 @@ export class DeadLetterWriter implements DeadLetterQueue {
     }
   }
 
-  /** Of the batch with the next offset: the others have their turn when they are written. */
+  /**
+   * Reads the original records of the batch that contains the next offset. Later batches are read
+   * when they are written.
+   */
   #originals({ groupId, topic, partition, next }: Delivery): ReadonlyMap<number, Original> {
     if (!this.#node.groupConfig(groupId)['errors.deadletterqueue.copy.record.enable']) return NONE
     const source = this.#node.partitions.get(topic, partition)
@@ -142,7 +145,8 @@ export class DeadLetterWriter implements DeadLetterQueue {
     if (!PASSING.has(errorCode) || ++delivery.attempts >= MOST_ATTEMPTS) {
       return this.#giveUp(delivery, errorName(errorCode))
     }
-    // A topic that was made a moment ago is known in a moment.
+    // A newly created topic appears in the metadata almost immediately, so the first retry does not
+    // wait.
     const isNew = errorCode === errors.LEADER_NOT_AVAILABLE && delivery.attempts === 1
     const waitMs = isNew ? 0 : FIRST_WAIT_MS * 2 ** (delivery.attempts - 1)
     deadlines.set(clock.monotonic() + waitMs, () => this.#write(delivery))

@@ -1,5 +1,5 @@
-// Keeps the metadata in step with the log directories of this broker: where its replicas are, and
-// which directory has failed.
+// Keeps the controller informed about this broker's log directories: which directory holds each
+// replica, and which directories have failed.
 import type { Uuid } from '../../../base/uuid.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { ALL_RIGHTS } from '../controller/active-controller.ts'
@@ -19,9 +19,9 @@ export interface DirectoryWatchParts extends Surroundings {
   readonly metadata: Metadata
   readonly partitions: Partitions
   layers(): ConfigLayers
-  /** The next heartbeat is due at once. */
+  /** Sends the next heartbeat immediately. */
   beatNow(): void
-  /** The broker stops. */
+  /** Stops the broker because of a fatal error. */
   fail(why: string): void
 }
 
@@ -39,7 +39,7 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
     metadata.image().brokers.get(nodeId)?.directories.includes(id) === true
   let isRunning = false
   const follow = (topics: Iterable<string>): void => {
-    // The only node has nothing to tell itself of its only directory.
+    // A standalone node with a single log directory has nothing to report.
     if (!isRunning || !(metadata.controller.hasOthers() || partitions.directories.areSeveral))
       return
     for (const name of topics) {
@@ -72,10 +72,12 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
     },
     failed(directory) {
       const { id, path } = directory
-      // The controller would take replicas that were on their way there for lost with it.
+      // Some replicas may already be assigned to this directory although they have not moved yet.
+      // Correct their assignments before reporting the failure, or the controller would consider
+      // them lost.
       const staying = partitions.assignedAhead(directory)
       directory.isFailureHeldBack = staying.length > 0
-      // Not in the middle of the operation that has failed.
+      // Defer the report so that it does not run inside the operation that failed.
       clock.endOfTurn(() =>
         reports.insist(staying, () => {
           directory.isFailureHeldBack = false
@@ -83,7 +85,8 @@ export function directoryWatch(parts: DirectoryWatchParts): DirectoryWatch {
           parts.beatNow()
         }),
       )
-      // Until the controller knows, it leaves partitions with a leader that cannot serve them.
+      // Until the controller learns of the failure, partitions keep a leader that cannot serve
+      // them. Stop the broker if that takes too long.
       deadlines.set(clock.monotonic() + config.get('log.dir.failure.timeout.ms'), () => {
         if (isKnown() && !isRegistered(id)) return
         parts.fail(`the controller was not told in log.dir.failure.timeout.ms that ${path} failed`)
@@ -99,10 +102,12 @@ function reportsOf(parts: DirectoryWatchParts): DirectoryReports {
     image: () => metadata.image(),
     brokerEpoch: () => metadata.brokerEpoch(),
     directoryOf(topic, { topicId, index, leader, leaderRecoveryState }) {
-      // With that directory the replica leads again, and not before.
+      // Report the source directory of the move, so that the replica leads again only once that
+      // directory is back.
       const source = partitions.directories.movedFrom({ topic, index })
       if (source !== undefined) return source
-      // An unclean election takes a broker without a replica at last, and it would lead for good.
+      // As a last resort, an unclean election can choose a broker that has lost its replica. Report
+      // the replica as lost, or the broker would stay leader forever.
       const isElected = leader === nodeId && leaderRecoveryState === RECOVERING
       if (isElected && partitions.directories.isLost({ topic, index })) return LOST
       return partitions.toAssign(topic, index, topicId)

@@ -1,5 +1,6 @@
-// What nobody expected: an exception of a callback that must not take the process, another
-// connection or another partition with it. One line with its stack, and not for ever.
+// Logs unexpected exceptions from callbacks, so that they do not bring down the process, other
+// connections or other partitions. Each exception is logged with its stack trace, and the output is
+// rate-limited.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { type LogLine, PeerLog } from '../../net/peer-log.ts'

@@ -1,5 +1,5 @@
-// The feature levels of a directory that the start itself formats: those of a release, as
-// `samsa storage format --release-version` takes them.
+// Chooses the initial feature levels for a directory that is formatted at startup. The levels are
+// those of a Kafka release, as with `samsa storage format --release-version`.
 import type { BrokerConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { isFeatureSupported, SUPPORTED_FEATURES, supportsScram } from '../controller/features.ts'
@@ -12,8 +12,10 @@ import {
 
 const KEY = 'samsa.release.version'
 
-/** undefined: the default of this version. `hasUsers`: SCRAM users are made with it. Throws
- * StartFailure. */
+/**
+ * Returns the feature levels of samsa.release.version, or undefined to use the defaults. `hasUsers`
+ * is true if SCRAM users are created during formatting. Throws StartFailure.
+ */
 export function configuredFeatures(
   config: BrokerConfig,
   hasUsers: boolean,

@@ -1,5 +1,5 @@
-// The settings of groups for the coordinator and the leaders of share partitions. Every heartbeat
-// and share fetch reads them, so they are worked out once for each metadata image.
+// Provides group settings to the group coordinator and to share partition leaders. Every heartbeat
+// and share fetch reads them, so they are computed once per metadata image.
 import { brokerGroupConfig, type GroupConfig, groupConfig } from '../../config/group.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
@@ -10,7 +10,10 @@ import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 
 type Image = Pick<MetadataImage, 'brokers' | 'config'>
 
-/** `layers` change only with the image. */
+/**
+ * Returns a getter that caches the settings per image. This is safe because `layers` changes only
+ * when the image does.
+ */
 export function currentGroupSettings(source: {
   image(): Image
   layers(): ConfigLayers
@@ -32,14 +35,18 @@ export function groupSettings(layers: ConfigLayers, image: Image): GroupSettings
     broker,
     of: groupConfigs(layers, image),
     maxBatchBytes: topic['max.message.bytes'],
-    // Never with more than one broker: members reach the others over connections not seen here.
+    // Ghost eviction requires a single broker, because this broker cannot see a member's
+    // connections to other brokers.
     ghostEviction:
       image.brokers.size === 1 && (eviction === 'on' || (eviction === 'auto' && isDevelopment)),
     consumerAssignors: knownAssignors(broker['group.consumer.assignors']),
   }
 }
 
-/** Groups without values of their own share one, so the image bounds what is kept. */
+/**
+ * Caches the configuration of each group. Groups without overrides share one object, so the cache
+ * cannot outgrow the image.
+ */
 function groupConfigs(layers: ConfigLayers, image: Image): GroupSettings['of'] {
   const common = groupConfig(layers, new Map())
   const own = new Map<string, GroupConfig>()

@@ -1,4 +1,4 @@
-// The group coordinator of a broker, with the keys that it obeys.
+// Creates a broker's group coordinator from its configuration.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
@@ -18,12 +18,15 @@ export interface GroupParts {
   readonly config: BrokerConfig
   image(): MetadataImage
   layers(): ConfigLayers
-  /** A shard has stopped and resigned. */
+  /** Called when a shard has failed and resigned. */
   failed(partition: number, error: unknown): void
   unexpected(error: unknown): void
 }
 
-/** Requests that wait in one shard, parked joins and syncs included. */
+/**
+ * The maximum number of pending requests per shard, including waiting JoinGroup and SyncGroup
+ * requests.
+ */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
 export function groupCoordinator(parts: GroupParts): GroupCoordinator {

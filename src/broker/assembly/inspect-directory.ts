@@ -1,6 +1,7 @@
-// Before one byte of a data directory is written, its lock included: whether this build can
-// continue what lies there. What it does not implement ends the start with a sentence that names
-// it, the file and what to do. Damage is not judged here: whoever opens the files finds it again.
+// Checks that this version of Samsa can use a data directory before anything is written to it, even
+// the lock. An unsupported feature aborts startup with a message that names the feature, the file
+// and the remedy. Corruption is not reported here, because it is detected again when the files are
+// opened.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -15,18 +16,27 @@ import { newestVoters } from '../raft/voter-history.ts'
 import { partitionIn } from './other-directories.ts'
 
 export interface Inspection {
-  /** Whose directory it is; undefined for one that is not formatted yet. */
+  /** The contents of meta.properties, or undefined if the directory is not formatted yet. */
   readonly owner: MetaProperties | undefined
-  /** Those that its metadata log names, or that it was formatted with; 'none' where the log is
-   * empty too, 'others' where it belongs to a controller that waits to be told of them. */
+  /**
+   * The voters that the metadata log names, or that the directory was formatted with. If there are
+   * none, the value is 'none' when the log is empty too, and 'others' when this controller is
+   * waiting to learn the voters from other nodes.
+   */
   readonly voters: readonly Voter[] | 'none' | 'others' | undefined
-  /** Of its metadata log, from the newest snapshot on; none where that cannot be read. */
+  /**
+   * Returns the metadata records from the latest snapshot onward, or no records if the log cannot
+   * be read.
+   */
   records(): LoadedDirectory['records']
-  /** What was read already, as long as the files are the same. */
+  /** Returns the data that was already loaded, or undefined if the files have changed since. */
   unchanged(): LoadedDirectory | undefined
 }
 
-/** Throws StartFailure; writes nothing. `nodeId` undefined: any will do. */
+/**
+ * Inspects a directory without writing to it. If `nodeId` is undefined, any node ID is accepted.
+ * Throws StartFailure.
+ */
 export function inspectDirectory(
   fs: FileSystem,
   directory: string,
@@ -55,7 +65,8 @@ function votersIn(scanned: LoadedDirectory['scanned'] | undefined): Inspection['
   const { quorumState, endOffset, hasBootstrap } = scanned
   if (quorumState?.staticVoters?.length === 0) return 'others'
   if (endOffset > 0) return undefined
-  // As `kafka-storage.sh format --no-initial-controllers` leaves it.
+  // `kafka-storage.sh format --no-initial-controllers` leaves a bootstrap checkpoint but no quorum
+  // state.
   return hasBootstrap && quorumState === undefined ? 'others' : 'none'
 }
 
@@ -74,14 +85,18 @@ function inspect(
     const identity = { ...found, directoryId: found.directoryId ?? ZERO_UUID }
     loaded = loadDirectory(fs, directory, identity, expected)
   } catch (error) {
-    // Damaged, or in the hands of a running broker: told apart by whoever takes the lock.
+    // The directory is either corrupt or in use by a running broker. Taking the lock later tells
+    // the two cases apart.
     if (error instanceof StartFailure && error.cause !== undefined) return undefined
     throw error
   }
   return found.directoryId === undefined ? undefined : loaded
 }
 
-/** Changes with every write to the metadata log; undefined without a directory. */
+/**
+ * Returns a fingerprint that changes with every write to the metadata log, or undefined if the
+ * directory does not exist.
+ */
 function stampOf(fs: FileSystem, directory: string): string | undefined {
   if (fs.stat(directory) === undefined) return undefined
   const path = join(directory, METADATA_DIRECTORY)
@@ -90,7 +105,11 @@ function stampOf(fs: FileSystem, directory: string): string | undefined {
   return JSON.stringify([readFile(fs, join(directory, META_PROPERTIES))?.toString(), files])
 }
 
-/** One of several log.dirs, or metadata.log.dir was another: they would become strays here. */
+/**
+ * Rejects a directory that has partitions but no metadata log, because the partitions would be
+ * treated as strays. This happens if the directory is one of several log.dirs, or if
+ * metadata.log.dir pointed elsewhere.
+ */
 function refuseLonelyPartitions(fs: FileSystem, directory: string): void {
   if (fs.stat(join(directory, METADATA_DIRECTORY)) !== undefined) return
   const partition = partitionIn(fs, directory)

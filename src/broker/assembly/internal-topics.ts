@@ -1,6 +1,6 @@
-// Internal topics that have the settings of an ordinary one. Earlier versions of Samsa made them so
-// when a client asked for their metadata before any coordinator did, and retention then took
-// committed offsets away.
+// Repairs internal topics that have the settings of an ordinary topic. Earlier versions of Samsa
+// created them that way when a client requested their metadata before any coordinator did.
+// Retention then deleted committed offsets.
 import type { BrokerConfig } from '../../config/load.ts'
 import { SET } from '../controller/configs.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
@@ -13,8 +13,10 @@ export interface MendedParts {
   readonly note: (level: 'info' | 'warn', line: string) => void
 }
 
-/** Gives each internal topic without a `cleanup.policy` of its own the settings that it lacks. The
- * number of its partitions stays: groups are found by it. */
+/**
+ * Adds the missing settings to each internal topic that has no `cleanup.policy` override. The
+ * partition count stays the same, because it determines which partition holds each group.
+ */
 export function mendInternalTopics({ config, metadata, note }: MendedParts): void {
   const image = metadata.image()
   for (const name of INTERNAL_TOPICS) {

@@ -1,5 +1,5 @@
-// Who may come in through the listeners of a broker: TLS and SASL as the configuration of each
-// listener says; and how the node itself gets into those of others.
+// Sets up TLS and SASL for incoming connections on each listener, and for this node's outgoing
+// connections to other nodes.
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import { textOf } from '../../config/file-text.ts'
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
@@ -39,15 +39,17 @@ import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
 
 export { NodeCertificates } from './node-certificates.ts'
 
-/** How a listener lets clients in. */
+/** The TLS and SASL setup of one listener. */
 export interface Door {
   readonly tls: TlsListening | undefined
-  /** Called for each new connection, before anything of it is read. */
+  /** Called for each new connection before any of its data is read. */
   admit(connection: Connection): void
 }
 
-/** The doors of all listeners, by name; a plain one has none. `image` is asked when somebody logs
- * in. Throws StartFailure. */
+/**
+ * Returns the TLS and SASL setup by listener name. Plaintext listeners have no entry. `image` is
+ * called whenever a client authenticates. Throws StartFailure.
+ */
 export function openDoors(
   on: Surroundings,
   certificates: NodeCertificates,
@@ -152,7 +154,10 @@ function nameByCertificate(connection: Connection, map: MapName): void {
   }
 }
 
-/** Until it has logged in, a client may send little, and has little time. */
+/**
+ * Requires SASL authentication on a connection. Until the client has authenticated, its request
+ * size is limited and a timeout applies.
+ */
 function askForLogin(
   { clock, deadlines, config }: Surroundings,
   connection: Connection,
@@ -217,9 +222,11 @@ async function loadText(on: Files & Pick<Surroundings, 'fetchText'>, url: string
   return bytes.toString('utf8')
 }
 
-/** How this node connects to controllers and to other brokers: as the listeners that it uses ask,
- * with the login module of that listener. A node that is alone connects to nobody. Throws
- * StartFailure. */
+/**
+ * Returns the networks for connecting to controllers and to other brokers. Each uses the security
+ * protocol and login module of the corresponding listener. A standalone node makes no such
+ * connections. Throws StartFailure.
+ */
 export function waysToOthers(
   on: Surroundings,
   certificates: NodeCertificates,
@@ -264,7 +271,10 @@ function wayTo(
   }
 }
 
-/** Those that a first start makes. Throws StartFailure. */
+/**
+ * Parses samsa.scram.users, the users to create when the directory is formatted. Throws
+ * StartFailure.
+ */
 export function firstUsers({ config, random }: Surroundings): ScramUser[] {
   const text = config.get('samsa.scram.users')
   if (text === null || text.trim() === '') return []

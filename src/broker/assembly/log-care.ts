@@ -1,5 +1,5 @@
-// What looks after the logs of topics while a broker runs: retention lets go of segments, the
-// cleaner compacts them, upkeep writes checkpoints and forgets producers.
+// Creates the background tasks that maintain topic logs. Retention deletes old segments, the
+// cleaner compacts logs, and a third task writes checkpoints and expires producer IDs.
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { cleanerSettings } from '../partition/cleaner-settings.ts'
 import { LogCleaner } from '../partition/log-cleaner.ts'
@@ -12,7 +12,7 @@ import { upkeepIntervals } from './upkeep-intervals.ts'
 
 export interface LogCareOptions extends Surroundings {
   readonly partitions: Partitions
-  /** The configuration as it is now. */
+  /** Returns the current configuration, including dynamic changes. */
   layers(): ConfigLayers
 }
 

@@ -1,5 +1,6 @@
-// Log work on demand: rolls, retention, compaction and reopening, for programs that embed a broker
-// and tests that do not wait for its timers. Concerns topics only, never the metadata log.
+// Runs segment rolls, retention, compaction and log reopening on demand, for applications that
+// embed a broker and for tests that cannot wait for its timers. These operations never affect the
+// metadata log.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -16,7 +17,10 @@ export interface TriggeredParts {
   isRunning(): boolean
   /** Called after a write or a failed write: wakes requests that wait for the partition. */
   touched(partition: Partition): void
-  /** The topics have no records any more: where groups were in them counts no more. */
+  /**
+   * Called after all records of these topics were removed, which invalidates the groups' offsets in
+   * them.
+   */
   cleared(topics: readonly { readonly name: string; readonly id: Uuid }[]): void
 }
 
@@ -25,7 +29,7 @@ export function logTriggers(parts: TriggeredParts): LogTriggers {
     roll: (topic, partition) =>
       attempt(() => {
         const found = chosen(parts, topic, partition)
-        // Of all topics some may be led elsewhere.
+        // When rolling all topics, skip the partitions that other brokers lead.
         const own = topic === undefined ? found.filter(({ state }) => state !== 'follower') : found
         return { segments: rollAll(parts, own) }
       }),
@@ -71,7 +75,8 @@ function clearAll(parts: TriggeredParts, partitions: readonly Partition[]): numb
     cleared++
   }
   parts.cleared([...topics.values()])
-  // What the checkpoints say of the old records would be wrong after a crash.
+  // Rewrite the checkpoints, because their offsets refer to the removed records and would be wrong
+  // after a crash.
   if (cleared > 0) parts.partitions.directories.writeLater(partitions)
   return cleared
 }

@@ -1,6 +1,6 @@
-// Markers for partitions that other brokers lead: one request at a time to each broker, as with
-// Apache Kafka. A broker answers when its markers are replicated, so what comes meanwhile goes
-// together in the next request.
+// Sends transaction markers to partitions that other brokers lead. As in Apache Kafka, each broker
+// has at most one request in flight. A broker responds only after replicating the markers, and
+// markers that are queued in the meantime are batched into the next request.
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
@@ -18,12 +18,15 @@ interface Asked extends MarkerRequest {
   readonly done: (outcome: MarkerOutcome) => void
 }
 
-/** Of one request. */
+/** The maximum number of markers in one request. */
 const MOST_MARKERS = 1000
 
 export class MarkerRequests {
   readonly #brokers: BrokerCalls
-  /** What the next request to a broker holds; absent while none is on its way. */
+  /**
+   * The markers queued for each broker. A broker has an entry only while a request to it is in
+   * flight.
+   */
   readonly #queues = new Map<number, Asked[]>()
 
   constructor(brokers: BrokerCalls) {
@@ -57,7 +60,7 @@ export class MarkerRequests {
       if ('reply' in result)
         for (const one of result.reply.markers) answers.set(one.producerId, one)
       const missing = 'reply' in result ? errors.UNKNOWN_SERVER_ERROR : errors.NETWORK_EXCEPTION
-      // A producer has one transaction at a time, so it is named once.
+      // A producer has only one transaction at a time, so its ID appears only once in the response.
       for (const { marker, done } of asked) done(outcomeOf(answers.get(marker.producerId), missing))
     })
   }

@@ -1,6 +1,7 @@
-// What `samsa mirror` does to the broker of its process that no request can: it keeps clients from
-// writing to topics, appends batches at the offsets that they have, and cuts logs. For a broker
-// that is alone. Does not know where the batches come from.
+// Gives `samsa mirror` the operations on its in-process broker that the Kafka protocol does not
+// offer: blocking client writes to topics, appending batches at their original offsets, and
+// truncating logs. It works only on a standalone broker, and is independent of where the batches
+// come from.
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -18,30 +19,36 @@ type TargetNode = Pick<Node, 'clock' | 'id' | 'metadata' | 'partitions' | 'reten
 export interface LocalTopic {
   readonly id: Uuid
   readonly partitions: number
-  /** Those that are set on the topic itself. */
+  /** The topic-level configuration overrides. */
   readonly settings: ReadonlyMap<string, string>
 }
 
-/** Local producers get ids from one of so many ranges of this length, but for the first: there the
- * source has its own. The range is drawn, because the source may be a mirror too. */
+/**
+ * The producer ID space is divided into this many ranges. The source cluster uses the first range,
+ * and local producers use one of the others. That range is chosen at random, because the source may
+ * itself be a mirror.
+ */
 const PRODUCER_ID_RANGES = 4000
 const PRODUCER_ID_RANGE = 1e12
 
-/** An active segment with so many deleted bytes is ended, so that its file can go later. */
+/**
+ * The active segment is rolled once it holds this many deleted bytes, so that its file can be
+ * removed later.
+ */
 const ROLLED_FROM_BYTES = 1024 * 1024
 
 export class MirrorTarget {
-  /** Names of the topics to which clients cannot write. */
+  /** The names of the topics that clients may not write to. */
   readonly guarded: Set<string>
   readonly #node: TargetNode
 
-  /** May be made before the broker starts. */
+  /** The target can be created before the broker starts. */
   constructor(node: TargetNode) {
     this.#node = node
     this.guarded = node.partitions.mirrored
   }
 
-  /** Without the internal ones. */
+  /** Returns the names of all topics except the internal ones. */
   topicNames(): string[] {
     const names = [...this.#node.metadata.image().topicsByName.keys()]
     return names.filter((name) => !isInternalTopic(name))
@@ -55,14 +62,17 @@ export class MirrorTarget {
     return { id: topic.id, partitions: topic.partitions.length, settings }
   }
 
-  /** undefined for a partition that is gone, or whose log has failed. */
+  /** Returns undefined if the partition no longer exists or its log has failed. */
   log(topic: string, index: number, topicId: Uuid): MirroredLog | undefined {
     const partition = this.#node.partitions.get(topic, index, topicId)
     return partition?.check(-1) === errors.NONE ? new MirroredLog(this.#node, partition) : undefined
   }
 
-  /** A local producer with the id of one of the source would have its records taken for repeated
-   * ones, and dropped. `draw` is uniform in [0, 1). */
+  /**
+   * Moves local producer IDs into a range that the source does not use. If a local producer had the
+   * same ID as a source producer, its records would be dropped as duplicates. `draw` is a uniform
+   * random number in [0, 1).
+   */
   async separateProducerIds(draw: number): Promise<void> {
     const { id: brokerId, metadata } = this.#node
     if ((metadata.image().producerIds?.nextProducerId ?? 0) >= PRODUCER_ID_RANGE) return
@@ -79,7 +89,7 @@ export class MirrorTarget {
   }
 }
 
-/** The log of a mirrored partition. Its changes throw or reject with LogFailure. */
+/** The log of a mirrored partition. Methods that modify it throw or reject with LogFailure. */
 export class MirroredLog {
   readonly #node: TargetNode
   readonly #partition: Partition
@@ -98,12 +108,12 @@ export class MirroredLog {
   get isEmpty(): boolean {
     return this.start === this.end
   }
-  /** Rises with each start of the broker. */
+  /** The leader epoch, which increases each time the broker starts. */
   get leaderEpoch(): number {
     return this.#partition.leaderEpoch
   }
 
-  /** The leader epoch in which the last record was appended; undefined without records. */
+  /** Returns the leader epoch of the last record, or undefined if the log is empty. */
   lastEpoch(): number | undefined {
     return this.isEmpty ? undefined : this.#partition.log.leaderEpochs.epochFor(this.end - 1)
   }
@@ -113,7 +123,7 @@ export class MirroredLog {
     return this.#partition.log.producers.firstUnstableOffset()
   }
 
-  /** A copy of the first batch that has a record at `offset` or behind it. */
+  /** Returns a copy of the first batch that has a record at or after `offset`. */
   batchFrom(offset: number): BatchView | undefined {
     let found: BatchView | undefined
     this.#partition.log.forEachBatch(offset, ({ buffer, start, end }) => {
@@ -123,7 +133,10 @@ export class MirroredLog {
     return found
   }
 
-  /** The lowest start with which the log has at most so many bytes, or only its last batch. */
+  /**
+   * Returns the lowest start offset at which the log fits into `maxBytes`. The last batch is always
+   * kept.
+   */
   startWithin(maxBytes: number): number {
     const { log } = this.#partition
     if (log.sizeInBytes() <= maxBytes) return this.start
@@ -141,7 +154,10 @@ export class MirroredLog {
     return start
   }
 
-  /** The batches get the local leader epoch, in place. Resolves when they are written. */
+  /**
+   * Appends the batches, overwriting their leader epoch in place with the local one. Resolves when
+   * they are written.
+   */
   async append(batches: readonly BatchView[]): Promise<void> {
     const { log, leaderEpoch, topic } = this.#partition
     assert(this.#node.partitions.mirrored.has(topic), 'clients do not write to a mirrored topic')
@@ -172,13 +188,17 @@ export class MirroredLog {
     return markers.length
   }
 
-  /** Removes the records from `offset` on, or all; the log goes on at `offset`. */
+  /**
+   * Truncates the log from `offset` onward, or completely, depending on `removed`. The next record
+   * is written at `offset`.
+   */
   async cut(offset: number, removed: Truncated): Promise<void> {
     const partition = this.#partition
     const failure = partition.cut(offset, removed)
     this.#node.turn.dirty(partition)
     if (failure !== undefined) throw failure
-    // Before the log grows again, or a recovery would take new records for synced ones.
+    // Write the checkpoints before the log grows again. Otherwise recovery would assume that the
+    // new records were already synced.
     const isWritten = await new Promise((resolve) => {
       this.#node.partitions.directories.writeLater([partition], resolve)
     })
@@ -186,7 +206,7 @@ export class MirroredLog {
     throw new LogFailure(partition.log.directory, 'truncate', 'its checkpoints were not written')
   }
 
-  /** Deletes the records before `offset`, as far as there are any. */
+  /** Deletes the records before `offset`, but not beyond the high watermark. */
   moveStartTo(offset: number): void {
     const partition = this.#partition
     const { log } = partition
@@ -195,7 +215,8 @@ export class MirroredLog {
     partition.deleteRecordsBefore(start)
     if (log.segments().active().positionOf(start) >= ROLLED_FROM_BYTES) log.roll()
     this.#node.turn.dirty(partition)
-    // A start that was not written down is moved again by the next run.
+    // There is no need to wait. If the new start offset is not checkpointed, the next run of the
+    // mirror sets it again.
     this.#node.retention.startsMoved([partition], () => undefined)
   }
 }

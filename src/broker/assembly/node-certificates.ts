@@ -1,6 +1,7 @@
-// The certificates that a node shows and trusts, for each listener that it has or connects to. They
-// follow AlterConfigs and the files. Stores that are refused leave those in use in place, with one
-// line in the log. It opens no connection: listeners and ways to other nodes ask it.
+// Manages the key store and trust store for each listener that this node serves or connects to,
+// like Apache Kafka's SslFactory. Stores are reloaded after AlterConfigs and when their files
+// change. If new stores are rejected, the current ones stay in use and a warning is logged. This
+// module opens no connections itself.
 import type { X509Certificate } from 'node:crypto'
 import { controllerListener, interBrokerListener, isAlone } from '../../config/inter-broker.ts'
 import { type ConfigLayers, type Overrides } from '../../config/layers.ts'
@@ -25,10 +26,16 @@ import {
 import { StoreError } from '../../security/stores.ts'
 import type { Surroundings } from './surroundings.ts'
 
-/** Files are compared by content: tools that replace them keep times, or exchange a link above. */
+/**
+ * How often the files are checked. They are compared by content, because some tools preserve
+ * modification times or swap a symlink in a parent directory.
+ */
 const FILE_CHECK_MS = 2000
 
-/** A text of these keys counts before the file of the other one. */
+/**
+ * In each pair, the inline PEM text of the first key takes precedence over the file that the second
+ * key names.
+ */
 const TEXT_AND_FILE = [
   ['ssl.keystore.key', 'ssl.keystore.location'],
   ['ssl.truststore.certificates', 'ssl.truststore.location'],
@@ -36,13 +43,13 @@ const TEXT_AND_FILE = [
 
 interface Held {
   inUse: ListenerTls
-  /** Of `inUse`, parsed once for the checks of its dates. */
+  /** The certificate of `inUse`, parsed once for checking its validity period. */
   own: X509Certificate | undefined
-  /** Of the keys and files from which `found` was read. */
+  /** A fingerprint of the settings and files that `found` was read from. */
   stamp: string
-  /** Not `inUse` while it is refused. */
+  /** The most recently loaded stores. They differ from `inUse` while they are rejected. */
   found: ListenerTls | StoreError
-  /** The last reason that the log was told. */
+  /** The most recently logged reason for rejecting `found`. */
   refusal: string | undefined
   readonly watchers: ((tls: ServerTls) => void)[]
 }
@@ -50,19 +57,21 @@ interface Held {
 export class NodeCertificates implements Certificates {
   readonly #on: Surroundings
   readonly #read: ReadFile
-  /** By listener name in upper case. */
+  /** The TLS state of each listener, keyed by its upper-case name. */
   readonly #held = new Map<string, Held>()
   #layers: ConfigLayers
 
-  /** `layers` holds what AlterConfigs had changed before this start. */
+  /** `layers` includes the changes that AlterConfigs made before this startup. */
   constructor(on: Surroundings, layers: ConfigLayers) {
     this.#on = on
     this.#read = storeReader(on.configFiles ?? on.fs)
     this.#layers = layers
   }
 
-  /** Returns a function that gives the listener's settings of that moment. The first call for a
-   * listener reads its stores, and throws StoreError. */
+  /**
+   * Returns a getter for the listener's current TLS settings. The first call for a listener reads
+   * its stores and can throw StoreError.
+   */
   of(listener: string): () => ListenerTls {
     const name = listener.toUpperCase()
     const held = this.#held.get(name) ?? this.#first(name)
@@ -89,7 +98,7 @@ export class NodeCertificates implements Certificates {
   }
 
   changeFault(after: Overrides, names: readonly string[]): string | undefined {
-    // A trust store may have been replaced a moment ago.
+    // Reload first, because a trust store file may have just been replaced.
     this.#refresh()
     const layers = { ...this.#layers, brokerOverrides: after }
     for (const name of this.#listenersOf(names)) {
@@ -148,7 +157,8 @@ export class NodeCertificates implements Certificates {
       }
       const { inUse, found } = held
       if (found === inUse) continue
-      // Asked again each time: a certificate may become valid.
+      // Validate on every refresh, because a certificate that was not yet valid may have become
+      // valid.
       const refusal = found instanceof StoreError ? found.message : this.#fault(name, inUse, found)
       if (refusal !== undefined && refusal !== held.refusal) {
         this.#on.log.warn(`${name} keeps its key store and trust store: ${refusal}`)
@@ -168,8 +178,11 @@ export class NodeCertificates implements Certificates {
     this.#warnIfOutdated(name, next)
   }
 
-  /** For every change. Between nodes the new stores have to fit each other; stores that did not
-   * before are of nodes that differ, and say nothing of them. */
+  /**
+   * Validates any change of stores. On a listener between nodes, the new trust store must accept
+   * the new certificate. That check is skipped if the current stores fail it too, because the nodes
+   * then use different stores and nothing can be concluded about them.
+   */
   #fault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
     const { config, clock } = this.#on
     const value = listenerValues(this.#layers, name)
@@ -184,7 +197,10 @@ export class NodeCertificates implements Certificates {
     return `nodes with the new stores would not accept each other: ${stranger}`
   }
 
-  /** For AlterConfigs, which changes one broker while the others keep what they have. */
+  /**
+   * Validates a change through AlterConfigs, which updates one broker while the others keep their
+   * stores.
+   */
   #stepFault(name: string, inUse: ListenerTls, next: ListenerTls): string | undefined {
     if (inUse.trusted === undefined && next.trusted !== undefined) {
       return 'it was started without a trust store, and gets one only by a restart'
@@ -192,7 +208,8 @@ export class NodeCertificates implements Certificates {
     if (name !== interBrokerListener(this.#on.config)) return undefined
     const now = this.#on.clock.now()
     const fault = meetingFault(inUse, next, now) ?? meetingFault(next, inUse, now)
-    // A certificate that has expired can be replaced.
+    // Allow the change if the current stores are already invalid, so that an expired certificate
+    // can be replaced.
     if (fault === undefined || meetingFault(inUse, inUse, now) !== undefined) return undefined
     return `brokers with the old stores and the new ones would not accept each other: ${fault}`
   }
@@ -210,7 +227,10 @@ export class NodeCertificates implements Certificates {
     return listenerStamp(listenerValues(this.#layers, name), this.#read)
   }
 
-  /** It is served all the same, as by Apache Kafka. Clients that refuse it do not say why. */
+  /**
+   * Warns about a certificate outside its validity period, because clients that reject it do not
+   * report why. As in Apache Kafka, the certificate is still served.
+   */
   #warnIfLapsed(name: string, { own }: Held): void {
     const lapse = own && lapseOf(own, this.#on.clock.now())
     if (lapse === undefined) return
@@ -227,7 +247,10 @@ export class NodeCertificates implements Certificates {
   }
 }
 
-/** The change would name a file that is never read, or hide the one in use. */
+/**
+ * Rejects a change that sets both the inline text and the file of a store, because the file would
+ * be ignored.
+ */
 function hiddenFault(
   listener: string,
   layers: ConfigLayers,

@@ -1,6 +1,6 @@
-// The figures of this node under the names that Kafka's own have in Prometheus: those that
-// `kafka_broker.yml` of Confluent's jmx-monitoring-stacks makes of the MBeans. Dashboards for Kafka
-// therefore show a Samsa. What exists in Apache Kafka only, such as queues between its threads, is
+// Exports this node's metrics under the Prometheus names that `kafka_broker.yml` in Confluent's
+// jmx-monitoring-stacks derives from Kafka's MBeans, so that Kafka dashboards work with Samsa.
+// Metrics for things that only Apache Kafka has, such as the queues between its threads, are always
 // 0.
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
@@ -174,7 +174,10 @@ function ofTopics({ traffic }: Telemetry): MetricFamily[] {
 
 const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999]
 
-/** Kafka counts a Fetch twice: by this name, and by who asked. */
+/**
+ * Returns the request labels for an API. Kafka counts each fetch twice: as Fetch, and as
+ * FetchFollower or FetchConsumer.
+ */
 function namesOf({ api: { name }, isOfNodes }: ApiTotal): string[] {
   if (name !== 'Fetch') return [name]
   return [isOfNodes ? 'FetchFollower' : 'FetchConsumer']
@@ -220,7 +223,7 @@ function ofRequests(telemetry: Telemetry): MetricFamily[] {
   ]
 }
 
-/** From the leader that is asked least. */
+/** Returns the lowest rate at which this node fetches from any leader. */
 function leastFetches(
   { rates }: Telemetry,
   replicas: Replication | undefined,

@@ -1,5 +1,5 @@
-// Answers what the console asks about this node beside Kafka's protocol. Loaded at the first
-// question.
+// Serves the console's queries for information about this node that the Kafka protocol does not
+// provide. The module is loaded on the first query.
 import type { Node } from '../handlers/node.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { Segment } from '../../../storage/segment/segment.ts'
@@ -21,7 +21,7 @@ export interface Reported {
   readonly node: Node
   readonly fs: FileSystem
   readonly telemetry: Telemetry
-  /** undefined for a node that is alone. */
+  /** Undefined for a standalone node. */
   readonly replicas: Replication | undefined
 }
 

@@ -1,4 +1,4 @@
-// The broker as its handlers see it.
+// Builds the `Node` object, which is the request handlers' view of the broker.
 import type { ConfigLayers } from '../../config/layers.ts'
 import { SUPPORTED_FEATURES } from '../controller/features.ts'
 import type { Metadata } from '../controller/metadata.ts'
@@ -27,10 +27,10 @@ export interface NodeParts {
   readonly partitions: Partitions
   readonly metadata: Metadata
   readonly groups: GroupCoordinator
-  /** Asked when there is a request: the transaction coordinator is made for this node. */
+  /** A getter, because the transaction coordinator needs the `Node` and is created after it. */
   readonly transactions: () => TransactionCoordinator
   readonly shareStates: ShareCoordinator
-  /** Asked when there is a request, as the transaction coordinator. */
+  /** A getter for the same reason as `transactions`. */
   readonly shareCalls: () => ShareStateCalls
   readonly replicas: Replication | undefined
   readonly care: LogCare
@@ -38,7 +38,7 @@ export interface NodeParts {
 }
 
 const FETCH_SESSION_EVICTION_MS = 120_000
-/** About 250 MB of sessions. */
+/** Limits the fetch session cache to about 250 MB. */
 const MAX_FETCH_SESSION_PARTITIONS = 1_000_000
 
 export function nodeOf(

@@ -1,4 +1,4 @@
-// The metadata log and the controller of this node, with the keys that they obey.
+// Opens this node's metadata log and controller with the configured settings.
 import { topicConfig } from '../../config/topic.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import type { TokenRules } from '../controller/delegation-tokens.ts'
@@ -15,11 +15,13 @@ import { clusterOptions, isBroker, ownHost } from './cluster.ts'
 import { configValidators } from './config-validators.ts'
 import { brokerLimits, type Surroundings } from './surroundings.ts'
 
-/** Requests that wait for the controller. */
+/** The maximum number of pending controller requests. */
 const MAX_OPEN_REQUESTS = 10_000
 
-/** Opens the log, and leads at once where this node is the only voter. Throws StartFailure or
- * LogFailure. `failed`: nothing is decided here any more. */
+/**
+ * Opens the metadata log. If this node is the only voter, it becomes the leader immediately.
+ * `failed` is called if the controller fails permanently. Throws StartFailure or LogFailure.
+ */
 export function openMetadata(
   on: Surroundings,
   { identity, controllers, listeners, toControllers, takeLoaded }: ClaimedNode,
@@ -81,7 +83,10 @@ function tokenRules(config: BrokerConfig): TokenRules {
   }
 }
 
-/** The configuration of a broker with its dynamic changes; without an image there are none. */
+/**
+ * Returns a broker's configuration with the dynamic overrides from the image. Without an image,
+ * there are no overrides.
+ */
 export function layersOf(
   config: BrokerConfig,
   nodeId: number,
@@ -95,7 +100,7 @@ export function layersOf(
   }
 }
 
-/** What handlers ask of the metadata. */
+/** Returns the interface through which request handlers use the metadata and the controller. */
 export function askedMetadata(metadata: Metadata, turn: Turn): Node['metadata'] {
   return {
     image: () => metadata.image(),

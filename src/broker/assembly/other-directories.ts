@@ -1,6 +1,6 @@
-// The log directories of a node beside that of its metadata log: read, locked, and formatted where
-// they are new. One whose disk fails is offline, and the node starts without it; one of another
-// node or cluster ends the start.
+// Inspects, locks and formats the log directories other than the one that holds the metadata log. A
+// directory with a disk error goes offline, and the node starts without it. A directory that
+// belongs to another node or cluster aborts startup.
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import {
   type MetaProperties,
@@ -25,9 +25,12 @@ import { type ConfiguredDirectory, isOfDisk } from '../partition/log-directories
 import type { Parts } from './parts.ts'
 import type { Surroundings } from './surroundings.ts'
 
-/** Where the configuration wants the metadata log, unless one of log.dirs has it already: their
- * order may have changed, or metadata.log.dir was set later. Of two new directories of which one
- * lies inside the other, the log directory gets it: each would take the other for foreign files. */
+/**
+ * Returns the directory for the metadata log. This is the configured directory, unless one of
+ * log.dirs already holds the log, for example because their order changed or metadata.log.dir was
+ * set later. If two new directories are nested, the log directory is chosen, because each would
+ * otherwise reject the other as foreign files.
+ */
 export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): string {
   const { metadataDirectory: wanted, logDirectories } = config
   if (logDirectories.every((path) => path === wanted)) return wanted
@@ -37,7 +40,7 @@ export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): strin
         const isThere = fs.stat(join(path, name)) !== undefined
         return isThere && (name === METADATA_DIRECTORY || partitionIn(fs, path) === undefined)
       } catch {
-        // A disk that fails is told of when its directory is claimed.
+        // A disk error is reported later, when the directory is locked.
         return false
       }
     })
@@ -47,7 +50,7 @@ export function metadataDirectoryOf(fs: FileSystem, config: BrokerConfig): strin
     return logDirectories.find((path) => isInside(path, wanted) || isInside(wanted, path)) ?? wanted
   }
   if (logDirectories.includes(found)) return found
-  // metadata.log.dir may be one of log.dirs by another path.
+  // metadata.log.dir may be a different path to one of log.dirs.
   const id = directoryIdOf(fs, found)
   const isFound = (path: string): boolean =>
     directoryIdOf(fs, path) === id && fs.stat(join(path, METADATA_DIRECTORY)) !== undefined
@@ -58,12 +61,12 @@ function directoryIdOf(fs: FileSystem, path: string): Uuid | undefined {
   try {
     return identityOf(fs, path, undefined)?.directoryId
   } catch {
-    // What is wrong with it is said when it is claimed.
+    // The error is reported later, when the directory is locked.
     return undefined
   }
 }
 
-/** The name of any partition that lies there. */
+/** Returns the name of any one partition in the directory, or undefined if there is none. */
 export function partitionIn(fs: FileSystem, directory: string): string | undefined {
   const isLive = (name: string): boolean => parsePartitionDirectory(name)?.state === 'live'
   return fs.readdir(directory).find((name) => name !== METADATA_DIRECTORY && isLive(name))
@@ -71,11 +74,14 @@ export function partitionIn(fs: FileSystem, directory: string): string | undefin
 
 export class OtherDirectories {
   readonly #on: Surroundings
-  /** Those that can be used, by path; undefined for one that is not formatted yet. */
+  /**
+   * The meta.properties of each usable directory, keyed by path. The value is undefined if the
+   * directory is not formatted yet.
+   */
   readonly #found = new Map<string, MetaProperties | undefined>()
   #hasOffline = false
 
-  /** Writes nothing. Throws StartFailure. */
+  /** Inspects the directories without writing to them. Throws StartFailure. */
   constructor(on: Surroundings) {
     this.#on = on
     for (const path of on.config.logDirectories.filter((each) => each !== on.directory)) {
@@ -89,17 +95,20 @@ export class OtherDirectories {
     }
   }
 
-  /** The configuration names more than the directory of the metadata log. */
+  /** Whether any directory is configured besides the one that holds the metadata log. */
   get areConfigured(): boolean {
     return this.#hasOffline || this.#found.size > 0
   }
 
-  /** What they say of their owner. */
+  /** The meta.properties of the first formatted directory. */
   get owner(): MetaProperties | undefined {
     return [...this.#found.values()].find((found) => found !== undefined)
   }
 
-  /** Throws StartFailure for a directory that is somebody else's, or a copy of another. */
+  /**
+   * Throws StartFailure if a directory belongs to another node or cluster, or is a copy of another
+   * directory.
+   */
   check(own: Partial<MetaProperties>): void {
     const { nodeId = this.owner?.nodeId, clusterId = this.owner?.clusterId } = own
     const seen = new Map<Uuid | undefined, string>([[own.directoryId, this.#on.directory]])
@@ -122,7 +131,10 @@ export class OtherDirectories {
     }
   }
 
-  /** For a node without a metadata log and without others to get it from. Throws StartFailure. */
+  /**
+   * Throws StartFailure if any directory contains partitions. Called when the node has no metadata
+   * log and no other node to fetch it from.
+   */
   refuseOrphans(): void {
     const { fs, directory } = this.#on
     for (const [path, found] of this.#found) {
@@ -136,7 +148,7 @@ export class OtherDirectories {
     }
   }
 
-  /** Each lock is a part. Throws StartFailure. */
+  /** Locks each directory and adds the lock to `parts`. Throws StartFailure. */
   async lock(parts: Parts): Promise<void> {
     for (const path of this.#found.keys()) {
       try {
@@ -148,7 +160,10 @@ export class OtherDirectories {
     }
   }
 
-  /** All of log.dirs, and the broker epoch of the last stop if that was clean in each of them. */
+  /**
+   * Opens all of log.dirs and formats the new ones. Also returns the broker epoch of the last
+   * shutdown, if that shutdown was clean in every directory.
+   */
   open(identity: OpenedIdentity): {
     readonly logDirectories: readonly ConfiguredDirectory[]
     readonly cleanShutdownEpoch: number | undefined

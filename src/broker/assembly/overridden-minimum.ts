@@ -1,6 +1,6 @@
-// A cluster that keeps eligible leader replicas (KIP-966) takes min.insync.replicas into its
-// metadata when it begins. Whoever changes the settings file afterwards would believe that it has
-// an effect.
+// Warns when min.insync.replicas in the broker's settings has no effect. A cluster that uses
+// eligible leader replicas (KIP-966) copies the value into its metadata when it is created, and
+// ignores later edits to the settings file.
 import type { BrokerConfig } from '../../config/load.ts'
 import { keepsEligibleLeaders } from '../controller/features.ts'
 import { type MetadataImage, RESOURCE_BROKER } from '../controller/image.ts'

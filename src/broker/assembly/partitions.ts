@@ -1,4 +1,4 @@
-// The partitions of a broker, with the keys that they obey.
+// Creates a broker's partitions from its configuration.
 import { isSamePath } from '../../../storage/fs/path.ts'
 import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'

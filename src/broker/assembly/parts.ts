@@ -1,28 +1,34 @@
-// The parts of a broker in the order of their start. They stop in the reverse order, and every one
-// of them is stopped although another one fails. Each published image goes through the parts in the
-// same order. Does not know what the parts are.
+// Starts a broker's components in order and stops them in reverse order. Every component is stopped
+// even if another one fails. Each published metadata image is passed to the components in startup
+// order.
 import type { ImageDelta, MetadataImage } from '../controller/image.ts'
 
-/** How a broker stops. */
+/** Describes the shutdown that is in progress. */
 export interface Ending {
-  /** The other nodes of the cluster stop too, so none of them takes over what this one leads. */
+  /** True if the whole cluster is stopping, so no other node takes over this node's leaderships. */
   readonly withAll: boolean
-  /** Every part had started. */
+  /** True if every component had started. */
   readonly wasRunning: boolean
-  /** It was running, and all parts that stopped before this one have written everything. */
+  /**
+   * True if the broker was running and every component that has stopped so far wrote all its data.
+   */
   readonly isClean: boolean
 }
 
 export interface Part {
-  /** Begins the line of the log that says why the part did not stop. */
+  /** The name used in the log message if the component fails to stop. */
   readonly name: string
-  /** The next part starts when this one has. */
+  /** Starts the component. The next component starts only after this one has finished starting. */
   start?(): void | Promise<void>
-  /** Called with each published image from the part's start on. Earlier changes are in the image
-   * that the part finds at its start. */
+  /**
+   * Called with each image that is published after the component has started. Earlier changes are
+   * already in the image that the component sees at startup.
+   */
   published?(image: MetadataImage, delta: ImageDelta): void
-  /** Called if the part was started. False: not everything was written, so the next start has to
-   * check the logs. */
+  /**
+   * Called only if the component was started. Returns false if some data was not written, in which
+   * case the next startup has to check the logs.
+   */
   stop?(ending: Ending): void | boolean | Promise<void | boolean>
 }
 
@@ -32,7 +38,7 @@ export class Parts {
   #state: 'starting' | 'running' | 'stopping' | 'stopped' = 'starting'
   #stopped: Promise<void> | undefined
 
-  /** `failed` is told what a part threw while it stopped. */
+  /** `failed` is called with any error that a component throws while stopping. */
   constructor(failed: (part: Part, error: unknown) => void) {
     this.#failed = failed
   }
@@ -44,14 +50,14 @@ export class Parts {
   async start(parts: Iterable<Part>): Promise<void> {
     for (const part of parts) {
       const starting = part.start?.()
-      // An image that is published between the start of a part and the first that it is told of
-      // would be lost on it: so there is no wait where none is needed.
+      // Await only if necessary. A component would miss any image that is published between its
+      // start and its addition to the list.
       if (starting !== undefined) await starting
       this.#started.push(part)
     }
   }
 
-  /** All parts are started. */
+  /** Marks startup as complete. */
   run(): void {
     this.#state = 'running'
   }
@@ -60,7 +66,7 @@ export class Parts {
     for (const part of this.#started) part.published?.(image, delta)
   }
 
-  /** May be called again, and at any time of a start. */
+  /** Stops all started components. Safe to call repeatedly and at any point during startup. */
   stop(withAll = false): Promise<void> {
     this.#stopped ??= this.#stop(withAll)
     return this.#stopped

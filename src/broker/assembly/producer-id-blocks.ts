@@ -1,4 +1,4 @@
-// Where a broker gets its blocks of producer ids: from the active controller.
+// Requests blocks of producer IDs from the active controller.
 import { errors } from '../../../protocol/errors.ts'
 import type { Node } from '../handlers/node.ts'
 import type { ProducerIdBlock } from '../handlers/producer-ids.ts'

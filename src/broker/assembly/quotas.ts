@@ -1,4 +1,5 @@
-// The quotas of this node, with the keys that they obey.
+// Creates this node's client quotas, connection rate limits and replication throttles from its
+// configuration.
 import type { Clock } from '../../../base/clock.ts'
 import { creationRates } from '../../config/connections.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
@@ -30,7 +31,10 @@ export function clientQuotas(
   })
 }
 
-/** `image` and `layers` are asked while nothing is loaded, too. */
+/**
+ * Creates the connection rate limiter. `image` and `layers` may be called before any metadata is
+ * loaded.
+ */
 export function connectionRates(
   { clock, config }: Pick<QuotaSurroundings, 'clock' | 'config'>,
   image: () => MetadataImage | undefined,

@@ -1,10 +1,13 @@
-// What the metadata says of a listener: where clients of other nodes reach it.
+// Computes the endpoint that is registered in the metadata for a listener, which other nodes give
+// to their clients.
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import { isWildcard, SECURITY_PROTOCOLS } from '../../config/listeners.ts'
 import type { EndpointImage } from '../controller/image.ts'
 
-/** `boundPort` stands in for port 0, `ownHost` for a listener on every address: on other machines
- * 127.0.0.1 would lead a follower to itself. */
+/**
+ * Replaces port 0 with `boundPort`, and a wildcard address with `ownHost`. Using 127.0.0.1 in a
+ * multi-machine cluster would make a follower connect to itself.
+ */
 export function registeredEndpoint(
   config: ListenerConfig,
   boundPort: number,

@@ -1,6 +1,6 @@
-// How a broker becomes one of its cluster, and how it leaves: registered with its addresses, then
-// unfenced when it can serve. A node that is its own and only controller does both at once; others
-// keep telling the active controller that they live.
+// Manages a broker's membership in its cluster. The broker registers its addresses and is unfenced
+// once it can serve. A node that is the only controller does both steps at once. All other brokers
+// send heartbeats to the active controller.
 import { assert } from '../../../base/assert.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -15,13 +15,22 @@ import type { Turn } from '../partition/turn.ts'
 import { type Controllers, isBroker, isFirstAlone, PATIENCE_MS, waitingFor } from './cluster.ts'
 import { registrationFailure } from './start-failures.ts'
 
-/** Without a controller nobody takes over what this broker leads: it stops after so long anyway. */
+/**
+ * The timeout for a controlled shutdown. Without a controller, no other broker can take over the
+ * leaderships.
+ */
 const LEAVE_MS = 3000
-/** Other brokers have to notice who leads in place of the one that stops. Without others the second
- * question is the last. */
+/**
+ * The number of shutdown requests that are repeated without a delay. Further requests are delayed
+ * while other brokers learn of the new leaders. Without other brokers, the second request is the
+ * last.
+ */
 const PROMPT_QUESTIONS = 2
 const ASK_AGAIN_MS = 10
-/** Where all disks are full, brokers that each see another one serve would take turns for ever. */
+/**
+ * How long a broker keeps serving after it was the last unfenced one. Without this, brokers whose
+ * disks are all full would yield to each other forever.
+ */
 const STAY_MS = 30_000
 
 export interface MembershipOptions {
@@ -30,29 +39,40 @@ export interface MembershipOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly config: BrokerConfig
-  /** Where clients and other brokers reach this one. */
+  /** The endpoints at which clients and other brokers reach this broker. */
   readonly endpoints: readonly EndpointImage[]
   readonly controllers: Controllers
   note(level: 'info', line: string): void
-  /** This broker cannot write a partition of which others have replicas. */
+  /** Whether this broker is unable to write a partition that has replicas on other brokers. */
   readonly lacksReplica: () => boolean
-  /** Why the controller itself failed, if it did. */
+  /** Returns the error that made the local controller fail, if any. */
   readonly controllerFailure: () => unknown
-  /** Another process registered as this broker: this one must not serve any more. */
+  /**
+   * Called when another process has registered with this broker's ID. This broker must then stop
+   * serving.
+   */
   readonly replaced: () => void
 }
 
 export interface Membership {
-  /** A new incarnation; resolves when the metadata holds it. Rejects with a StartFailure when the
-   * controller refuses. */
+  /**
+   * Registers a new incarnation of this broker. Resolves when the metadata contains the
+   * registration, and rejects with StartFailure if the controller rejects it.
+   */
   join(): Promise<void>
-  /** Everything that this broker leads is open: resolves when clients may be sent here. */
+  /**
+   * Call this when all partitions that this broker leads are open. Resolves when the broker is
+   * unfenced.
+   */
   serve(): Promise<void>
-  /** Gives leaderships away; resolves when nothing keeps this broker any more. */
+  /** Hands over this broker's leaderships. Resolves when the broker can shut down. */
   leave(): Promise<void>
-  /** lacksReplica has changed. */
+  /** Call this when the result of `lacksReplica` has changed. */
   fitnessChanged(): void
-  /** Others take over what this broker leads, so it serves until they have. */
+  /**
+   * True if other brokers take over the leaderships, so this broker keeps serving until they have
+   * done so.
+   */
   readonly leavesFirst: boolean
   stop(): void
 }
@@ -60,14 +80,17 @@ export interface Membership {
 export function membership(options: MembershipOptions): Membership {
   if (!isBroker(options.config)) return onlyController(options)
   const { metadata, controllers } = options
-  // Where others have had votes, the controller expects to hear of every broker.
+  // If the quorum has ever had other voters, the controller expects heartbeats from every broker.
   const wasFirst = isFirstAlone(controllers, metadata.self.brokerId)
   if (!wasFirst || !metadata.isOnlyController()) return oneOfMany(options)
   return metadata.controller.hasOthers() ? aloneAtFirst(options) : alone(options)
 }
 
-/** Others may get votes and become the active controller. From then on this broker tells them that
- * it lives, or they would fence it. */
+/**
+ * Membership for a node that starts as the only controller but may be joined by other voters. Once
+ * another node can become the active controller, this broker has to send heartbeats to avoid being
+ * fenced.
+ */
 function aloneAtFirst(options: MembershipOptions): Membership {
   const { metadata } = options
   const first = alone(options)
@@ -106,8 +129,8 @@ function alone(options: MembershipOptions): Membership {
     })
     turn.schedule()
   }
-  // UnregisterBroker is for brokers that do not come back. This one is here, and without it the
-  // cluster would have none until the next start.
+  // UnregisterBroker is meant for brokers that are gone for good. This broker is still running, so
+  // it registers again. Otherwise the cluster would have no broker until the next restart.
   metadata.onImage((image) => {
     if (!isMember || image.brokers.has(config.nodeId)) return
     isMember = false
@@ -151,7 +174,10 @@ function alone(options: MembershipOptions): Membership {
   }
 }
 
-/** Registers as no broker, and other nodes lead all partitions. */
+/**
+ * Membership for a controller-only node, which does not register as a broker and leads no
+ * partitions.
+ */
 function onlyController({ metadata }: MembershipOptions): Membership {
   return {
     join: () => Promise.resolve(),
@@ -163,14 +189,20 @@ function onlyController({ metadata }: MembershipOptions): Membership {
   }
 }
 
-/** `epoch`: of this process, where it is registered already. */
+/**
+ * Membership for a broker that sends heartbeats. `epoch` is the broker epoch if this process is
+ * already registered.
+ */
 function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
   const { metadata, clock, deadlines, config, controllerFailure, replaced } = options
   const { brokerId } = metadata.self
   const request = epoch === undefined ? metadata.self.registration(selfOf(options)) : undefined
   let staysUntil = -Infinity
-  /** Others lead what this broker cannot write. The last one that serves stays, for those who read
-   * and those who delete topics to make room. */
+  /**
+   * Whether this broker should ask to be fenced, so that others lead the partitions it cannot
+   * write. The last unfenced broker keeps serving, so that clients can still read and can delete
+   * topics to free space.
+   */
   function givesWay(): boolean {
     if (!options.lacksReplica()) return false
     const brokers = [...metadata.image().brokers.values()]
@@ -178,7 +210,7 @@ function oneOfMany(options: MembershipOptions, epoch?: number): Membership {
     if (!hasOthers) staysUntil = clock.monotonic() + STAY_MS
     return clock.monotonic() >= staysUntil
   }
-  /** Called with each image until this broker is in it. */
+  /** Called once an image contains this broker's registration. */
   let arrived: (() => void) | undefined
   metadata.onImage(() => {
     if (metadata.self.isKnown) arrived?.()

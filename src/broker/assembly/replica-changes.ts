@@ -1,10 +1,10 @@
-// Counts what happened to the replicas of the partitions that this node leads, and forgets the
-// counts of topics that are deleted.
+// Counts ISR changes and unclean elections for the partitions that this node leads, and drops the
+// traffic counters of deleted topics.
 import type { PartitionImage } from '../controller/image.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { Part } from './parts.ts'
 
-/** leaderRecoveryState after an unclean election. */
+/** The value of leaderRecoveryState after an unclean election. */
 const RECOVERING = 1
 
 export function replicaChanges({ changes, traffic }: Telemetry, nodeId: number): Part {

@@ -1,5 +1,5 @@
-// Replication of this broker's partitions, with the configuration's limits and connections to the
-// brokers that lead them. undefined for a node that is alone: it has nobody to follow.
+// Sets up replication for this broker's partitions, with the configured limits and the connections
+// to their leaders. A standalone node has no replication.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { ConfigLayers } from '../../config/layers.ts'
@@ -30,10 +30,10 @@ export interface ReplicationParts {
   note(line: string): void
 }
 
-/** A reply holds at least one batch, whatever its size. */
+/** A fetch response always holds at least one batch, even if that batch exceeds the fetch size. */
 const MAX_REPLY_BYTES = 256 * 1024 * 1024
 
-/** Who may join the replicas in sync of a partition. */
+/** Returns the conditions that a replica must meet to join a partition's ISR. */
 export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits {
   return { lagMaxMs: config.get('replica.lag.time.max.ms'), liveEpoch: liveEpochIn(image.brokers) }
 }

@@ -1,4 +1,5 @@
-// One debug line for each answered request: API, version, client, what it was about, outcome, time.
+// Logs one debug line per completed request, with the API, version, client, subject, outcome and
+// duration.
 import type { RequestTrace } from '../handlers/dispatch.ts'
 import type { Logger } from '../../../base/logger.ts'
 

@@ -1,5 +1,5 @@
-// A broker seen from outside: the handle with which the caller controls it. The package ships this
-// declaration with all that it imports, so nothing inside the broker belongs here.
+// The public handle for controlling a running broker. The package ships this declaration file and
+// everything it imports, so it must not import broker internals.
 import type { QuestionAbout, Reports } from '../../telemetry/report.ts'
 import type { CompactionRound, RetentionRound } from '../partition/rounds.ts'
 
@@ -8,7 +8,10 @@ export interface BoundListener {
   /** Listener name, such as PLAINTEXT. */
   readonly name: string
   readonly host: string
-  /** The actual port, also if 0 was configured. */
+  /**
+   * The port that was bound. If port 0 was configured, this is the port that the operating system
+   * chose.
+   */
   readonly port: number
 }
 
@@ -16,41 +19,50 @@ export interface BoundListener {
 export interface RunningBroker {
   readonly listeners: readonly BoundListener[]
   readonly nodeId: number
-  /** null if the broker keeps its data in memory. */
+  /** The path of the data directory, or null if the broker keeps its data in memory. */
   readonly dataDirectory: string | null
   readonly clusterId: string
-  /** metadata.version of the cluster where this start made the data directory. */
+  /** The cluster's metadata.version level. Set only if this startup created the data directory. */
   readonly firstLevel?: number | undefined
   readonly startedInMs: number
-  /** Runs retention, compaction and other log work now instead of at its usual time. */
+  /** Runs retention, compaction and other log maintenance on demand. */
   readonly logs: LogTriggers
   /**
-   * Removes now what has grown too old, instead of at the broker's usual intervals: records by
-   * retention and compaction, committed offsets of idle groups, producer ids.
+   * Removes expired data immediately instead of at the broker's usual intervals. This runs
+   * retention and compaction, and expires the committed offsets of idle groups and unused producer
+   * IDs.
    */
   expire(): Promise<void>
-  /** Answers the console about this node; undefined without `telemetry`. */
+  /**
+   * Returns a report about this node for the console, or undefined if the broker was started
+   * without `telemetry`.
+   */
   report<About extends keyof Reports>(
     question: QuestionAbout<About>,
   ): Promise<Reports[About] | undefined>
-  /** Lets the process end while the broker runs, like `unref()` of Node's servers. */
+  /** Allows the process to exit while the broker is running, like `unref()` on a Node.js server. */
   unref(): void
-  /** Answers waiting requests, then syncs and closes all files. May be called again. `withAll`: the
-   * other nodes of the cluster stop, too, so none of them takes over what this one leads. */
+  /**
+   * Responds to pending requests, then syncs and closes all files. Safe to call more than once. Set
+   * `withAll` if the whole cluster is stopping, so that the broker does not wait for other nodes to
+   * take over its partitions (default: false).
+   */
   stop(options?: { readonly withAll?: boolean }): Promise<void>
 }
 
 /**
- * Log work of a running broker, on demand. Without `partition` a call concerns all partitions of
- * the topic. Each promise resolves when the work is done, with its result.
+ * Runs log maintenance on a running broker on demand. If `partition` is omitted, a method applies
+ * to all partitions of the topic. Each promise resolves with the result when the work is done.
  */
 export interface LogTriggers {
-  /** Closes the active segment of each log, unless it is empty. The next record starts a new one.
-   * Only closed segments are compacted. Without `topic` in all topics. */
+  /**
+   * Closes the active segment of each non-empty log, so that the next record starts a new segment.
+   * Only closed segments are compacted. If `topic` is omitted, applies to all topics.
+   */
   roll(topic?: string, partition?: number): Promise<{ readonly segments: number }>
   /**
-   * Deletes the segments that `retention.ms`, `retention.bytes` and the log start offset no longer
-   * keep; without `topic` in all topics. Consumers cannot read their records afterwards.
+   * Deletes the segments that are past `retention.ms`, `retention.bytes` or the log start offset.
+   * Consumers can no longer read their records. If `topic` is omitted, applies to all topics.
    */
   retain(topic?: string, partition?: number): Promise<RetentionRound>
   /**
@@ -64,9 +76,9 @@ export interface LogTriggers {
    */
   reopen(topic?: string, partition?: number): Promise<{ readonly partitions: number }>
   /**
-   * Removes all records of a topic and the offsets that groups have committed for it; without
-   * `topic` those of all topics but the internal ones. The next record gets offset 0, and share
-   * groups begin with it. Topics keep their id and their settings, clients their connections.
+   * Removes all records of a topic and the offsets that groups have committed for it. If `topic` is
+   * omitted, applies to all non-internal topics. The next record gets offset 0, and share groups
+   * start from there. Topics keep their IDs and settings, and clients stay connected.
    */
   clear(topic?: string): Promise<{ readonly partitions: number }>
 }

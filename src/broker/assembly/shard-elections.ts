@@ -1,6 +1,7 @@
-// Which shards of a coordinator live here: one for each partition of its internal topic that this
-// broker leads. A shard goes on through new leader epochs and is resigned with its topic. A topic
-// that was deleted and made again has new partitions with the old numbers and epochs.
+// Tracks which shards of a coordinator run on this broker: one for each partition of its internal
+// topic that the broker leads. A shard keeps running when the leader epoch changes, and resigns
+// when its topic is deleted. Partitions are compared by identity, because a recreated topic reuses
+// the old partition numbers and epochs.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { ShardLog } from '../coordinator/shard-log.ts'
@@ -11,7 +12,10 @@ import type { Turn } from '../partition/turn.ts'
 interface Led {
   readonly partition: Partition
   leaderEpoch: number
-  /** How often it stopped soon after an election: each time it waits longer before the next one. */
+  /**
+   * The number of times that the shard failed soon after an election. The backoff before the next
+   * election doubles each time.
+   */
   stops: number
   /** Monotonic time of the last election. */
   electedAt: number
@@ -39,7 +43,10 @@ export class ShardElections {
     this.#parts = parts
   }
 
-  /** `partitions` of the internal topic are led here now, and no others. */
+  /**
+   * Updates the shards so that they match `partitions`, the partitions of the internal topic that
+   * this broker now leads.
+   */
   follow(partitions: readonly Partition[]): void {
     const gone = new Set(this.#led.keys())
     for (const partition of partitions) {
@@ -60,8 +67,9 @@ export class ShardElections {
   }
 
   /**
-   * The shard broke an invariant or could not read its log, and has resigned. Its log is the truth,
-   * so it is loaded again after a while: one request that it cannot take must not end the others.
+   * Handles a shard that resigned because it violated an invariant or could not read its log. The
+   * shard is reloaded from its log after a backoff, so that one bad request does not disable it
+   * permanently.
    */
   stopped(index: number): void {
     const led = this.#led.get(index)
@@ -84,8 +92,10 @@ export class ShardElections {
     shards.elect(partition.index, new PartitionShardLog(partition, turn))
   }
 
-  /** The partition was fenced, or its log truncated while it was elected, and serves again: its
-   * shard loads what the log holds now. */
+  /**
+   * Reloads the shard after its partition has come back online, or after its log was truncated
+   * while the shard was running.
+   */
   reopened(partition: Partition): void {
     const led = this.#led.get(partition.index)
     const { leaderEpoch, state } = partition
@@ -93,7 +103,10 @@ export class ShardElections {
     else if (state === 'leader') this.#elect({ partition, leaderEpoch, stops: 0, electedAt: 0 })
   }
 
-  /** Nothing can be committed there any more: whoever waits for that is told. */
+  /**
+   * Resigns the shard of a partition whose log has failed, which fails the requests that are
+   * waiting for a commit.
+   */
   fenced(partition: Partition): void {
     if (this.#led.get(partition.index)?.partition === partition) {
       this.#parts.shards.resign(partition.index)

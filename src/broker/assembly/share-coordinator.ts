@@ -1,4 +1,4 @@
-// The share coordinator of a broker, with the keys that it obeys.
+// Creates a broker's share coordinator from its configuration.
 import { effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
@@ -14,12 +14,12 @@ export interface ShareParts extends GroupParts {
   readonly retention: Retention
 }
 
-/** Requests that wait in one shard. */
+/** The maximum number of pending requests per shard. */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
 export function shareCoordinator(parts: ShareParts): ShareCoordinator {
   const { config, partitions, retention } = parts
-  // Read at every decision, so it is made anew only when the metadata changed.
+  // Every request reads these values, so they are recomputed only when the metadata changes.
   let known: { readonly of: MetadataImage; readonly image: ShareImage } | undefined
   return new ShareCoordinator({
     ...parts,

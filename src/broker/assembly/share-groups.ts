@@ -1,17 +1,19 @@
-// What a broker needs to give the records of its partitions to share groups, with the keys that it
-// obeys.
+// Creates the components that deliver records from this broker's partitions to share groups.
 import type { Node } from '../handlers/node.ts'
 import { SharePartitions } from '../share/share-partitions.ts'
 import type { ShareRules } from '../share/share-partition.ts'
 import { ShareSessions } from '../share/share-sessions.ts'
 import { DeadLetterWriter } from './dead-letter-queue.ts'
 
-/** Partitions in the sessions of all members. */
+/** The maximum total number of partitions in all share sessions. */
 const MAX_SESSION_PARTITIONS = 1_000_000
-/** The dead letter queue came with this level of share.version. */
+/** The share.version level that introduced the dead letter queue. */
 const DEAD_LETTERS_SINCE = 2
 
-/** `nodeNow` is asked when there is a request: the node is made with these parts. */
+/**
+ * `nodeNow` is a getter, because the `Node` is built from the components that this function
+ * returns.
+ */
 export function shareGroups(
   { clock, deadlines }: Pick<Node, 'clock' | 'deadlines'>,
   nodeNow: () => Node,

@@ -1,5 +1,6 @@
-// What this broker asks of share coordinators, its own or another broker's: finds the one that has
-// the state of a partition, and tries again while that moves. Knows nothing of what a state means.
+// Sends this broker's share state requests to the share coordinator, which may be on another
+// broker. It finds the coordinator for a share partition and retries while the coordinator moves,
+// without interpreting the state. Apache Kafka's counterpart is PersisterStateManager.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Deadline } from '../../../base/deadlines.ts'
 import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
@@ -33,9 +34,12 @@ interface Call {
 
 const FIRST_WAIT_MS = 50
 const LONGEST_WAIT_MS = 5_000
-/** As long as Apache Kafka tries. */
+/** The total retry time, which matches Apache Kafka's. */
 const GIVES_UP_AFTER_MS = 30_000
-/** For one share partition. Its leader waits for answers, so that there are never many. */
+/**
+ * The queue limit per share partition. The queue is normally short, because the partition leader
+ * waits for responses.
+ */
 const MAX_WAITING = 10_000
 
 const MOVING: ReadonlySet<number> = new Set([
@@ -48,7 +52,10 @@ const MOVING: ReadonlySet<number> = new Set([
 
 export class ShareStateCalls implements SharePersister, ShareStateQuestions {
   readonly #node: Node
-  /** Calls that wait for the one before them, by share partition; absent while there is none. */
+  /**
+   * The calls queued for each share partition. A share partition has an entry only while a call is
+   * in flight.
+   */
   readonly #queues = new Map<string, Call[]>()
   readonly #waits = new Map<Deadline, () => void>()
   #isStopped = false
@@ -95,7 +102,7 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
     )
   }
 
-  /** Answers everybody who waits. */
+  /** Fails all calls that are waiting for a retry. */
   stop(): void {
     this.#isStopped = true
     const waits = [...this.#waits]
@@ -139,8 +146,10 @@ export class ShareStateCalls implements SharePersister, ShareStateQuestions {
     })
   }
 
-  /** A coordinator may not have heard of a new partition yet; of one that this broker does not know
-   * either it never will. */
+  /**
+   * Whether this broker's metadata contains the partition. If so, the coordinator may just be
+   * lagging and a retry can help. If not, the coordinator will never know the partition.
+   */
   #exists({ topicId, partition }: SharePartition): boolean {
     const topic = this.#node.metadata.image().topicsById.get(topicId)
     return topic?.partitions[partition] !== undefined
@@ -195,8 +204,10 @@ const UNREACHABLE = {
   errorMessage: 'The share coordinator cannot be reached.',
 }
 
-/** Writes that came meanwhile go with the first one: the coordinator would lay them over each other
- * anyway. */
+/**
+ * Merges the writes that are queued directly after `first` into it. The coordinator would apply
+ * them on top of each other anyway.
+ */
 function withWritesBehind(first: Call, queue: Call[]): Call {
   if (first.kind !== 'write') return first
   const answered = [...first.answered]

@@ -1,5 +1,5 @@
-// Why a listener could not be bound, the controller did not take the broker in, or there was no
-// room to start in, as one sentence for the person at the terminal.
+// Builds the user-facing messages for three startup failures: a listener cannot be bound, the
+// controller rejects the broker, or disk space or file descriptors have run out.
 import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -8,7 +8,7 @@ import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 
-/** `--port` moves one of the listeners only, so it is no advice for the others. */
+/** `--port` affects only one listener, so the message suggests it only for that listener. */
 export function bindFailure(
   { name, host, port }: Listener,
   isMovedByPort: boolean,
@@ -35,14 +35,16 @@ export function bindFailure(
   return new StartFailure(`Listener ${name} cannot listen on ${where}: ${why}.`, 1, cause)
 }
 
-/** `cause` is why the controller itself failed, if it did. */
+/** `cause` is the error that made the local controller fail, if any. */
 export function registrationFailure(errorCode: number, cause: unknown): StartFailure {
   const why = isError(cause) ? `it failed, ${cause.message}` : errorName(errorCode)
   return new StartFailure(`The controller refused this broker: ${why}.`, 1, cause)
 }
 
-/** A start writes little, but some: what is told where there is no room for that. Anything else is
- * passed through. */
+/**
+ * Converts an out-of-space or too-many-open-files error during startup into a StartFailure with
+ * advice. Other errors are returned unchanged.
+ */
 export function roomFailure(fs: FileSystem, directory: string, error: unknown): unknown {
   const shortage = shortageOf(error)
   const isTold = error instanceof StartFailure && !(error.cause instanceof LogFailure)

@@ -1,5 +1,5 @@
-// The configuration of a node as its own copy of the metadata log has it, before any image is
-// published. A node needs the certificates that AlterConfigs gave it in order to reach the quorum.
+// Reads a node's dynamic configuration from its local metadata log, before any image is published.
+// A node may need certificates that were set with AlterConfigs in order to reach the quorum.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
@@ -9,7 +9,7 @@ import { RESOURCE_BROKER } from '../controller/image.ts'
 import { inspectDirectory, type Inspection } from './inspect-directory.ts'
 import { metadataDirectoryOf } from './other-directories.ts'
 
-/** The newest records may not be committed yet: the first image corrects them. */
+/** The latest records may be uncommitted. The first published image replaces this configuration. */
 export function storedLayers(broker: BrokerConfig, inspection: Inspection): ConfigLayers {
   const brokerOverrides = new Map<string, string>()
   const clusterOverrides = new Map<string, string>()
@@ -26,14 +26,17 @@ export function storedLayers(broker: BrokerConfig, inspection: Inspection): Conf
   return { broker, brokerOverrides, clusterOverrides }
 }
 
-/** For programs beside the node, which may be running. A directory that cannot be read has no
- * changes: the node itself says what is wrong with it. */
+/**
+ * Reads the configuration from a separate process while the node may be running. If the directory
+ * cannot be read, only the static configuration is returned, and the node itself reports the
+ * problem.
+ */
 export function layersOnDisk(fs: FileSystem, config: BrokerConfig): ConfigLayers {
   try {
     const directory = metadataDirectoryOf(fs, config)
     return storedLayers(config, inspectDirectory(fs, directory, undefined, { isObserver: true }))
   } catch (error) {
-    // A running node may delete a file between the look at its directory and the read.
+    // A running node may delete a file between the directory listing and the read.
     if (error instanceof StartFailure || codeOf(error) !== '') return staticLayers(config)
     throw error
   }

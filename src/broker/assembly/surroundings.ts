@@ -1,5 +1,5 @@
-// What every part of a broker runs on: the seams, the configuration, and the few things that exist
-// once for all of them. Made before any file is read.
+// The environment that all components of a broker share: the injected interfaces, the configuration
+// and a few shared services. It is created before any file is read.
 import { Deadlines } from '../../../base/deadlines.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { BrokerConfig } from '../../config/load.ts'
@@ -17,7 +17,7 @@ import type { BrokerOptions, Seams } from './broker-options.ts'
 
 export interface Surroundings extends Seams {
   readonly config: BrokerConfig
-  /** It holds the metadata log, and is one of the log directories as a rule. */
+  /** The directory that holds the metadata log. It is usually one of the log directories. */
   readonly directory: string
   readonly deadlines: Deadlines
   readonly turn: Turn
@@ -26,15 +26,15 @@ export interface Surroundings extends Seams {
   readonly flushQueue: FlushQueue
   readonly notices: Notices
   readonly log: RootLogger
-  /** Lines about what clients do wrong. */
+  /** Logs client errors. */
   readonly peers: PeerLog
-  /** undefined where nobody looks at it. */
+  /** Undefined if telemetry is disabled. */
   readonly telemetry: Telemetry | undefined
-  /** One line for the log. */
+  /** Logs a message at the given level. */
   readonly note: LogLine
-  /** One line for the log of an exception that must not harm anybody else. */
+  /** Logs an unexpected exception so that it does not affect other components. */
   readonly unexpected: (error: unknown) => void
-  /** For what other nodes decide: rejects when nobody wants this start any more. */
+  /** Wraps a promise that depends on other nodes, so that it rejects if startup is aborted. */
   readonly fromOthers: <Result>(waited: Promise<Result>) => Promise<Result>
 }
 
@@ -47,7 +47,7 @@ export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundin
   const turn = new Turn(clock, unexpected)
   const shares = budgets(seams.fs, config)
   const ended = givenUp?.then(() => Promise.reject(new StartGivenUp()))
-  // A broker that runs does not look at it.
+  // Nothing awaits this promise once the broker is running, so prevent an unhandled rejection.
   ended?.catch(() => undefined)
   return {
     ...seams,
@@ -69,12 +69,12 @@ export function surroundingsOf(seams: Seams, options: BrokerOptions): Surroundin
   }
 }
 
-/** Nobody waits for this broker any more. */
+/** Thrown when the caller aborts startup. */
 class StartGivenUp extends Error {
   override readonly name = 'StartGivenUp'
 }
 
-/** How the partitions of this broker treat records. */
+/** Returns the broker-wide settings for record validation, decompression and record age. */
 export function brokerLimits(config: BrokerConfig): BrokerLimits {
   return {
     validateRecords: config.get('samsa.record.validation') === 'full',

@@ -1,6 +1,6 @@
-// What a SCRAM login with a delegation token is checked with: credentials as those of a user, whose
-// name is the token's id and whose password its secret in base64. They are derived at the first
-// login with a token, which takes milliseconds, and kept as long as the token's record.
+// Derives the SCRAM credentials for authenticating with a delegation token. The user name is the
+// token ID and the password is the token's HMAC in base64. Derivation takes milliseconds, so it
+// happens on first use and the result is cached for the lifetime of the token's record.
 import type { Random } from '../../../base/random.ts'
 import { type DelegationToken, principalOf, tokenHmac } from '../controller/delegation-tokens.ts'
 import { credentialOf, type ScramCredential, type ScramMechanism } from '../../security/scram.ts'

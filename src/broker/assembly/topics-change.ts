@@ -1,4 +1,4 @@
-// What a step of the metadata means for the partitions of this broker.
+// Converts a metadata delta into the topic changes that this broker's partitions must apply.
 import {
   type ImageDelta,
   type MetadataImage,
@@ -7,7 +7,10 @@ import {
 } from '../controller/image.ts'
 import type { TopicsChange } from '../partition/partitions.ts'
 
-/** A changed config of a broker reaches every topic that does not set its own. */
+/**
+ * A change to a broker configuration marks all topics as reconfigured, because they may inherit the
+ * value.
+ */
 export function topicsChange(image: MetadataImage, delta: ImageDelta): TopicsChange {
   const topicConfigs = delta.configs.filter(({ type }) => type === RESOURCE_TOPIC)
   const allTopics = delta.configs.some(({ type }) => type === RESOURCE_BROKER)

@@ -1,5 +1,5 @@
-// The transaction coordinator of a broker, with the keys that it obeys, and the way of its markers:
-// to this broker's own partitions, or to the brokers that lead the others.
+// Creates a broker's transaction coordinator from its configuration, and routes its transaction
+// markers to local partitions or to the brokers that lead them.
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { TRANSACTION_VERSION } from '../controller/features.ts'
@@ -15,17 +15,17 @@ import { MarkerRequests } from './marker-requests.ts'
 export interface TransactionParts {
   readonly node: Node
   readonly codecs: Codecs
-  /** A shard has stopped and resigned. */
+  /** Called when a shard has failed and resigned. */
   failed(partition: number, error: unknown): void
 }
 
-/** Requests that wait in one shard. */
+/** The maximum number of pending requests per shard. */
 const MAX_REQUESTS_PER_SHARD = 10_000
 
 export function transactionCoordinator(parts: TransactionParts): TransactionCoordinator {
   const { node, codecs } = parts
   const { clock, deadlines, random, config } = node
-  // Read at every decision, so it is made anew only when the metadata changed.
+  // Every request reads these values, so they are recomputed only when the metadata changes.
   let known: { readonly of: MetadataImage; readonly image: TxnImage } | undefined
   return new TransactionCoordinator({
     clock,

@@ -1,4 +1,4 @@
-// The keys that say how often partitions are looked after.
+// Reads the configured intervals for checkpoints and producer ID expiration.
 import type { BrokerConfig } from '../../config/load.ts'
 import type { UpkeepOptions } from '../partition/upkeep.ts'
 

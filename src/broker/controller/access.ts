@@ -1,5 +1,5 @@
-// Replay of what governs access: ACLs, client quotas, SCRAM credentials, delegation tokens. Nothing
-// here decides; the records of a directory are kept whole until the handlers for them exist.
+// Replays the metadata records for access control: ACLs, client quotas, SCRAM credentials and
+// delegation tokens. The requests that produce these records are handled in other files.
 import type { ClientQuotaImage } from './image.ts'
 import type { ValueOf, MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
@@ -60,7 +60,7 @@ function replayClientQuota(state: MetadataState, body: ValueOf<'ClientQuotaRecor
   if (state.touched !== undefined) state.touched.quotas = true
 }
 
-/** The same for the same set of (type, name), whatever their order. */
+/** Returns a key for a quota entity that does not depend on the order of its (type, name) pairs. */
 export function quotaKey(entity: ValueOf<'ClientQuotaRecord'>['entity']): string {
   const parts = entity.map(({ entityType, entityName }) => JSON.stringify([entityType, entityName]))
   return parts.toSorted().join(',')
@@ -70,8 +70,10 @@ export function scramKey(name: string, mechanism: number): string {
   return `${mechanism}/${name}`
 }
 
-/** A decoded body's bytes are views into the batch; what is kept must not pin it. `slice` of a
- * Buffer is a view too. */
+/**
+ * Copies the byte fields, which are views into the batch and would keep the whole batch in memory.
+ * `Buffer.slice` would not copy them.
+ */
 function copied(body: ValueOf<'UserScramCredentialRecord'>): ValueOf<'UserScramCredentialRecord'> {
   return {
     ...body,

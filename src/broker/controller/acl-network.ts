@@ -1,17 +1,17 @@
-// Networks as hosts of ACLs, such as 10.0.0.0/8 or fe80::/10. What is refused, and with which
-// words, is Apache Kafka's.
+// Parses and matches CIDR host patterns in ACLs, such as 10.0.0.0/8 or fe80::/10. The validation
+// rules and error messages match Apache Kafka's.
 import { addressBytes } from '../../net/java-address.ts'
 
 export interface AclNetwork {
   readonly address: Uint8Array
-  /** How many of its bits an address has to share. */
+  /** The prefix length: the number of leading bits that an address must match. */
   readonly bits: number
 }
 
 const IPV4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/
 const IPV6_GROUPS = /^(?:[\da-f]{1,4}(?::|$))*$/i
 
-/** The network, or why the text names none. */
+/** Parses a CIDR pattern. Returns an error message if the text is invalid. */
 export function aclNetwork(text: string): AclNetwork | string {
   return text.includes(':') ? ipv6Network(text) : ipv4Network(text)
 }

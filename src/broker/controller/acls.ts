@@ -1,4 +1,5 @@
-// ACLs as requests create, delete and list them. What they allow is decided in `authorizer.ts`.
+// Handles CreateAcls and DeleteAcls, and matches ACLs against filters. `authorizer.ts` evaluates
+// the ACLs.
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -21,10 +22,12 @@ export type Acl = ValueOf<'AccessControlEntryRecord'>
 export type AclFilter = DeleteAclsRequest['filters'][number]
 type Creation = CreateAclsRequest['creations'][number]
 
-/** Of one request; more would not fit into one batch of the log. */
+/**
+ * The maximum number of records per request. More would not fit into one batch of the metadata log.
+ */
 const MOST_RECORDS = 10_000
 
-/** Codes that all enumerations of ACLs share. */
+/** UNKNOWN and ANY have the same codes in all ACL enumerations. */
 const UNKNOWN = 0
 const ANY = 1
 
@@ -53,7 +56,7 @@ export function createAcls(
   for (const [i, creation] of creations.entries()) {
     if (faults[i] === undefined) wanted.set(keyOf(creation, creation.resourcePatternType), creation)
   }
-  // What is there already is no error, and stays as it is.
+  // Creating an ACL that already exists succeeds and changes nothing.
   for (const acl of state.acls.values()) wanted.delete(keyOf(acl, acl.patternType))
   const isTooLarge = wanted.size > MOST_RECORDS
   const results = faults.map((fault) => {
@@ -186,7 +189,10 @@ function matches(filter: AclFilter, acl: Acl): boolean {
   )
 }
 
-/** MATCH finds all patterns that fit a name, the other types find the patterns of that name. */
+/**
+ * A MATCH filter finds every pattern that applies to the name. The other filter types find only
+ * patterns with exactly that name.
+ */
 function matchesPattern(filter: AclFilter, { patternType, resourceName }: Acl): boolean {
   const { patternTypeFilter: asked, resourceNameFilter: name } = filter
   if (asked !== ANY && asked !== MATCH && asked !== patternType) return false
@@ -195,7 +201,10 @@ function matchesPattern(filter: AclFilter, { patternType, resourceName }: Acl): 
   return patternType === PREFIXED ? name.startsWith(resourceName) : resourceName === WILDCARD
 }
 
-/** The ACLs of each pattern together, both in the order of their names. */
+/**
+ * Groups the ACLs by resource pattern. Both the patterns and the ACLs within each pattern are
+ * sorted.
+ */
 export function describedAcls(acls: readonly Acl[]): DescribeAclsResponse['resources'] {
   const patterns = new Map<string, Acl[]>()
   for (const acl of acls) {

@@ -1,5 +1,5 @@
-// The active controller, wherever it is: this node answers itself while it leads the quorum, and
-// asks the leader otherwise. Where there is no other node, it always answers itself.
+// Routes requests to the active controller. They are handled locally if this node leads the quorum
+// or is standalone, and are otherwise forwarded to the leader.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -11,33 +11,35 @@ import type { DescribeQuorumRequest, DescribeQuorumResponse } from './describe-q
 import type { Client } from './envelope.ts'
 import { RemoteController } from './remote-controller.ts'
 
-/** A reply, or where there is none NOT_CONTROLLER, REQUEST_TIMED_OUT, or KAFKA_STORAGE_ERROR while
- * the log lacks room. */
+/**
+ * Receives the response, or an error code if there is none: NOT_CONTROLLER, REQUEST_TIMED_OUT, or
+ * KAFKA_STORAGE_ERROR while the disk of the metadata log is full.
+ */
 export type Answer<Reply> = (reply: Reply | { readonly refused: number }) => void
 
-/** Who asks the controller. */
+/** Describes the caller of a controller request. */
 export interface Asker extends CallRights {
-  /** Of a client's request; absent where this node asks for itself. */
+  /** The API version of the client's request. Absent for this node's own requests. */
   readonly version?: number | undefined
-  /** Whose rights another controller checks; absent where this node asks for itself. */
+  /** The client that a remote controller must authorize. Absent for this node's own requests. */
   readonly client?: Client | undefined
 }
 
-/** Where nobody checks rights: everything is allowed. */
+/** Permissions that allow everything, for requests that need no authorization. */
 export const ALL_RIGHTS: Pick<CallRights, 'may' | 'has'> = { may: () => true, has: () => true }
 
 export interface ActiveControllerOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly raft: RaftDriver
-  /** How to reach other nodes; without it there is only this one. */
+  /** The connection settings for other nodes. Absent for a standalone node. */
   readonly cluster?:
     | { readonly network: QuorumNetwork; readonly requestTimeoutMs: number }
     | undefined
   readonly maxOpenRequests: number
-  /** False while the log takes nothing. */
+  /** Returns false while the metadata log does not accept writes. */
   isOpen(): boolean
-  /** False when this node has given up its log for good. */
+  /** Returns false once this node's metadata log has failed or been closed. */
   isReadable(): boolean
   submitHere<Kind extends CallKind>(
     kind: Kind,
@@ -58,12 +60,12 @@ export class ActiveController {
     this.#remote = this.#remoteController()
   }
 
-  /** It is this node, which checks rights itself. */
+  /** Whether this node is the active controller, and therefore authorizes requests itself. */
   isHere(): boolean {
     return this.#remote === undefined || this.#options.raft.isLeader()
   }
 
-  /** Other nodes may be there: this one asks or answers them over its controller's port. */
+  /** Whether other nodes may exist, which this node talks to over the controller listener. */
   hasOthers(): boolean {
     return this.#remote !== undefined
   }
@@ -83,14 +85,15 @@ export class ActiveController {
     const askedAt = options.clock.monotonic()
     options.submitHere(kind, request, by, (reply) => {
       const isLost = 'refused' in reply && reply.refused === errors.NOT_CONTROLLER
-      // It led when it was asked. The next leader may have the records of this request, or not.
+      // This node lost leadership while handling the request, so retry on the next leader. That
+      // leader may or may not have the request's records.
       if (isLost && remote !== undefined && options.isOpen()) {
         remote.call(kind, request, answer, { version, client, askedAt })
       } else answer(reply)
     })
   }
 
-  /** This broker lives, and says what it wishes. */
+  /** Sends this broker's heartbeat to the active controller. */
   heartbeat(
     request: RequestTo<'brokerHeartbeat'>,
     answer: Answer<ReplyTo<'brokerHeartbeat'>>,
@@ -100,12 +103,15 @@ export class ActiveController {
     } else this.#remote.heartbeat(request, answer)
   }
 
-  /** `run` is called when the connection for heartbeats is lost: the next one is due at once. */
+  /**
+   * Sets the callback for when the heartbeat connection is lost. The callback should send a
+   * heartbeat immediately.
+   */
   whenHeartbeatsLost(run: () => void): void {
     this.#heartbeatsLost = run
   }
 
-  /** As the leader of the quorum sees it. */
+  /** Describes the quorum as its leader sees it. */
   describeQuorum(
     request: DescribeQuorumRequest,
     by: Pick<Asker, 'client' | 'version'>,
@@ -115,7 +121,7 @@ export class ActiveController {
     else this.#remote.call('describeQuorum', request, answer, by)
   }
 
-  /** Only where it is another node. */
+  /** Forwards a voter change to the leader. Call this only if the leader is another node. */
   changeVoters<Kind extends 'addRaftVoter' | 'removeRaftVoter'>(
     kind: Kind,
     request: RequestTo<Kind>,
@@ -125,7 +131,7 @@ export class ActiveController {
     this.#remote!.call(kind, request, answer, by)
   }
 
-  /** The quorum has another leader. */
+  /** Call this when the quorum leader changes. */
   changed(): void {
     this.#remote?.leaderChanged()
   }

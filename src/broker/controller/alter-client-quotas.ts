@@ -1,5 +1,6 @@
-// AlterClientQuotas (KIP-546): what may be a quota, of whom, and the records that keep it. Each
-// entity is judged by itself; one that comes twice is refused, and its first change stays.
+// Validates AlterClientQuotas requests (KIP-546) and creates their records. Each entity succeeds or
+// fails on its own. If an entity appears twice, it gets an error, but its first change is still
+// applied.
 import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -12,7 +13,7 @@ import type { MetadataState } from './state.ts'
 type Alteration = AlterClientQuotasRequest['entries'][number]
 type Result = AlterClientQuotasResponse['entries'][number]
 
-/** Largest whole number that a quota may be; undefined for one that may be a fraction. */
+/** The maximum value of each integer quota. Quotas that allow fractions map to undefined. */
 type Limits = Readonly<Record<string, number | undefined>>
 
 const OF_CLIENTS: Limits = {
@@ -31,7 +32,7 @@ export function alterClientQuotas(
   const records: MetadataRecord[] = []
   const results = new Map<string, Result>()
   for (const each of request.entries) {
-    // Of a type that is named twice the last one counts.
+    // If an entity type appears twice, the last value wins.
     const parts = new Map(each.entity.map((part) => [part.entityType, part]))
     const entity = inHashMapOrder([...parts.values()], hashOfType, 2)
     const key = quotaKey(entity)
@@ -48,7 +49,9 @@ export function alterClientQuotas(
   }
 }
 
-/** The parts are in the order of a Java map, in records and replies. */
+/**
+ * Records and responses list the components of an entity in the iteration order of a Java HashMap.
+ */
 function hashOfType({ entityType }: Alteration['entity'][number]): number {
   return stringHash(entityType)
 }

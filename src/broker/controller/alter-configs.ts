@@ -1,6 +1,6 @@
-// AlterConfigs and IncrementalAlterConfigs (KIP-339): first what Kafka's broker checks before it
-// passes a request on, then what its controller decides. Answers in the order of the request. That
-// a broker takes changes of its own configuration only is checked where the request arrives.
+// Handles AlterConfigs and IncrementalAlterConfigs (KIP-339). The checks that Kafka's broker makes
+// before forwarding run first, followed by those of its controller. Results are in request order.
+// The request handler checks that a broker accepts changes only to its own configuration.
 import { pushAll } from '../../../base/arrays.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
@@ -45,7 +45,7 @@ export interface AlterConfigsContext {
   readonly rights: Pick<CallRights, 'may' | 'isDirect'>
 }
 
-/** Single values are set, deleted, appended to or subtracted from. */
+/** Sets, deletes, appends to or subtracts from individual values. */
 export function incrementalAlterConfigs(
   state: MetadataState,
   request: IncrementalAlterConfigsRequest,
@@ -62,7 +62,7 @@ export function incrementalAlterConfigs(
   return alterResources(state, { ...request, resources: plain }, context)
 }
 
-/** The old form: what the request does not name is deleted. */
+/** Handles the legacy request, which deletes every value that it does not include. */
 export function alterConfigs(
   state: MetadataState,
   request: AlterConfigsRequest,
@@ -84,7 +84,7 @@ interface AlteredResource {
     readonly value: string | null
     readonly operation: number
   }[]
-  /** Values that are not named go. */
+  /** If true, values that are not listed in `configs` are deleted. */
   readonly replaces?: boolean
 }
 
@@ -107,8 +107,8 @@ function alterResources(
     const { resourceType, resourceName } = each
     const isRepeated = counts.get(keyOf(each))! > 1
     let error = malformedResource(each.configs, isRepeated) ?? firstError(state, each)
-    // What a broker checks of its own configuration comes before the rights, which the controller
-    // checks.
+    // For broker resources, validation errors take precedence over authorization errors. In Kafka,
+    // the broker validates before the controller authorizes.
     const denial = error === undefined ? rightsError(context.rights, each) : undefined
     if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
     else if (context.rights.isDirect === true) error ??= denial ?? newCordonError(state, each)
@@ -133,7 +133,10 @@ function keyOf({ resourceType, resourceName }: AlteredResource): string {
   return `${resourceType}/${resourceName}`
 }
 
-/** The checks that apply to every type of resource. `isRepeated`: the request names it twice. */
+/**
+ * Runs the checks that apply to every resource type. `isRepeated` is true if the request lists the
+ * resource more than once.
+ */
 export function malformedResource(
   configs: AlteredResource['configs'],
   isRepeated: boolean,
@@ -181,7 +184,7 @@ function strangeOperation({ configs }: AlteredResource): number | undefined {
   return configs.find(({ operation }) => operation < SET || operation > SUBTRACT)?.operation
 }
 
-/** Kafka's controller fails on an operation that it does not know. */
+/** Kafka's controller responds to an unknown operation with UNKNOWN_SERVER_ERROR. */
 function operationError(resource: AlteredResource): ApiError | undefined {
   const isKnown = strangeOperation(resource) === undefined
   return isKnown ? undefined : apiError(errors.UNKNOWN_SERVER_ERROR, null)
@@ -203,7 +206,7 @@ function rightsError(
   return apiError(errors.CLUSTER_AUTHORIZATION_FAILED, null)
 }
 
-/** What only the controller checks, and so after the rights. */
+/** Runs the checks that only Kafka's controller makes, which come after authorization. */
 function controllersError(
   state: MetadataState,
   resource: ConfigResource,

@@ -1,5 +1,5 @@
-// AlterPartition: the leader of a partition says who is in sync with it. Checks in Apache Kafka's
-// order; the answer holds the state that the partition has then.
+// Handles AlterPartition, with which a partition leader changes the ISR. The checks run in Apache
+// Kafka's order, and the response contains the resulting partition state.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { brokerEpochError } from './brokers.ts'
@@ -40,8 +40,8 @@ export function alterPartition(
       if (record === undefined) return answered(partition)
       records.push(record)
       const after = changed(partition, record.value)
-      // The end of a reassignment may take the leadership away: the asking broker has to wait for
-      // the metadata, which holds the change nevertheless.
+      // Completing a reassignment can move the leadership. The change is still applied, but the
+      // requesting broker has to learn the new state from the metadata.
       return after.leader === brokerId ? answered(after) : refused(asked, errors.NEW_LEADER_ELECTED)
     }),
   }))
@@ -89,7 +89,7 @@ function answered(partition: PartitionImage): Answer {
   }
 }
 
-/** Before version 3 without broker epochs. */
+/** Returns the requested ISR. Before version 3, the request has no broker epochs. */
 function membersOf(asked: Asked): { readonly brokerId: number; readonly brokerEpoch: number }[] {
   if (asked.newIsrWithEpochs.length > 0) return [...asked.newIsrWithEpochs]
   return asked.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }))

@@ -1,6 +1,6 @@
-// AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860): begin, replace,
-// take back and list reassignments of partitions to other brokers. Each partition has a result of
-// its own, with the codes and words of Apache Kafka.
+// Handles AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860), which
+// start, replace, cancel and list reassignments. Each partition gets its own result, with Apache
+// Kafka's error codes and messages.
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import { manualAssignmentError } from './create-topics.ts'
@@ -83,7 +83,10 @@ function begin(
   return { record: partitionChange(state, partition, { assignment, election: 'online' }) }
 }
 
-/** What it will have when the reassignment in progress is complete. */
+/**
+ * Returns the replication factor that the partition will have once any ongoing reassignment
+ * completes.
+ */
 function replicationFactorOf({ replicas, removingReplicas }: PartitionImage): number {
   return replicas.filter((id) => !removingReplicas.includes(id)).length
 }

@@ -1,6 +1,6 @@
-// AlterUserScramCredentials (KIP-554): sets and deletes the credentials of users. Each user has one
-// result; a user who is named twice keeps what is there. The client sends the salted password, and
-// the log keeps the two keys that a server derives from it to check a login (RFC 5802).
+// Handles AlterUserScramCredentials (KIP-554), which sets and deletes user credentials. Each user
+// gets one result, and a user that appears twice is left unchanged. The client sends the salted
+// password, and the log stores the two keys that are derived from it for authentication (RFC 5802).
 import { createHash, createHmac } from 'node:crypto'
 import { errors } from '../../../protocol/errors.ts'
 import { scramKey } from './access.ts'
@@ -70,7 +70,7 @@ function upserted(state: MetadataState, upsertion: Upsertion): ApiError | Metada
   const keyFor = (words: string): Buffer => createHmac(hash, saltedPassword).update(words).digest()
   const storedKey = createHash(hash).update(keyFor('Client Key')).digest()
   const serverKey = keyFor('Server Key')
-  // The request's bytes are borrowed.
+  // Copy the salt, because the request buffer is reused.
   const kept = Buffer.from(salt)
   const credential = { name, mechanism, salt: kept, storedKey, serverKey, iterations }
   return newRecord('UserScramCredentialRecord', 0, credential)

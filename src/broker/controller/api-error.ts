@@ -1,4 +1,4 @@
-// An error as Kafka's responses carry it: a code and a sentence for people.
+// The error code and message of a Kafka response.
 
 export interface ApiError {
   readonly code: number

@@ -1,5 +1,6 @@
-// AssignReplicasToDirs (KIP-858): a broker says in which of its log directories its replicas are.
-// One in a directory that is offline leaves the ISR. Checks in Apache Kafka's order.
+// Handles AssignReplicasToDirs (KIP-858), with which a broker reports the log directory of each of
+// its replicas. A replica in an offline directory is removed from the ISR. The checks run in Apache
+// Kafka's order.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { brokerEpochError } from './brokers.ts'
@@ -59,11 +60,12 @@ function assigned(
 ): MetadataRecord | undefined {
   const { brokerId, directory, election } = to
   const { leader } = partition
-  // Acknowledged records may be nowhere but in the directory that is gone, and come back with it.
-  // Apache Kafka notes where the new, empty replica is, and may let it lead.
+  // The missing directory may hold the only copy of acknowledged records, and it may come back, so
+  // keep the old assignment. Apache Kafka records the new, empty replica instead and may elect it
+  // as leader.
   const isGone = !hasDirectory(state, brokerId, directoryIn(partition, brokerId))
   if (isGone && leader !== brokerId && isLastHope(partition, brokerId)) return undefined
-  // A replica that begins anew is no eligible leader.
+  // A replica that restarts with an empty log is not an eligible leader.
   const moved = { election, directories: new Map([[brokerId, directory]]) }
   const change = isGone ? { ...moved, uncleanBroker: brokerId } : moved
   if (hasDirectory(state, brokerId, directory)) return partitionChange(state, partition, change)
@@ -74,8 +76,10 @@ function assigned(
   })
 }
 
-/** Nobody else could lead cleanly, or it led last: then it is elected as soon as the eligible ones
- * have all come back from a crash. */
+/**
+ * Whether this replica is the only one that can be elected cleanly, or was the last leader. The
+ * last leader is elected once all eligible replicas have returned from unclean shutdowns.
+ */
 function isLastHope(partition: PartitionImage, id: number): boolean {
   const { isr, eligibleLeaderReplicas: eligible, lastKnownElr } = partition
   const isOnly = (ids: readonly number[]): boolean => ids.length === 1 && ids[0] === id

@@ -1,14 +1,14 @@
-// Decides who may do what, as Apache Kafka's StandardAuthorizer does over the ACLs of the metadata
-// log. The names of this file are Kafka's: operations and resource types as in `kafka-acls.sh`.
+// Authorizes operations against the ACLs in the metadata log, like Apache Kafka's
+// StandardAuthorizer. Operations and resource types have the same names as in `kafka-acls.sh`.
 //
-// The rules: a super user may do everything. Else the ACLs count whose resource fits (the name
-// itself, `*`, or a prefix of it), with that principal or `User:*`, from that host or `*`. One DENY
-// refuses, whatever is allowed elsewhere; without one, one ALLOW suffices. READ, WRITE, DELETE and
-// ALTER allow DESCRIBE, too, ALTER_CONFIGS allows DESCRIBE_CONFIGS; a DENY implies nothing. Where
-// no ACL at all fits the resource, allow.everyone.if.no.acl.found decides.
+// A super user may do everything. For other principals, an ACL applies if its resource pattern
+// matches (the exact name, `*` or a prefix), its principal is the caller or `User:*`, and its host
+// matches or is `*`. Any DENY rejects the operation. Otherwise any ALLOW permits it. Allowing READ,
+// WRITE, DELETE or ALTER implies DESCRIBE, and allowing ALTER_CONFIGS implies DESCRIBE_CONFIGS. A
+// DENY implies nothing. If no ACL matches the resource, allow.everyone.if.no.acl.found decides.
 //
-// Handlers do not come here: they ask `src/broker/handlers/rights.ts`, which costs nothing where no
-// authorizer is configured.
+// Request handlers do not call this module directly. They use `src/broker/handlers/rights.ts`,
+// which costs nothing if no authorizer is configured.
 import * as words from '../../../protocol/acls.ts'
 import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'
 import type { Connection } from '../../net/connection.ts'
@@ -21,14 +21,17 @@ import type { RefusedRight } from './refusal-log.ts'
 export type Operation = words.Operation
 export type ResourceType = words.ResourceType
 
-/** AclOperation's codes; bit n of a set of operations is the one with code n (KIP-430). */
+/**
+ * The codes of Kafka's AclOperation. In a set of operations, bit n represents the operation with
+ * code n (KIP-430).
+ */
 export const OPERATIONS = codesOf(Object.values(words.OPERATIONS_ON).flat(), words.OPERATIONS)
 export const RESOURCE_TYPES = codesOf(
   Object.keys(words.OPERATIONS_ON) as ResourceType[],
   words.RESOURCE_TYPES,
 )
 
-/** As Apache Kafka's log calls them. */
+/** The names of the resource types in Apache Kafka's authorizer log. */
 const IN_LOG: { readonly [Type in ResourceType]: string } = {
   TOPIC: 'Topic',
   GROUP: 'Group',
@@ -38,7 +41,7 @@ const IN_LOG: { readonly [Type in ResourceType]: string } = {
   USER: 'User',
 }
 
-/** The one resource of type CLUSTER. */
+/** The name of the only resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster'
 
 const OPERATION_ALL = words.OPERATIONS.indexOf('ALL')
@@ -48,31 +51,40 @@ const WILDCARD = '*'
 const EVERYONE = 'User:*'
 const EVERYTHING = setOf(Object.keys(OPERATIONS) as Operation[])
 
-/** Topics whose rights one connection remembers. */
+/** The maximum number of topics whose permissions are cached per connection. */
 const MOST_KEPT = 64
 
 export interface AuthorizerOptions {
-  /** As `type:name`. */
+  /** The super users, formatted as `type:name`. */
   readonly superUsers: ReadonlySet<string>
-  /** allow.everyone.if.no.acl.found */
+  /** The value of allow.everyone.if.no.acl.found. */
   readonly allowsUnlisted: boolean
   image(): Pick<MetadataImage, 'offset' | 'acls'>
-  /** Told of each right that somebody wanted to use and has not. */
+  /** Called whenever `may` denies an operation. */
   readonly refused?: (right: RefusedRight) => void
 }
 
-/** What one principal may do that asks from one host. Each call goes by the newest image. */
+/**
+ * The permissions of one principal connecting from one host. Each call uses the latest metadata
+ * image.
+ */
 export interface Rights {
   readonly principal: Principal
-  /** As Java prints addresses. */
+  /** The client address, in the format that Java uses. */
   readonly host: string
-  /** Asked before something is done or refused: a refusal is logged. */
+  /** Checks a permission that the request needs. A denial is logged. */
   may(operation: Operation, type: ResourceType, name: string): boolean
-  /** Asked to choose what is shown, or where another right would do: nothing is logged. */
+  /**
+   * Checks a permission without logging a denial. Use it to filter results, or when another
+   * permission would also be sufficient.
+   */
   has(operation: Operation, type: ResourceType, name: string): boolean
-  /** On at least one resource of that type, whether or not there is one. */
+  /**
+   * Whether the operation is allowed on at least one resource name of this type, even if no such
+   * resource exists.
+   */
   mayAny(operation: Operation, type: ResourceType): boolean
-  /** All operations that are allowed there, as bits. */
+  /** Returns the operations that are allowed on the resource, as a bit set. */
   operationsOn(type: ResourceType, name: string): number
 }
 
@@ -86,10 +98,10 @@ export class Authorizer {
     this.#options = options
   }
 
-  /** Of the client at its other end. */
+  /** Returns the permissions of the client on this connection. */
   rightsOn(connection: Connection): Rights {
     const known = this.#ofConnections.get(connection)
-    // A login changes who it is.
+    // Authentication changes the principal, which invalidates the cached permissions.
     if (known?.principal === connection.principal) return known
     const made = this.rightsOf(connection.principal, javaAddress(connection.socket.remote.host))
     this.#ofConnections.set(connection, made)
@@ -100,7 +112,10 @@ export class Authorizer {
     const name = nameOf(principal)
     const isOwn = principal.type === HOST_PROGRAM.type
     const isSuperUser = isOwn || this.#options.superUsers.has(name)
-    /** By topic: producers and consumers ask for the same ones again and again. */
+    /**
+     * Caches the allowed operations per topic, because producers and consumers use the same topics
+     * repeatedly.
+     */
     const known = new Map<string, number>()
     let rules = NOTHING_KNOWN
     const operationsOn = (type: ResourceType, resource: string): number => {
@@ -129,16 +144,16 @@ export class Authorizer {
         return false
       },
       mayAny: (operation, type) =>
-        // Kafka asks for a name that nobody has, which tells super users from others.
+        // Kafka first checks a made-up resource name in order to detect super users.
         has(operation, type, 'hardcode') || this.#current().mayAny({ name, host }, operation, type),
       operationsOn,
     }
   }
 
-  /** Compiled once for each image that brings other ACLs. */
+  /** Returns the compiled rules, recompiling them if the ACLs have changed. */
   #current(): Rules {
     const { acls, offset } = this.#options.image()
-    // Before the first image nobody knows what is forbidden.
+    // Allow nothing until the first image is published, because the ACLs are unknown.
     if (offset < 0) return NOTHING_KNOWN
     if (acls !== this.#source) {
       this.#rules = new Rules(acls.values(), this.#options.allowsUnlisted)
@@ -164,10 +179,10 @@ interface Asker {
   readonly host: string
 }
 
-/** What the ACLs of one principal on one pattern say to one host. */
+/** The combined ACLs for one principal, one resource pattern and one host pattern. */
 interface Rule {
   readonly host: string
-  /** Where `host` names one. */
+  /** The parsed network if `host` is a CIDR pattern. */
   readonly network: AclNetwork | undefined
   allowed: number
   denied: number
@@ -177,7 +192,7 @@ interface Rule {
 class Patterns {
   readonly literal = new Map<string, Rule[]>()
   readonly prefixed = new Map<string, Rule[]>()
-  /** Of the prefixes: so many look-ups find all that fit a name. */
+  /** The distinct prefix lengths. One lookup per length finds every prefix that matches a name. */
   readonly lengths = new Set<number>()
 
   add(acl: Acl): void {
@@ -195,7 +210,7 @@ class Patterns {
     else rule.denied |= acl.operation === OPERATION_ALL ? EVERYTHING : 1 << acl.operation
   }
 
-  /** The rules of all patterns that fit the name. */
+  /** Visits the rules of every pattern that matches the name. */
   visit(name: string, visit: (rules: readonly Rule[]) => void): void {
     const named = this.literal.get(name)
     if (named !== undefined) visit(named)
@@ -212,7 +227,10 @@ class Patterns {
 /** All ACLs of one image, by resource type and principal. */
 class Rules {
   readonly #byType = new Map<number, Map<string, Patterns>>()
-  /** Only kept where allow.everyone.if.no.acl.found asks for it: the ACLs of all principals. */
+  /**
+   * The ACLs of all principals by resource type. Built only if allow.everyone.if.no.acl.found is
+   * true.
+   */
   readonly #listed: Map<number, Patterns> | undefined
 
   constructor(acls: Iterable<Acl>, allowsUnlisted: boolean) {
@@ -300,7 +318,10 @@ function networkOf(host: string): AclNetwork | undefined {
   return typeof network === 'string' ? undefined : network
 }
 
-/** The operations that an ALLOW of that code covers. */
+/**
+ * Returns the operations that an ALLOW for this operation code implies, including the operation
+ * itself.
+ */
 function impliedBy(operation: number): number {
   const { READ, WRITE, DELETE, ALTER, DESCRIBE, ALTER_CONFIGS, DESCRIBE_CONFIGS } = OPERATIONS
   if (operation === OPERATION_ALL) return EVERYTHING

@@ -1,6 +1,6 @@
-// The life of a broker as its controller sees it (KIP-631): registered and fenced, caught up with
-// the metadata, unfenced while it serves, and relieved of its leaderships before it stops. It sends
-// heartbeats in between, so that the controller knows that it lives.
+// Drives a broker's lifecycle with the controller (KIP-631), like Apache Kafka's
+// BrokerLifecycleManager. The broker registers as fenced, catches up with the metadata, is unfenced
+// to serve clients, and hands over its leaderships before it stops. It sends heartbeats throughout.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -17,25 +17,36 @@ export interface LifecycleOptions {
   readonly brokerId: number
   /** The offset of the newest metadata record that this broker has applied. */
   appliedOffset(): number
-  /** Log directories that have failed, and those that take no new partitions. */
+  /** Returns the log directories that have failed and those that are cordoned. */
   directories(): Pick<RequestTo<'brokerHeartbeat'>, 'offlineLogDirs' | 'cordonedLogDirs'>
-  /** broker.heartbeat.interval.ms */
+  /** The value of broker.heartbeat.interval.ms. */
   readonly heartbeatMs: number
-  /** False while this broker cannot write what it has replicas of: others should lead it. */
+  /**
+   * Returns false while this broker cannot write its replicas, so that other brokers should lead
+   * them.
+   */
   isFit(): boolean
-  /** How long a registration is tried: initial.broker.registration.timeout.ms */
+  /** How long registration is retried (initial.broker.registration.timeout.ms). */
   readonly registrationMs: number
-  /** Another process has registered as this broker: this one must not serve any more. */
+  /**
+   * Called when another process has registered with this broker's ID. This broker must then stop
+   * serving.
+   */
   replaced(): void
 }
 
-/** Until the broker has caught up, while it waits to be let go, and without a controller. */
+/**
+ * The shorter heartbeat interval that applies while the broker waits to be unfenced or to shut
+ * down, or has no controller.
+ */
 const HURRIED_MS = 50
-/** A registration that is refused for now is tried again after this, then after twice as long. */
+/** The initial backoff after a retriable registration error. It doubles with each attempt. */
 const FIRST_RETRY_MS = 100
 
-/** After kill -9 the controller may believe for a while that the former process lives, and one
- * whose disk is full goes on when there is room. */
+/**
+ * The retriable registration errors. After kill -9, the controller may consider the previous
+ * process alive for a while. A controller with a full disk resumes once space is freed.
+ */
 const PASSING: ReadonlySet<number> = new Set([
   errors.NOT_CONTROLLER,
   errors.DUPLICATE_BROKER_REGISTRATION,
@@ -47,47 +58,63 @@ export class BrokerLifecycle {
   #epoch = -1
   #wish: 'fenced' | 'serving' | 'leaving' | 'gone' = 'fenced'
   #isAsking = false
-  /** Something changed while a heartbeat was on its way: the next one follows at once. */
+  /**
+   * True if the state changed while a heartbeat was in flight, so the next one must follow
+   * immediately.
+   */
   #isDue = false
-  /** The controller holds this broker back, although it could serve. */
+  /** True if the controller keeps this broker fenced although it is ready to serve. */
   #isHeldBack = false
   #next: Deadline | undefined
-  /** Called when the controller has done what was wished. */
+  /** Called when the controller has granted the requested state. */
   #granted: (() => void) | undefined
 
   constructor(options: LifecycleOptions) {
     this.#options = options
   }
 
-  /** -1 before the registration. */
+  /** The broker epoch, or -1 before registration. */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** `done` gets an error code: NONE when this process is registered, fenced for now. */
+  /**
+   * Registers the broker and calls `done` with the error code. After a successful registration, the
+   * broker is still fenced.
+   */
   register(done: (errorCode: number) => void): void {
     const { clock, registrationMs } = this.#options
     this.#register({ until: clock.monotonic() + registrationMs, waitMs: FIRST_RETRY_MS, done })
   }
 
-  /** Everything that the broker leads is open: `done` is called when clients may be sent here. */
+  /**
+   * Asks to be unfenced, and calls `done` once the broker is. Call this when all partitions that
+   * the broker leads are open.
+   */
   serve(done: () => void): void {
     this.#want('serving', done)
   }
 
-  /** This process is registered with that epoch and serves: from now on it says so. */
+  /**
+   * Starts sending heartbeats for a broker that is already registered with this epoch and serving.
+   */
   adopt(epoch: number): void {
     this.#epoch = epoch
     this.serve(() => undefined)
   }
 
-  /** Gives leaderships away; `done` is called when nothing keeps this broker any more. */
+  /**
+   * Starts a controlled shutdown, and calls `done` when the controller allows the broker to stop.
+   */
   leave(done: () => void): void {
     if (this.#epoch < 0) done()
     else this.#want('leaving', done)
   }
 
-  /** The controller may take this process for dead: it hears otherwise now. */
+  /**
+   * Sends a heartbeat immediately, for example because the controller may consider this broker
+   * dead.
+   */
   beatNow(): void {
     if (this.#epoch < 0 || this.#wish === 'gone') return
     this.#cancel()
@@ -158,7 +185,7 @@ export class BrokerLifecycle {
         this.#isHeldBack = wish === 'serving' && isFit && reply.isFenced
       }
       if (this.#isDue) return this.#beat()
-      // A new controller wants to hear soon that this broker lives.
+      // Retry soon if the controller changed, because a new controller expects a prompt heartbeat.
       this.#later('refused' in reply || reply.errorCode === errors.NOT_CONTROLLER)
     })
   }

@@ -1,24 +1,29 @@
-// Which brokers the active controller has heard of lately. Soft state of the controller machine: a
-// new leader cannot know what its predecessor heard, and gives every broker the time of a session.
-// A broker that waits for the answer to its heartbeat says nothing until it comes: that time does
-// not count, or a controller that could not commit for a while would fence everybody afterwards.
+// Tracks the brokers' heartbeat sessions on the active controller. This state is not replicated, so
+// a new controller gives each unfenced broker a fresh session. A session does not expire while its
+// heartbeat is unanswered, because the broker sends nothing during that time. Otherwise a
+// controller that could not commit for a while would then fence every broker.
 import type { MetadataState } from './state.ts'
 
 export interface SessionLimits {
-  /** broker.session.timeout.ms; Infinity where nobody has to tell that it lives. */
+  /** The value of broker.session.timeout.ms, or Infinity if heartbeats are not required. */
   readonly sessionMs: number
-  /** A process whose connection was closed connects again at once, if it lives. */
+  /**
+   * The time that a broker gets to reconnect after its connection closes. A live broker reconnects
+   * immediately.
+   */
   readonly reconnectMs: number
-  /** The only controller's own broker: it lives as long as this process. */
+  /** The broker in the same process as the only controller. Its session never expires. */
   readonly ownBroker?: number | undefined
 }
 
 export class BrokerSessions {
-  /** Monotonic time at which a broker is taken for dead, by its id. */
+  /** The monotonic time at which each session expires, by broker ID. */
   readonly #ends = new Map<number, number>()
-  /** Of brokers that stop, by id: the end of the log when their leaderships had been moved. */
+  /**
+   * For each broker in controlled shutdown, the log end offset after its leaderships were moved.
+   */
   readonly #leftAt = new Map<number, number>()
-  /** Brokers whose last heartbeat is not answered yet. */
+  /** The brokers whose last heartbeat has not been answered yet. */
   readonly #waiting = new Set<number>()
   readonly #limits: SessionLimits
 
@@ -26,14 +31,17 @@ export class BrokerSessions {
     this.#limits = limits
   }
 
-  /** This node became the active controller after `predecessor`, whose node has most likely ended
-   * or stands still: its broker is not waited for longer than for one that connects again. */
+  /**
+   * Starts the sessions when this node becomes the active controller. The previous controller,
+   * `predecessor`, has probably exited or hung, so the broker on that node gets only the reconnect
+   * timeout.
+   */
   begin(state: MetadataState, now: number, predecessor: number): void {
     for (const { id, fenced } of state.brokers.values()) if (!fenced) this.heard(id, now)
     this.disconnected(predecessor, now)
   }
 
-  /** The broker has sent a heartbeat, and sends no more before `answered`. */
+  /** Records a heartbeat. The broker sends no further heartbeat until `answered` is called. */
   asked(brokerId: number, now: number): void {
     this.heard(brokerId, now)
     this.#waiting.add(brokerId)
@@ -48,19 +56,22 @@ export class BrokerSessions {
     this.#ends.set(brokerId, brokerId === ownBroker ? Infinity : now + sessionMs)
   }
 
-  /** The connection over which the broker told that it lives was closed by its side. */
+  /** Shortens the session after the broker's side closed its heartbeat connection. */
   disconnected(brokerId: number, now: number): void {
     this.#waiting.delete(brokerId)
     const end = this.#ends.get(brokerId)
     if (end !== undefined) this.#ends.set(brokerId, Math.min(end, now + this.#limits.reconnectMs))
   }
 
-  /** The broker stops, and the records up to `endOffset` say who leads in its place. */
+  /**
+   * Records that the metadata up to `endOffset` moves the leaderships away from a broker that is
+   * shutting down.
+   */
   leaves(brokerId: number, endOffset: number): void {
     this.#leftAt.set(brokerId, endOffset)
   }
 
-  /** Every broker that serves has the records which say that this one does not lead any more. */
+  /** Whether every active broker has fetched the records that moved this broker's leaderships. */
   isNoticed(
     { brokers }: MetadataState,
     brokerId: number,
@@ -77,8 +88,10 @@ export class BrokerSessions {
     return this.#waiting.has(brokerId) || (this.#ends.get(brokerId) ?? -Infinity) > now
   }
 
-  /** The broker that was silent for the longest time, of those that serve as far as the metadata
-   * says. Forgets those that are fenced already. */
+  /**
+   * Returns the unfenced broker whose session expired first, if any. Drops the expired sessions of
+   * brokers that are already fenced.
+   */
   nextSilent(state: MetadataState, now: number): number | undefined {
     const ended = [...this.#ends]
       .filter(([id, end]) => end <= now && !this.#waiting.has(id))
@@ -90,7 +103,7 @@ export class BrokerSessions {
     return undefined
   }
 
-  /** Monotonic time at which a session ends next, Infinity when there is none. */
+  /** Returns the monotonic time at which the next session expires, or Infinity if there is none. */
   nextEnd(): number {
     let next = Infinity
     for (const [id, end] of this.#ends) if (end < next && !this.#waiting.has(id)) next = end

@@ -1,5 +1,6 @@
-// Registration, fencing and controlled shutdown of brokers (KIP-631), and the leadership that
-// follows them. A registration starts fenced; its broker epoch is the offset of its record.
+// Handles broker registration, fencing and controlled shutdown (KIP-631), and the resulting leader
+// changes. A newly registered broker is fenced, and its broker epoch is the offset of its
+// registration record.
 import { pushAll } from '../../../base/arrays.ts'
 import { assert } from '../../../base/assert.ts'
 import { ONE_UUID, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
@@ -121,12 +122,12 @@ function setBroker(state: MetadataState, broker: BrokerImage): void {
 
 export interface RegistrationContext {
   readonly clusterId: string
-  /** Where the registration's first record will be written. */
+  /** The offset at which the registration's first record will be written. */
   readonly nextOffset: number
   readonly validators: ConfigValidators
   /**
-   * Whether another incarnation of that broker may still be alive. The single voter of a node with
-   * both roles knows that its own former incarnation was the former process, and that is gone.
+   * Whether the previous incarnation of the broker may still be running. If the broker is on the
+   * controller's own node, the previous incarnation was an earlier process that has exited.
    */
   hasLiveSession(broker: BrokerImage): boolean
 }
@@ -173,7 +174,7 @@ export function registerBroker(
   return { records, reply: { throttleTimeMs: 0, errorCode: 0, brokerEpoch } }
 }
 
-/** Where a voter's controller listens, for clients and tools. */
+/** Registers the endpoints of a controller, so that clients and tools can find it. */
 export function registerController(
   state: MetadataState,
   request: ControllerRegistrationRequest,
@@ -190,7 +191,7 @@ export function registerController(
   return { records, reply: { throttleTimeMs: 0, errorCode: errors.NONE, errorMessage: null } }
 }
 
-/** A controller that will not come back. */
+/** Removes the registration of a controller that has left permanently. */
 export function unregisterController(
   state: MetadataState,
   { controllerId }: UnregisterControllerRequest,
@@ -246,18 +247,24 @@ function registrationError(
   return 0
 }
 
-/** Kafka keeps the ids whose upper 64 bits are 0 and whose value is below 100. */
+/** Kafka reserves the directory IDs whose upper 64 bits are 0 and whose value is below 100. */
 export function isReservedDirectory(id: Uuid): boolean {
   return id === ZERO_UUID || id === ONE_UUID || id.startsWith('AAAAAAAAAAAAAAAAAAAA')
 }
 
 export interface HeartbeatContext {
   readonly validators: ConfigValidators
-  /** The others know who leads in place of this broker, which stops. */
+  /**
+   * Whether the other brokers have learned the new leaders of this broker's partitions during its
+   * shutdown.
+   */
   readonly isNoticed: () => boolean
 }
 
-/** Fencing, unfencing and controlled shutdown, as the broker asks and the log allows. */
+/**
+ * Handles a heartbeat. Fences, unfences or shuts down the broker as it requests, if the metadata
+ * allows it.
+ */
 export function brokerHeartbeat(
   state: MetadataState,
   request: BrokerHeartbeatRequest,
@@ -347,7 +354,10 @@ export function unregisterBroker(
   return { records, reply: { throttleTimeMs: 0, errorCode: 0, errorMessage: null } }
 }
 
-/** The broker is not heard of any more: others lead, and it comes back fenced. */
+/**
+ * Returns the records that fence a broker whose session has expired and move its leaderships to
+ * other brokers.
+ */
 export function fenceSilent(
   state: MetadataState,
   id: number,
@@ -358,7 +368,10 @@ export function fenceSilent(
   return [...withoutBroker(state, id, validators), registrationChange(broker, { fenced: FENCE })]
 }
 
-/** What every request of a broker about itself passes first. */
+/**
+ * Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch. Requests that a
+ * broker sends about itself are checked with this first.
+ */
 export function brokerEpochError(state: MetadataState, id: number, epoch: number): number {
   const broker = state.brokers.get(id)
   return broker === undefined || broker.epoch !== epoch ? errors.STALE_BROKER_EPOCH : 0

@@ -1,4 +1,4 @@
-// What a row of the table in `calls.ts` says about one request to the controller.
+// The types that describe one controller request in the table in `calls.ts`.
 import type { Api, RequestOf, ResponseDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Surroundings } from '../machine/machine.ts'
 import type { Operation, Rights } from './authorizer.ts'
@@ -9,16 +9,19 @@ import type { MetadataRecord } from './records.ts'
 import type { Refusal } from './refusals.ts'
 import type { MetadataState } from './state.ts'
 
-/** What the caller may see and do, as the authorizer says; everything where there is none. Rights
- * on what a request names are checked by its decision; one on the whole cluster was before. */
+/**
+ * The caller's permissions, which allow everything if there is no authorizer. Cluster-level
+ * permissions are checked before the request reaches the controller. Permissions on individual
+ * resources are checked in `decide`.
+ */
 export type CallRights = Pick<Rights, 'may' | 'has'> & {
-  /** undefined: the caller may change as many partitions as it likes. */
+  /** The caller's controller mutation quota, or undefined if it is unlimited. */
   readonly mutations?: MutationQuota | undefined
   /** The client sent the request to a controller listener, so no broker has validated it. */
   readonly isDirect?: boolean
 }
 
-/** What a decision has beside the metadata and the request. */
+/** The context that `decide` receives in addition to the metadata and the request. */
 export interface Deciding {
   readonly options: ControllerOptions
   readonly around: Surroundings<null>
@@ -32,8 +35,9 @@ export interface Decided<Reply> {
 }
 
 /**
- * Who may send the request, and the right on the cluster that it needs. Neither has a default: a
- * broker passes on what is from clients, and what is from nodes speaks for a whole broker.
+ * Specifies who may send the request and which cluster permission it needs. Neither field has a
+ * default, because both affect security: brokers forward requests from clients, and a request from
+ * a node acts for a whole broker.
  */
 export type Guard =
   | { readonly from: 'clients'; readonly right: Operation | 'on what it names' }
@@ -41,21 +45,26 @@ export type Guard =
 
 export type Served<A extends Api = Api> = Guard & {
   readonly api: A
-  /** As `handle` takes them. */
+  /** The supported version range, in the format that `handle` takes. */
   readonly versions: string
 }
 
 export interface Decision<A extends Api, Request, Refused = ResponseDraft<A>> {
   decide(state: MetadataState, request: Request, by: Deciding): Decided<ResponseOf<A>>
-  /** Refuses every thing that the request names with one code. */
+  /** Builds a response that fails every item in the request with the same error. */
   readonly refuse: (request: Request, why: Refusal, version: number) => Refused
-  /** Of a request that does nothing without time: the topics that it names. */
+  /**
+   * Returns the topics in the request. Defined only for requests that are not executed if their
+   * timeout has already expired.
+   */
   topics?(request: Request): readonly string[]
 }
 
 export type Call<A extends Api, Request> = Served<A> & Decision<A, Request>
 
-/** `Request` is the message, and what its handler adds to it. */
+/**
+ * Defines one table entry. `Request` is the decoded request plus any fields that its handler adds.
+ */
 export function call<A extends Api, Request extends RequestOf<A> = RequestOf<A>>(
   api: A,
   versions: string,

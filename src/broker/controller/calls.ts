@@ -1,5 +1,5 @@
-// The one table of requests to the active controller. Their types, the way to another node, what an
-// Envelope may hold and the handlers that only pass a request on all derive from it.
+// The table of all requests to the active controller. The request types, the forwarding logic, the
+// APIs allowed in an Envelope and the forwarding handlers are all derived from it.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
@@ -56,7 +56,10 @@ import { allocateProducerIds } from './producer-ids.ts'
 import type { Refusal } from './refusals.ts'
 import { namesVoters, updateFeatures } from './update-features.ts'
 
-/** Who asks is not in the message, and decides over the outcome. */
+/**
+ * Defines a delegation token request. Its result depends on the requesting principal, which is not
+ * part of the message.
+ */
 const tokenCall: <A extends Api>(
   ...row: Parameters<typeof call<A, Requested<RequestOf<A>>>>
 ) => Call<A, Requested<RequestOf<A>>> = call
@@ -177,7 +180,8 @@ const ROWS = {
     }),
     topics: ({ topics }) => [...new Set(topics.map(({ name }) => name))],
   }),
-  // It changes nothing, but a tool that has just begun a move asks any broker whether it has ended.
+  // This request is read-only but still goes to the controller. A tool that has just started a
+  // reassignment may ask any broker, and must not get a stale result.
   listPartitionReassignments: call(ListPartitionReassignments, '0', {
     from: 'clients',
     right: 'DESCRIBE',
@@ -232,7 +236,8 @@ const ROWS = {
     right: 'CLUSTER_ACTION',
     decide(state, request, { options, sessions, around }) {
       const { clusterId, nodeId, validators } = options
-      // A former incarnation of this node was the former process, and its directory is ours now.
+      // A previous incarnation of this node cannot be alive, because this process now holds its
+      // directory.
       const hasLiveSession = ({ id, fenced }: BrokerImage): boolean =>
         id !== nodeId && !fenced && sessions.isAlive(id, around.monotonic)
       const at = { clusterId, nextOffset: options.nextOffset() }
@@ -287,7 +292,10 @@ const ROWS = {
   }),
 }
 
-/** About the quorum itself: its leader answers them without the controller machine. */
+/**
+ * Requests about the quorum itself. The quorum leader handles them without the controller state
+ * machine.
+ */
 export const QUORUM_CALLS = {
   describeQuorum: { api: DescribeQuorum, versions: '0-2', from: 'clients', right: 'DESCRIBE' },
   addRaftVoter: { api: AddRaftVoter, versions: '0-1', from: 'clients', right: 'ALTER' },
@@ -295,9 +303,9 @@ export const QUORUM_CALLS = {
 } as const satisfies Record<string, Served>
 
 type Rows = typeof ROWS & typeof QUORUM_CALLS
-/** What the controller machine decides. */
+/** The requests that the controller state machine handles. */
 export type CallKind = keyof typeof ROWS
-/** What only the leader of the quorum answers. */
+/** All requests that only the quorum leader can handle. */
 export type LeaderKind = keyof Rows
 export type ApiOf<Kind extends LeaderKind> = Rows[Kind]['api']
 export type ReplyTo<Kind extends LeaderKind> = ResponseOf<ApiOf<Kind>>
@@ -308,17 +316,23 @@ type Requests = {
     : RequestOf<ApiOf<Kind>>
 }
 
-/** Typed by kind, so that a row goes with the request of its kind also where that is a variable. */
+/**
+ * The table as a mapped type, so that an entry matches its request type even if the kind is a type
+ * variable.
+ */
 export const CALLS: { readonly [Kind in CallKind]: Call<ApiOf<Kind>, RequestTo<Kind>> } = ROWS
 
 export const LEADER_CALLS = { ...CALLS, ...QUORUM_CALLS }
 
-/** What a broker passes on for its clients, and so all that an Envelope may hold. */
+/** The APIs that a broker forwards for its clients. An Envelope may contain only these. */
 export const PASSED_ON: readonly string[] = Object.values(LEADER_CALLS)
   .filter(({ from }) => from === 'clients')
   .map(({ api }) => api.name)
 
-/** By name up to version 5, by either from 6 on: the other list is empty. */
+/**
+ * Returns the topics to delete. Up to version 5 they are in `topicNames`, and from version 6 in
+ * `topics`. The other list is empty.
+ */
 function doomedTopics({
   topics,
   topicNames,

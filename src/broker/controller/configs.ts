@@ -1,5 +1,5 @@
-// Explicitly set configuration values by resource, and how changes of one resource become records.
-// Which keys there are and which values they take is the validators' affair.
+// Stores configuration overrides by resource, and converts changes to a resource into records. The
+// validators decide which keys and values are allowed.
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_BROKER, RESOURCE_GROUP, RESOURCE_TOPIC } from './image.ts'
@@ -38,7 +38,7 @@ export function replayConfig(state: MetadataState, body: ValueOf<'ConfigRecord'>
   touch(state, body.resourceType, body.resourceName)
 }
 
-/** A removed topic takes its configuration along; there is no record for it. */
+/** Removes the configuration of a deleted topic. The log has no separate record for this. */
 export function dropConfigs(state: MetadataState, type: number, name: string): void {
   if (state.configs.get(type)?.delete(name) === true) touch(state, type, name)
 }
@@ -52,13 +52,13 @@ export type ConfigChanges = ReadonlyMap<
   { readonly operation: number; readonly value: string | null }
 >
 
-/** Operations of IncrementalAlterConfigs; the old form only sets and deletes. */
+/** The operations of IncrementalAlterConfigs. The legacy AlterConfigs uses only SET and DELETE. */
 export const SET = 0
 export const DELETE = 1
 export const APPEND = 2
 export const SUBTRACT = 3
 
-/** Turns changes of one resource into records, or says why they are refused. */
+/** Converts the changes to one resource into records, or returns an error if they are invalid. */
 export function changeConfigs(
   state: MetadataState,
   resource: ConfigResource,
@@ -82,7 +82,8 @@ export function changeConfigs(
       const base = before ?? validators.defaultValue(resource.type, name) ?? ''
       next = listAfter(base, operation, value ?? '')
     }
-    // A broker's value is written again even if equal: it makes brokers reload key stores.
+    // Broker configurations are written even if unchanged, because this makes brokers reload their
+    // key stores.
     if (next === before && resource.type !== RESOURCE_BROKER) continue
     if (next !== null && next.length > MAX_VALUE_LENGTH) {
       const text = `The value of ${name} is longer than ${MAX_VALUE_LENGTH} characters.`
@@ -100,7 +101,7 @@ export function changeConfigs(
   return error === NO_ERROR ? { error, records } : { error, records: [] }
 }
 
-/** A list after APPEND or SUBTRACT. */
+/** Returns the list that results from an APPEND or SUBTRACT operation. */
 export function listAfter(current: string, operation: number, value: string): string {
   const items = current.split(',').filter((item) => item !== '')
   for (const item of value.split(',')) {

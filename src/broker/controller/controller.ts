@@ -1,7 +1,7 @@
-// The controller machine: requests about metadata in, records and replies out. `calls.ts` says
-// which file decides a request. This one keeps the timers, and does what an active controller does
-// first: it writes the bootstrap records of an empty log, or aborts a transaction that its
-// predecessor left open.
+// The controller state machine, like Apache Kafka's QuorumController. It turns metadata requests
+// into records and responses, using the table in `calls.ts`. This file manages the timers and the
+// activation of a new controller, which writes the bootstrap records to an empty log and aborts any
+// transaction that the previous controller left open.
 import type { Effect, Machine } from '../machine/machine.ts'
 import { BrokerSessions, type SessionLimits } from './broker-sessions.ts'
 import { brokerEpochError, fenceSilent } from './brokers.ts'
@@ -27,26 +27,29 @@ interface Asked<Kind extends CallKind> {
 export type ControllerInput<Token> =
   | { [Kind in CallKind]: Asked<Kind> & { readonly token: Token } }[CallKind]
   | { readonly kind: 'brokerDisconnected'; readonly brokerId: number }
-  /** The answer to its heartbeat has left. */
+  /** The response to the broker's heartbeat has been sent. */
   | { readonly kind: 'brokerAnswered'; readonly brokerId: number }
 
 export interface ControllerOptions {
   readonly clusterId: string
-  /** Of this process, which is broker and controller in one. */
+  /** The ID of this node, which its broker and controller roles share. */
   readonly nodeId: number
   readonly validators: ConfigValidators
-  /** Records that a first start writes: FeatureLevel of metadata.version first. */
+  /**
+   * The records to write to an empty log, starting with the FeatureLevelRecord for
+   * metadata.version.
+   */
   readonly bootstrapRecords: readonly MetadataRecord[]
   readonly kraftVersion: number
   readonly voterIds: () => readonly number[]
-  /** kraft.version can be raised to 1 now: the leader knows enough of all voters. */
+  /** Whether the leader knows enough about all voters to upgrade kraft.version to 1. */
   mayNameVoters?(): boolean
   readonly sessions: SessionLimits
-  /** The node that led the quorum before this one; -1 while unknown. */
+  /** Returns the previous quorum leader, or -1 if it is unknown. */
   readonly predecessor: () => number
   readonly elections: ElectionIntervals
   readonly tokens: TokenRules
-  /** Whether the file system of the data directory does. */
+  /** Whether the file system of the data directory is case-insensitive. */
   readonly ignoresCase: boolean
   /** The offset that the next record will get. */
   nextOffset(): number
@@ -54,11 +57,11 @@ export interface ControllerOptions {
   fetchedEnd(brokerId: number): number
 }
 
-/** Milliseconds between two searches, Infinity for none. */
+/** The intervals between periodic elections in milliseconds. Infinity disables them. */
 export interface ElectionIntervals {
-  /** For leaderships that can go back to the preferred replica. */
+  /** The interval for moving leaderships back to the preferred replicas. */
   readonly balanceMs: number
-  /** For partitions without a leader that allow unclean elections. */
+  /** The interval for unclean elections in leaderless partitions that allow them. */
   readonly uncleanMs: number
 }
 
@@ -69,7 +72,7 @@ export interface ControllerTypes<Token> {
   token: Token
   reply: ControllerReply
   image: null
-  /** The log shall name the voters: kraft.version 1. */
+  /** Asks the quorum to write the voter set to the log, which upgrades kraft.version to 1. */
   message: 'name the voters'
 }
 
@@ -77,7 +80,7 @@ export function controllerMachine<Token>(
   options: ControllerOptions,
 ): Machine<ControllerTypes<Token>> {
   let sessions = new BrokerSessions(options.sessions)
-  /** Set anew to the end of the session that ends next. */
+  /** Reschedules the session timer for the next session expiry. */
   function watch(): Effect<Token, ControllerReply>[] {
     const at = sessions.nextEnd()
     return at === Infinity ? [] : [{ kind: 'timer', key: SESSIONS, at }]
@@ -87,7 +90,10 @@ export function controllerMachine<Token>(
     const at = now + (key === BALANCE ? balanceMs : uncleanMs)
     return at === Infinity ? [] : [{ kind: 'timer', key, at }]
   }
-  /** What is too much for one batch of records is done in the next turns. */
+  /**
+   * Runs the periodic elections. Elections that do not fit into one batch follow shortly
+   * afterwards.
+   */
   function search(state: MetadataState, key: string, now: number) {
     const records =
       key === BALANCE ? balanceLeaders(state) : electUncleanLeaders(state, options.validators)
@@ -114,7 +120,8 @@ export function controllerMachine<Token>(
         case 'timer': {
           if (input.key === TOKEN_SWEEP) return sweepTokens(state, options.tokens, around)
           if (input.key !== SESSIONS) return search(state, input.key, now)
-          // One at a time: the next one is decided on what this one changed.
+          // Fence one broker at a time, because each fencing depends on the state that the previous
+          // one left.
           const silent = sessions.nextSilent(state, now)
           if (silent === undefined) return { records: [], effects: watch() }
           const again = { kind: 'timer' as const, key: SESSIONS, at: now }
@@ -144,7 +151,7 @@ export function controllerMachine<Token>(
   }
 }
 
-/** Timers. */
+/** The timer keys. */
 const SESSIONS = 'sessions'
 const BALANCE = 'preferred leaders'
 const UNCLEAN_LEADERS = 'unclean leaders'

@@ -1,4 +1,5 @@
-// CreatePartitions (KIP-195): a topic only grows, with the replication factor that it has.
+// Handles CreatePartitions (KIP-195). The partition count can only increase, and new partitions get
+// the topic's existing replication factor.
 import { pushAll } from '../../../base/arrays.ts'
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,5 +1,6 @@
-// CreateTopics and CreatePartitions: validation in Kafka's order with Kafka's codes, placement, and
-// the records. All topics of a request that are legal become one atomic batch.
+// Handles CreateTopics, and provides the placement helpers that CreatePartitions also uses.
+// Validation follows Kafka's order and error codes. All valid topics in a request are written as
+// one atomic batch.
 import { pushAll } from '../../../base/arrays.ts'
 import { type Random } from '../../../base/random.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
@@ -24,7 +25,7 @@ import type { ConfigValidators } from './validators.ts'
 export const MAX_PARTITIONS_PER_REQUEST = 10_000
 const CLUSTER_METADATA_TOPIC = '__cluster_metadata'
 
-/** What the caller may create, and how much of it now. */
+/** The caller's permissions and controller mutation quota. */
 export type CreationRights = Pick<Rights, 'may' | 'has'> & {
   readonly mutations?: MutationQuota | undefined
 }
@@ -32,7 +33,10 @@ export type CreationRights = Pick<Rights, 'may' | 'has'> & {
 export interface CreationContext {
   readonly random: Random
   readonly validators: ConfigValidators
-  /** The file system does: 'Orders' would get the directories of 'orders'. */
+  /**
+   * True if the file system is case-insensitive, so that 'Orders' and 'orders' would share
+   * directories.
+   */
   readonly ignoresCase: boolean
   readonly rights: CreationRights
 }
@@ -75,7 +79,10 @@ export function createTopics(
   }
 }
 
-/** The names that are not looked at any further, in the order of Apache Kafka's sets. */
+/**
+ * Returns the errors for duplicate, reserved and unauthorized names, in the iteration order of
+ * Apache Kafka's hash sets.
+ */
 function refusedNames(
   counts: ReadonlyMap<string, number>,
   mayCreate: (name: string) => boolean,
@@ -97,7 +104,7 @@ function refusedNames(
   return [...duplicates, ...refused]
 }
 
-/** Names that have directories, by their lower case. */
+/** Maps the lower-case form of each topic name that has directories to its actual spelling. */
 function spellingsOf(state: MetadataState): Map<string, string> {
   const names = [CLUSTER_METADATA_TOPIC, ...state.topicsByName.keys()]
   return new Map(names.map((name) => [name.toLowerCase(), name]))
@@ -174,7 +181,7 @@ function createTopic(
   }
 }
 
-/** The first thing that is wrong with a new topic's name. */
+/** Returns the first error in the name of a new topic, if any. */
 function topicNameError(state: MetadataState, name: string): ApiError | undefined {
   if (state.topicsByName.has(name)) {
     return apiError(errors.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
@@ -215,7 +222,7 @@ function assign(
   return place(state, { count, factor }, random)
 }
 
-/** Places `count` partitions, or says INVALID_REPLICATION_FACTOR. */
+/** Assigns replicas for `count` partitions, or returns INVALID_REPLICATION_FACTOR. */
 export function place(
   state: MetadataState,
   { count, factor }: { readonly count: number; readonly factor: number },
@@ -265,7 +272,10 @@ function assignManually(state: MetadataState, topic: CreatableTopic): Assignment
   return assignment
 }
 
-/** `factor` is what the partitions before had; undefined for the first. */
+/**
+ * Validates the replicas of one partition. `factor` is the replication factor of the previous
+ * partitions, or undefined for the first.
+ */
 export function manualAssignmentError(
   state: { readonly brokers: ReadonlyMap<number, BrokerImage> },
   manual: { readonly brokerIds: readonly number[]; readonly factor: number | undefined },
@@ -296,7 +306,7 @@ export function manualAssignmentError(
   return undefined
 }
 
-/** A new partition needs somebody to lead it. */
+/** Returns an error if none of the brokers is active, because a new partition needs a leader. */
 export function deadAssignmentError(
   state: { readonly brokers: ReadonlyMap<number, BrokerImage> },
   { index, brokerIds }: { readonly index: number; readonly brokerIds: readonly number[] },
@@ -308,7 +318,10 @@ export function deadAssignmentError(
   return apiError(errors.INVALID_REPLICA_ASSIGNMENT, text)
 }
 
-/** A fresh partition: the active replicas are its ISR, the first of them leads. */
+/**
+ * Creates the record for a new partition. The active replicas form the ISR, and the first of them
+ * is the leader.
+ */
 export function newPartition(
   state: MetadataState,
   at: { readonly topicId: Uuid; readonly index: number; readonly replicas: readonly number[] },

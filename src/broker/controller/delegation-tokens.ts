@@ -1,6 +1,6 @@
-// Delegation tokens (KIP-48, KIP-373): made, renewed and ended by requests, and removed when their
-// time is over. The log holds who owns a token and when it ends. Its secret is derived from its id
-// with delegation.token.secret.key, so whoever reads the log learns none.
+// Creates, renews and expires delegation tokens (KIP-48, KIP-373), and removes expired tokens. The
+// log stores each token's owner and expiry but not its secret, which is derived from the token ID
+// and delegation.token.secret.key.
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
@@ -22,12 +22,12 @@ import type { MetadataState } from './state.ts'
 export type DelegationToken = ValueOf<'DelegationTokenRecord'>
 
 export interface TokenRules {
-  /** delegation.token.secret.key; undefined: there are no tokens. */
+  /** The value of delegation.token.secret.key. If undefined, tokens are disabled. */
   readonly secretKey: string | undefined
   readonly maxLifetimeMs: number
-  /** delegation.token.expiry.time.ms */
+  /** The value of delegation.token.expiry.time.ms. */
   readonly renewMs: number
-  /** delegation.token.expiry.check.interval.ms */
+  /** The value of delegation.token.expiry.check.interval.ms. */
   readonly sweepMs: number
 }
 
@@ -38,17 +38,19 @@ export const NO_TOKENS: TokenRules = {
   sweepMs: Infinity,
 }
 
-/** Who asks: a client, also where another broker passed its request on. */
+/** A request with the principal of the original client, even if another broker forwarded it. */
 export type Requested<Request> = Request & { readonly requester: Principal }
 
 interface By {
   readonly rules: TokenRules
-  /** Wall time. */
+  /** The wall-clock time in milliseconds. */
   readonly now: number
   readonly random: Random
 }
 
-/** What its holder proves to know; in base64 it is the password of a login with the token. */
+/**
+ * Returns the token's secret. Its base64 form is the password for authenticating with the token.
+ */
 export function tokenHmac(tokenId: string, secretKey: string): Buffer {
   return createHmac('sha512', secretKey).update(tokenId).digest()
 }
@@ -57,13 +59,13 @@ export function principalText({ type, name }: Principal): string {
   return `${type}:${name}`
 }
 
-/** Names may hold colons. */
+/** Parses `type:name`. The name may contain colons. */
 export function principalOf(text: string): Principal {
   const colon = text.indexOf(':')
   return { type: text.slice(0, colon), name: text.slice(colon + 1) }
 }
 
-/** The owner that a request names, or else who asks. */
+/** Returns the owner that the request specifies, or else the requester. */
 export function askedOwner(
   { ownerPrincipalType, ownerPrincipalName }: CreateDelegationTokenRequest,
   requester: Principal,
@@ -158,9 +160,11 @@ export function expireToken(
   return endingAt(token, later(now, request.expiryTimePeriodMs))
 }
 
-/** The timer of the sweep. */
+/** The key of the timer that removes expired tokens. */
 export const TOKEN_SWEEP = 'expired delegation tokens'
-/** In one batch of records; the rest follows at once. */
+/**
+ * The maximum number of removals per batch. Any remaining tokens are removed shortly afterwards.
+ */
 const MOST_REMOVALS = 1000
 const NEXT_BATCH_MS = 10
 
@@ -168,7 +172,7 @@ export function nextSweep({ secretKey, sweepMs }: TokenRules, monotonic: number)
   return secretKey === undefined ? [] : [sweepAt(monotonic + sweepMs)]
 }
 
-/** Removes what is over, and says when to come again. */
+/** Removes expired tokens and schedules the next check. */
 export function sweepTokens(
   { delegationTokens }: MetadataState,
   rules: TokenRules,
@@ -193,8 +197,10 @@ function sweepAt(at: number): SweepTimer {
   return { kind: 'timer', key: TOKEN_SWEEP, at }
 }
 
-/** An error code where there is none. Every token is compared, whichever fits: how long the answer
- * takes tells nothing of their secrets. */
+/**
+ * Finds the token with this HMAC, or returns an error code. Every token is compared even after a
+ * match, so that the response time reveals nothing about the secrets.
+ */
 function findToken(
   state: MetadataState,
   { hmac }: { readonly hmac: Uint8Array },
@@ -210,7 +216,10 @@ function findToken(
   return found ?? errors.DELEGATION_TOKEN_NOT_FOUND
 }
 
-/** Who asked for a token in the name of another one may not change it. */
+/**
+ * Only the owner and the renewers may change a token. A requester that created it for another owner
+ * may not.
+ */
 function mayChange({ owner, renewers }: DelegationToken, requester: Principal): boolean {
   const text = principalText(requester)
   return owner === text || renewers.includes(text)
@@ -241,7 +250,7 @@ function removal({ tokenId }: DelegationToken): MetadataRecord {
   return newRecord('RemoveDelegationTokenRecord', 0, { tokenId })
 }
 
-/** `asked` counts only where it is positive. */
+/** Returns the smaller value, ignoring `asked` unless it is positive. */
 function shorter(longestMs: number, asked: number): number {
   return asked > 0 ? Math.min(longestMs, asked) : longestMs
 }

@@ -1,5 +1,5 @@
-// DeleteTopics, by name (to version 5) or by name or id (from version 6). Removing a topic is one
-// record; partitions and configuration go with it.
+// Handles DeleteTopics, by name or (from version 6) by ID. A single record removes a topic together
+// with its partitions and configuration.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_SUCH_TOPIC_PARTITION, type ApiError } from './api-error.ts'
@@ -13,7 +13,7 @@ import type { MetadataState } from './state.ts'
 
 type Result = DeleteTopicsResponse['responses'][number]
 
-/** What the caller may do with a topic, as the authorizer says. */
+/** The caller's permissions on topics. */
 interface DeletionRights {
   mayDescribe(topic: string): boolean
   mayDelete(topic: string): boolean

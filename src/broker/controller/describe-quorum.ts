@@ -1,4 +1,5 @@
-// DescribeQuorum (KIP-642, 836, 853): who leads the metadata log and how far each voter is.
+// Handles DescribeQuorum (KIP-642, KIP-836, KIP-853), which reports the leader of the metadata log
+// and the progress of each replica.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -11,15 +12,15 @@ export type DescribeQuorumRequest = RequestOf<typeof DescribeQuorum>
 export type DescribeQuorumResponse = ResponseOf<typeof DescribeQuorum>
 
 const TOPIC = '__cluster_metadata'
-/** A node without a vote that has not fetched for so long is gone, as with Apache Kafka. */
+/** As in Apache Kafka, an observer that has not fetched for this long is no longer listed. */
 const OBSERVER_SESSION_MS = 300_000
 
 export interface QuorumView {
   readonly status: RaftStatus
   readonly nodeId: number
-  /** From kraft.version 1 on. */
+  /** The voter set from the log. Undefined before kraft.version 1. */
   readonly voters: readonly Voter[] | undefined
-  /** Where the controller of a voter listens, where the log does not say it. */
+  /** Returns a voter's controller endpoints. Used if the log does not contain them. */
   readonly endpointsOf: (voterId: number) => readonly VoterEndpoint[]
   /** Wall time in milliseconds. */
   readonly now: number
@@ -89,7 +90,7 @@ function voterState(id: number, view: QuorumView): ReplicaState {
   return replicaState({ id, directoryId, progress: isOther ? undefined : progress }, view)
 }
 
-/** How far that node is with the log, as its fetches told the leader. */
+/** Returns a replica's progress, as the leader knows it from the replica's fetches. */
 function replicaState(
   replica: {
     readonly id: number
@@ -136,7 +137,7 @@ function refused(partitionIndex: number, refusal: Refusal): Partition {
   return { partitionIndex, ...refusal, ...nothing }
 }
 
-/** The quorum is led by another node than the one that was asked. */
+/** Whether the response came from a node that is not the quorum leader. */
 export function isNotLeader({ topics }: DescribeQuorumResponse): boolean {
   return topics[0]?.partitions[0]?.errorCode === errors.NOT_LEADER_OR_FOLLOWER
 }

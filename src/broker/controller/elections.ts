@@ -1,5 +1,6 @@
-// Elections without a broker that comes or goes: ElectLeaders (KIP-460), the return of leaderships
-// to the preferred replicas, and unclean elections for partitions that had no leader for a while.
+// Runs the leader elections that are not caused by a broker joining or leaving: ElectLeaders
+// (KIP-460), periodic preferred leader elections, and periodic unclean elections for leaderless
+// partitions.
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import type { PartitionImage } from './image.ts'
@@ -12,7 +13,7 @@ import type { ConfigValidators } from './validators.ts'
 export const PREFERRED = 0
 export const UNCLEAN = 1
 
-/** One batch of records; the rest follows in the next pass. */
+/** The maximum number of elections per batch. The rest follow in the next pass. */
 export const MOST_ELECTIONS = 1000
 
 export function electLeaders(
@@ -26,7 +27,7 @@ export function electLeaders(
     const { code, message } = 'error' in outcome ? outcome.error : NO_ERROR
     return { partitionId, errorCode: code, errorMessage: message }
   }
-  // Of all partitions only those are told that an election was needed for.
+  // If the request covers all partitions, the response omits those that needed no election.
   const replicaElectionResults =
     topicPartitions === null
       ? Array.from(state.topicsByName.values(), ({ name: topic, partitions }) => ({
@@ -80,12 +81,15 @@ function isLedByPreferred({ leader, replicas }: PartitionImage): boolean {
   return leader === replicas[0]
 }
 
-/** Leaderships that go back to where each topic has them by its assignment. */
+/** Returns the records that move leaderships back to the preferred replicas. */
 export function balanceLeaders(state: MetadataState): MetadataRecord[] {
   return electWhere(state, (partition) => (isLedByPreferred(partition) ? undefined : 'preferred'))
 }
 
-/** Leaders for partitions without one, where their topic allows unclean elections by now. */
+/**
+ * Returns the records that elect leaders for leaderless partitions whose topics now allow unclean
+ * elections.
+ */
 export function electUncleanLeaders(
   state: MetadataState,
   validators: ConfigValidators,

@@ -1,6 +1,6 @@
-// Eligible leader replicas (KIP-966). While fewer replicas are in sync than min.insync.replicas
-// asks for, the high watermark stands still. So those that leave the ISR then still have every
-// committed record, and may lead when the ISR is empty.
+// Maintains eligible leader replicas, or ELR (KIP-966). The high watermark does not advance while
+// the ISR is smaller than min.insync.replicas. Replicas that leave the ISR during that time
+// therefore still have every committed record, and can be elected if the ISR becomes empty.
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, type ApiError } from './api-error.ts'
 import { type ConfigChanges, type ConfigResource, configsOf, DELETE } from './configs.ts'
@@ -12,8 +12,9 @@ import type { MetadataState } from './state.ts'
 const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 
 /**
- * How many replicas have to be in sync before the leader moves the high watermark. Both levels lie
- * in the metadata log while the feature is on, and single brokers have no value of their own then.
+ * Returns the ISR size that the leader needs in order to advance the high watermark. While ELR is
+ * enabled, the topic-level and cluster-level values are both in the metadata log, and there are no
+ * broker-level values.
  */
 export function minInsyncOf(
   state: Pick<MetadataState, 'configs' | 'topicsById'>,
@@ -30,12 +31,15 @@ export function minInsyncOf(
 export interface NextReplicas {
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** A broker that stopped without syncing its logs: it may lack what it had. */
+  /** A broker that stopped without syncing its logs and may have lost records. */
   readonly uncleanBroker?: number | undefined
 }
 
-/** Those that left the ISR, and were not cleared since, in the order of their ids. Apache
- * Kafka also keeps brokers without a replica; one that gets a new, empty replica could lead. */
+/**
+ * Returns the replicas that left the ISR and are still eligible, sorted by ID. Unlike in Apache
+ * Kafka, brokers that no longer have a replica are dropped, because they could otherwise be elected
+ * with a new, empty replica.
+ */
 export function eligibleAfter(partition: PartitionImage, next: NextReplicas): readonly number[] {
   const { replicas, isr, uncleanBroker } = next
   const had = [...partition.isr, ...partition.eligibleLeaderReplicas]
@@ -44,8 +48,10 @@ export function eligibleAfter(partition: PartitionImage, next: NextReplicas): re
     .toSorted((a, b) => a - b)
 }
 
-/** Who led last, while nobody leads. A partition that lost its leader before the feature was on has
- * the last member of its ISR instead. */
+/**
+ * Returns the last known leader of a leaderless partition. If the partition lost its leader before
+ * ELR was enabled, the last ISR member is used instead.
+ */
 export function lastLeaderAfter(
   { leader: before, isr, lastKnownElr }: PartitionImage,
   next: { readonly leader: number; readonly isr: readonly number[] },
@@ -56,7 +62,7 @@ export function lastLeaderAfter(
   return isAlone ? isr : lastKnownElr
 }
 
-/** All nodes have to know one minimum, whatever their files say. */
+/** Rejects changes that would let nodes disagree about min.insync.replicas while ELR is enabled. */
 export function minimumError(
   state: MetadataState,
   { type, name }: ConfigResource,
@@ -73,8 +79,10 @@ export function minimumError(
   return apiError(errors.INVALID_CONFIG, text)
 }
 
-/** What follows records that change a minimum: replicas that were eligible by the old one may lack
- * what is committed by the new one. */
+/**
+ * Returns the ClearElrRecords that must follow a change of min.insync.replicas. Replicas that were
+ * eligible under the old value may lack records that are committed under the new one.
+ */
 export function clearedBy(
   state: MetadataState,
   records: readonly MetadataRecord[],
@@ -87,8 +95,11 @@ export function clearedBy(
   })
 }
 
-/** What records that switch the feature on need beside them: one minimum for the cluster, none for
- * single brokers, and nobody who was eligible when it was on before. */
+/**
+ * Returns the records that must accompany enabling ELR. They set a cluster-level
+ * min.insync.replicas, remove the broker-level values, and clear any ELR left over from an earlier
+ * time.
+ */
 export function safetyRecords(
   state: MetadataState,
   changes: readonly MetadataRecord[],

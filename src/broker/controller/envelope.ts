@@ -1,6 +1,6 @@
-// What a broker passes on to the active controller for a client: the request inside of an Envelope
-// (KIP-590), with the name of the client and its address, so that the controller checks its rights
-// and not the broker's. Both sides of it: enclosing and opening.
+// Encodes and decodes Envelope requests (KIP-590), with which a broker forwards a client's request
+// to the active controller. The Envelope carries the client's principal and address, so that the
+// controller authorizes the client instead of the broker.
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { apiByKey } from '../../../protocol/api/index.ts'
 import { decode, encode, reader, writer } from '../../../protocol/schema/codec.ts'
@@ -19,15 +19,15 @@ import { Writer } from '../../../protocol/wire/writer.ts'
 import { addressBytes, addressOf } from '../../net/java-address.ts'
 import type { Principal } from '../../net/session.ts'
 
-/** For whom a broker asks. */
+/** The client on whose behalf a request is forwarded. */
 export interface Client {
   readonly principal: Principal
-  /** As Java prints addresses. */
+  /** The client address, in the format that Java uses. */
   readonly host: string
   readonly clientId: string | null
 }
 
-/** A request in the version of the client. */
+/** A forwarded request, in the API version that the client used. */
 export interface Enclosed {
   readonly api: Api
   readonly version: number
@@ -35,7 +35,7 @@ export interface Enclosed {
 }
 
 const PRINCIPAL_VERSION = 0
-/** Nobody else reads it: the Envelope has a number of its own. */
+/** The correlation ID of the inner request is unused, because the Envelope has its own. */
 const CORRELATION_ID = 0
 
 export function enclose(
@@ -45,7 +45,7 @@ export function enclose(
   const target = new Writer(1024)
   const head = { apiKey: api.key, apiVersion: version, correlationId: CORRELATION_ID, clientId }
   writeRequestHeader(target, head)
-  // The decoded request is a draft of the same message.
+  // A decoded request is also valid input for the writer of the same message.
   writer(api.request, version)(target, request as never)
   const { type, name, isTokenAuthenticated: tokenAuthenticated = false } = principal
   const named = encode(DefaultPrincipalData, PRINCIPAL_VERSION, { type, name, tokenAuthenticated })
@@ -56,7 +56,7 @@ export function enclose(
   }
 }
 
-/** Throws MalformedFrame. */
+/** Decodes the response inside an Envelope. Throws MalformedFrame. */
 export function openReply({ api, version }: Omit<Enclosed, 'request'>, bytes: Uint8Array): unknown {
   const source = new Reader(bytes)
   readResponseHeader(source, responseHeaderVersion(api.key, version))
@@ -68,11 +68,14 @@ export function openReply({ api, version }: Omit<Enclosed, 'request'>, bytes: Ui
 export interface Opened {
   readonly head: RequestHead
   readonly client: Client
-  /** Reads the request; throws MalformedFrame. */
+  /** Decodes the request body. Throws MalformedFrame. */
   body(): unknown
 }
 
-/** Throws MalformedFrame, or gives undefined for an address that is none. */
+/**
+ * Decodes an Envelope. Returns undefined if the client address is invalid or the principal is
+ * missing. Throws MalformedFrame.
+ */
 export function openRequest(envelope: RequestOf<typeof Envelope>): Opened | undefined {
   const { requestData, requestPrincipal, clientHostAddress } = envelope
   const host = addressOf(clientHostAddress)

@@ -1,5 +1,6 @@
-// Feature levels: which ones this build implements and what is finalized (KIP-584). Claiming a
-// level is a promise to know every record version that is legal at it.
+// Defines the feature levels that this version supports, and queries the finalized levels
+// (KIP-584). Supporting a level means understanding every record version that is allowed at that
+// level.
 import { assert } from '../../../base/assert.ts'
 import type { MetadataImage, VersionRange } from './image.ts'
 import type { ValueOf } from './records.ts'
@@ -7,24 +8,29 @@ import type { MetadataState } from './state.ts'
 
 export const METADATA_VERSION = 'metadata.version'
 export const KRAFT_VERSION = 'kraft.version'
-/** 1: records of __transaction_state in version 1. 2: an epoch for each transaction (KIP-890). */
+/**
+ * Level 1 writes version 1 records to __transaction_state. Level 2 bumps the producer epoch for
+ * each transaction (KIP-890).
+ */
 export const TRANSACTION_VERSION = 'transaction.version'
-/** 1: the controller keeps eligible leader replicas (KIP-966). */
+/** Level 1 enables eligible leader replicas (KIP-966). */
 export const ELR_VERSION = 'eligible.leader.replicas.version'
-/** 1: the consumer protocol (KIP-848). */
+/** Level 1 enables the consumer rebalance protocol (KIP-848). */
 export const GROUP_VERSION = 'group.version'
-/** 1: share groups (KIP-932); 2: their dead letter queues (KIP-1191). */
+/** Level 1 enables share groups (KIP-932), and level 2 their dead letter queues (KIP-1191). */
 export const SHARE_VERSION = 'share.version'
-/** 1: streams groups (KIP-1071). */
+/** Level 1 enables streams groups (KIP-1071). */
 export const STREAMS_VERSION = 'streams.version'
 
-/** 3.3-IV3, where Apache Kafka 4 begins too. */
+/** The level of 3.3-IV3, which is also the minimum in Apache Kafka 4. */
 export const MINIMUM_METADATA_VERSION = 7
 
-/** 4.4-IV2. */
+/** The level of 4.4-IV2. */
 const HIGHEST_METADATA_VERSION = 33
 
-/** What this build implements; every other feature only at level 0. */
+/**
+ * The feature levels that this version supports. All other features are supported only at level 0.
+ */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [METADATA_VERSION, { min: MINIMUM_METADATA_VERSION, max: HIGHEST_METADATA_VERSION }],
   [KRAFT_VERSION, { min: 0, max: 1 }],
@@ -35,7 +41,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [STREAMS_VERSION, { min: 0, max: 1 }],
 ])
 
-/** Levels where records take a new version or meaning. */
+/** The metadata.version levels at which a record version or behavior changes. */
 const DIRECTORY_ASSIGNMENT = 17
 const LEADER_EPOCH_KEPT_ON_SHRINK = 12
 const METADATA_TRANSACTIONS = 13
@@ -93,7 +99,7 @@ export function cordonsDirectories(metadataVersion: number): boolean {
   return metadataVersion >= CORDONED_DIRECTORIES
 }
 
-/** An ACL may name a network, such as 10.0.0.0/8, as its host. */
+/** Whether an ACL's host may be a CIDR pattern such as 10.0.0.0/8. */
 export function supportsNetworksInAcls(metadataVersion: number): boolean {
   return metadataVersion >= NETWORKS_IN_ACLS
 }
@@ -103,7 +109,10 @@ export function partitionRecordVersion(metadataVersion: number): number {
   return assignsDirectories(metadataVersion) ? 1 : 0
 }
 
-/** RegisterBroker: 1 from 3.3-IV3, 2 from 3.4-IV0 (level 8), 3 from 3.7-IV2, 4 from 4.3-IV0. */
+/**
+ * Returns the RegisterBrokerRecord version: 1 from 3.3-IV3, 2 from 3.4-IV0 (level 8), 3 from
+ * 3.7-IV2, and 4 from 4.3-IV0.
+ */
 export function registerBrokerRecordVersion(metadataVersion: number): number {
   if (cordonsDirectories(metadataVersion)) return 4
   if (assignsDirectories(metadataVersion)) return 3

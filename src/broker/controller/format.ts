@@ -1,6 +1,7 @@
-// Whose a data directory is, and how a new one begins: meta.properties, bootstrap.checkpoint and,
-// for a quorum that can change its voters, the 0-0 checkpoint. A directory with foreign files is
-// refused by name and left as it is. meta.properties is written last: it makes the directory ours.
+// Formats new data directories and reads the identity of existing ones. Formatting writes
+// bootstrap.checkpoint, the initial snapshot (for a dynamic quorum) and finally meta.properties,
+// which marks the directory as formatted. A directory that contains unknown files is rejected and
+// left unchanged.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
@@ -41,17 +42,22 @@ export interface DirectorySeams {
 export interface FormatOptions extends DirectorySeams {
   readonly clusterId: string
   readonly nodeId: number
-  /** Levels by feature, metadata.version among them. Default: those of Apache Kafka 4.4. */
+  /**
+   * The initial level of each feature, including metadata.version. Defaults to the levels of Apache
+   * Kafka 4.4.
+   */
   readonly features?: ReadonlyMap<string, number>
-  /** Users that are there from the first start on. */
+  /** The SCRAM users that exist from the first startup. */
   readonly users?: readonly ValueOf<'UserScramCredentialRecord'>[]
-  /** Default: a new one. */
+  /** Defaults to a random ID. */
   readonly directoryId?: Uuid
-  /** kraft.version 1 with this node as the only voter, reached at these endpoints. */
+  /** If set, formats for kraft.version 1 with this node as the only voter, at these endpoints. */
   readonly standalone?: readonly VoterEndpoint[]
-  /** kraft.version 1 with these voters, this node among them. */
+  /** If set, formats for kraft.version 1 with these voters, which include this node. */
   readonly initialVoters?: readonly Omit<Voter, 'kRaftVersionFeature'>[]
-  /** A controller without a vote: it follows whoever its bootstrap servers name. */
+  /**
+   * If true, formats a non-voting controller that finds the leader through its bootstrap servers.
+   */
   readonly isObserver?: boolean
 }
 
@@ -61,7 +67,7 @@ export interface DirectoryIdentity {
   readonly directoryId: Uuid
 }
 
-/** Makes a directory ours; a crash at any point leaves one that can be formatted again. */
+/** Formats a directory. After a crash at any point, the directory can be formatted again. */
 export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   const { fs, clock, random, directory, clusterId, nodeId } = options
   prepareDirectory(fs, directory)
@@ -82,7 +88,7 @@ export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   return identity
 }
 
-/** As formatDirectory, one that is to have partitions only. */
+/** Formats a directory that will hold partitions but no metadata log. */
 export function formatLogDirectory(
   options: Pick<FormatOptions, 'fs' | 'random' | 'directory' | 'clusterId' | 'nodeId'>,
 ): void {
@@ -94,14 +100,17 @@ export function formatLogDirectory(
 function prepareDirectory(fs: FileSystem, directory: string): void {
   refuseForeignFiles(fs, directory)
   makeDirectory(fs, directory)
-  // A marker that outlived its data would tell the controller that this broker lost nothing.
+  // A leftover clean shutdown marker would wrongly tell the controller that this broker lost no
+  // data.
   removeCleanShutdown(fs, directory)
 }
 
 const DEFAULT_FEATURES: ReadonlyMap<string, number> = featuresAtStart(NEWEST_RELEASED_LEVEL)
 
-/** Those that stand in bootstrap.checkpoint: metadata.version, then the others by name. The level
- * of kraft.version is told by the voters. */
+/**
+ * Returns the feature levels to write to bootstrap.checkpoint: metadata.version first, then the
+ * others by name. kraft.version is omitted, because it is stored with the voters.
+ */
 export function firstLevels(features: ReadonlyMap<string, number>): (readonly [string, number])[] {
   const placeOf = (name: string): string => (name === METADATA_VERSION ? '' : name)
   return [...features]
@@ -126,22 +135,29 @@ function writeFirstVoters(
 }
 
 export interface IdentityOptions extends DirectorySeams, Pick<FormatOptions, 'users'> {
-  /** Of a new directory; undefined: the default levels. */
+  /** The feature levels for a new directory, or undefined for the defaults. */
   readonly features?: FormatOptions['features'] | undefined
-  /** From the configuration; undefined takes the directory's, or a new one. */
+  /**
+   * The configured cluster ID. If undefined, the directory's ID is used or a new one is generated.
+   */
   readonly clusterId: string | undefined
   readonly nodeId: number | undefined
   warn(sentence: string): void
 }
 
 export interface OpenedIdentity extends DirectoryIdentity {
-  /** True when this start formatted the directory. */
+  /** True if this startup formatted the directory. */
   readonly fresh: boolean
-  /** The broker epoch of the last stop if that was clean (-1: it does not say), else undefined. */
+  /**
+   * The broker epoch at the last shutdown, or undefined if that shutdown was not clean. It is -1 if
+   * the marker has no epoch.
+   */
   readonly cleanShutdownEpoch: number | undefined
 }
 
-/** Reads who the directory belongs to, formatting it first if it is new. Throws StartFailure. */
+/**
+ * Reads the directory's identity, formatting the directory first if it is new. Throws StartFailure.
+ */
 export function openIdentity(options: IdentityOptions): OpenedIdentity {
   const { fs, directory, random } = options
   const found = identityOf(fs, directory, options.nodeId)
@@ -165,7 +181,10 @@ export function openIdentity(options: IdentityOptions): OpenedIdentity {
   return { ...identity, fresh: false, cleanShutdownEpoch: readCleanShutdown(fs, directory) }
 }
 
-/** undefined: not formatted yet. Writes nothing; throws StartFailure when it is another node's. */
+/**
+ * Reads meta.properties, or returns undefined if the directory is not formatted. Throws
+ * StartFailure if the file is invalid or belongs to another node.
+ */
 export function identityOf(
   fs: FileSystem,
   directory: string,
@@ -189,7 +208,7 @@ export function identityOf(
   )
 }
 
-/** What may lie in a directory that is not formatted yet. */
+/** The files that are allowed in an unformatted directory. */
 const HARMLESS = new Set([
   '.gitignore',
   '.samsa-lock',
@@ -218,7 +237,7 @@ const HARMLESS = new Set([
   `${META_PROPERTIES}.tmp`,
 ])
 
-/** Throws StartFailure; writes nothing. */
+/** Throws StartFailure if an unformatted directory contains unknown files. */
 export function refuseForeignFiles(fs: FileSystem, directory: string): void {
   if (fs.stat(directory) === undefined) return
   const foreign = fs.readdir(directory).filter((name) => !mayStand(fs, directory, name))
@@ -246,7 +265,7 @@ function mayStand(fs: FileSystem, directory: string, name: string): boolean {
   // The container image has this mount point in /bitnami/kafka, which log.dirs may name.
   if (name === 'data') return fs.stat(path)?.kind === 'directory' && fs.readdir(path).length === 0
   if (name !== METADATA_DIRECTORY) return false
-  // An interrupted format: nothing but the voters of a quorum that never started.
+  // An interrupted format can leave a metadata directory that contains only the initial snapshot.
   const first = snapshotFile(BOOTSTRAP_SNAPSHOT)
   const inside = fs.readdir(path)
   return inside.every((each) => each === first || each === `${first}.tmp`)

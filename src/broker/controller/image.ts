@@ -1,5 +1,6 @@
-// The committed metadata as readers see it: what handlers, partitions and coordinators look at. An
-// image is immutable; a new one is published when the high watermark of the metadata log moves.
+// The committed cluster metadata, as request handlers, partitions and coordinators read it. An
+// image is immutable, and a new one is published when the high watermark of the metadata log
+// advances.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { ValueOf } from './records.ts'
 
@@ -10,22 +11,24 @@ export interface PartitionImage {
   readonly isr: readonly number[]
   readonly removingReplicas: readonly number[]
   readonly addingReplicas: readonly number[]
-  /** -1 when there is none. */
+  /** The leader's broker ID, or -1 if there is no leader. */
   readonly leader: number
   readonly leaderRecoveryState: number
   readonly leaderEpoch: number
   readonly partitionEpoch: number
   readonly directories: readonly Uuid[]
-  /** Not in sync, and without a gap up to the high watermark nevertheless (KIP-966). */
+  /**
+   * The replicas outside the ISR that still have every record up to the high watermark (KIP-966).
+   */
   readonly eligibleLeaderReplicas: readonly number[]
-  /** The leader before there was none. */
+  /** The last leader of a partition that currently has no leader. */
   readonly lastKnownElr: readonly number[]
 }
 
 export interface TopicImage {
   readonly name: string
   readonly id: Uuid
-  /** Dense: index i is partition i. */
+  /** The partitions in order, so that element i is partition i. */
   readonly partitions: readonly PartitionImage[]
 }
 
@@ -33,7 +36,7 @@ export interface EndpointImage {
   readonly name: string
   readonly host: string
   readonly port: number
-  /** PLAINTEXT 0, SSL 1, SASL_PLAINTEXT 2, SASL_SSL 3. */
+  /** The protocol code: 0 for PLAINTEXT, 1 for SSL, 2 for SASL_PLAINTEXT and 3 for SASL_SSL. */
   readonly securityProtocol: number
 }
 
@@ -54,7 +57,7 @@ export interface BrokerImage {
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
   readonly directories: readonly Uuid[]
-  /** Those that take no new partitions; null until the broker has said so. */
+  /** The directories that accept no new partitions, or null until the broker has reported them. */
   readonly cordonedDirectories: readonly Uuid[] | null
 }
 
@@ -67,12 +70,15 @@ export const RESOURCE_GROUP = 32
 
 export interface ClientQuotaImage {
   readonly entity: ValueOf<'ClientQuotaRecord'>['entity']
-  /** By quota key, such as producer_byte_rate. */
+  /** The quota values by key, such as producer_byte_rate. */
   readonly values: ReadonlyMap<string, number>
 }
 
 export interface MetadataImage {
-  /** Last offset of the metadata log that this image contains (-1: none), and its epoch. */
+  /**
+   * The last metadata log offset that this image contains, or -1 if it is empty. `epoch` is that
+   * record's epoch.
+   */
   readonly offset: number
   readonly epoch: number
   readonly clusterId: string
@@ -80,13 +86,16 @@ export interface MetadataImage {
   readonly controllers: ReadonlyMap<number, ValueOf<'RegisterControllerRecord'>>
   readonly topicsByName: ReadonlyMap<string, TopicImage>
   readonly topicsById: ReadonlyMap<Uuid, TopicImage>
-  /** Explicitly set values only: resource type, then resource name ('' = cluster default). */
+  /**
+   * Returns the configuration overrides of a resource. An empty name selects the cluster-wide
+   * default.
+   */
   config(type: number, name: string): ReadonlyMap<string, string>
-  /** Names of that type that have at least one explicit value. */
+  /** Returns the names of the resources of this type that have at least one override. */
   configNames(type: number): Iterable<string>
-  /** Finalized levels by feature name (metadata.version, ...). */
+  /** The finalized level of each feature, such as metadata.version. */
   readonly features: ReadonlyMap<string, number>
-  /** The last block that was given out. */
+  /** The most recently allocated block of producer IDs. */
   readonly producerIds: ValueOf<'ProducerIdsRecord'> | undefined
   readonly acls: ReadonlyMap<Uuid, ValueOf<'AccessControlEntryRecord'>>
   readonly quotas: ReadonlyMap<string, ClientQuotaImage>
@@ -94,8 +103,10 @@ export interface MetadataImage {
   readonly delegationTokens: ReadonlyMap<string, ValueOf<'DelegationTokenRecord'>>
 }
 
-/** A created topic has no `before`, a deleted one no `after`; unchanged partitions are
- * identical. */
+/**
+ * A change to one topic. A created topic has no `before`, and a deleted topic has no `after`.
+ * Unchanged partitions are the same objects in both.
+ */
 export interface TopicDelta {
   readonly id: Uuid
   readonly name: string
@@ -109,7 +120,7 @@ export interface BrokerDelta {
   readonly after: BrokerImage | undefined
 }
 
-/** What one published image changes against the one before. */
+/** The changes between a published image and the previous one. */
 export interface ImageDelta {
   readonly topics: readonly TopicDelta[]
   readonly brokers: readonly BrokerDelta[]

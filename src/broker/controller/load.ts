@@ -1,5 +1,6 @@
-// What a directory holds for the controller, read without changing it, and whether this build can
-// continue it: unknown records, feature levels or a quorum of others end the start with a sentence.
+// Loads the metadata from a data directory without modifying it, and checks that this version can
+// use it. Unknown records, unsupported feature levels or a mismatched quorum abort startup with an
+// explanation.
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -20,24 +21,29 @@ import { emptyState, type MetadataState, replay } from './state.ts'
 
 export interface LoadedDirectory {
   readonly metadataDirectory: string
-  /** Without the bytes of the records, which are views of whole files. */
+  /** The scan result without the raw records, which would keep whole files in memory. */
   readonly scanned: Omit<ScannedLog, 'records' | 'bootstrap'>
   readonly records: readonly LoggedRecord[]
   readonly bootstrapRecords: readonly MetadataRecord[]
 }
 
-/** The quorum that the configuration makes of this node. */
+/** The quorum that this node's configuration describes. */
 export interface ExpectedQuorum {
-  /** Node ids of controller.quorum.voters. Without them those of the directory vote, and without
-   * those this node alone. */
+  /**
+   * The node IDs in controller.quorum.voters. If unset, the voters stored in the directory apply,
+   * or else this node is the only voter.
+   */
   readonly voters?: readonly number[] | undefined
-  /** A broker has no vote, and follows whatever the controllers wrote. */
+  /** True for a broker-only node, which does not vote and accepts any voter set. */
   readonly isObserver?: boolean
-  /** The node has other log directories too; partitions of a missing one are offline. */
+  /**
+   * True if the node has other log directories. The partitions of a missing directory are then
+   * offline.
+   */
   readonly hasSeveralDirectories?: boolean
 }
 
-/** Throws StartFailure; writes nothing. */
+/** Loads and validates the metadata log without writing to it. Throws StartFailure. */
 export function loadDirectory(
   fs: FileSystem,
   directory: string,
@@ -69,7 +75,10 @@ export function loadDirectory(
   }
 }
 
-/** Throws StartFailure for a record that this version does not implement: never skip one. */
+/**
+ * Decodes a record. Throws StartFailure if this version does not support it, because records must
+ * never be skipped.
+ */
 export function decoded(data: DataRecord): MetadataRecord {
   const record = decodeRecord(data.value)
   if (typeof record !== 'string') return record
@@ -80,7 +89,7 @@ export function decoded(data: DataRecord): MetadataRecord {
   )
 }
 
-/** Records that do not fit together are found before the log is opened for writing. */
+/** Replays the records, so that inconsistencies are found before the log is opened for writing. */
 function tryReplay(records: readonly LoggedRecord[], path: string): MetadataState {
   const state = emptyState(() => new Map(), undefined)
   try {
@@ -92,9 +101,12 @@ function tryReplay(records: readonly LoggedRecord[], path: string): MetadataStat
   }
 }
 
-/** A node of a cluster whose disk was replaced: others have its partitions, or nobody, and their
- * former directory is known to be gone. Until it has registered, the metadata that it copied names
- * only the former one; a metadata.log.dir of Apache Kafka looks the same, but for the reserve. */
+/**
+ * Whether this is a cluster node whose disk was replaced, so that its previous directory is known
+ * to be gone. Until the node registers, the metadata that it fetched lists only the previous
+ * directory. A separate metadata.log.dir from Apache Kafka looks the same, except that it has no
+ * reserve file.
+ */
 function hasNewDisk(
   fs: FileSystem,
   state: MetadataState,
@@ -109,7 +121,7 @@ function hasNewDisk(
   return registered[0] === directoryId || fs.stat(join(at.directory, RESERVE_FILE)) !== undefined
 }
 
-/** There are other controllers, by the configuration or by the log. */
+/** Whether the configuration or the log names other controllers. */
 function isOneOfMany(
   scanned: LoadedDirectory['scanned'],
   { nodeId }: DirectoryIdentity,
@@ -119,8 +131,11 @@ function isOneOfMany(
   return isObserver || voters.length > 1 || ofLog.some(({ voterId }) => voterId !== nodeId)
 }
 
-/** A partition in another log directory would be empty here. Where there are several, the metadata
- * learns where a new one is only after a while. */
+/**
+ * Throws StartFailure if a local partition may be in another log directory, because it would start
+ * empty here. With several directories, the metadata records the location of a new partition only
+ * after a delay.
+ */
 function checkDirectories(
   state: MetadataState,
   directory: string,
@@ -146,8 +161,10 @@ function checkDirectories(
   }
 }
 
-/** Voters of the log may be others than the configuration names, as with Apache Kafka: they change
- * while the cluster runs. */
+/**
+ * Checks that this node belongs to the directory's quorum. As in Apache Kafka, the voters in the
+ * log may differ from the configured ones, because they can change at runtime.
+ */
 function checkVoters(
   scanned: LoadedDirectory['scanned'],
   path: string,
@@ -168,9 +185,9 @@ function checkVoters(
   const ids = scanned.quorumState?.staticVoters ?? [nodeId]
   const voters = configured ?? [nodeId]
   const isSame = ids.length === voters.length && ids.every((id) => voters.includes(id))
-  // The only voter of a quorum has all of its log, so others may join it.
+  // A sole voter has the complete log, so other voters can safely be added.
   const grows = ids.length === 1 && ids[0] === nodeId && voters.includes(nodeId)
-  // It never had a vote, and follows whoever leads.
+  // This node has never been a voter, and follows any leader.
   const isObserver = ids.length === 0 && configured === undefined
   if (!isSame && !grows && !isObserver) {
     throw new StartFailure(
@@ -180,10 +197,13 @@ function checkVoters(
   }
 }
 
-/** 3.9-IV0: of a directory that was formatted and says no level. */
+/** The metadata.version level (3.9-IV0) of a formatted directory that does not specify one. */
 const LEVEL_WITHOUT_RECORD = 21
 
-/** bootstrap.checkpoint, then the 0-0 checkpoint (Apache Kafka 4.4). */
+/**
+ * Reads the bootstrap records from bootstrap.checkpoint, or else from the initial snapshot, where
+ * Apache Kafka 4.4 stores them.
+ */
 function firstRecords(
   fs: FileSystem,
   directory: string,

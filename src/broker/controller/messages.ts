@@ -1,5 +1,4 @@
-// The requests that the controller answers, decoded, and its replies, under the names that its
-// parts use for them.
+// Type aliases for the decoded requests and responses of the controller.
 import type { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import type { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'

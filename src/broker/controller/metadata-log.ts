@@ -1,6 +1,7 @@
-// The records of the metadata log that are not in the published image yet: what this node appended
-// as the active controller, or its leader sent. The controller machine appends here; the publisher
-// takes what is committed. Bytes are the driver's and the codec's affair.
+// Holds the metadata records that are not yet in the published image, whether this node appended
+// them or fetched them from the leader. The controller state machine appends here, and the
+// publisher takes the committed records. Encoding and storage are handled by the codec and the Raft
+// driver.
 import type { Clock } from '../../../base/clock.ts'
 import type { Appended, AppendFailure, MachineLog } from '../machine/host.ts'
 import type { RaftDriver } from '../raft/driver.ts'
@@ -18,18 +19,21 @@ export interface LoggedRecord {
 export interface MetadataLogOptions {
   readonly raft: RaftDriver
   readonly clock: Clock
-  /** What the directory held at the start: a snapshot, and the log behind it. */
+  /** The records loaded at startup: a snapshot, followed by the log after it. */
   readonly loaded: readonly LoggedRecord[]
-  /** The last one published. */
+  /** Returns the most recently published image. */
   image(): MetadataImage
   failed(error: unknown): void
 }
 
 export class MetadataLog implements MachineLog<MetadataRecord> {
   readonly #options: Omit<MetadataLogOptions, 'loaded'>
-  /** Behind the image, in order. */
+  /** The records after the published image, in order. */
   #records: LoggedRecord[]
-  /** How many of them were taken by takeCommitted; they stay while a transaction is open. */
+  /**
+   * The number of records that takeCommitted has consumed. They are kept while a metadata
+   * transaction is open.
+   */
   #taken = 0
   #lastTimestampMs = -1
 
@@ -53,7 +57,10 @@ export class MetadataLog implements MachineLog<MetadataRecord> {
     return appended
   }
 
-  /** Records that the leader sent; `timestampMs` is that of the last one. */
+  /**
+   * Adds records that were fetched from the leader. `timestampMs` is the timestamp of the last
+   * record.
+   */
   add(records: readonly LoggedRecord[], timestampMs = this.#lastTimestampMs): void {
     for (const record of records) this.#records.push(record)
     this.#lastTimestampMs = timestampMs
@@ -67,23 +74,26 @@ export class MetadataLog implements MachineLog<MetadataRecord> {
     return this.#options.raft.leaderEpoch()
   }
 
-  /** Milliseconds: of the last record that came while this process ran, -1 without one. */
+  /** Returns the timestamp of the last record added by this process, or -1 if there is none. */
   lastTimestampMs(): number {
     return this.#lastTimestampMs
   }
 
-  /** The log ends at `endOffset` now: it lost what could not be written, or the leader lacks it. */
+  /**
+   * Drops the records from `endOffset` onward, because they could not be written or the leader does
+   * not have them.
+   */
   cutOff(endOffset: number): void {
     this.#records = this.#records.filter(({ offset }) => offset < endOffset)
   }
 
-  /** A snapshot replaced the whole log. */
+  /** Replaces all records after a snapshot has replaced the log. */
   replaced(records: readonly LoggedRecord[]): void {
     this.#records = [...records]
     this.#taken = 0
   }
 
-  /** The published image as records, then those behind it. */
+  /** Replays the published image as records, followed by the records after it. */
   replay(
     visit: (record: MetadataRecord, offset: number) => void,
     done: (endOffset: number) => void,
@@ -104,7 +114,7 @@ export class MetadataLog implements MachineLog<MetadataRecord> {
     }
   }
 
-  /** An image was published: what it contains is needed no longer. */
+  /** Drops the records that the newly published image contains. */
   published(): void {
     const { offset } = this.#options.image()
     let count = 0

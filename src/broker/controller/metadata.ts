@@ -1,6 +1,6 @@
-// The metadata of the cluster for everybody else in the process: opens the log, runs the controller
-// machine over it, publishes images when records are committed, and registers this node. It is the
-// only file that knows the machine, its log and the images together.
+// Provides the cluster metadata to the rest of the process. It opens the metadata log, runs the
+// controller state machine on it, publishes images as records are committed, and registers this
+// node.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
@@ -59,31 +59,42 @@ export interface MetadataOptions {
   /** The directory that holds __cluster_metadata-0. */
   readonly directory: string
   readonly identity: OpenedIdentity
-  /** What the directory holds, where that is known already. */
+  /** The contents of the directory, if they were already loaded. */
   readonly loaded?: LoadedDirectory | undefined
   readonly validators: ConfigValidators
   readonly limits: LogLimits
   /** metadata.log.max.record.bytes.between.snapshots and metadata.log.max.snapshot.interval.ms. */
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
-  /** Other nodes, and how to reach them; without it there is only this one. */
+  /** The settings for reaching other nodes. Absent for a standalone node. */
   readonly cluster?: ClusterOptions | undefined
   readonly maxOpenRequests: number
-  /** Without them delegation tokens are switched off. */
+  /** If absent, delegation tokens are disabled. */
   readonly tokens?: TokenRules | undefined
-  /** False while a start would need what the records since the last snapshot say, and no snapshot
-   * does: which topics were deleted. */
+  /**
+   * Returns false while the next startup would still need the topic deletions in the log, which a
+   * snapshot does not preserve.
+   */
   mayForget?(): boolean
   logDirectories: OwnRegistrationsOptions['logDirectories']
-  /** Where this node's controller listens; empty where its port is not open. */
+  /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly controllerEndpoints: readonly EndpointImage[]
-  /** The same for other machines, as the log names it from kraft.version 1 on. */
+  /**
+   * The controller endpoints as other machines reach them. They are written to the log from
+   * kraft.version 1 on.
+   */
   readonly voterEndpoints?: readonly VoterEndpoint[] | undefined
-  /** The controller has stopped for good: the log cannot be written, or an invariant broke. */
+  /**
+   * Called when the controller fails permanently, because the log cannot be written or an invariant
+   * was violated.
+   */
   failed(error: unknown): void
-  /** The log lacks room. Nothing is decided until `resume` succeeds; what is published stays. */
+  /**
+   * Called when the log runs out of space. No requests are processed until `resume` succeeds, but
+   * the published image remains valid.
+   */
   starved(log: StarvedLog, failure: unknown): void
-  /** Whoever waited for a reply could not take it. */
+  /** Called when a response callback throws. */
   unexpected(error: unknown): void
   report(report: LogReport): void
 }
@@ -91,29 +102,31 @@ export interface MetadataOptions {
 export interface ClusterOptions {
   readonly rules: QuorumRules
   readonly network: QuorumNetwork
-  /** Where the controller of that voter listens. */
+  /** Returns the endpoint of a voter's controller. */
   endpointOf(voterId: number): VoterEndpoint | undefined
   readonly requestTimeoutMs: number
   readonly sessions: SessionLimits
   readonly elections: ElectionIntervals
 }
 
-/** What goes on when somebody finds that there is room again. */
+/** A log that is waiting for disk space and can be resumed once space is available. */
 export interface StarvedLog {
   readonly name: string
   isWaiting(): boolean
-  /** Returns why it cannot go on. */
+  /** Tries to resume. Returns the error if that is not possible. */
   resume(): unknown
 }
 
 export type ImageListener = (image: MetadataImage, delta: ImageDelta) => void
-/** Given up when the log finds no room, so that topics can be deleted on a full disk, and a start
- * on one goes on: enough for some hundred changes. */
+/**
+ * The size of the reserve file, which is released when the disk is full so that the node can still
+ * start and delete topics. It is enough for a few hundred changes.
+ */
 const RESERVE_BYTES = 64 * 1024
 
 interface Call {
   readonly answer: Answer<ControllerReply>
-  /** The broker whose heartbeat it is. */
+  /** The ID of the sending broker, if the request is a heartbeat. */
   readonly heartbeatOf: number | undefined
 }
 
@@ -123,9 +136,9 @@ export class Metadata {
   readonly #log: MetadataLog
   readonly #publisher: ImagePublisher
   readonly #host: MachineHost<ControllerTypes<Call>>
-  /** The last leader of the quorum that was not this node; -1 while unknown. */
+  /** The most recent quorum leader other than this node, or -1 if unknown. */
   #otherLeaderId = -1
-  /** For other nodes. */
+  /** Serves Raft requests from other nodes. */
   readonly server: RaftServer
   readonly #listeners: ImageListener[] = []
   readonly #deleted = new Set<Uuid>()
@@ -134,10 +147,13 @@ export class Metadata {
   #state: 'open' | 'starved' | 'failed' | 'closed' = 'open'
   readonly #settled: Alarm
   readonly controller: ActiveController
-  /** What this node is registered as. */
+  /** This node's registrations as a broker and as a controller. */
   readonly self: OwnRegistrations
 
-  /** Opens and leads. Throws StartFailure before it has written a byte, or LogFailure. */
+  /**
+   * Opens the metadata log and joins the quorum. Throws StartFailure (before writing anything) or
+   * LogFailure.
+   */
   static open(options: MetadataOptions): Metadata {
     return new Metadata(options)
   }
@@ -152,7 +168,7 @@ export class Metadata {
     for (const { record } of loaded.records) {
       if (record.name === 'RemoveTopicRecord') this.#deleted.add(record.value.topicId)
     }
-    // From here on the directory is written to: its last stop counts no longer.
+    // The directory is about to be written to, so the clean shutdown marker no longer applies.
     removeCleanShutdown(fs, options.directory)
     this.#publisher = new ImagePublisher(identity.clusterId)
     const { directoryId } = identity
@@ -253,7 +269,7 @@ export class Metadata {
     this.#settled = clock.at(settledAt, () => this.#snapshotIfDue())
   }
 
-  /** Lets go of the log when it cannot take part in the quorum. */
+  /** Starts the Raft driver, and closes the log if that fails. */
   #start(): void {
     try {
       this.#raft.start()
@@ -291,7 +307,7 @@ export class Metadata {
     this.#log.add(logged, records.at(-1)?.timestampMs)
   }
 
-  /** The leader sent a snapshot in place of the log: whatever is not in it is gone. */
+  /** Discards all state and loads the snapshot that the leader sent in place of the log. */
   #replaced(records: readonly DataRecord[]): void {
     this.#publisher.startOver()
     this.#log.replaced([])
@@ -302,33 +318,42 @@ export class Metadata {
     return this.#publisher.image()
   }
 
-  /** Of a topic that is not there: the log that was loaded said so, since its last snapshot. */
+  /**
+   * Whether the topic is absent and the log loaded at startup recorded its deletion after the last
+   * snapshot.
+   */
   wasDeleted(topicId: Uuid): boolean {
     return this.#deleted.has(topicId) && !this.image().topicsById.has(topicId)
   }
 
-  /** Why the log takes nothing; undefined while it does. */
+  /** Returns the error that prevents writes to the log, or undefined if there is none. */
   failure(): LogFailure | undefined {
     return this.#raft.failure()
   }
 
-  /** Called with each new image before the answers that it contains leave. */
+  /**
+   * Adds a listener that is called with each new image, before the responses to the requests that
+   * it reflects are sent.
+   */
   onImage(listener: ImageListener): void {
     this.#listeners.push(listener)
   }
 
-  /** Of this process as a broker; -1 before it has registered. */
+  /** Returns this process's broker epoch, or -1 before registration. */
   brokerEpoch(): number {
     return this.self.brokerEpoch
   }
 
-  /** The quorum is this node alone: it leads without asking anybody. */
+  /** Whether this node is the only voter, and therefore leads without an election. */
   isOnlyController(): boolean {
     const { voterIds } = this.#raft.status()
     return voterIds.length === 1 && voterIds[0] === this.#options.identity.nodeId
   }
 
-  /** Asks this node, which refuses with NOT_CONTROLLER where it is not the active controller. */
+  /**
+   * Submits a request to the local controller. Fails with NOT_CONTROLLER if this node is not the
+   * active controller.
+   */
   submitHere<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
@@ -350,12 +375,12 @@ export class Metadata {
     if (brokerId !== undefined) this.#host.submit({ kind: 'brokerAnswered', brokerId })
   }
 
-  /** Of the log directory: another one when its disk was replaced. */
+  /** The ID of the data directory. It changes if the disk is replaced. */
   get directoryId(): Uuid {
     return this.#options.identity.directoryId
   }
 
-  /** A connection over which a broker told the active controller that it lives was closed. */
+  /** Call this when a broker's heartbeat connection closes. */
   brokerDisconnected(brokerId: number): void {
     if (this.#raft.isLeader()) this.#host.submit({ kind: 'brokerDisconnected', brokerId })
   }
@@ -368,7 +393,10 @@ export class Metadata {
     }
   }
 
-  /** As this node sees the quorum: only its leader knows how far the others are. */
+  /**
+   * Describes the quorum as this node sees it. Only the leader knows the progress of the other
+   * replicas.
+   */
   describeQuorum(request: DescribeQuorumRequest): DescribeQuorumResponse {
     const { clock, cluster, controllerEndpoints, identity } = this.#options
     return describeQuorum(request, {
@@ -384,12 +412,15 @@ export class Metadata {
     })
   }
 
-  /** End of turn: starts to sync what this turn appended. Does nothing when there is nothing. */
+  /**
+   * Starts syncing the records that were appended in this tick, if any. Called at the end of each
+   * tick.
+   */
   flush(): void {
     if (this.#state === 'open') this.#raft.flush()
   }
 
-  /** Before a stop: another voter becomes the active controller, if this node is it. */
+  /** Hands leadership to another voter before shutdown, if this node is the active controller. */
   handOver(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#state === 'open') this.#raft.resign(resolve)
@@ -397,7 +428,10 @@ export class Metadata {
     })
   }
 
-  /** Syncs and closes the log; what waits is refused. The clean marker is the caller's to write. */
+  /**
+   * Syncs and closes the log, and fails pending requests. The caller writes the clean shutdown
+   * marker.
+   */
   close(): LogFailure | undefined {
     if (this.#state === 'closed') return undefined
     this.#settled.cancel()
@@ -408,8 +442,10 @@ export class Metadata {
     return this.#raft.close()
   }
 
-  /** Records that do not fit the image, or a listener that broke: the next ones would not
-   * either. */
+  /**
+   * Fails the controller if records cannot be applied or a listener throws, because later records
+   * would fail too.
+   */
   #tryCommitted(highWatermark: number): void {
     try {
       this.#committed(highWatermark)
@@ -425,7 +461,8 @@ export class Metadata {
       this.#publisher.replay(record, offset, ofRecord),
     )
     this.#publisher.advance(highWatermark - 1, epoch)
-    // An image of long ago would have this broker delete logs that are in use by now.
+    // Publish only when caught up. An outdated image would make this broker delete logs that are in
+    // use again.
     const published = this.#raft.isCaughtUp() ? this.#publisher.publish() : undefined
     if (published !== undefined) {
       this.#log.published()
@@ -438,7 +475,10 @@ export class Metadata {
     this.#snapshotIfDue()
   }
 
-  /** Below a certain level controllers are not registered. */
+  /**
+   * Updates this node's registrations after a feature change, because older metadata.version levels
+   * do not support controller registration.
+   */
   #levelChanged(): void {
     const isVoter = this.#raft.status().voterIds.includes(this.#options.identity.nodeId)
     if (isVoter && supportsControllerRegistration(this.image())) this.self.ensureController()
@@ -450,7 +490,7 @@ export class Metadata {
     if (this.#options.mayForget?.() === false) return
     const image = this.image()
     const id = { endOffset: image.offset + 1, epoch: image.epoch }
-    // A voter that waits for a majority knows no more than its newest snapshot, or nothing yet.
+    // A voter that is still waiting for a majority has nothing newer than its latest snapshot.
     if (id.endOffset <= (this.#raft.copy.newestSnapshot?.endOffset ?? 0)) return
     this.#raft.writeSnapshot(id, encoded(image), this.#log.lastTimestampMs())
   }
@@ -460,7 +500,10 @@ export class Metadata {
     return this.#state === 'starved' ? errors.KAFKA_STORAGE_ERROR : errors.NOT_CONTROLLER
   }
 
-  /** What was decided and not written is gone: the machine starts over from what the log holds. */
+  /**
+   * Resumes after a full disk. Unwritten records are lost, so the state machine reloads from the
+   * log.
+   */
   #resume(): unknown {
     const failure = this.#raft.resume()
     if (failure !== undefined) return failure
@@ -472,7 +515,10 @@ export class Metadata {
     return undefined
   }
 
-  /** The reserve first: it is there for this. Without it somebody tells when there is room. */
+  /**
+   * Handles a full disk by releasing the reserve file and resuming. If that is not enough, waits to
+   * be resumed when space is freed.
+   */
   #awaitRoom(failure: unknown): void {
     if (this.#state !== 'starved') return
     const isGivenUp = this.#hasReserve && this.#reserve.giveUp()
@@ -492,7 +538,7 @@ export class Metadata {
       return
     }
     this.#state = 'failed'
-    // Who is refused next may want to say why.
+    // Report the error first, because the callers that are rejected next may want to mention it.
     this.#options.failed(error)
     this.#host.resign()
   }
@@ -505,9 +551,9 @@ function brokerOf(request: object): number | undefined {
 }
 
 const NO_SESSIONS = { sessionMs: Infinity, reconnectMs: Infinity }
-/** The only broker leads everything already. */
+/** A standalone broker already leads every partition. */
 const NO_ELECTIONS = { balanceMs: Infinity, uncleanMs: Infinity }
-/** Times of a quorum that asks nobody. */
+/** The quorum timeouts of a standalone node. */
 const ALONE = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
 
 function* encoded(image: MetadataImage): Generator<Uint8Array, void> {

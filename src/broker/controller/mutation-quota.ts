@@ -1,14 +1,14 @@
-// Whether the caller may create or delete so many partitions now (KIP-599). Knows nothing of whose
-// quota it is and how it is counted.
+// Checks the controller mutation quota (KIP-599), which limits how fast a client may create or
+// delete partitions. The quota itself is tracked elsewhere.
 import { errors } from '../../../protocol/errors.ts'
 import { type ApiError, apiError } from './api-error.ts'
 
 export interface MutationQuota {
-  /** Counts them; false: the quota is exhausted. */
+  /** Charges the partitions to the quota. Returns false if the quota is exhausted. */
   take(partitions: number): boolean
 }
 
-/** undefined where they may be created or deleted. */
+/** Returns THROTTLING_QUOTA_EXCEEDED if the quota is exhausted, and undefined otherwise. */
 export function quotaError(
   quota: MutationQuota | undefined,
   partitions: number,

@@ -1,6 +1,6 @@
-// The registrations of this node with the active controller, wherever that is: as a broker, with
-// its listeners and its directories, and as a controller, for clients and tools that look for one.
-// Knows the epoch of this process as a broker.
+// Registers this node with the active controller: as a broker, with its listeners and directories,
+// and as a controller, so that clients and tools can find it. It also tracks this process's broker
+// epoch.
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -18,26 +18,30 @@ import type { Answer } from './active-controller.ts'
 export interface OwnRegistrationsOptions {
   readonly identity: OpenedIdentity
   readonly random: Random
-  /** Where this node's controller listens; empty where its port is not open. */
+  /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly controllerEndpoints: readonly EndpointImage[]
   image(): MetadataImage
-  /** Those that could be used at the start. */
+  /** Returns the log directories that were usable at startup. */
   readonly logDirectories: () => readonly {
     readonly id: Uuid
     readonly isOnline: boolean
     readonly isCordoned: boolean
   }[]
-  /** This node as the controller's last decision has it, committed or not. */
+  /**
+   * Returns this broker's registration in the local controller's state, which may be uncommitted.
+   */
   decided(): BrokerImage | undefined
   submit<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
     answer: Answer<ReplyTo<Kind>>,
   ): void
-  /** Over the connection for heartbeats: a controller that has heard one over a newer connection
-   * refuses those of the older. */
+  /**
+   * Sends a heartbeat over the heartbeat connection. After receiving a heartbeat on a newer
+   * connection, a controller rejects heartbeats from an older one.
+   */
   heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>): void
-  /** Syncs what was decided. */
+  /** Syncs the metadata log immediately. */
   flushNow(): void
 }
 
@@ -50,7 +54,7 @@ export class OwnRegistrations {
   readonly #options: OwnRegistrationsOptions
   #controller: 'unknown' | 'registering' | 'registered' = 'unknown'
   #brokerEpoch = -1
-  /** Of this incarnation, as it was sent. */
+  /** The registration request of this incarnation. */
   #registration: RequestTo<'registerBroker'> | undefined
 
   constructor(options: OwnRegistrationsOptions) {
@@ -61,22 +65,25 @@ export class OwnRegistrations {
     return this.#options.identity.nodeId
   }
 
-  /** -1 before this process has registered. */
+  /** The broker epoch, or -1 before this process has registered. */
   get brokerEpoch(): number {
     return this.#brokerEpoch
   }
 
-  /** This process is registered with that epoch. */
+  /** Records the broker epoch that the controller assigned. */
   registered(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch
   }
 
-  /** The image holds the registration of this process, and so all that was decided before it. */
+  /**
+   * Whether the published image contains this process's registration, and therefore all earlier
+   * metadata.
+   */
   get isKnown(): boolean {
     return this.#brokerEpoch >= 0 && this.#options.image().offset >= this.#brokerEpoch
   }
 
-  /** This process as a new incarnation of its broker. */
+  /** Builds the request that registers this process as a new incarnation of the broker. */
   registration({ listeners, rack }: SelfRegistration): RequestTo<'registerBroker'> {
     const { identity, random } = this.#options
     this.#registration = {
@@ -93,9 +100,10 @@ export class OwnRegistrations {
     return this.#registration
   }
 
-  /** Where this node is the only one: registers and unfences it at once. One sync for all that a
-   * start decides, as nobody is served before; `done` gets an error code, before this returns unless
-   * room is missing. */
+  /**
+   * Registers and unfences a standalone node in one step. A single sync is enough, because no
+   * clients are served yet. `done` receives the error code, synchronously unless the disk is full.
+   */
   join(self: SelfRegistration, done: (errorCode: number) => void): void {
     const options = this.#options
     const request = this.registration(self)
@@ -103,7 +111,7 @@ export class OwnRegistrations {
     options.submit('registerBroker', request, (reply) => {
       registered = 'refused' in reply ? reply.refused : reply.errorCode
     })
-    // Applied at once, though it is answered only when it is committed.
+    // The registration is applied immediately, although the response waits for the commit.
     const broker = options.decided()
     if (broker?.incarnationId === request.incarnationId) this.#brokerEpoch = broker.epoch
     this.#heartbeat(false, (reply) => {
@@ -113,8 +121,10 @@ export class OwnRegistrations {
     options.flushNow()
   }
 
-  /** Gives leadership away and fences; `done` when nothing keeps this broker any more. `later` asks
-   * again where other brokers have not noticed yet. */
+  /**
+   * Performs a controlled shutdown, and calls `done` when the broker may stop. `later` schedules a
+   * retry while other brokers have not yet seen the new leaders.
+   */
   leave(
     done: (errorCode: number) => void,
     later: (again: () => void) => void = (again) => again(),
@@ -126,7 +136,7 @@ export class OwnRegistrations {
     })
   }
 
-  /** Clients and tools learn from the registrations where controllers listen. */
+  /** Registers this node's controller endpoints, so that clients and tools can find them. */
   registerController(): void {
     const { identity, random, controllerEndpoints } = this.#options
     const request = {
@@ -137,21 +147,22 @@ export class OwnRegistrations {
       features: supportedRanges(),
     }
     this.#controller = 'registering'
-    // What is refused is tried again with the next leader.
+    // A failed registration is retried with the next leader.
     this.#options.submit('registerController', request, (reply) => {
       const isTaken = 'errorCode' in reply && reply.errorCode === errors.NONE
       this.#controller = isTaken ? 'registered' : 'unknown'
     })
   }
 
-  /** As registerController, unless that was done. */
+  /** Registers the controller unless it is already registered or registering. */
   ensureController(): void {
     if (this.#controller === 'unknown') this.registerController()
   }
 
-  /** The registrations of brokers have no directories below a certain level. When it is raised
-   * while a broker runs, it registers once more, as the same incarnation, as Apache Kafka's brokers
-   * do. */
+  /**
+   * Registers the broker again, as the same incarnation, if metadata.version was raised to a level
+   * at which registrations include directories. Apache Kafka's brokers do the same.
+   */
   levelChanged(): void {
     const options = this.#options
     const image = options.image()
@@ -161,8 +172,10 @@ export class OwnRegistrations {
     options.submit('registerBroker', this.#registration, () => undefined)
   }
 
-  /** A log directory may have failed, or cordoned.log.dirs has changed or counts from now on: the
-   * controller places no partitions in such a directory. */
+  /**
+   * Sends a heartbeat if the controller has outdated information about failed or cordoned log
+   * directories, so that it places no new partitions there.
+   */
   directoriesMayHaveChanged(): void {
     const options = this.#options
     const image = options.image()
@@ -178,7 +191,7 @@ export class OwnRegistrations {
     if (!isKnown) this.#heartbeat(false, () => undefined)
   }
 
-  /** What a heartbeat says of them. */
+  /** Returns the offline and cordoned directories to report in a heartbeat. */
   directories(): { readonly offlineLogDirs: Uuid[]; readonly cordonedLogDirs: Uuid[] } {
     const all = this.#options.logDirectories()
     return {
@@ -192,7 +205,7 @@ export class OwnRegistrations {
     const request = {
       brokerId: options.identity.nodeId,
       brokerEpoch: this.#brokerEpoch,
-      // Our own registration is known here before its image is published.
+      // This node knows its own registration before the image that contains it is published.
       currentMetadataOffset: Math.max(options.image().offset, this.#brokerEpoch),
       wantFence: false,
       wantShutDown,

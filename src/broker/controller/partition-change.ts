@@ -1,8 +1,10 @@
-// Elections and ISR changes of one partition, as the record that brings them about: the current
-// leader stays while it is valid, then the first replica in the ISR, then, if the topic allows
-// unclean elections, any live one. The last member of an ISR is never dropped: it holds the data,
-// and does not lead while the log directory with its replica is gone. With eligible leader replicas
-// an ISR can be empty; then one of those leads, and without any the last leader.
+// Builds the PartitionChangeRecord for a leader election or an ISR change, like Apache Kafka's
+// PartitionChangeBuilder. The current leader stays if it is still valid. Otherwise the first
+// replica in the ISR is elected, or any live replica if the topic allows unclean elections.
+//
+// The last ISR member is never removed, because it holds the data. It cannot lead while its log
+// directory is offline. With eligible leader replicas (ELR), the ISR can become empty. An ELR
+// member is then elected, or the last leader if the ELR is empty too.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { eligibleAfter, lastLeaderAfter, minInsyncOf } from './eligible-leaders.ts'
 import {
@@ -28,21 +30,24 @@ export const RECOVERING = 1
 export type Election = 'preferred' | 'online' | 'unclean'
 
 export interface PartitionChange {
-  /** The ISR and the replicas that the partition is to have; as they are by default. */
+  /** The target ISR and replica assignment. Both are unchanged by default. */
   readonly isr?: readonly number[]
   readonly assignment?: Assignment
   readonly election: Election
-  /** Active brokers by default. */
+  /** Whether a broker may become the leader. By default, any active broker may. */
   isAcceptableLeader?(broker: number): boolean
-  /** Directories in which replicas are by now, by broker. */
+  /** The new directories of replicas, by broker ID. */
   readonly directories?: ReadonlyMap<number, Uuid>
-  /** As the leader says; by default it stays. */
+  /** The recovery state that the leader reported. Unchanged by default. */
   readonly leaderRecoveryState?: number
-  /** A broker that stopped uncleanly is no eligible leader any more. */
+  /** A broker that shut down uncleanly and must be removed from the ELR. */
   readonly uncleanBroker?: number
 }
 
-/** undefined when nothing would change. Completes a reassignment whose replicas are all in sync. */
+/**
+ * Returns the record for the change, or undefined if nothing would change. Also completes a
+ * reassignment once all its target replicas are in the ISR.
+ */
 export function partitionChange(
   state: MetadataState,
   partition: PartitionImage,
@@ -69,7 +74,8 @@ export function partitionChange(
     loses(partition.replicas, replicas) || (shrinks && bumpsLeaderEpochOnShrink(metadataVersion))
   if (leader === LEADER_UNCHANGED && isNewEpoch) leader = partition.leader
   const isMoved = !isSame(replicas, partition.replicas)
-  // Such a replica has its records in a directory that is there, whatever was known of it.
+  // A replica that leads or joins the ISR must be in an online directory, even if the metadata says
+  // otherwise.
   const isLive = (id: number): boolean =>
     id === elected.leader || (isr?.includes(id) === true && !partition.isr.includes(id))
   const directories = replicas.map((id) => {
@@ -119,7 +125,7 @@ type Candidates = PartitionChange & {
   readonly isr: readonly number[]
 }
 
-/** Who leads, and which replicas are in sync and eligible then. */
+/** Elects the leader and returns it with the resulting ISR and ELR. */
 function nextLeader(
   state: MetadataState,
   partition: PartitionImage,
@@ -171,13 +177,15 @@ function electLeader(
   if (isValid(partition.leader)) return { leader: partition.leader, unclean: false }
   const clean = replicas.find(isValid)
   if (clean !== undefined) return { leader: clean, unclean: false }
-  // It had every committed record when it led. What it has now nobody can tell.
+  // The last leader had every committed record while it led, but may have lost some since, so this
+  // election is unclean.
   const [last] = lastLeader
   if (complete.length === 0 && lastLeader.length === 1 && replicas.includes(last!)) {
     if (isAcceptable(last!)) return { leader: last!, unclean: true }
   }
-  // One that is being added was never in sync: Apache Kafka may choose it, and with it an empty
-  // log, where others have nearly everything. Better an empty replica than none for ever.
+  // Prefer replicas that are not being added by a reassignment, because those were never in sync.
+  // Apache Kafka may elect such a replica with an empty log while others have almost everything. As
+  // a last resort, an empty replica is better than having no leader forever.
   const isSettled = (id: number): boolean => isAcceptable(id) && !adding.includes(id)
   const live =
     election === 'unclean'
@@ -188,8 +196,10 @@ function electLeader(
     : { leader: live, unclean: true }
 }
 
-/** A broker came back after a stop that was not clean: with eligible leader replicas it is none any
- * more, and in no ISR. */
+/**
+ * Returns the changes for a broker that returns from an unclean shutdown. It is removed from the
+ * ISRs and, if ELR is enabled, from the ELRs.
+ */
 export function afterUncleanStop(
   state: MetadataState,
   broker: number,
@@ -208,8 +218,10 @@ export function afterUncleanStop(
   })
 }
 
-/** Changes for every partition where `broker` is in the ISR: it leaves, or cannot lead any more.
- * With `directories` only for its replicas in those. */
+/**
+ * Returns the changes that remove `broker` from every ISR and move its leaderships. If
+ * `directories` is given, only its replicas in those directories are affected.
+ */
 export function withoutBroker(
   state: MetadataState,
   broker: number,
@@ -228,7 +240,7 @@ export function withoutBroker(
   })
 }
 
-/** Elections for leaderless partitions that `broker`, about to be unfenced, can lead. */
+/** Returns the elections for leaderless partitions when `broker` is about to be unfenced. */
 export function withBroker(
   state: MetadataState,
   broker: number,
@@ -264,7 +276,7 @@ function changesWhere(
   return records
 }
 
-/** Where the topic allows it, a replica that is not in sync leads rather than none. */
+/** Returns the election type for a topic, according to unclean.leader.election.enable. */
 export function electionOf(
   state: MetadataState,
   topic: string,

@@ -1,11 +1,12 @@
-// Where the replicas of new partitions go: round robin over racks, and over the brokers of a rack,
-// from a random start; unfenced brokers before fenced ones, and an unfenced one always first.
+// Assigns the replicas of new partitions to brokers, like Apache Kafka's StripedReplicaPlacer. It
+// goes round robin over the racks and over the brokers in each rack, from a random start. Unfenced
+// brokers are preferred, and the first replica is always unfenced.
 import { assert } from '../../../base/assert.ts'
 import { below, type Random } from '../../../base/random.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import type { BrokerImage } from './image.ts'
 
-/** What placement needs to know of a broker. */
+/** The broker properties that placement needs. */
 type Candidate = Pick<BrokerImage, 'id' | 'rack' | 'fenced' | 'inControlledShutdown'> &
   Partial<Pick<BrokerImage, 'directories' | 'cordonedDirectories'>>
 
@@ -71,7 +72,7 @@ function placeOne(racks: readonly Rack[], offset: number, count: number, epoch: 
   let at = offset
   let passed = false
   while (placed.length < count) {
-    // The rack that gave the first replica is passed over once.
+    // Skip the rack of the first replica once.
     let next = -1
     if (at === first && !passed) passed = true
     else next = racks[at]!.next(epoch)
@@ -95,7 +96,9 @@ function rackList(brokers: Iterable<Candidate>, random: Random): Rack[] {
   return names.map(([, { fenced, unfenced }]) => new Rack(fenced, unfenced, random))
 }
 
-/** All its directories take no new partitions. */
+/**
+ * Whether all of the broker's log directories are cordoned, so that it accepts no new partitions.
+ */
 export function isCordoned({ directories = [], cordonedDirectories }: Candidate): boolean {
   const isOff = (id: Uuid): boolean => cordonedDirectories?.includes(id) === true
   return directories.length > 0 && directories.every(isOff)
@@ -121,7 +124,10 @@ class Rack {
   }
 }
 
-/** Each partition (epoch) starts one broker further and meets every broker once. */
+/**
+ * A circular list of brokers. Each partition (called an epoch) starts one broker further along and
+ * gets each broker at most once.
+ */
 class Ring {
   readonly #brokers: number[]
   #offset: number
@@ -137,7 +143,7 @@ class Ring {
     return this.#brokers.length
   }
 
-  /** -1 when every broker was given out for this epoch. */
+  /** Returns the next broker, or -1 if all brokers were already used in this epoch. */
   next(epoch: number): number {
     if (this.#brokers.length === 0) return -1
     if (this.#epoch !== epoch) {

@@ -1,4 +1,4 @@
-// Blocks of producer ids for brokers (KIP-730). A block that was given out is never given again.
+// Allocates blocks of producer IDs to brokers (KIP-730). A block is never allocated twice.
 import { brokerEpochError } from './brokers.ts'
 import type { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from './messages.ts'
 import { newRecord, type MetadataRecord } from './records.ts'
@@ -6,7 +6,10 @@ import type { MetadataState } from './state.ts'
 
 export const PRODUCER_ID_BLOCK = 1000
 
-/** `firstAtLeast` is not on the wire: only the controller's own broker can skip ids. */
+/**
+ * `firstAtLeast` is not part of the wire protocol, so only the controller's own broker can skip
+ * IDs.
+ */
 export function allocateProducerIds(
   state: MetadataState,
   request: AllocateProducerIdsRequest & { readonly firstAtLeast?: number },

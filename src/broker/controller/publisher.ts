@@ -1,5 +1,6 @@
-// Turns committed records into images. It replays what the high watermark has passed, publishes
-// never a prefix of a transaction, and says with each image what changed. Costs what changed.
+// Builds metadata images from committed records, like Apache Kafka's MetadataLoader. It never
+// publishes part of a metadata transaction, and provides a delta with each image. The cost of
+// publishing is proportional to the size of the change.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { BrokerDelta, ImageDelta, MetadataImage, TopicDelta } from './image.ts'
 import type { MetadataRecord } from './records.ts'
@@ -31,7 +32,7 @@ export class ImagePublisher {
     return this.#image
   }
 
-  /** A committed record; it shows when publish() is called outside of a transaction. */
+  /** Applies a committed record. It becomes visible at the next publish() outside a transaction. */
   replay(record: MetadataRecord, offset: number, epoch: number): void {
     replay(this.#state, record, offset)
     if (this.#state.transaction === undefined) {
@@ -40,7 +41,10 @@ export class ImagePublisher {
     }
   }
 
-  /** Everything that was committed comes again, out of a snapshot: what does not come is gone. */
+  /**
+   * Resets the state before a snapshot is replayed. Anything that the snapshot does not contain is
+   * reported as deleted.
+   */
   startOver(): void {
     const image = this.#image
     for (const { id, name } of image.topicsById.values()) this.#touched.topics.set(id, name)
@@ -54,14 +58,17 @@ export class ImagePublisher {
     this.#state = emptyState(<K, V>() => new VersionedMap<K, V>(), this.#touched)
   }
 
-  /** Committed up to `offset`, control records included. */
+  /** Advances the committed position to `offset`, which may be that of a control record. */
   advance(offset: number, epoch: number): void {
     if (this.#state.transaction !== undefined || offset <= this.#offset) return
     this.#offset = offset
     this.#epoch = epoch
   }
 
-  /** The new image and its difference to the last one; undefined when nothing was committed. */
+  /**
+   * Returns the new image and its delta, or undefined if nothing was committed since the last
+   * image.
+   */
   publish(): Published | undefined {
     if (this.#offset === this.#image.offset) return undefined
     const before = this.#image

@@ -1,6 +1,6 @@
-// The replicas of a partition during a reassignment (KIP-455): both the old ones and the new ones,
-// with `adding` and `removing` to tell them apart, until all that stay are in sync. Pure functions:
-// they know neither requests nor brokers.
+// Pure functions that compute a partition's replicas during a reassignment (KIP-455). The replica
+// list holds both the old and the new replicas, marked by `removing` and `adding`, until all target
+// replicas are in sync.
 import type { PartitionImage } from './image.ts'
 
 export interface Assignment {
@@ -18,21 +18,26 @@ export function isReassigning({ addingReplicas, removingReplicas }: PartitionIma
   return addingReplicas.length + removingReplicas.length > 0
 }
 
-/** The first step towards `target`; another reassignment that is in progress ends with it. */
+/**
+ * Returns the assignment that starts a move to `target`. It replaces any reassignment in progress.
+ */
 export function towards(partition: PartitionImage, target: readonly number[]): Assignment {
   const { replicas, addingReplicas } = partition
   const removing = without(replicas, target).toSorted((a, b) => a - b)
   const adding = without(target, replicas).toSorted((a, b) => a - b)
   return {
     replicas: [...target, ...removing],
-    // Those that an earlier one was adding are still no replicas to return to.
+    // Replicas that an earlier reassignment was adding stay marked, so that a cancellation does not
+    // revert to them.
     adding: adding.length > 0 ? adding : addingReplicas,
     removing,
   }
 }
 
-/** The replicas as they were before. Without any of them in sync the first one is to lead with what
- * it has, which is an unclean election. */
+/**
+ * Returns the original replicas, for canceling a reassignment. If none of them is in sync, the
+ * first becomes the only ISR member, which requires an unclean election.
+ */
 export function reverted(partition: PartitionImage): {
   readonly assignment: Assignment
   readonly isr: readonly number[]
@@ -45,7 +50,10 @@ export function reverted(partition: PartitionImage): {
   return { assignment, isr: isUnclean ? replicas.slice(0, 1) : isr, isUnclean }
 }
 
-/** What is left when all replicas that stay are in `isr`; otherwise everything as it is. */
+/**
+ * Returns the final assignment and ISR if all target replicas are in `isr`. Otherwise returns the
+ * arguments unchanged.
+ */
 export function completed(
   assignment: Assignment,
   isr: readonly number[],

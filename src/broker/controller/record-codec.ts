@@ -1,5 +1,5 @@
-// Metadata records as bytes, and which of them this build can continue: a type, record version or
-// feature level that it does not implement stops a start before anything is written.
+// Encodes and decodes metadata records. Decoding detects record types, record versions and feature
+// levels that this version does not support, so that startup can abort before anything is written.
 import { metadataRecords } from '../../../protocol/state/index.ts'
 import {
   decodeMetadata,
@@ -15,7 +15,10 @@ export function encodeRecord(record: MetadataRecord): Buffer {
   return encodeMetadata(type, record.version, record.value)
 }
 
-/** The record, or a sentence that says what is unknown about it. Keeps no view of `bytes`. */
+/**
+ * Returns the record, or a message that describes what is unsupported. The result does not
+ * reference `bytes`.
+ */
 export function decodeRecord(bytes: Uint8Array): MetadataRecord | string {
   let record: MetadataRecord
   try {

@@ -1,5 +1,5 @@
-// The records of the metadata log as values: a name, a version and a value. Bytes are the affair of
-// protocol/state; what a record does is the affair of the part that replays it (state.ts).
+// The types of decoded metadata records, each with a name, a version and a value. protocol/state
+// defines their encoding, and state.ts applies them.
 import type { ClusterRecord } from '../../../protocol/state/index.ts'
 
 export type MetadataRecord = ClusterRecord

@@ -1,21 +1,24 @@
-// The lines about rights that a client lacked, in the words of Apache Kafka's
-// kafka.authorizer.logger. Clients repeat what was refused, and choose what they ask for: a line is
-// written once in a minute, and so many lines at most.
+// Logs denied operations in the format of Apache Kafka's kafka.authorizer.logger. Clients retry
+// denied requests and choose the resource names, so each distinct line is logged at most once per
+// minute, and the lines per minute are limited.
 import type { Clock } from '../../../base/clock.ts'
 
 export interface RefusedRight {
-  /** As `type:name`. */
+  /** The principal, formatted as `type:name`. */
   readonly principal: string
   readonly host: string
   readonly operation: string
-  /** `Topic`, `Group`, ... */
+  /** The resource type, such as `Topic` or `Group`. */
   readonly resourceType: string
   readonly resource: string
 }
 
 const WINDOW_MS = 60_000
 const LINES_PER_WINDOW = 100
-/** Topic names have at most 249 characters; other names may have 32,767. */
+/**
+ * Longer names are shortened in the log. Topic names have at most 249 characters, but other names
+ * can have 32,767.
+ */
 const LONGEST_NAME = 249
 
 export class RefusalLog {

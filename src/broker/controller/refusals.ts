@@ -1,4 +1,5 @@
-// Why a request is refused as a whole: the controller is not asked at all, or cannot decide.
+// Errors that fail a whole controller request, either before it reaches the controller or because
+// the controller cannot process it.
 import { errors } from '../../../protocol/errors.ts'
 
 export interface Refusal {
@@ -6,7 +7,7 @@ export interface Refusal {
   readonly errorMessage: string | null
 }
 
-/** Apache Kafka's controller ends its process there, so there is no answer of its own to follow. */
+/** Apache Kafka's controller exits when its disk is full, so it has no equivalent response. */
 export const NO_ROOM: Refusal = {
   errorCode: errors.KAFKA_STORAGE_ERROR,
   errorMessage: 'The broker has no room left to write its metadata: free some space and try again.',
@@ -14,18 +15,21 @@ export const NO_ROOM: Refusal = {
 
 export const TIMED_OUT: Refusal = { errorCode: errors.REQUEST_TIMED_OUT, errorMessage: null }
 
-/** The request needs a right on the whole cluster that the client has not. */
+/** The client lacks a cluster permission that the request needs. */
 export const CLUSTER_REFUSED: Refusal = {
   errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
   errorMessage: 'Cluster authorization failed.',
 }
 
-/** The request uses a field that the release of the active controller does not know. */
+/** The request uses a field that the active controller's version does not support. */
 export const TOO_NEW: Refusal = {
   errorCode: errors.UNSUPPORTED_VERSION,
   errorMessage:
     'The active controller is of an older release, which lacks a field of this request.',
 }
 
-/** The controller took the request from no broker, which is a fault of the configuration. */
+/**
+ * The controller did not accept the forwarded request from this broker, which indicates a
+ * configuration error.
+ */
 export const FAILED: Refusal = { errorCode: errors.UNKNOWN_SERVER_ERROR, errorMessage: null }

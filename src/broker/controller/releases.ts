@@ -1,9 +1,9 @@
-// Apache Kafka's releases as feature levels (KIP-584, KIP-1022): the name of each level of
-// metadata.version, and the levels of other features that belong to it. Tools print and translate
-// them; which levels this build serves is in features.ts.
+// Maps Apache Kafka releases to feature levels (KIP-584, KIP-1022): the name of each
+// metadata.version level, and the default levels of the other features. The command-line tools use
+// this mapping. features.ts defines which levels Samsa supports.
 import { KRAFT_VERSION, METADATA_VERSION, MINIMUM_METADATA_VERSION } from './features.ts'
 
-/** Levels of metadata.version, from the lowest on. */
+/** The names of the metadata.version levels in ascending order. */
 const NAMES = [
   '3.3-IV3',
   '3.4-IV0',
@@ -32,23 +32,26 @@ const NAMES = [
   '4.4-IV0',
   '4.4-IV1',
   '4.4-IV2',
-  // Still in development: its name is known, `4.5` is no release yet.
+  // This level is still in development. Its full name is accepted, but `4.5` is not yet a release.
   '4.5-IV0',
 ] as const
 
-/** Of the last name. */
+/** The level of the last entry in NAMES. */
 export const NEWEST_KNOWN_LEVEL = MINIMUM_METADATA_VERSION + NAMES.length - 1
-/** 4.4-IV2: what Apache Kafka 4.4 gives a new cluster. */
+/** The level of 4.4-IV2, which Apache Kafka 4.4 uses for new clusters. */
 export const NEWEST_RELEASED_LEVEL = 33
 
 interface FeatureLevel {
-  /** Clusters that begin at this metadata.version or a later one have it. */
+  /** This level is the default for clusters created at this metadata.version or later. */
   readonly since: number
   /** The lowest metadata.version at which it can be set. */
   readonly needs?: number
 }
 
-/** Levels from 0 on, in the order in which Apache Kafka's tools list the features. */
+/**
+ * The levels of each feature, starting at 0. The features are in the order in which Apache Kafka's
+ * tools list them.
+ */
 export const FEATURE_LEVELS: ReadonlyMap<string, readonly FeatureLevel[]> = new Map([
   ['kraft.version', [{ since: 7 }, { since: 21 }]],
   ['transaction.version', [{ since: 7 }, { since: 24 }, { since: 24 }]],
@@ -58,12 +61,15 @@ export const FEATURE_LEVELS: ReadonlyMap<string, readonly FeatureLevel[]> = new 
   ['streams.version', [{ since: 7 }, { since: 29 }]],
 ])
 
-/** Such as 4.4-IV2. */
+/** Returns the name of a metadata.version level, such as 4.4-IV2. */
 export function nameOfLevel(level: number): string | undefined {
   return NAMES[level - MINIMUM_METADATA_VERSION]
 }
 
-/** A release is the newest of its levels, and 3.7.2 is 3.7. */
+/**
+ * Returns the metadata.version level for a level name, or the highest level of a release. A patch
+ * version is ignored, so 3.7.2 means 3.7.
+ */
 export function levelOfRelease(release: string): number | undefined {
   const parts = release.replace(/\.+$/, '').split('.')
   const name = parts.length > 2 ? parts.slice(0, 2).join('.') : release
@@ -74,12 +80,14 @@ export function levelOfRelease(release: string): number | undefined {
   return place < 0 ? undefined : place + MINIMUM_METADATA_VERSION
 }
 
-/** The names up to a level, as the tools list them. */
+/** Returns a comma-separated list of the level names up to `level`. */
 export function namesUpTo(level: number): string {
   return NAMES.slice(0, level - MINIMUM_METADATA_VERSION + 1).join(', ')
 }
 
-/** The level of another feature with which a cluster of that metadata.version begins. */
+/**
+ * Returns the default level of a feature for a cluster that is created with this metadata.version.
+ */
 export function levelAtStart(feature: string, metadataVersion: number): number {
   const levels = FEATURE_LEVELS.get(feature) ?? []
   return Math.max(
@@ -88,16 +96,20 @@ export function levelAtStart(feature: string, metadataVersion: number): number {
   )
 }
 
-/** The levels with which a cluster of that metadata.version begins. That of kraft.version is told
- * by its voters. */
+/**
+ * Returns the default feature levels for a cluster that is created with this metadata.version.
+ * kraft.version is 0 here, because its level depends on how the voters are set up.
+ */
 export function featuresAtStart(metadataVersion: number): Map<string, number> {
   const others = [...FEATURE_LEVELS.keys()].filter((feature) => feature !== KRAFT_VERSION)
   const levels = others.map((feature) => [feature, levelAtStart(feature, metadataVersion)] as const)
   return new Map([[METADATA_VERSION, metadataVersion], [KRAFT_VERSION, 0], ...levels])
 }
 
-/** Why a feature cannot be at that level, as Apache Kafka says it; `metadataVersion` is that of the
- * cluster afterwards. */
+/**
+ * Returns Apache Kafka's error message if the feature level requires a newer metadata.version.
+ * `metadataVersion` is the cluster's level after the update.
+ */
 export function reasonAgainst(
   feature: string,
   level: number,

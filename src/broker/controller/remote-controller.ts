@@ -1,7 +1,7 @@
-// The active controller where that is another node: passes requests on to it over a connection,
-// finds it again after an election, and tries again while there is time. What a request means is
-// unknown here; a request that the old controller may have carried out is sent once more, as Apache
-// Kafka's brokers do.
+// Forwards requests to the active controller on another node, like Apache Kafka's
+// NodeToControllerChannelManager. It follows leader changes and retries until the request times
+// out. As in Apache Kafka, a request is resent even if the previous controller may already have
+// executed it.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
@@ -18,21 +18,26 @@ import { type Client, enclose, type Enclosed, openReply } from './envelope.ts'
 export interface RemoteControllerOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** Node id of the active controller as far as this node knows, -1 while it does not. */
+  /** Returns the node ID of the active controller, or -1 if it is unknown. */
   leaderId(): number
-  /** A new connection to the controller of that node. */
+  /** Opens a new connection to the controller on that node. */
   connect(controllerId: number, lost?: () => void): Link
-  /** The controller may not know that this process lives: there is a new one, or the connection for
-   * heartbeats is gone. */
+  /**
+   * Called when the controller has changed or the heartbeat connection was lost, so that a
+   * heartbeat is needed immediately.
+   */
   heartbeatsLost(): void
   readonly retryBackoffMs: number
-  /** For requests that do not say how long they may take. */
+  /** The timeout for requests that have no timeout field. */
   readonly timeoutMs: number
   readonly maxOpenRequests: number
 }
 
-/** A client's request goes on in its own `version`, because later ones lack some of the fields;
- * with `client` in an Envelope. The time that it has counts from `askedAt` (monotonic). */
+/**
+ * Describes where a request came from. A client's request is forwarded in its own `version`,
+ * because later versions lack some fields. If `client` is set, the request is sent in an Envelope.
+ * The timeout counts from `askedAt`, a monotonic time.
+ */
 interface Origin {
   readonly version?: number | undefined
   readonly client?: Client | undefined
@@ -43,9 +48,12 @@ type Answer<Reply> = (reply: Reply | { readonly refused: number }) => void
 
 export class RemoteController {
   readonly #options: RemoteControllerOptions
-  /** By purpose and node: on one connection requests are answered in order. */
+  /**
+   * The connections by purpose and node. Each purpose has its own, because responses on a
+   * connection arrive in order.
+   */
   readonly #links = new Map<string, Link>()
-  /** The active controller when it last changed; -1 before the first. */
+  /** The active controller at the last leader change, or -1 before the first. */
   #leaderId = -1
   #open = 0
   #isClosed = false
@@ -54,9 +62,11 @@ export class RemoteController {
     this.#options = options
   }
 
-  /** `answer` is called once: with the reply, NOT_CONTROLLER when none was found in time,
-   * UNSUPPORTED_VERSION where the request needs a later release than the controller's, or
-   * UNKNOWN_SERVER_ERROR where a controller takes no requests of clients from this node. */
+  /**
+   * Sends a request and calls `answer` exactly once. The error is NOT_CONTROLLER if no controller
+   * was found in time, UNSUPPORTED_VERSION if the controller is too old for the request, or
+   * UNKNOWN_SERVER_ERROR if it does not accept forwarded requests from this node.
+   */
   call<Kind extends LeaderKind>(
     kind: Kind,
     request: RequestTo<Kind>,
@@ -75,7 +85,10 @@ export class RemoteController {
     this.#attempt({ kind, request, version, client, until }, done)
   }
 
-  /** One attempt, over the connection that nothing else holds up. */
+  /**
+   * Sends a heartbeat without retries, on a dedicated connection so that other requests cannot
+   * delay it.
+   */
   heartbeat(request: RequestTo<'brokerHeartbeat'>, answer: Answer<ReplyTo<'brokerHeartbeat'>>) {
     const leaderId = this.#options.leaderId()
     if (leaderId < 0) {
@@ -83,7 +96,8 @@ export class RemoteController {
       return
     }
     const link = this.#linkTo(leaderId, 'heartbeats')
-    // A controller older than Apache Kafka 4.3 knows no cordons, and its version has no such field.
+    // Controllers before Apache Kafka 4.3 do not support cordoned directories, and their request
+    // versions lack the field.
     const draft = (version: number): typeof request =>
       version < 2 ? { ...request, cordonedLogDirs: null } : request
     link.call({ api: BrokerHeartbeat, draft, isKept: true }, (result) => {
@@ -92,9 +106,11 @@ export class RemoteController {
     })
   }
 
-  /** The former controller may stand still with its connections open: what waits for its answers
-   * goes to the new one. That notices the end of this process by its connection, so it gets one
-   * now. */
+  /**
+   * Closes the connections to the previous controller, which may hang with them open, so that
+   * pending requests are retried on the new one. Also triggers a heartbeat, because the new
+   * controller detects the end of this process through the heartbeat connection.
+   */
   leaderChanged(): void {
     const leaderId = this.#options.leaderId()
     if (leaderId < 0 || leaderId === this.#leaderId || this.#isClosed) return
@@ -107,7 +123,7 @@ export class RemoteController {
     this.#options.heartbeatsLost()
   }
 
-  /** Nothing is tried again from now on. */
+  /** Closes all connections and stops retrying. */
   close(): void {
     this.#isClosed = true
     for (const link of this.#links.values()) link.close()
@@ -159,8 +175,9 @@ export class RemoteController {
       > = {
         api: Envelope,
         draft(_, theirs) {
-          // Apache Kafka's brokers offer clients only the controller's versions. We step down here
-          // instead, which also serves those who connected under another controller.
+          // Apache Kafka's brokers offer clients only the versions that the controller supports.
+          // Samsa downgrades the request here instead, which also works for clients that connected
+          // under a previous controller.
           enclosed.version = Math.min(enclosed.version, theirs.get(api.key)?.max ?? Infinity)
           return enclose(enclosed, client)
         },
@@ -179,7 +196,7 @@ export class RemoteController {
       })
       return
     }
-    // The decoded request is a draft of the same message.
+    // A decoded request is also valid input for the writer of the same message.
     const draft = () => request as never
     link.call({ api, draft, newest: version, timeoutMs, isKept: true }, (result) => {
       replied('reply' in result ? (result.reply as ReplyTo<Kind>) : undefined)
@@ -202,7 +219,7 @@ function keyOf(controllerId: number, purpose: Purpose): string {
   return `${purpose} ${controllerId}`
 }
 
-/** The node that answered does not lead the quorum any more. */
+/** Whether the response says that its sender is no longer the quorum leader. */
 function isFromOther(reply: object): boolean {
   if ('nodes' in reply) return isNotLeader(reply as ReplyTo<'describeQuorum'>)
   if (!('errorCode' in reply)) return false

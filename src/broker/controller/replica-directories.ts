@@ -1,5 +1,5 @@
-// In which log directory of its broker each replica is (KIP-858), and whether that directory is
-// there: the records of a replica are gone with its directory, whatever the broker serves by now.
+// Looks up the log directory of each replica (KIP-858), and whether that directory is online. If a
+// directory is gone, so are the records of its replicas, even if the broker is running.
 import { ONE_UUID, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { BrokerImage, PartitionImage } from './image.ts'
 
@@ -7,17 +7,23 @@ interface Brokers {
   readonly brokers: ReadonlyMap<number, BrokerImage>
 }
 
-/** Directory id LOST: somewhere in a directory that failed. */
+/** Kafka's directory ID LOST, which means that the replica is in some failed directory. */
 export const LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
 
-/** A broker with one directory is told it; with several it chooses itself: UNASSIGNED. */
+/**
+ * Returns the directory for a new replica on this broker. A broker with several directories gets
+ * UNASSIGNED and chooses one itself.
+ */
 export function directoryOf({ brokers }: Brokers, id: number): Uuid {
   const directories = brokers.get(id)?.directories ?? []
   if (directories.length === 0) return ZERO_UUID
   return directories.length === 1 ? directories[0]! : ONE_UUID
 }
 
-/** undefined where the metadata level does not know of directories, or `id` has no replica. */
+/**
+ * Returns the directory of the replica on broker `id`. Returns undefined if there is no such
+ * replica or the metadata.version does not track directories.
+ */
 export function directoryIn(
   { replicas, directories }: Pick<PartitionImage, 'replicas' | 'directories'>,
   id: number,
@@ -25,14 +31,17 @@ export function directoryIn(
   return directories[replicas.indexOf(id)]
 }
 
-/** Apache Kafka's rule: what the controller does not know counts as there. */
+/**
+ * Whether the directory is online on this broker. As in Apache Kafka, a directory that the
+ * controller has no information about counts as online.
+ */
 export function hasDirectory({ brokers }: Brokers, id: number, directory: Uuid | undefined) {
   if (directory === undefined || directory === ZERO_UUID || directory === ONE_UUID) return true
   const registered = brokers.get(id)?.directories ?? []
   return directory !== LOST && (registered.length === 0 || registered.includes(directory))
 }
 
-/** Those whose broker is none of the `live` ones, or whose directory has failed. */
+/** Returns the replicas whose broker is not in `live` or whose directory has failed. */
 export function offlineReplicas(
   state: Brokers,
   partition: PartitionImage,

@@ -1,6 +1,6 @@
-// An image as the records that bring it about: what a snapshot holds. Feature levels come first,
-// metadata.version before all; the order is Apache Kafka's. An iterator, since it is written in
-// slices; the image does not change under it.
+// Converts a metadata image into the records of a snapshot, in Apache Kafka's order. Feature levels
+// come first, starting with metadata.version. The records are generated lazily because a snapshot
+// is written incrementally, which is safe because images are immutable.
 import {
   cordonsDirectories,
   keepsEligibleLeaders,

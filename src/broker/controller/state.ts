@@ -1,6 +1,7 @@
-// The replayed metadata: what the records of the log add up to. The controller machine holds one as
-// its hard state (everything appended), the publisher another (everything committed). Only
-// `replay` writes it. Records between Begin and End take effect together; Abort drops them.
+// The metadata state that results from replaying the log. The controller's copy includes all
+// appended records, and the publisher's copy only the committed ones. Only `replay` modifies it.
+// The records of a metadata transaction take effect together when it ends, and are dropped if it
+// aborts.
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { replayAccess } from './access.ts'
@@ -12,11 +13,13 @@ import type { ValueOf, MetadataRecord } from './records.ts'
 import { replayTopic } from './topics.ts'
 import type { MutableMap } from './versioned-map.ts'
 
-/** What was touched since the last image; the publisher clears it. */
+/**
+ * The entities that have changed since the last image. The publisher resets this after each image.
+ */
 export interface Touched {
   readonly topics: Map<Uuid, string>
   readonly brokers: Set<number>
-  /** 'type/name' of config resources. */
+  /** The changed configuration resources, keyed by 'type/name'. */
   readonly configs: Map<string, { readonly type: number; readonly name: string }>
   features: boolean
   acls: boolean
@@ -27,7 +30,7 @@ export interface Touched {
 export interface MetadataState {
   readonly topicsById: MutableMap<Uuid, TopicImage>
   readonly topicsByName: MutableMap<string, TopicImage>
-  /** Names that hold '.' or '_', by what they are with every '.' as '_'. */
+  /** The topic names that contain '.' or '_', keyed by the name with each '.' replaced by '_'. */
   readonly collidingNames: Map<string, Set<string>>
   readonly brokers: MutableMap<number, BrokerImage>
   readonly controllers: MutableMap<number, ValueOf<'RegisterControllerRecord'>>
@@ -38,13 +41,16 @@ export interface MetadataState {
   readonly quotas: MutableMap<string, ClientQuotaImage>
   readonly scramCredentials: MutableMap<string, ValueOf<'UserScramCredentialRecord'>>
   readonly delegationTokens: MutableMap<string, ValueOf<'DelegationTokenRecord'>>
-  /** Records since an open Begin; undefined outside of a transaction. */
+  /** The records of the open metadata transaction, or undefined if none is open. */
   transaction: { record: MetadataRecord; offset: number }[] | undefined
   readonly touched: Touched | undefined
   readonly newMap: <K, V>() => MutableMap<K, V>
 }
 
-/** `newMap` is Map, or VersionedMap where images are taken; `touched` only there. */
+/**
+ * Creates an empty state. The publisher passes a VersionedMap factory and `touched`. Other callers
+ * use a plain Map and no `touched`.
+ */
 export function emptyState(
   newMap: <K, V>() => MutableMap<K, V>,
   touched: Touched | undefined,

@@ -1,8 +1,8 @@
-// What a topic may be called, and which names exclude each other.
+// Validates topic names and detects names that collide.
 
 const MAX_TOPIC_NAME_LENGTH = 249
 
-/** Why Kafka refuses a topic name; undefined when it is legal. */
+/** Returns Kafka's message for an invalid topic name, or undefined if the name is valid. */
 export function invalidTopicName(name: string): string | undefined {
   if (name === '') return 'the empty string is not allowed'
   if (name === '.' || name === '..') return `'${name}' is not allowed`
@@ -16,7 +16,10 @@ export function invalidTopicName(name: string): string | undefined {
   )
 }
 
-/** Kafka allows one of 'a.b' and 'a_b': they would share metric names. */
+/**
+ * Returns a key that is equal for colliding names. Kafka does not allow both 'a.b' and 'a_b',
+ * because they would share metric names.
+ */
 export function collisionKey(name: string): string | undefined {
   return /[._]/.test(name) ? name.replaceAll('.', '_') : undefined
 }

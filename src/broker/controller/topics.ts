@@ -1,5 +1,5 @@
-// Replay of topic and partition records. A PartitionChange always adds 1 to the partition epoch;
-// the leader epoch grows by 1 exactly when the record names a leader.
+// Replays topic and partition records. Every PartitionChangeRecord increments the partition epoch.
+// It increments the leader epoch only if it sets the leader field.
 import { assert } from '../../../base/assert.ts'
 import type { PartitionImage, TopicImage } from './image.ts'
 import { RESOURCE_TOPIC } from './image.ts'
@@ -8,9 +8,9 @@ import type { ValueOf, MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import { collisionKey } from './topic-name.ts'
 
-/** PartitionChange: the leader stays as it is. */
+/** The PartitionChangeRecord value that leaves the leader unchanged. */
 export const LEADER_UNCHANGED = -2
-/** PartitionChange: the recovery state stays as it is. */
+/** The PartitionChangeRecord value that leaves the recovery state unchanged. */
 export const RECOVERY_STATE_UNCHANGED = -1
 
 type TopicChange = Extract<
@@ -73,7 +73,7 @@ function partitionOf(body: ValueOf<'PartitionRecord'>): PartitionImage {
   }
 }
 
-/** Of most partitions, which are many, both lists are empty. */
+/** A shared empty array. It saves memory, because both ELR lists are empty for most partitions. */
 const NO_REPLICAS: readonly number[] = []
 
 function shared(ids: readonly number[] | null): readonly number[] {
@@ -93,7 +93,10 @@ interface WritableTopic extends TopicImage {
   readonly partitions: PartitionImage[]
 }
 
-/** A topic is copied once per image, not once per record: partitions come by thousands. */
+/**
+ * Returns a topic that is safe to modify. It is copied once per image instead of once per record,
+ * because a topic can have thousands of partitions.
+ */
 function writable(state: MetadataState, topic: TopicImage): WritableTopic {
   const { touched } = state
   if (touched === undefined || touched.topics.has(topic.id)) return topic as WritableTopic
@@ -108,7 +111,7 @@ function changePartition(state: MetadataState, body: ValueOf<'PartitionChangeRec
   setPartition(state, changed(before, body))
 }
 
-/** The partition after that record. */
+/** Returns the partition with the change record applied. */
 export function changed(
   before: PartitionImage,
   body: ValueOf<'PartitionChangeRecord'>,
@@ -134,7 +137,7 @@ export function changed(
   }
 }
 
-/** Of one topic, or of all where the record names none. */
+/** Clears the ELR of one topic, or of all topics if the record's topic name is empty. */
 function clearEligible(state: MetadataState, { topicName }: ValueOf<'ClearElrRecord'>): void {
   const named = state.topicsByName.get(topicName)
   assert(topicName === '' || named !== undefined, `eligible leaders of unknown topic ${topicName}`)

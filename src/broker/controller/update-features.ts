@@ -1,5 +1,5 @@
-// UpdateFeatures: raises and lowers finalized feature levels (KIP-584). All of a request are
-// changed, or none.
+// Handles UpdateFeatures, which upgrades and downgrades finalized feature levels (KIP-584). The
+// updates in a request are applied atomically.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {
@@ -15,14 +15,17 @@ import { type MetadataRecord, newRecord } from './records.ts'
 import { FEATURE_LEVELS, reasonAgainst } from './releases.ts'
 import type { MetadataState } from './state.ts'
 
-/** Levels that brought records or fields; going below one of them would lose what they hold. */
+/**
+ * The metadata.version levels that introduced new records or fields. Downgrading below one of them
+ * would lose metadata.
+ */
 const LEVELS_WITH_NEW_METADATA = [8, 11, 13, 14, 15, 17, 23, 30, 32, 33]
 
 const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const UNSAFE_DOWNGRADE = 3
 
-/** The controller that decides. */
+/** The active controller and its quorum. */
 export interface DecidingController {
   readonly nodeId: number
   readonly kraftVersion: number
@@ -46,7 +49,7 @@ export function updateFeatures(
     const { feature, maxVersionLevel: featureLevel } = update
     const reason = reasonToRefuse(state, update, { ...by, metadataVersion })
     if (reason !== undefined) return { records: [], reply: refusal(reason) }
-    // The voters keep their own level, in the log's control records.
+    // kraft.version is stored in the log's control records instead of a FeatureLevelRecord.
     if (feature === KRAFT_VERSION) continue
     records.push(newRecord('FeatureLevelRecord', 0, { name: feature, featureLevel }))
   }
@@ -65,7 +68,7 @@ function refusal(reason: string): UpdateFeaturesResponse {
 }
 
 interface Around extends DecidingController {
-  /** That of the cluster after the request. */
+  /** The cluster's metadata.version after the request. */
   readonly metadataVersion: number
 }
 
@@ -118,7 +121,7 @@ function reasonNotLowered(from: number, to: number, upgradeType: number): string
 
 const DISABLED: VersionRange = { min: 0, max: 0 }
 
-/** Every broker and every controller has to know the level. */
+/** Returns an error message unless every broker and controller supports the level. */
 function reasonNotSupported(
   state: MetadataState,
   { feature, level }: { readonly feature: string; readonly level: number },
@@ -150,7 +153,10 @@ function reasonNotSupported(
   return `controller ${silent} has not registered, and may not support this feature`
 }
 
-/** The log keeps kraft.version beside its records: all that is decided is whether it may rise. */
+/**
+ * Whether the request upgrades kraft.version from 0 to 1 and the quorum is ready for that. The
+ * upgrade itself is written by the Raft layer as control records.
+ */
 export function namesVoters(
   { featureUpdates }: UpdateFeaturesRequest,
   quorum: { readonly kraftVersion: number; mayNameVoters?(): boolean },

@@ -1,5 +1,6 @@
-// What the controller asks of the configuration layer: whether values are legal, which keys are
-// lists, and what a new topic's effective configuration is. The composition root gives it.
+// The controller's interface to the configuration layer: validating values, identifying list-valued
+// keys and computing a topic's effective configuration. The composition root supplies the
+// implementation.
 import type { ApiError } from './api-error.ts'
 import type { ConfigResource } from './configs.ts'
 
@@ -7,28 +8,36 @@ export interface EffectiveConfig {
   readonly name: string
   readonly value: string | null
   readonly readOnly: boolean
-  /** DescribeConfigs' source numbers. */
+  /** The config source code, as in DescribeConfigs. */
   readonly configSource: number
   readonly isSensitive: boolean
 }
 
 export interface ConfigValidators {
-  /** `before` and `after` hold explicitly set values; undefined when `after` is legal. */
+  /**
+   * Validates a change. `before` and `after` contain only the overrides. Returns undefined if
+   * `after` is valid.
+   */
   validate(
     resource: ConfigResource,
     after: ReadonlyMap<string, string>,
     before: ReadonlyMap<string, string>,
   ): ApiError | undefined
   isList(type: number, name: string): boolean
-  /** The built-in default, where APPEND and SUBTRACT start from. */
+  /** Returns the built-in default, which APPEND and SUBTRACT modify if there is no override. */
   defaultValue(type: number, name: string): string | undefined
-  /** Every topic key with its effective value, sorted by name: CreateTopics returns them. */
+  /**
+   * Returns every topic setting with its effective value, sorted by name, for the CreateTopics
+   * response.
+   */
   effectiveTopicConfigs(overrides: ReadonlyMap<string, string>): readonly EffectiveConfig[]
-  /** num.partitions and default.replication.factor. */
+  /** These two methods return num.partitions and default.replication.factor. */
   defaultPartitions(): number
   defaultReplicationFactor(): number
-  /** min.insync.replicas of this node's own configuration, whatever the metadata says. */
+  /**
+   * Returns min.insync.replicas from this node's static configuration, ignoring dynamic overrides.
+   */
   staticMinInsyncReplicas(): number
-  /** unclean.leader.election.enable, effective for a topic's explicit values. */
+  /** Returns the effective unclean.leader.election.enable for a topic with these overrides. */
   uncleanLeaderElection(overrides: ReadonlyMap<string, string>): boolean
 }

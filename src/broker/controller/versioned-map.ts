@@ -1,19 +1,21 @@
-// A map that gives immutable versions of itself at no cost: the newest version reads the live map,
-// an older one keeps what has changed since. So publishing an image costs what changed, not what
-// there is, and an image that someone still holds never changes. Knows nothing of metadata.
+// A map that produces immutable versions of itself without copying. A version reads from the live
+// map and stores only the old values of keys that have changed since. Publishing an image therefore
+// costs time proportional to the change, and an image never changes while it is in use.
 
 const ABSENT = Symbol('absent')
 
-/** What both Map and VersionedMap offer to those who replay records. */
+/** The methods of Map and VersionedMap that record replay uses. */
 export interface MutableMap<K, V> extends ReadonlyMap<K, V> {
   set(key: K, value: V): unknown
   delete(key: K): boolean
 }
 
-/** One immutable version. Iteration runs over a copy made at its start. */
+/**
+ * One immutable version of the map. Each iteration runs over a copy that is made when it starts.
+ */
 class Version<K, V> implements ReadonlyMap<K, V> {
   readonly size: number
-  /** What the live map held at this version under keys changed before the next version. */
+  /** This version's values for the keys that changed before the next version was taken. */
   readonly before = new Map<K, V | typeof ABSENT>()
   next: Version<K, V> | undefined
   readonly #live: ReadonlyMap<K, V>
@@ -46,7 +48,8 @@ class Version<K, V> implements ReadonlyMap<K, V> {
   }
 
   values(): MapIterator<V> {
-    // The newest one, of which Metadata tells every topic: a list is made sooner than a map.
+    // Fast path for the latest version, which Metadata requests iterate to list all topics. Copying
+    // into an array is faster than copying the map.
     if (this.next === undefined && this.before.size === 0) {
       return Array.from(this.#live.values()).values()
     }
@@ -65,7 +68,7 @@ class Version<K, V> implements ReadonlyMap<K, V> {
     const copy = new Map(this.#live)
     const chain = [this.before]
     for (let at = this.next; at !== undefined; at = at.next) chain.push(at.before)
-    // The oldest has the last word.
+    // Apply the oldest version last, so that its values win.
     for (const before of chain.toReversed()) {
       for (const [key, kept] of before) {
         const value = known(kept)
@@ -86,7 +89,7 @@ export class VersionedMap<K, V> implements MutableMap<K, V> {
   readonly #live = new Map<K, V>()
   #latest: Version<K, V> | undefined
 
-  /** The map as it is now, for ever. */
+  /** Returns an immutable snapshot of the current contents. */
   version(): ReadonlyMap<K, V> {
     if (this.#latest !== undefined && this.#latest.before.size === 0) return this.#latest
     const version = new Version(this.#live)

@@ -1,8 +1,8 @@
-// Runs one machine over its own log (docs/architecture.md, Machines): appends the records of one
-// decide as one atomic batch, applies them at once, and holds every answer, a read's too, until the
-// high watermark has passed everything its decide saw. When an append fails or the leader epoch
-// moves, nothing that was held may leave: the host fails it and rebuilds the state from the log.
-// It knows neither record formats nor what a machine does.
+// Runs one replicated state machine on its log, like Apache Kafka's CoordinatorRuntime (see
+// docs/architecture.md). The records from each `decide` call are appended as one atomic batch and
+// applied immediately. Every response, even to a read, is held until the high watermark has passed
+// all records that its `decide` call saw. If an append fails or the leader epoch changes, the held
+// responses fail and the state is rebuilt from the log.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
@@ -18,16 +18,17 @@ export interface AppendFailure {
   readonly failure: string
 }
 
-/** The log of one machine, as its owner (raft driver, partition layer) gives it to the host. */
+/** The log of one state machine. It is implemented on top of the Raft driver or of a partition. */
 export interface MachineLog<RecordType> {
-  /** One atomic batch; offsets are dense inside it. */
+  /** Appends the records as one atomic batch with consecutive offsets. */
   append(records: readonly RecordType[]): Appended | AppendFailure
   /** The offset after the last committed record. */
   highWatermark(): number
   leaderEpoch(): number
   /**
-   * Visits every record from the start of the log to its end, in slices, then calls `done` with the
-   * end offset. May finish before it returns. What was cut off by a failure is not visited.
+   * Visits every record in the log, then calls `done` with the end offset. The replay may be spread
+   * over several ticks or finish synchronously. Records that were truncated after a failure are not
+   * visited.
    */
   replay(
     visit: (record: RecordType, offset: number) => void,
@@ -35,7 +36,10 @@ export interface MachineLog<RecordType> {
   ): void
 }
 
-/** Why a token gets no answer of the machine: the owner maps it to an error code. */
+/**
+ * The reason that a request fails without a response from the state machine. The host's owner maps
+ * it to an error code.
+ */
 export type Refusal = 'loading' | 'not-leader' | 'full' | 'late'
 
 export interface HostOptions<T extends MachineTypes> {
@@ -46,17 +50,22 @@ export interface HostOptions<T extends MachineTypes> {
   readonly random: Random
   image(): T['image']
   answer(token: T['token'], reply: T['reply']): void
-  /** Only for machines that send. */
+  /** Delivers a message. Needed only for state machines that produce 'send' effects. */
   send?(message: T['message']): void
   refuse(token: T['token'], why: Refusal): void
-  /** The machine broke an invariant or cannot write at load: it stopped and stays stopped. */
+  /**
+   * Called when the state machine stops permanently, because it violated an invariant or could not
+   * write while loading.
+   */
   broken(error: unknown): void
-  /** Whoever waited for an answer could not take it: the machine itself is well. */
+  /** Called when a response callback throws. The state machine itself is unaffected. */
   unexpected(error: unknown): void
-  /** Tokens that wait for an answer at the same time; more are refused as 'full'. */
+  /** The maximum number of pending requests. Further requests are rejected as 'full'. */
   readonly maxOpenRequests: number
-  /** An answer that is held for so many milliseconds is refused as 'late'; its records may still be
-   * committed. Without it answers are held until the log says that it is not led here any more. */
+  /**
+   * A response that is held for this many milliseconds fails as 'late', although its records may
+   * still be committed. By default, responses are held until this node loses leadership of the log.
+   */
   readonly maxHeldMs?: number
 }
 
@@ -65,9 +74,9 @@ type Outgoing<T extends MachineTypes> = Extract<EffectOf<T>, { readonly kind: 'a
 
 interface Held<T extends MachineTypes> {
   readonly effect: Outgoing<T>
-  /** The log end that its decide saw. */
+  /** The log end offset that must be committed before the effect is released. */
   readonly endOffset: number
-  /** Monotonic time of its decide. */
+  /** The monotonic time of the `decide` call that produced the effect. */
   readonly heldAt: number
 }
 
@@ -78,16 +87,24 @@ export class MachineHost<T extends MachineTypes> {
   /** The offset after the last record applied. */
   #endOffset = 0
   #leaderEpoch = -1
-  /** Grows with every (re)build, so that a replay or timer of an earlier one does nothing. */
+  /**
+   * Incremented whenever the state is rebuilt or dropped, so that a replay for an earlier state is
+   * ignored.
+   */
   #build = 0
-  /** Every token taken in and not yet answered or refused, parked ones included. */
+  /** The tokens of all pending requests, including those that the state machine has deferred. */
   readonly #open = new Set<T['token']>()
   #held: Held<T>[] = []
-  /** Looks for answers that are held for too long; set while any is held. */
+  /**
+   * The timer that fails responses that were held too long. It is set while any response is held.
+   */
   #lateness: Deadline | undefined
   readonly #timers = new Map<string, Deadline>()
   readonly #inbox: (T['input'] | Fired)[] = []
-  /** Inputs without an answer that came while the log was loaded: they are not sent again. */
+  /**
+   * Inputs without a token that arrived during loading. They are kept because their senders do not
+   * retry.
+   */
   #early: T['input'][] = []
   #running = false
 
@@ -96,7 +113,10 @@ export class MachineHost<T extends MachineTypes> {
     this.#state = options.machine.create()
   }
 
-  /** Loads the log and starts to decide at its leader epoch. Called again, it starts over. */
+  /**
+   * Loads the log and starts processing inputs in its current leader epoch. Calling it again starts
+   * over.
+   */
   lead(): void {
     if (this.#phase === 'broken') return
     this.#phase = 'idle'
@@ -104,14 +124,16 @@ export class MachineHost<T extends MachineTypes> {
     this.#load()
   }
 
-  /** This node went on leading when its log got a new leader epoch: nobody else wrote to it, so the
-   * state and those who wait stay. A load starts over. */
+  /**
+   * Adopts a new leader epoch when this node has remained the leader. No other node wrote to the
+   * log, so the state and the pending requests are kept. A load in progress starts over.
+   */
   goOn(): void {
     if (this.#phase === 'leading') this.#leaderEpoch = this.#options.log.leaderEpoch()
     else this.lead()
   }
 
-  /** Stops deciding; whatever waits is refused as 'not-leader'. */
+  /** Stops processing inputs and rejects all pending requests as 'not-leader'. */
   resign(): void {
     if (this.#phase === 'broken') return
     this.#phase = 'idle'
@@ -122,7 +144,7 @@ export class MachineHost<T extends MachineTypes> {
     return this.#phase
   }
 
-  /** For views and tests, which only read it. */
+  /** Returns the current state. Callers must not modify it. */
   state(): T['state'] {
     return this.#state
   }
@@ -131,7 +153,10 @@ export class MachineHost<T extends MachineTypes> {
     return this.#open.size
   }
 
-  /** `token` is what an answer effect will name; inputs that expect no answer have none. */
+  /**
+   * Submits an input. `token` identifies the request in its 'answer' effect, and is omitted for
+   * inputs that expect no response.
+   */
   submit(input: T['input'], token?: T['token']): void {
     const { maxOpenRequests } = this.#options
     if (this.#phase !== 'leading') {
@@ -151,19 +176,19 @@ export class MachineHost<T extends MachineTypes> {
     this.#take(input)
   }
 
-  /** Runs an armed timer now instead of at its time. */
+  /** Fires a scheduled timer immediately. */
   fire(key: string): void {
     if (!this.#timers.has(key)) return
     this.#disarm(key)
     this.#take({ kind: 'timer', key })
   }
 
-  /** Something waits for the high watermark. */
+  /** Whether any effect is waiting for the high watermark. */
   isHolding(): boolean {
     return this.#held.length > 0
   }
 
-  /** The turn says how far the log is committed: answers up to there leave, in order. */
+  /** Releases, in order, the held effects that the high watermark now covers. */
   committed(highWatermark: number): void {
     let due = 0
     while (due < this.#held.length && this.#held[due]!.endOffset <= highWatermark) due++
@@ -203,7 +228,7 @@ export class MachineHost<T extends MachineTypes> {
     const decision = machine.decide(this.#state, input, around)
     if (decision.records.length > 0 && !this.#append(decision.records)) {
       const atLoad = typeof input === 'object' && input !== null && isLoaded(input)
-      // A machine that cannot write at load would rebuild for ever.
+      // Rebuilding would loop forever if the write that fails is the one made on load.
       if (atLoad) this.#break(new Error(`${machine.name}: the log refuses records at load`))
       else this.lead()
       return
@@ -283,7 +308,7 @@ export class MachineHost<T extends MachineTypes> {
     this.#timers.delete(key)
   }
 
-  /** A token answered twice, or after it was refused, has left already. */
+  /** Delivers an effect. A response is dropped if its request was already answered or rejected. */
   #release(effect: Outgoing<T>): void {
     if (effect.kind === 'answer' && !this.#open.delete(effect.token)) return
     try {

@@ -1,35 +1,45 @@
-// The contract of every stateful part (docs/architecture.md, Machines): a machine over its own
-// log. `decide` and `apply` are synchronous and deterministic. `decide` reads hard state and may
-// write soft state, nothing else; only `apply` writes hard state, and replaying the log gives it
-// back. Effects are data that the host carries out.
+// The interface of a replicated state machine, which the controller and the coordinators implement
+// (see docs/architecture.md). `decide` and `apply` are synchronous and deterministic. `decide`
+// reads the replicated state and may modify only unreplicated state. Only `apply` modifies the
+// replicated state, so replaying the log restores it. Effects are plain data that the host
+// executes.
 
-/** What the parts of one kind of machine are. */
+/** The type parameters of a state machine. */
 export interface MachineTypes {
   state: unknown
   input: unknown
-  /** What its log holds. */
+  /** A record in its log. */
   record: unknown
-  /** Names one outstanding question. */
+  /** Identifies one pending request. */
   token: unknown
   reply: unknown
   image: unknown
-  /** What it sends to others, once that is committed. */
+  /** A message that it sends to other components after a commit. */
   message: unknown
 }
 
-/** What the outside waits for: the host holds it until the records its decide saw are committed. */
+/**
+ * An action for the host to execute. Responses and messages are held until the records that their
+ * `decide` call saw are committed.
+ */
 export type Effect<Token, Reply, Message = never> =
   | { readonly kind: 'answer'; readonly token: Token; readonly reply: Reply }
-  /** For others, who may only hear of what is committed; lost when the host starts over. */
+  /**
+   * Sends a message once the preceding records are committed. The message is lost if the host
+   * reloads first.
+   */
   | { readonly kind: 'send'; readonly message: Message }
-  /** (Re)arms the timer `key` for monotonic time `at`; it comes back as input { kind: 'timer' }. */
+  /**
+   * Schedules or reschedules the timer `key` for the monotonic time `at`. It fires as an input of
+   * kind 'timer'.
+   */
   | { readonly kind: 'timer'; readonly key: string; readonly at: number }
   | { readonly kind: 'cancel'; readonly key: string }
 
 export interface Surroundings<Image> {
-  /** Wall time (milliseconds): what may be written into records. */
+  /** The wall-clock time in milliseconds, for timestamps in records. */
   readonly now: number
-  /** Monotonic time (milliseconds): what sessions and timers count. */
+  /** The monotonic time in milliseconds, for sessions and timers. */
   readonly monotonic: number
   readonly random: { uint32(): number; float(): number; bytes(length: number): Uint8Array }
   readonly image: Image
@@ -40,7 +50,7 @@ export interface Decision<T extends MachineTypes> {
   readonly effects: readonly Effect<T['token'], T['reply'], T['message']>[]
 }
 
-/** An input of the host itself. */
+/** An input that the host itself generates. */
 export type Fired = { readonly kind: 'timer'; readonly key: string } | { readonly kind: 'loaded' }
 
 export interface Machine<T extends MachineTypes> {
@@ -51,6 +61,6 @@ export interface Machine<T extends MachineTypes> {
     input: T['input'] | Fired,
     around: Surroundings<T['image']>,
   ): Decision<T>
-  /** `offset` is the record's own offset in the machine's log. */
+  /** Applies a record to the state. `offset` is the record's offset in the log. */
   apply(state: T['state'], record: T['record'], offset: number): void
 }

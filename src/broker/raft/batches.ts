@@ -1,5 +1,5 @@
-// Reads the batches of a metadata log segment or snapshot from memory: control records apart from
-// data records, and where intact bytes end.
+// Parses the batches of a metadata log segment or snapshot in memory. It separates control records
+// from data records and finds where the valid bytes end.
 import {
   BatchView,
   checkBatch,
@@ -10,27 +10,30 @@ import {
 
 export interface DataRecord {
   readonly value: Uint8Array
-  /** The path that it was read from. */
+  /** The path of the file that the record was read from. */
   readonly file: string
   readonly offset: number
   readonly epoch: number
-  /** Milliseconds: of its batch. */
+  /** The maximum timestamp of the record's batch. */
   readonly timestampMs: number
 }
 
 export interface BatchVisitor {
   data(record: DataRecord): void
   control(record: ControlRecord, offset: number): void
-  /** After each batch; the view is of this call. */
+  /** Called after each batch. The view is valid only during the call. */
   batch(batch: BatchView): void
 }
 
-/** A metadata file that holds what no Kafka node writes there. */
+/** Thrown if a metadata file is corrupt or contains data that no Kafka node would write. */
 export class UnreadableMetadata extends Error {
   override readonly name = 'UnreadableMetadata'
 }
 
-/** Returns where intact batches end: bytes.length, or the start of a torn or damaged one. */
+/**
+ * Visits all valid batches. Returns bytes.length, or the position of the first incomplete or
+ * corrupt batch.
+ */
 export function visitBatches(bytes: Uint8Array, path: string, visitor: BatchVisitor): number {
   const batch = new BatchView(bytes)
   const cursor = new RecordCursor()

@@ -1,5 +1,5 @@
-// Control records of the metadata log and its snapshots (KIP-595, 630, 853): their bodies, in the
-// versions that Apache Kafka writes, and the batches that they stand in.
+// Encodes and decodes the control records of the metadata log and its snapshots (KIP-595, KIP-630,
+// KIP-853), in the versions that Apache Kafka writes.
 import type { Uuid } from '../../../base/uuid.ts'
 import {
   buildControlBatch,
@@ -21,7 +21,7 @@ export interface VoterEndpoint {
   readonly port: number
 }
 
-/** A voter as the Voters control record states it. */
+/** One entry of a VotersRecord. */
 export interface Voter {
   readonly voterId: number
   readonly voterDirectoryId: Uuid
@@ -32,7 +32,7 @@ export interface Voter {
   }
 }
 
-/** What Samsa implements of kraft.version. */
+/** The range of kraft.version that Samsa supports. */
 export const KRAFT_VERSIONS: Voter['kRaftVersionFeature'] = {
   minSupportedVersion: 0,
   maxSupportedVersion: 1,
@@ -41,18 +41,18 @@ export const KRAFT_VERSIONS: Voter['kRaftVersionFeature'] = {
 export interface BatchPlace {
   readonly baseOffset: number
   readonly epoch: number
-  /** Wall time (milliseconds) of every record. */
+  /** The timestamp of every record in the batch. */
   readonly timestampMs: number
 }
 
-/** What a leader appends first in its epoch. */
+/** Creates the LeaderChange record, which a leader appends first in its epoch. */
 export function leaderChangeRecord(leaderId: number, voterIds: readonly number[]): ControlRecord {
   const voters = voterIds.map((voterId) => ({ voterId }))
   const change = { version: 0, leaderId, voters, grantingVoters: voters }
   return { type: CONTROL_TYPES.leaderChange, value: encode(LeaderChangeMessage, 0, change) }
 }
 
-/** The first batch of a snapshot. `voterSet` from kraft.version 1 on. */
+/** Creates the first batch of a snapshot. `voterSet` is given from kraft.version 1 on. */
 export function snapshotHeaderBatch(
   lastContainedLogTimestamp: number,
   place: BatchPlace,

@@ -1,8 +1,8 @@
-// Runs one node of the metadata quorum: carries out what the rules (quorum.ts) decide over this
-// node's copy of the log. It writes quorum-state before anything that follows from a new epoch or
-// vote leaves, appends LeaderChange when this node was elected, counts its own records only after
-// their fsync, and keeps the requests in flight that the state asks for. What a record means is
-// unknown here.
+// Runs one node of the metadata quorum, like Apache Kafka's KafkaRaftClient. It applies the state
+// transitions of quorum.ts to this node's copy of the log. It persists quorum-state before sending
+// anything that depends on a new epoch or vote, appends LeaderChange when elected, counts its own
+// records only after an fsync, and sends the requests that the current state requires. It does not
+// interpret data records.
 import { assert } from '../../../base/assert.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { ControlRecord } from '../../../protocol/records/index.ts'
@@ -27,20 +27,29 @@ import { endpointOn, orUnknown } from './voter-set.ts'
 
 export interface RaftOptions extends Omit<CopyOptions, 'isShared'> {
   readonly deadlines: Deadlines
-  /** With the voters of the configuration, which vote as long as the log names none. */
+  /**
+   * The quorum settings with the configured voters, which apply until the log contains a voter set.
+   */
   readonly rules: QuorumRules
-  /** Where this node's controller listens; empty where its port is not open. */
+  /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly endpoints: readonly VoterEndpoint[]
   readonly network?: QuorumNetwork | undefined
-  /** Committed up to here (exclusive); called from a later turn than the append. */
+  /**
+   * Called when the high watermark advances. The call never happens in the same tick as the append.
+   */
   committed(highWatermark: number): void
-  /** Another epoch, leader or role. A new leader has its LeaderChange record in the log already. */
+  /**
+   * Called when the epoch, leader or role changes. A new leader has already appended its
+   * LeaderChange record.
+   */
   leaderChanged(): void
-  /** Records that the leader sent, now at the end of this node's log. */
+  /** Called with the records that were fetched from the leader and appended to the log. */
   received(records: readonly DataRecord[]): void
-  /** The leader does not have what was here from `endOffset` on. */
+  /**
+   * Called after the log was truncated to `endOffset` because it diverged from the leader's log.
+   */
   cutOff(endOffset: number): void
-  /** A snapshot with these records replaced everything. */
+  /** Called after a snapshot with these records has replaced the whole log. */
   replaced(records: readonly DataRecord[]): void
 }
 
@@ -51,13 +60,13 @@ export interface RaftStatus {
   readonly logEndOffset: number
   readonly voterIds: readonly number[]
   readonly kraftVersion: number
-  /** What the leader knows of other nodes; empty elsewhere. */
+  /** The progress of the other replicas. Empty unless this node is the leader. */
   readonly peers: Peers
 }
 
-/** A leader that stops tries for so long to name its successors. */
+/** How long a stopping leader tries to notify its successors. */
 const RESIGNATION_MS = 500
-/** Before quorum-state is written again where that has failed. */
+/** The backoff after a failed write of quorum-state. */
 const BLOCKED_MS = 100
 const NO_PEERS: Peers = new Map()
 
@@ -66,25 +75,25 @@ export class RaftDriver {
   readonly voters: ValidVoters
   readonly #options: RaftOptions
   #quorum: Quorum | undefined
-  /** From the start on. */
+  /** Set by start(). */
   #kept!: KeptQuorum
-  /** The last epoch that this process opened as its leader. */
+  /** The last epoch in which this process became the leader. */
   #openedEpoch = -1
   #told = { epoch: -1, leaderId: -1, role: '', highWatermark: -1 }
   #isTelling = false
   #follower: RaftFollower | undefined
   #ownVote: OwnVote | undefined
   readonly #links = new Map<string, Link>()
-  /** Voters with a request of `requestTo` in flight, or waiting to be tried again. */
+  /** The voters that have a request from `requestTo` in flight or waiting for a retry. */
   readonly #asked = new Set<number>()
   #alarm: Deadline | undefined
   #isSyncing = false
-  /** quorum-state could not be written: time changes nothing before this. */
+  /** After a failed write of quorum-state, no timeout fires before this time. */
   #blockedUntil = -Infinity
-  /** Fetches of other nodes that wait for news. */
+  /** The callbacks of fetches from other nodes that are waiting for new data. */
   readonly #waiting = new Set<() => void>()
 
-  /** Opens the log, which repairs a torn tail. Throws LogFailure. */
+  /** Opens the log and truncates an incomplete last batch. Throws LogFailure. */
   constructor(options: RaftOptions) {
     const { scanned, network } = options
     this.#options = options
@@ -92,7 +101,7 @@ export class RaftDriver {
     this.copy = new MetadataCopy({ ...options, isShared: network !== undefined })
   }
 
-  /** Takes part in the quorum. The only voter leads when this returns. */
+  /** Joins the quorum. A sole voter is the leader when this method returns. */
   start(): void {
     const { scanned, network } = this.#options
     const { quorumState, lastEpoch } = scanned
@@ -115,7 +124,7 @@ export class RaftDriver {
     this.#enter(opened)
   }
 
-  /** With the voters that count now. */
+  /** The quorum settings with the current voters. */
   get rules(): QuorumRules {
     return this.voters.rules
   }
@@ -125,12 +134,12 @@ export class RaftDriver {
     return this.#quorum
   }
 
-  /** This node knows everything that was committed when it last heard of its leader. */
+  /** Whether this node has everything that was committed when it last heard from the leader. */
   isCaughtUp(): boolean {
     return this.isLeader() || this.highWatermark() >= (this.#follower?.leaderHighWatermark ?? 0)
   }
 
-  /** This node can reach others. */
+  /** Whether this node has a network for reaching other nodes. */
   hasOthers(): boolean {
     return this.#options.network !== undefined
   }
@@ -139,7 +148,10 @@ export class RaftDriver {
     return this.#quorum?.role.name === 'leader'
   }
 
-  /** One atomic batch. Committed when `committed` says so. */
+  /**
+   * Appends the values as one atomic batch. The `committed` callback reports when they are
+   * committed.
+   */
   append(
     values: readonly Uint8Array[],
   ): { readonly firstOffset: number; readonly lastOffset: number } | { readonly failure: string } {
@@ -155,25 +167,32 @@ export class RaftDriver {
     return { firstOffset: baseOffset, lastOffset: this.copy.end.offset - 1 }
   }
 
-  /** Why the log takes nothing; undefined while it does. */
+  /** Returns the error that prevents writes to the log, or undefined if there is none. */
   failure(): LogFailure | undefined {
     return this.copy.failure
   }
 
-  /** After a failure for want of room: the log goes on from what it holds, the epoch stays, since
-   * nothing that was cut off was ever committed. Returns why it cannot. */
+  /**
+   * Resumes the log after a full disk, without the records that could not be written. A standalone
+   * node keeps its epoch, because those records were never committed. Returns the error if the log
+   * cannot resume.
+   */
   resume(): LogFailure | undefined {
     const failure = this.copy.resume()
     if (failure !== undefined) return failure
     this.logCut()
-    // Others may have fetched what was cut off: the same offsets need another epoch.
+    // Other nodes may have fetched the lost records, so their offsets may be reused only in a new
+    // epoch.
     if (this.#options.network !== undefined) {
       this.step((quorum, moment) => rules.resign(this.rules, quorum, moment))
     }
     return undefined
   }
 
-  /** End of turn: others may read what was appended, and its sync begins if none is in flight. */
+  /**
+   * Makes appended records available to followers, and starts an fsync unless one is in progress.
+   * Called at the end of each tick.
+   */
   flush(): void {
     if (!this.copy.isOpen || this.copy.syncedOffset === this.copy.end.offset) return
     if (this.#waiting.size > 0 && this.copy.write() === undefined) this.wake()
@@ -186,7 +205,9 @@ export class RaftDriver {
     })
   }
 
-  /** As flush, now: at start and stop, where nobody else waits. */
+  /**
+   * Syncs the log synchronously. Used at startup and shutdown, when blocking delays no other work.
+   */
   flushNow(): void {
     const failure = this.copy.sync()
     if (failure !== undefined) throw failure
@@ -218,7 +239,10 @@ export class RaftDriver {
     }
   }
 
-  /** Writes `values` as the snapshot `id` in slices, then cuts the log and older snapshots. */
+  /**
+   * Writes `values` incrementally as the snapshot `id`, then deletes the log prefix and snapshots
+   * that are no longer needed.
+   */
   writeSnapshot(
     id: SnapshotId,
     values: Iterator<Uint8Array>,
@@ -231,7 +255,9 @@ export class RaftDriver {
     this.voters.forgetBefore(id.endOffset)
   }
 
-  /** Gives leadership up; `done` is called when a successor knows of it, or cannot be told. */
+  /**
+   * Resigns as leader. `done` is called once another voter has been notified, or after a timeout.
+   */
   resign(done: () => void): void {
     this.step((quorum, moment) => rules.resign(this.rules, quorum, moment))
     if (this.quorum.role.name !== 'resigned') return done()
@@ -246,7 +272,7 @@ export class RaftDriver {
     look()
   }
 
-  /** Syncs and closes; nothing is asked or answered any more. */
+  /** Syncs and closes the log, and closes all connections to other nodes. */
   close(): LogFailure | undefined {
     if (this.#alarm !== undefined) this.#options.deadlines.cancel(this.#alarm)
     this.#follower?.stop()
@@ -256,10 +282,12 @@ export class RaftDriver {
     return failure
   }
 
-  // For the follower's side and for requests of other nodes.
+  // The following methods are used by the follower and by the handlers of Raft requests.
 
-  /** Something happened: `next` says what follows from it. False when it could not be written, so
-   * that nothing follows. */
+  /**
+   * Applies the state transition `next`. Returns false, and leaves the state unchanged, if the new
+   * state could not be persisted.
+   */
   step(next: (quorum: Quorum, moment: rules.Moment) => Quorum): boolean {
     if (!this.copy.isOpen) return false
     const before = this.quorum
@@ -267,7 +295,7 @@ export class RaftDriver {
     return after === before || this.#enter(after)
   }
 
-  /** What another node said of the epoch and its leader. */
+  /** Processes the epoch and leader that another node reported. */
   heard(answer: { readonly leaderEpoch: number; readonly leaderId: number }): void {
     const epoch = answer.leaderEpoch
     const leaderId = this.#reachable(answer.leaderId)
@@ -276,7 +304,7 @@ export class RaftDriver {
     )
   }
 
-  /** A leader says where its controller listens. */
+  /** Records the address of a node from the endpoints that it reported. */
   learn(leaderId: number, endpoints: readonly VoterEndpoint[]): void {
     const { network } = this.#options
     const endpoint = network && (endpointOn(endpoints, network.listener) ?? endpoints[0])
@@ -284,26 +312,30 @@ export class RaftDriver {
     network?.learn(leaderId, { host: endpoint.host, port: endpoint.port })
   }
 
-  /** A leader without an address is none yet: another answer will name both. */
+  /**
+   * Treats a leader as unknown (-1) until its address is known. A later response will contain both.
+   */
   #reachable(leaderId: number): number {
     const { network, rules: own } = this.#options
     const isKnown = leaderId === own.nodeId || network?.isKnown(leaderId) !== false
     return isKnown ? leaderId : -1
   }
 
-  /** The copy has another end. */
+  /** Call this when the end of the local log has changed. */
   logMoved(): void {
     this.step((quorum) => rules.logMoved(quorum, this.copy.end))
   }
 
-  /** The copy lost its end, and with it perhaps what that said of the voters. */
+  /** Call this after a truncation, which may also have removed voter changes. */
   logCut(): void {
     if (this.voters.cut(this.copy.end.offset)) this.#votersChanged()
     this.logMoved()
   }
 
-  /** One batch of control records, valid from now on. Returns the offset of the last; undefined
-   * where the log takes nothing. */
+  /**
+   * Appends one batch of control records, which take effect immediately. Returns the last offset,
+   * or undefined if the log is not writable.
+   */
   appendControls(records: readonly ControlRecord[]): number | undefined {
     assert(this.isLeader(), 'only a leader appends')
     if (this.copy.failure !== undefined || !this.copy.isOpen) return undefined
@@ -316,12 +348,12 @@ export class RaftDriver {
     return baseOffset + records.length - 1
   }
 
-  /** These records are at the end of the copy. */
+  /** Call this after control records were appended to the log. */
   controlsAdded(records: readonly PlacedControl[]): void {
     if (this.voters.add(records)) this.#votersChanged()
   }
 
-  /** A snapshot that says this of the voters replaced the log. */
+  /** Call this after a snapshot with this voter set has replaced the log. */
   votersReplaced(voters: VotersAt): void {
     this.voters.replace(voters)
     this.#votersChanged()
@@ -331,8 +363,10 @@ export class RaftDriver {
     this.step((quorum, moment) => rules.votersChanged(this.rules, quorum, moment))
   }
 
-  /** `run` is called once when there is more to fetch here than now, or another leader; not after
-   * `forget`. */
+  /**
+   * Calls `run` once, when there is new data to fetch or the leader changes. `forget` cancels the
+   * call.
+   */
   whenMoved(run: () => void): void {
     this.#waiting.add(run)
   }
@@ -341,7 +375,7 @@ export class RaftDriver {
     this.#waiting.delete(run)
   }
 
-  /** Calls all that wait in `whenMoved`. */
+  /** Runs all callbacks that were registered with `whenMoved`. */
   wake(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
@@ -354,7 +388,8 @@ export class RaftDriver {
     if (known !== undefined) return known
     const { network } = this.#options
     assert(network !== undefined, 'a quorum of one asks nobody')
-    // A follower always has a fetch on its way: the end of that connection is the leader's.
+    // A follower always has a fetch in flight, so losing that connection suggests that the leader
+    // is gone.
     const lost = (): void => {
       if (this.quorum.leaderId === voterId) this.step(rules.leaderVanished)
     }
@@ -369,14 +404,16 @@ export class RaftDriver {
   }
 
   #enter(next: Quorum): boolean {
-    // What is not on the disk was not decided: nobody may hear of it.
+    // Persist the state first, because other nodes must not learn of a state that a crash could
+    // undo.
     if (!this.#tryKeep(rules.durable(next))) return false
     this.#quorum = next
     if (next.role.name === 'leader' && this.#openedEpoch < next.epoch) {
       this.#openedEpoch = next.epoch
       this.#openEpoch()
     }
-    // Whoever is told below may cause the next step, and is not told in the middle of another.
+    // A callback below may trigger another transition. The outer call then delivers its
+    // notifications, so that callbacks are never nested.
     if (this.#isTelling) return true
     this.#isTelling = true
     try {
@@ -395,13 +432,13 @@ export class RaftDriver {
     return true
   }
 
-  /** True when there was any. */
+  /** Notifies the owner of one pending change. Returns false if there was none. */
   #tellNews(): boolean {
     const { epoch, leaderId, role, highWatermark } = this.quorum
     const told = this.#told
     this.#told = { epoch, leaderId, role: role.name, highWatermark }
     if (told.epoch !== epoch || told.leaderId !== leaderId || told.role !== role.name) {
-      // The high watermark is told by itself.
+      // The high watermark is reported separately, in the next call.
       this.#told.highWatermark = told.highWatermark
       this.#options.leaderChanged()
       return true
@@ -411,7 +448,10 @@ export class RaftDriver {
     return true
   }
 
-  /** Throws at the start, and where there are no others to go on without this node. */
+  /**
+   * Persists the state and returns whether that succeeded. Throws instead during startup and on a
+   * standalone node, where no other node can take over.
+   */
   #tryKeep(state: rules.DurableQuorum): boolean {
     if (this.#kept.has(state)) return true
     const { network, directory, clock, failed } = this.#options
@@ -427,8 +467,10 @@ export class RaftDriver {
     }
   }
 
-  /** LeaderChange is the first record of an epoch: until it is committed, nothing is. With it the
-   * voters, where no record names them yet or this node listens elsewhere by now. */
+  /**
+   * Appends LeaderChange, the first record of an epoch. Nothing new can be committed before it. The
+   * batch includes the voter set if the log has none yet or this node's endpoints have changed.
+   */
   #openEpoch(): void {
     const { nodeId, voters } = this.rules
     this.appendControls([leaderChangeRecord(nodeId, voters), ...this.voters.unstated()])
@@ -446,7 +488,7 @@ export class RaftDriver {
     this.#alarm = undefined
     const isShared = this.#options.network !== undefined
     const due = rules.wakeAt(quorum)
-    // A leader looks now and then who is silent.
+    // A leader wakes up periodically to check for silent voters.
     const look = clock.monotonic() + rules.beginIntervalMs(this.rules)
     const next = isShared && quorum.role.name === 'leader' ? Math.min(due, look) : due
     const at = Math.max(next, this.#blockedUntil)

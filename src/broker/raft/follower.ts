@@ -1,7 +1,7 @@
-// The following side of a node of the quorum: fetches the metadata log from its leader, cuts off
-// what the leader does not have, and takes a snapshot where the leader's log begins later than this
-// one ends. A voter syncs what it got before it asks for more, because its next fetch says that it
-// holds the records. Without a leader it asks the voters in turn who leads.
+// The follower side of a quorum node. It fetches the metadata log from the leader, truncates
+// diverging records, and downloads a snapshot if the leader's log starts after the local log ends.
+// A voter syncs its log before each fetch, because the fetch offset acknowledges the records. If
+// the leader is unknown, it fetches from a random voter to discover it.
 import { assert } from '../../../base/assert.ts'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
@@ -22,7 +22,7 @@ import type { PlacedControl } from './voter-history.ts'
 type Answer = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 type SnapshotAnswer = ResponseOf<typeof FetchSnapshot>['topics'][number]['partitions'][number]
 
-/** A leader with nothing new holds a fetch for so long. */
+/** How long the leader holds a fetch if it has no new data. */
 const MAX_WAIT_MS = 500
 
 export class RaftFollower {
@@ -30,7 +30,7 @@ export class RaftFollower {
   readonly #options: RaftOptions & { readonly network: QuorumNetwork }
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
   #download: SnapshotDownload | undefined
-  /** Infinity before the first answer of a leader. */
+  /** The leader's last reported high watermark, or Infinity before its first response. */
   leaderHighWatermark = Infinity
 
   constructor(driver: RaftDriver, options: RaftOptions & { readonly network: QuorumNetwork }) {
@@ -43,13 +43,13 @@ export class RaftFollower {
     this.#dropDownload()
   }
 
-  /** Fetches, if this node follows and is not at it already. */
+  /** Starts a fetch if this node should be fetching and has none in flight. */
   poll(): void {
     if (this.#state !== 'idle') return
     const source = this.#source()
     if (source === undefined) return
     this.#state = 'busy'
-    // A former leader has appended records that are on no disk yet.
+    // A former leader may have appended records that are not synced yet.
     if (this.#isUnsynced() && this.#driver.copy.isOpen) return this.#syncThenPoll()
     const { epoch } = this.#driver.quorum
     if (this.#download?.isFrom(source, epoch) === false) this.#dropDownload()
@@ -57,7 +57,9 @@ export class RaftFollower {
     else this.#fetchSnapshot(source, epoch, this.#download)
   }
 
-  /** The leader, or while nobody is known to lead, any node that may know. */
+  /**
+   * Returns the node to fetch from: the leader, or a random seed node while the leader is unknown.
+   */
   #source(): number | undefined {
     const { role, leaderId } = this.#driver.quorum
     const { seeds } = this.#options.network
@@ -69,7 +71,8 @@ export class RaftFollower {
   #fetch(source: number, epoch: number): void {
     const { network } = this.#options
     const { rules: own } = this.#driver
-    // The leader counts this node for what it asks for: what a failed disk lacks is not claimed.
+    // The leader treats the fetch offset as an acknowledgment, so never report records that are not
+    // on disk.
     const end = this.#isUnsynced() ? this.#driver.copy.syncedEnd : this.#driver.copy.end
     const highWatermark = this.#driver.quorum.highWatermark
     const partition = {
@@ -106,7 +109,8 @@ export class RaftFollower {
           rules.leaderDenied(this.#driver.rules, quorum, moment),
         )
       }
-      // A log that has failed takes nothing, and the leader has news for it each time.
+      // Back off if the local log has failed. Otherwise the leader would immediately return the
+      // same records again.
       if (answer.errorCode !== errors.NONE || !this.#driver.copy.isOpen) return this.#later()
       this.#take(source, answer)
     })
@@ -136,9 +140,10 @@ export class RaftFollower {
     const isNoted = this.#driver.step((quorum, moment) =>
       rules.fetchAnswered(this.#driver.rules, quorum, highWatermark, moment),
     )
-    // The leader would give the same answer at once, again and again.
+    // Back off, because the leader would immediately send the same response again.
     if (!isNoted) return this.#later()
-    // A snapshot may have brought all that is committed, before the leader said how much that is.
+    // A snapshot may have delivered all committed records before the leader reported its high
+    // watermark.
     if (!wasCaughtUp && this.#driver.isCaughtUp())
       this.#options.committed(this.#driver.highWatermark())
     this.#syncThenPoll(highWatermark)
@@ -159,7 +164,7 @@ export class RaftFollower {
     return undefined
   }
 
-  /** Whole batches; the answer may end in the middle of one, which comes again. */
+  /** Appends the complete batches. A partial batch at the end of the response is fetched again. */
   #append(bytes: Buffer | null): LogFailure | undefined {
     if (bytes === null || bytes.length === 0) return undefined
     const records: DataRecord[] = []
@@ -181,7 +186,8 @@ export class RaftFollower {
       return error instanceof LogFailure ? error : new LogFailure(directory, 'append', error)
     }
     this.#driver.controlsAdded(controls)
-    // An observer is no voice in what is committed, and a start without its log fetches it anew.
+    // An observer needs no fsync. It does not count toward commits, and fetches any lost records
+    // again after a restart.
     if (!answersForDisk(this.#driver.rules)) {
       const failure = copy.write()
       if (failure !== undefined) return failure
@@ -191,13 +197,16 @@ export class RaftFollower {
     return undefined
   }
 
-  /** It says to others what its disk has, and that lacks the end of the log. */
+  /** Whether this node must sync before acknowledging records, and has unsynced records. */
   #isUnsynced(): boolean {
     const { copy, rules: own } = this.#driver
     return answersForDisk(own) && copy.syncedOffset < copy.end.offset
   }
 
-  /** `highWatermark`: of the leader whose records these are. */
+  /**
+   * Syncs the log if necessary, then fetches again. `highWatermark` is that of the leader that sent
+   * the records.
+   */
   #syncThenPoll(highWatermark?: number): void {
     const { copy, quorum } = this.#driver
     if (!copy.isOpen) return this.#later()
@@ -254,7 +263,7 @@ export class RaftFollower {
   }
 
   #takePart(download: SnapshotDownload, answer: SnapshotAnswer): void {
-    // The snapshot is gone there: the next fetch names another one.
+    // The leader no longer has this snapshot. The next fetch response will name another one.
     if (answer.errorCode !== errors.NONE || answer.position !== download.position) {
       this.#dropDownload()
       return this.#later()

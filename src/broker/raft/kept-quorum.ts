@@ -1,5 +1,5 @@
-// What this node has told others of its epoch and vote, in `quorum-state`: it is on the disk before
-// anybody hears of it, or a crash would take it back.
+// Persists this node's epoch and vote in the `quorum-state` file. They must be on disk before other
+// nodes learn of them, or a crash could undo them.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -9,7 +9,7 @@ import { writeQuorumState } from './quorum-state.ts'
 export interface KeptQuorumOptions {
   readonly fs: FileSystem
   readonly directory: string
-  /** Others hear of it. */
+  /** True if there are other nodes that rely on this state. */
   readonly isShared: boolean
 }
 
@@ -28,14 +28,17 @@ export class KeptQuorum {
     return epoch === kept.epoch && leaderId === kept.leaderId && isVoteSame && isNew === kept.isNew
   }
 
-  /** `voters`: those of the configuration, where no record names them. Throws what the disk says. */
+  /**
+   * Writes the state. `voters` are the configured voters, given only if the log has no voter set.
+   * Throws file system errors.
+   */
   keep(state: DurableQuorum, voters: readonly number[] | undefined): void {
     const { fs, directory, isShared } = this.#options
     const { epoch: leaderEpoch, leaderId, votedId, votedDirectoryId = ZERO_UUID, isNew } = state
     const file = { leaderId, leaderEpoch, votedId, votedDirectoryId, isNew: isNew === true }
     makeDirectory(fs, directory)
     writeQuorumState(fs, directory, file, voters)
-    // A vote that a power loss takes back could be given twice.
+    // Sync the directory, because a node that loses its vote in a power failure could vote twice.
     if (isShared) fs.syncDirectory(directory)
     this.#kept = state
   }

@@ -1,6 +1,6 @@
-// One node's copy of the metadata log: the files of __cluster_metadata-0, its newest snapshot and
-// what the log holds behind it. Appends, cuts, syncs and reads; compares itself with the end of
-// another copy. Who may append, and what is committed, is the driver's affair.
+// One node's copy of the metadata log and its snapshots in __cluster_metadata-0, like Apache
+// Kafka's KafkaRaftLog. It appends, truncates, syncs and reads, and detects where another replica's
+// log diverges. The Raft driver decides who may append and what is committed.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
@@ -31,44 +31,60 @@ export interface CopyOptions {
   readonly clock: Clock
   readonly random: Random
   readonly tail: TailCache
-  /** Of __cluster_metadata-0. */
+  /** The path of the __cluster_metadata-0 directory. */
   readonly directory: string
-  /** What the directory holds; not its records, which would stay in memory with it. */
+  /**
+   * The result of scanning the directory. The records are omitted so that they do not stay in
+   * memory.
+   */
   readonly scanned: Omit<ScannedLog, 'records' | 'bootstrap'>
   readonly limits: LogLimits
-  /** A snapshot is due after so many bytes of new records, or after so long (0: never) with any;
-   * or a moment after a start that had much to replay. */
+  /**
+   * A snapshot is due after this many bytes of new records, or after `snapshotIntervalMs` (0 for
+   * never) if there are any. One is also due shortly after a startup with a long replay.
+   */
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
-  /** Others fetch from here: one of them may be reading the snapshot before the newest. */
+  /**
+   * True if other nodes fetch from this one. The previous snapshot is then kept, because a node may
+   * still be downloading it.
+   */
   readonly isShared: boolean
-  /** The log cannot be written: until `resume` where only room is missing, else for good. */
+  /**
+   * Called when the log cannot be written. After a full disk, `resume` can recover. Other failures
+   * are permanent.
+   */
   failed(failure: LogFailure): void
   report(report: LogReport): void
 }
 
-/** How the end of another copy stands to this one. */
+/** The result of comparing another replica's log end with this log. */
 export type Comparison =
   | { readonly kind: 'same' }
-  /** The other copy has records that this one lacks: it must be cut back to here. */
+  /** The other log has records that this one does not, and must be truncated to this offset. */
   | { readonly kind: 'diverging'; readonly epoch: number; readonly endOffset: number }
-  /** The log here begins behind the end of the other one. */
+  /** The other replica needs a snapshot, because this log starts after its log ends. */
   | { readonly kind: 'snapshot'; readonly id: SnapshotId }
 
 const NOT_FLUSHED_BY_COUNT = { flushMessages: Infinity, flushMs: Infinity }
 const LEAST_SEGMENT_BYTES = 1024 * 1024
-/** A start that had to replay so many records leaves a snapshot to the next one: each start after a
- * kill adds two for every partition. */
+/**
+ * A startup that replays at least this many records writes a snapshot to speed up the next one.
+ * Each restart after a kill adds two records per partition.
+ */
 const LONG_REPLAY_RECORDS = 500
-/** So long after it began, a start is over and nobody waits for it. */
+/** The time after which startup is assumed to be complete, so that a snapshot does not delay it. */
 export const START_SETTLED_MS = 1000
-/** Before a snapshot that found no room is tried again. */
+/** The backoff before retrying a snapshot that failed because the disk was full. */
 const SNAPSHOT_RETRY_MS = 10_000
 
 export class MetadataCopy {
   readonly #options: CopyOptions
   readonly #log: Log
-  /** Oldest first. The log begins at the end of the first one, or at 0 without any. */
+  /**
+   * The snapshots, oldest first. The log starts at the end of the oldest, or at 0 if there are
+   * none.
+   */
   #snapshots: readonly SnapshotId[]
   #bytesSinceSnapshot: number
   #snapshotAt: number
@@ -76,7 +92,7 @@ export class MetadataCopy {
   #hasLongReplay: boolean
   #snapshotting: SnapshotWriter | undefined
 
-  /** Opens the log, which repairs a torn tail. Throws LogFailure. */
+  /** Opens the log and truncates an incomplete last batch. Throws LogFailure. */
   constructor(options: CopyOptions) {
     const { fs, clock, random, tail, directory, scanned } = options
     this.#options = options
@@ -122,12 +138,12 @@ export class MetadataCopy {
     return { epoch: Math.max(latest, this.newestSnapshot?.epoch ?? 0), offset }
   }
 
-  /** The offset up to which (exclusive) records are on the disk. */
+  /** The offset after the last record that is synced to disk. */
   get syncedOffset(): number {
     return this.#log.recoveryPoint
   }
 
-  /** The last record that is on the disk. */
+  /** The end offset and epoch of the synced part of the log. */
   get syncedEnd(): LogEnd {
     const { syncedOffset, end } = this
     if (syncedOffset >= end.offset) return end
@@ -147,18 +163,21 @@ export class MetadataCopy {
     return this.#snapshots.at(-1)
   }
 
-  /** Why the log takes nothing; undefined while it does. */
+  /** The error that prevents writes to the log, or undefined if there is none. */
   get failure(): LogFailure | undefined {
     return this.#log.failure
   }
 
-  /** Whole batches that carry their offsets and epochs, at most `epoch`. Throws LogFailure. */
+  /**
+   * Appends complete batches whose offsets and epochs are already set. No batch may have an epoch
+   * above `epoch`. Throws LogFailure.
+   */
   append(batches: Uint8Array, epoch: number): void {
     this.#log.append(batches, 0, batches.length, epoch)
     this.#bytesSinceSnapshot += batches.length
   }
 
-  /** Hands what was appended to the system, so that others can read it. */
+  /** Writes buffered records to the operating system, so that followers can fetch them. */
   write(): LogFailure | undefined {
     return this.#log.flushWrites()
   }
@@ -171,23 +190,26 @@ export class MetadataCopy {
     this.#log.syncLater(done)
   }
 
-  /** After a failure for want of room the log goes on from what it holds. Returns why it cannot. */
+  /** Resumes the log after a full disk. Returns the error if that is not possible. */
   resume(): LogFailure | undefined {
     return this.#log.resume()
   }
 
-  /** Whole batches from `offset` on. Release the slice when its bytes have left. */
+  /**
+   * Reads complete batches starting at `offset`. The caller must release the slice after sending
+   * it.
+   */
   read(offset: number, maxBytes: number): LogSlice {
     const slice = this.#log.read(offset, maxBytes, { minOneMessage: true })
     assert(slice !== 'OFFSET_OUT_OF_RANGE', 'an offset is compared before it is read')
     return slice
   }
 
-  /** Another copy ends at `end`: does this one hold the same records up to there? */
+  /** Checks whether this log has the same records as another replica whose log ends at `end`. */
   compare(end: LogEnd): Comparison {
     const oldest = this.#start()
     const newest = this.newestSnapshot
-    // An empty copy is served quicker by a snapshot than by the log.
+    // An empty replica catches up faster from a snapshot than from the log.
     if (end.offset === 0) return newest === undefined ? SAME : { kind: 'snapshot', id: newest }
     const isBehind =
       end.offset < oldest.endOffset ||
@@ -199,7 +221,7 @@ export class MetadataCopy {
     return { kind: 'diverging', epoch, endOffset }
   }
 
-  /** Cuts off what the leader does not have, as its answer said. Returns the new end. */
+  /** Truncates the log to the diverging epoch that the leader reported. Returns the new end. */
   cutTo(diverging: { readonly epoch: number; readonly endOffset: number }): LogEnd | LogFailure {
     const own = this.#endOfEpoch(diverging.epoch)
     const offset =
@@ -207,7 +229,7 @@ export class MetadataCopy {
     return this.#log.truncateTo(offset) ?? this.end
   }
 
-  /** A snapshot that was fetched lies in the directory: it replaces the whole log. */
+  /** Replaces the whole log with a snapshot that was downloaded into the directory. */
   takeSnapshot(id: SnapshotId): LogFailure | undefined {
     const failure = this.#log.truncateFullyAndStartAt(id.endOffset)
     if (failure !== undefined) return failure
@@ -220,7 +242,7 @@ export class MetadataCopy {
     return join(this.#options.directory, snapshotFile(id))
   }
 
-  /** Bytes of a snapshot that a follower fetches; undefined when it is not (any more) here. */
+  /** Returns the bytes of a snapshot for a follower to fetch, or undefined if it does not exist. */
   readSnapshot(id: SnapshotId): Buffer | undefined {
     return id.endOffset === 0 ? undefined : readFile(this.#options.fs, this.snapshotPath(id))
   }
@@ -235,12 +257,15 @@ export class MetadataCopy {
     return clock.monotonic() - this.#snapshotAt >= waitMs
   }
 
-  /** Writes `values` as the snapshot `id` in slices, then cuts the log behind the one before. */
+  /**
+   * Writes `values` incrementally as a snapshot, then deletes the log prefix that the retained
+   * snapshots cover.
+   */
   writeSnapshot(
     facts: {
       readonly id: SnapshotId
       readonly lastContainedLogTimestamp: number
-      /** From kraft.version 1 on. */
+      /** The voter set. Undefined before kraft.version 1. */
       readonly voters: readonly Voter[] | undefined
     },
     values: Iterator<Uint8Array>,
@@ -266,36 +291,38 @@ export class MetadataCopy {
       this.#bytesSinceSnapshot = Math.max(0, this.#bytesSinceSnapshot - bytesBefore)
       this.#hasLongReplay = false
       this.#snapshotAt = clock.monotonic()
-      // One that was fetched meanwhile may be newer.
+      // A newer snapshot may have been downloaded in the meantime.
       if (id.endOffset > (this.newestSnapshot?.endOffset ?? 0)) this.#cutBehind(id)
     })
   }
 
-  /** Syncs and closes; a snapshot in progress is given up. */
+  /** Syncs and closes the log, abandoning any snapshot in progress. */
   close(): LogFailure | undefined {
     this.#snapshotting?.abandon()
     this.#snapshotting = undefined
     return this.#log.close()
   }
 
-  /** The end of `epoch` here, or of the last epoch before it. */
+  /** Returns the end of `epoch` in this log, or of the latest epoch before it. */
   #endOfEpoch(epoch: number): LogEnd {
     const found = this.#log.endOffsetForEpoch(epoch)
     const oldest = this.#start()
     if (found === undefined) return this.end
-    // The epochs before the log's first record are known by the snapshot alone.
+    // Only the snapshot has information about the epochs before the log's first record.
     if (found.endOffset === oldest.endOffset && found.epoch === epoch) {
       return { epoch: oldest.epoch, offset: oldest.endOffset }
     }
     return { epoch: found.epoch, offset: found.endOffset }
   }
 
-  /** Where the log begins: the end of the oldest snapshot. */
+  /** Returns the start of the log, which is the end of the oldest snapshot. */
   #start(): SnapshotId {
     return this.#snapshots[0] ?? BOOTSTRAP_SNAPSHOT
   }
 
-  /** The log still holds everything, so a snapshot that finds no room is written later. */
+  /**
+   * A full disk is not fatal here. The log still has all records, so the snapshot is retried later.
+   */
   #snapshotFailed(id: SnapshotId, cause: unknown): void {
     const { clock, directory } = this.#options
     if (shortageOf(cause) === undefined) {
@@ -307,7 +334,7 @@ export class MetadataCopy {
     this.#options.report({ directory, file, what: 'snapshot not written', cause })
   }
 
-  /** A snapshot that is ahead of the log replaces it. */
+  /** Aligns the log with the snapshots. A snapshot that is ahead of the log replaces it. */
   #meetSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return
     const isAhead = this.#log.logEndOffset < newest.endOffset
@@ -333,7 +360,7 @@ export class MetadataCopy {
         if (older.endOffset < this.#start().endOffset) removeFile(fs, this.snapshotPath(older))
       }
     } catch (cause) {
-      // The next snapshot comes back to them.
+      // The old snapshots are deleted again after the next snapshot.
       if (shortageOf(cause) !== undefined) return
       this.#options.failed(new LogFailure(directory, 'delete', cause))
     }
@@ -342,7 +369,10 @@ export class MetadataCopy {
 
 const SAME: Comparison = { kind: 'same' }
 
-/** Only whole segments go behind a snapshot, and a start reads what is left. */
+/**
+ * Keeps segments about as small as the snapshot interval, because only whole segments are deleted
+ * after a snapshot and startup reads the rest.
+ */
 function segmentBytesOf({ limits, snapshotBytes }: CopyOptions): number {
   return Math.min(limits.segmentBytes, Math.max(snapshotBytes, LEAST_SEGMENT_BYTES))
 }

@@ -1,6 +1,7 @@
-// A follower's care for its own entry among the voters (KIP-853): tells the leader when it listens
-// elsewhere than the log says, and where controller.quorum.auto.join.enable is set, asks for a
-// vote, after it had the one of its former disk removed. The leader decides (voter-changes.ts).
+// Keeps a follower's own entry in the voter set up to date (KIP-853). It notifies the leader if its
+// endpoints differ from those in the log. If controller.quorum.auto.join.enable is set, it also
+// asks to be added as a voter, after first removing the entry of its previous disk. The leader's
+// side is in voter-changes.ts.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
@@ -15,9 +16,9 @@ export interface OwnVoteOptions {
   readonly clusterId: string
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** controller.quorum.auto.join.enable */
+  /** The value of controller.quorum.auto.join.enable. */
   readonly joins: boolean
-  /** Between two requests; controller.quorum.fetch.timeout.ms. */
+  /** The interval between requests (controller.quorum.fetch.timeout.ms). */
   readonly periodMs: number
   readonly requestTimeoutMs: number
 }
@@ -27,7 +28,7 @@ type Wish = 'nothing' | 'update' | 'join' | { readonly removes: Voter }
 export class OwnVote {
   readonly #driver: RaftDriver
   readonly #options: OwnVoteOptions
-  /** What the wish was made of. */
+  /** The voter set from which the pending change was computed. */
   #seen: VotersAt | undefined
   #wish: Wish = 'nothing'
   #isWaiting = false
@@ -37,7 +38,7 @@ export class OwnVote {
     this.#options = options
   }
 
-  /** Something happened in the quorum. */
+  /** Checks whether a request is needed. Called after each change of the quorum state. */
   look(): void {
     const now = this.#driver.voters.now()
     if (now !== this.#seen) {
@@ -65,7 +66,7 @@ export class OwnVote {
     return former === undefined ? 'join' : { removes: former }
   }
 
-  /** Whatever the answer is, the log says what came of it. */
+  /** Sends the request. The response is ignored, because the outcome shows up in the log. */
   #ask(): void {
     const own = this.#driver.voters.own()
     if (own === undefined || this.#wish === 'nothing') return

@@ -1,5 +1,5 @@
-// What a leader of the metadata quorum knows of the other nodes' copies of the log, and what
-// follows for a majority of the voters: up to where it has the log, and when it last fetched.
+// Tracks how far each replica has fetched the metadata log, as seen by the leader. From this it
+// computes the offset that a majority of voters has reached, and when a majority last fetched.
 import type { Uuid } from '../../../base/uuid.ts'
 import { isVoter, type QuorumRules, type Replica } from './quorum-rules.ts'
 
@@ -7,15 +7,15 @@ export interface Progress {
   readonly directoryId?: Uuid | undefined
   /** The offset after the last record that the node has synced; -1 before its first fetch. */
   readonly endOffset: number
-  /** Monotonic time of its last fetch, -Infinity before the first. */
+  /** The monotonic time of the replica's last fetch, or -Infinity before the first. */
   readonly fetchedAt: number
-  /** Monotonic time at which it last had everything that the leader had at that moment. */
+  /** The monotonic time at which the replica was last caught up with the leader. */
   readonly caughtUpAt: number
-  /** Monotonic time at which it last showed that it knows this leader. */
+  /** The monotonic time at which the replica last acknowledged this leader. */
   readonly heardAt: number
 }
 
-/** All nodes that fetch, voters and observers; never the leader. */
+/** The progress of all voters and observers by node ID, excluding the leader. */
 export type Peers = ReadonlyMap<number, Progress>
 
 export const SILENT: Progress = {
@@ -25,7 +25,10 @@ export const SILENT: Progress = {
   heardAt: -Infinity,
 }
 
-/** A node fetches: everything below `offset` is on its disk. The leader's log ends at `logEnd`. */
+/**
+ * Records a fetch, which acknowledges everything below `offset`. `logEnd` is the leader's log end
+ * offset.
+ */
 export function withFetch(
   peers: Peers,
   by: Replica & { readonly offset: number },
@@ -47,14 +50,17 @@ function isReplaced({ directoryId }: Progress, by: Replica): boolean {
   return directoryId !== undefined && directoryId !== by.directoryId
 }
 
-/** What is known of that voter: nothing, where the node fetches with another directory. */
+/**
+ * Returns a voter's progress. Fetches from the same node with a different directory ID do not
+ * count.
+ */
 export function progressOf({ directories }: QuorumRules, peers: Peers, voter: number): Progress {
   const progress = peers.get(voter) ?? SILENT
   const isOther = directories !== undefined && progress.directoryId !== directories.get(voter)
   return isOther ? SILENT : progress
 }
 
-/** The offset up to which (exclusive) a majority of the voters has the log on its disks. */
+/** Returns the highest offset below which a majority of voters has synced the log. */
 export function endOfMajority(rules: QuorumRules, peers: Peers, syncedOffset: number): number {
   const isOwn = isVoter(rules)
   const ends = rules.voters.map((id) =>
@@ -64,12 +70,15 @@ export function endOfMajority(rules: QuorumRules, peers: Peers, syncedOffset: nu
   return ends[Math.floor(ends.length / 2)]!
 }
 
-/** Since when a majority, the leader included where it votes, has not fetched. */
+/**
+ * Returns the latest time since which a majority of voters has fetched. The leader counts toward
+ * the majority if it is a voter.
+ */
 export function lastFetchOfMajority(rules: QuorumRules, peers: Peers): number {
   const { voters, nodeId } = rules
   const ownVotes = isVoter(rules) ? 1 : 0
   const others = voters.filter((id) => id !== nodeId || ownVotes === 0)
   const latest = others.map((id) => progressOf(rules, peers, id).fetchedAt).sort((a, b) => b - a)
-  // With this leader they are a majority.
+  // These voters form a majority together with the leader's own vote.
   return latest[Math.floor(voters.length / 2) - ownVotes]!
 }

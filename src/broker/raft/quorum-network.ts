@@ -1,36 +1,44 @@
-// What a node of the metadata quorum needs of the network.
+// The network interface that a node of the metadata quorum uses.
 import type { Uuid } from '../../../base/uuid.ts'
 import type { Link } from '../../net/link.ts'
 import type { Voter } from './control-records.ts'
 
-/** How voters reach each other. Absent where this node is the only one. */
+/** Connects to the other quorum nodes. A standalone node has no such network. */
 export interface QuorumNetwork {
   readonly clusterId: string
   readonly directoryId: Uuid
-  /** A new connection to a controller whose address is known. On each, requests are answered in
-   * order, so what may wait there has one of its own. */
+  /**
+   * Opens a new connection to a controller whose address is known. Responses on a connection arrive
+   * in order, so requests that may block need their own connection.
+   */
   linkTo(nodeId: number, lost?: () => void): Link
-  /** The listener of controllers that nodes use among themselves. */
+  /** The name of the listener that controllers use to reach each other. */
   readonly listener: string
-  /** Nodes to ask who leads, while this one does not know: the other voters, or the bootstrap
-   * servers under ids below -1. */
+  /**
+   * The nodes to contact while the leader is unknown: the other voters, or the bootstrap servers,
+   * which have IDs below -1.
+   */
   readonly seeds: readonly number[]
   /** Whether that node's address is known. */
   isKnown(nodeId: number): boolean
-  /** Somebody named the address of the leader. */
+  /** Records a node's address as reported by another node. */
   learn(nodeId: number, address: { readonly host: string; readonly port: number }): void
-  /** The log says who votes and where they listen: that counts from now on, not the configuration.
-   * */
+  /**
+   * Switches to the voters and addresses from the log, which override the configuration from now
+   * on.
+   */
   follow(voters: readonly Voter[]): void
-  /** controller.quorum.retry.backoff.ms */
+  /** The value of controller.quorum.retry.backoff.ms. */
   readonly retryBackoffMs: number
-  /** controller.quorum.request.timeout.ms */
+  /** The value of controller.quorum.request.timeout.ms. */
   readonly requestTimeoutMs: number
-  /** controller.quorum.auto.join.enable */
+  /** The value of controller.quorum.auto.join.enable. */
   readonly joins: boolean
-  /** controller.quorum.fetch.max.bytes and controller.quorum.fetch.snapshot.max.bytes. */
+  /**
+   * The values of controller.quorum.fetch.max.bytes and controller.quorum.fetch.snapshot.max.bytes.
+   */
   readonly fetchMaxBytes: number
   readonly snapshotMaxBytes: number
-  /** One line for the log. */
+  /** Logs a message. */
   note(line: string): void
 }

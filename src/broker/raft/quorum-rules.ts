@@ -1,33 +1,40 @@
-// Who votes in the metadata quorum, and what a majority is. Who votes may change (KIP-853): each
-// call gets the voters that the log names at that moment. From kraft.version 1 on a vote belongs to
-// a node with its log directory.
+// Defines the voters of the metadata quorum and what counts as a majority. The voters can change
+// (KIP-853), so each call receives the current set. From kraft.version 1 on, a voter is identified
+// by its node ID and directory ID.
 import type { Uuid } from '../../../base/uuid.ts'
 
-/** A node with its copy of the log. After its disk was replaced it is another replica. */
+/**
+ * A node together with its copy of the log. A node whose disk was replaced is a different replica.
+ */
 export interface Replica {
   readonly nodeId: number
-  /** Of its log directory; undefined while it is unknown. */
+  /** The ID of the replica's log directory, or undefined if it is unknown. */
   readonly directoryId?: Uuid | undefined
 }
 
-/** What is valid for this node, itself a replica. */
+/** The quorum settings and current voters, together with this node's own identity. */
 export interface QuorumRules extends Replica {
-  /** Node ids. A node that is not among them is an observer: it follows and never votes. */
+  /**
+   * The node IDs of the voters. Any other node is an observer, which fetches the log but does not
+   * vote.
+   */
   readonly voters: readonly number[]
-  /** From kraft.version 1 on: the directory with which each voter votes. */
+  /** The directory ID of each voter. Undefined before kraft.version 1. */
   readonly directories?: ReadonlyMap<number, Uuid> | undefined
-  /** The offset of the record that names the voters, where one does. */
+  /** The offset of the record that defines the voter set, if there is one. */
   readonly votersOffset?: number | undefined
-  /** The record at `votersOffset` took this node's vote. */
+  /** True if the record at `votersOffset` removed this node from the voters. */
   readonly isRemoved?: boolean | undefined
-  /** A controller without a vote may get one: like a voter it syncs records before it says that it
-   * has them. */
+  /**
+   * True for a controller, which may become a voter later. Like a voter, it syncs records before
+   * acknowledging them.
+   */
   readonly mayVote?: boolean | undefined
-  /** controller.quorum.election.timeout.ms */
+  /** The value of controller.quorum.election.timeout.ms. */
   readonly electionTimeoutMs: number
-  /** controller.quorum.election.backoff.max.ms */
+  /** The value of controller.quorum.election.backoff.max.ms. */
   readonly electionBackoffMaxMs: number
-  /** controller.quorum.fetch.timeout.ms */
+  /** The value of controller.quorum.fetch.timeout.ms. */
   readonly fetchTimeoutMs: number
 }
 
@@ -40,7 +47,7 @@ export function isSoleVoter(rules: QuorumRules): boolean {
   return rules.voters.length === 1 && isVoter(rules)
 }
 
-/** Whether this node may say only of synced records that it has them. */
+/** Whether this node must sync records before acknowledging them. */
 export function answersForDisk(rules: QuorumRules): boolean {
   return rules.mayVote === true || isVoter(rules)
 }

@@ -1,6 +1,6 @@
-// The quorum-state file: which epoch this node knows, who leads it and whom it voted for. JSON, as
-// Apache Kafka writes it; replaced as a whole before anything is said or written in a new epoch.
-// Until the records of the epoch are synced, a power loss may bring the former one back.
+// Reads and writes the quorum-state file, which stores this node's epoch, leader and vote in Apache
+// Kafka's JSON format. The file is replaced atomically before anything is sent or written in a new
+// epoch. Until the records of that epoch are synced, a power failure may restore the previous file.
 import { isError } from '../../../base/built-in-types.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -10,19 +10,22 @@ import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
 export const QUORUM_STATE = 'quorum-state'
 
 export interface QuorumState {
-  /** -1: unknown. */
+  /** The leader's ID, or -1 if it is unknown. */
   readonly leaderId: number
   readonly leaderEpoch: number
-  /** -1: nobody. */
+  /** The candidate that this node voted for, or -1 if it has not voted. */
   readonly votedId: number
   readonly votedDirectoryId: Uuid
-  /** This voter has not had all that is committed yet. Apache Kafka skips the field. */
+  /**
+   * True if this voter started with an empty log and has not caught up yet. Apache Kafka ignores
+   * this field.
+   */
   readonly isNew?: boolean
-  /** With kraft.version 0: the ids that the file lists. */
+  /** The voter IDs listed in the file. Present only with kraft.version 0. */
   readonly staticVoters?: readonly number[]
 }
 
-/** undefined when the file is not there; 'garbled' when it holds something else. */
+/** Returns undefined if the file does not exist, and 'garbled' if it is invalid. */
 export function readQuorumState(
   fs: FileSystem,
   directory: string,
@@ -56,8 +59,10 @@ interface FileContent extends Partial<QuorumState> {
   readonly currentVoters?: readonly { readonly voterId: number }[] | null
 }
 
-/** `staticVoters`: with kraft.version 0, where the file lists them (data_version 0). The new name is
- * durable when the directory is synced. */
+/**
+ * Replaces the file. With kraft.version 0, pass `staticVoters` to list them in the file
+ * (data_version 0). The replacement is durable only once the directory is synced.
+ */
 export function writeQuorumState(
   fs: FileSystem,
   directory: string,

@@ -1,8 +1,7 @@
-// The rules of the metadata quorum (KRaft) as pure functions: a state and what happened give the
-// next state. They know no file, connection or clock. The driver (driver.ts) carries a state out:
-// it writes `quorum-state` before anything that follows from a new epoch or vote leaves the node,
-// appends LeaderChange when this node became the leader, and keeps the requests of `requestTo` in
-// flight. So a simulation can play every order of events.
+// The KRaft consensus rules as pure functions from a state and an event to the next state, like
+// Apache Kafka's QuorumState. They use no files, connections or clocks, so a simulation can test
+// any order of events. The driver (driver.ts) performs the I/O: it persists `quorum-state`, appends
+// LeaderChange and sends the requests that `requestTo` returns.
 import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import {
@@ -23,11 +22,11 @@ import {
   type Replica,
 } from './quorum-rules.ts'
 
-/** The time and the chance of one step. */
+/** The clock reading and random source for one state transition. */
 export interface Moment {
-  /** Monotonic, milliseconds. */
+  /** The monotonic time in milliseconds. */
   readonly now: number
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   random(): number
 }
 
@@ -44,13 +43,16 @@ export interface Votes {
 
 export type Role =
   | { readonly name: 'unattached'; readonly until: number }
-  /** Asks whether it could win (pre-vote, KIP-996) before it disturbs anybody with a new epoch. */
+  /**
+   * Runs a pre-vote (KIP-996) to find out whether it could win, before disrupting the quorum with a
+   * new epoch.
+   */
   | { readonly name: 'prospective'; readonly votes: Votes; readonly until: number }
   | {
       readonly name: 'candidate'
       readonly votes: Votes
       readonly until: number
-      /** The election is lost: the next one waits for `until`. */
+      /** True if the election is lost and the next one waits for `until`. */
       readonly isBackingOff: boolean
     }
   | {
@@ -58,15 +60,15 @@ export type Role =
       /** Offset of the LeaderChange record that opens the epoch. */
       readonly startOffset: number
       readonly peers: Peers
-      /** Without fetches of a majority the leader resigns then. */
+      /** The time at which the leader resigns unless a majority fetches before then. */
       readonly until: number
     }
-  /** `hasFetched`: the leader of this epoch is alive, so a pre-vote is refused. */
+  /** If `hasFetched` is true, the leader is known to be alive and pre-votes are rejected. */
   | { readonly name: 'follower'; readonly hasFetched: boolean; readonly until: number }
-  /** Led this epoch and never leads it again. */
+  /** This node was the leader of the current epoch and must not lead it again. */
   | {
       readonly name: 'resigned'
-      /** Voters in the order in which they should try to follow, the most complete log first. */
+      /** The preferred successors, starting with the voter that has the most complete log. */
       readonly successors: readonly number[]
       readonly informed: readonly number[]
       readonly until: number
@@ -74,28 +76,32 @@ export type Role =
 
 export interface Quorum {
   readonly epoch: number
-  /** -1 while unknown. */
+  /** The leader's ID, or -1 if it is unknown. */
   readonly leaderId: number
-  /** Whom this node voted for in this epoch; -1: nobody. */
+  /** The candidate that this node voted for in this epoch, or -1 if it has not voted. */
   readonly votedId: number
-  /** The directory of that candidate, from kraft.version 1 on. */
+  /** The directory ID of that candidate. Undefined before kraft.version 1. */
   readonly votedDirectoryId?: Uuid | undefined
   readonly role: Role
-  /** Elections lost in a row: each makes the next wait longer. */
+  /** The number of consecutive lost elections. Each one increases the backoff. */
   readonly lostElections: number
   readonly logEnd: LogEnd
-  /** The offset up to which (exclusive) this node's log is on its disk. */
+  /** The offset after the last record that is synced to this node's disk. */
   readonly syncedOffset: number
-  /** The offset after the last committed record, -1 while unknown. Never goes back. */
+  /** The offset after the last committed record, or -1 if it is unknown. It never decreases. */
   readonly highWatermark: number
-  /** A voter that began with an empty log and has not had all that is committed yet. The cluster
-   * may be older than this voter: where one node grows into three, two empty logs are a majority.
-   * So a new voter leads only if every voter says that it has no more than this one. */
+  /**
+   * True for a voter that started with an empty log and has not yet fetched all committed records.
+   * When a cluster grows from one node to three, the two empty logs form a majority. A new voter
+   * therefore becomes leader only if every voter confirms that its own log is no longer.
+   */
   readonly isNew: boolean
 }
 
-/** What `quorum-state` keeps: it must be on the disk before anything that follows from it is said.
- * */
+/**
+ * The state that `quorum-state` stores. It must be on disk before any message that depends on it is
+ * sent.
+ */
 export interface DurableQuorum extends Pick<
   Quorum,
   'epoch' | 'leaderId' | 'votedId' | 'votedDirectoryId'
@@ -103,23 +109,31 @@ export interface DurableQuorum extends Pick<
   readonly isNew?: boolean
 }
 
-/** Once an epoch has a leader its votes are over; Apache Kafka's file does not keep them then. */
+/**
+ * Returns the state to persist. As in Apache Kafka, the vote is dropped once the epoch has a
+ * leader.
+ */
 export function durable(quorum: Quorum): DurableQuorum {
   const { epoch, leaderId, votedId, votedDirectoryId, isNew } = quorum
   if (leaderId >= 0) return { epoch, leaderId, votedId: -1, isNew }
   return { epoch, leaderId, votedId, votedDirectoryId, isNew }
 }
 
-/** Two nodes lead the same epoch: one of them has lost its vote file, and no record is safe. */
+/**
+ * Thrown if two nodes lead the same epoch. This means that a node has lost its quorum-state file,
+ * and committed records are no longer safe.
+ */
 export class TwoLeaders extends Error {
   override readonly name = 'TwoLeaders'
 }
 
-/** An election that was refused is tried again after 50 ms at first, and up to the backoff of the
- * rules. */
+/**
+ * The initial backoff after a lost election. It grows up to
+ * controller.quorum.election.backoff.max.ms.
+ */
 const FIRST_BACKOFF_MS = 50
 
-/** The state of a node that starts, with what its disk holds. */
+/** Returns the initial state of a starting node, based on its stored state and its log. */
 export function openQuorum(
   rules: QuorumRules,
   stored: DurableQuorum,
@@ -139,13 +153,14 @@ export function openQuorum(
     isNew: isVoter(rules) && !isSoleVoter(rules) && (stored.isNew === true || logEnd.offset === 0),
   }
   if (isSoleVoter(rules)) return campaign(rules, quorum, moment)
-  // A leader that was killed has lost what it knew of its epoch, and must not lead it again.
+  // A restarted leader has lost its in-memory state for the epoch, and must not lead it again.
   if (stored.epoch === quorum.epoch && stored.leaderId === rules.nodeId) {
     const { nodeId } = rules
     const role = resignedRole(rules, [], moment)
     return { ...quorum, leaderId: nodeId, votedId: nodeId, role }
   }
-  // A leader that lives answers the first fetch before this; a pre-vote disturbs nobody.
+  // A short timeout is safe. A live leader answers the first fetch sooner, and a pre-vote is not
+  // disruptive.
   const until =
     rules.isRemoved === true
       ? moment.now + electionTimeoutMs(rules, moment)
@@ -157,14 +172,17 @@ export function openQuorum(
   return { ...quorum, role: { name: 'unattached', until } }
 }
 
-/** One that lost its vote still asks for others' as long as the record may be here alone: where two
- * voters become one, the other cannot win against this longer log. */
+/**
+ * Whether this node may start an election. A removed voter may do so until its removal is
+ * committed. If two voters shrink to one, the remaining voter may lack the removal record and
+ * cannot win against this longer log.
+ */
 function mayCampaign(rules: QuorumRules, { highWatermark }: Quorum): boolean {
   if (isVoter(rules)) return true
   return rules.isRemoved === true && highWatermark <= (rules.votersOffset ?? -1)
 }
 
-/** When time alone changes the state next: call `timePassed` then. */
+/** Returns the time of the next timeout, at which `timePassed` must be called. */
 export function wakeAt(quorum: Quorum): number {
   return quorum.role.until
 }
@@ -192,17 +210,20 @@ export function timePassed(rules: QuorumRules, quorum: Quorum, moment: Moment): 
   }
 }
 
-/** A request of another node for this node's vote, or for its opinion (`isPreVote`). */
+/** A vote or pre-vote request from another node. */
 export interface VoteRequest {
   readonly candidateId: number
   readonly candidateDirectoryId?: Uuid | undefined
-  /** A candidate's own new epoch; for a pre-vote the epoch that it is in. */
+  /** The candidate's new epoch, or its current epoch for a pre-vote. */
   readonly epoch: number
   readonly logEnd: LogEnd
   readonly isPreVote: boolean
 }
 
-/** A vote in a lower epoch is not to be asked here: the handler answers FENCED_LEADER_EPOCH. */
+/**
+ * Handles a vote request. The caller must already have rejected requests from older epochs with
+ * FENCED_LEADER_EPOCH.
+ */
 export function voteAsked(
   rules: QuorumRules,
   before: Quorum,
@@ -224,14 +245,18 @@ export function voteAsked(
     (quorum.role.name === 'unattached' || quorum.role.name === 'prospective')
   if (!isFree || !isComplete) return { quorum, isGranted: false }
   const { candidateId: votedId, candidateDirectoryId: votedDirectoryId } = request
-  // The vote is given: a proposal of its own ends, and the candidate gets time to win.
+  // Granting the vote ends this node's own pre-vote, and restarts its timeout so that the candidate
+  // has time to win.
   return {
     quorum: unattached(rules, { ...quorum, votedId, votedDirectoryId }, moment),
     isGranted: true,
   }
 }
 
-/** A candidate whose disk was replaced has forgotten that it got a vote, and gets no other. */
+/**
+ * Whether this node already voted for the candidate. A candidate with a replaced disk is a
+ * different replica and does not get the vote again.
+ */
 function isVotedFor({ votedId, votedDirectoryId }: Quorum, request: VoteRequest): boolean {
   const { candidateId, candidateDirectoryId } = request
   if (votedId !== candidateId) return false
@@ -256,7 +281,8 @@ export function voteAnswered(
   if (!isAwaited || answer.epoch !== epoch) return quorum
   const votes = withVote(role.votes, answer.from, answer.isGranted)
   const counted: Quorum = { ...quorum, role: { ...role, votes } }
-  // Directories tell an empty disk from the one that had the vote.
+  // Unanimity is not needed if voters have directory IDs, which distinguish an empty disk from the
+  // original voter.
   const isUncertain = quorum.isNew && rules.directories === undefined
   const needsAll = isUncertain && role.name === 'prospective'
   const hasWon = needsAll
@@ -278,8 +304,8 @@ export function voteAnswered(
 }
 
 /**
- * Some message named an epoch, and perhaps its leader (-1: not known there). Throws TwoLeaders when
- * it contradicts what this node knows of its epoch.
+ * Handles an epoch and leader (-1 if unknown) reported in any message. Throws TwoLeaders if this
+ * node knows a different leader for that epoch.
  */
 export function leaderLearned(
   rules: QuorumRules,
@@ -295,12 +321,15 @@ export function leaderLearned(
     const message = `nodes ${next.leaderId} and ${leaderId} both lead epoch ${next.epoch}`
     throw new TwoLeaders(`${message} of the metadata quorum`)
   }
-  // This node's own leadership of the epoch ended when its process did.
+  // This node's leadership of that epoch ended when its previous process exited.
   if (leaderId === rules.nodeId) return next
   return follow(rules, next, leaderId, moment)
 }
 
-/** The leader gives its epoch up and names successors: the first proposes itself at once. */
+/**
+ * Handles EndQuorumEpoch from a resigning leader. The first preferred successor starts an election
+ * immediately, and the others wait.
+ */
 export function leaderEnded(
   rules: QuorumRules,
   before: Quorum,
@@ -323,8 +352,11 @@ export function leaderEnded(
   return { ...quorum, role: { name: 'follower', hasFetched: false, until } }
 }
 
-/** A fetch from the leader succeeded: `highWatermark` is its own, -1 while it has none. A voter
- * believes what its disk has: records that could not be written would be cut off again. */
+/**
+ * Handles a successful fetch. `highWatermark` is the leader's, or -1 if it has none. A voter
+ * advances its own high watermark only over synced records, because unsynced records could still be
+ * lost.
+ */
 export function fetchAnswered(
   rules: QuorumRules,
   quorum: Quorum,
@@ -339,7 +371,7 @@ export function fetchAnswered(
   return committedUpTo({ ...quorum, role, isNew }, Math.min(highWatermark, ownEnd))
 }
 
-/** Another node fetches from this leader: everything below `offset` is on its disk. */
+/** Handles a fetch on the leader, which acknowledges everything below `offset`. */
 export function fetchAsked(
   rules: QuorumRules,
   quorum: Quorum,
@@ -355,7 +387,7 @@ export function fetchAsked(
   return withCommitted(rules, { ...quorum, role: { ...role, peers, until } })
 }
 
-/** A voter answered BeginQuorumEpoch or EndQuorumEpoch of this epoch. */
+/** Handles a voter's response to BeginQuorumEpoch or EndQuorumEpoch. */
 export function informed(
   rules: QuorumRules,
   quorum: Quorum,
@@ -370,21 +402,24 @@ export function informed(
   }
   if (role.name !== 'resigned' || role.informed.includes(by.nodeId)) return quorum
   const told = [...role.informed, by.nodeId]
-  // The next leader speaks to voters only: who was removed has to look for it.
+  // The next leader notifies only voters, so a removed leader has to discover it by fetching.
   const isDone = !isVoter(rules) && role.successors.every((id) => told.includes(id))
   if (isDone) return unattached(rules, quorum, moment)
   return { ...quorum, role: { ...role, informed: told } }
 }
 
-/** The leader answered that it leads no longer. Voters are told who is next; others look for it. */
+/**
+ * Handles a response saying that the leader has stepped down. Voters wait to be notified of the
+ * next leader, and observers start looking for it.
+ */
 export function leaderDenied(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
   const isWaiting = quorum.role.name === 'follower' && !mayCampaign(rules, quorum)
   return isWaiting ? unattached(rules, quorum, moment) : quorum
 }
 
 /**
- * The connection to the leader was closed by its side: most likely its process has ended. The
- * pre-vote finds out, without waiting for the fetch timeout.
+ * Handles the leader closing the connection, which usually means that its process has exited. A
+ * pre-vote starts soon, without waiting for the fetch timeout.
  */
 export function leaderVanished(quorum: Quorum, moment: Moment): Quorum {
   if (quorum.role.name !== 'follower') return quorum
@@ -392,27 +427,32 @@ export function leaderVanished(quorum: Quorum, moment: Moment): Quorum {
   return { ...quorum, role: { name: 'follower', hasFetched: false, until } }
 }
 
-/** Records were appended, or the end of the log was cut off. */
+/** Updates the state after an append or a truncation. */
 export function logMoved(quorum: Quorum, logEnd: LogEnd): Quorum {
   assert(logEnd.offset >= quorum.highWatermark, 'committed metadata is never cut off')
   const syncedOffset = Math.min(quorum.syncedOffset, logEnd.offset)
   return { ...quorum, logEnd, syncedOffset }
 }
 
-/** The log was replaced by a snapshot that ends at `end`: all of it is committed and on the disk.
- * */
+/**
+ * Updates the state after a snapshot ending at `end` has replaced the log. All of it is committed
+ * and synced.
+ */
 export function snapshotTaken(quorum: Quorum, end: LogEnd): Quorum {
   const highWatermark = Math.max(quorum.highWatermark, end.offset)
   return { ...quorum, logEnd: end, syncedOffset: end.offset, highWatermark }
 }
 
-/** Everything below `offset` is on this node's disk. */
+/** Updates the state after the log was synced up to `offset`. */
 export function logSynced(rules: QuorumRules, quorum: Quorum, offset: number): Quorum {
   if (offset <= quorum.syncedOffset) return quorum
   return withCommitted(rules, { ...quorum, syncedOffset: Math.min(offset, quorum.logEnd.offset) })
 }
 
-/** The log names other voters than before: they count at once, committed or not. */
+/**
+ * Updates the state after the voter set has changed. A new voter set takes effect immediately, even
+ * if it is uncommitted.
+ */
 export function votersChanged(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
   const { role } = quorum
   if (role.name !== 'leader') return quorum
@@ -422,12 +462,15 @@ export function votersChanged(rules: QuorumRules, quorum: Quorum, moment: Moment
   return withCommitted(rules, { ...quorum, role: { ...role, until } })
 }
 
-/** A leader that lost its vote leads until the others have the record that says so. */
+/**
+ * Whether this leader was removed from the voters and must resign. It keeps leading until the
+ * removal is committed.
+ */
 export function hasLeft(rules: QuorumRules, { role, highWatermark }: Quorum): boolean {
   return role.name === 'leader' && !isVoter(rules) && highWatermark > (rules.votersOffset ?? -1)
 }
 
-/** Gives leadership up, at a stop or without a majority. */
+/** Gives up leadership, on shutdown or after losing contact with a majority. */
 export function resign(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
   const { role } = quorum
   if (role.name !== 'leader') return quorum
@@ -437,8 +480,10 @@ export function resign(rules: QuorumRules, quorum: Quorum, moment: Moment): Quor
   return { ...quorum, role: resignedRole(rules, successors, moment) }
 }
 
-/** The request that should be on its way to a voter now; undefined where there is none. The driver
- * repeats it until the state no longer asks for it. */
+/**
+ * A request that should be in flight to a voter. The driver repeats it for as long as `requestTo`
+ * returns it.
+ */
 export type QuorumRequest =
   | {
       readonly kind: 'vote'
@@ -478,12 +523,15 @@ export function requestTo(
   }
 }
 
-/** A leader tells a voter that is silent for so long who leads: it may have missed it. */
+/**
+ * Returns how long a voter may be silent before the leader resends BeginQuorumEpoch, which the
+ * voter may have missed.
+ */
 export function beginIntervalMs({ fetchTimeoutMs }: QuorumRules): number {
   return fetchTimeoutMs / 2
 }
 
-/** > 0 when `a` is the more complete log. */
+/** Returns a positive number if `a` is the more up-to-date log. */
 export function compareEnds(a: LogEnd, b: LogEnd): number {
   return a.epoch === b.epoch ? a.offset - b.offset : a.epoch - b.epoch
 }
@@ -519,7 +567,10 @@ function propose(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
   return isMajority(rules, votes.granted) ? campaign(rules, proposing, moment) : proposing
 }
 
-/** Nobody would follow: the leader is still there, or a log is more complete than this one. */
+/**
+ * Ends a failed pre-vote, which means that the leader is still alive or another log is more up to
+ * date.
+ */
 function endProposal(rules: QuorumRules, quorum: Quorum, moment: Moment): Quorum {
   const { leaderId } = quorum
   if (leaderId >= 0 && leaderId !== rules.nodeId) return follow(rules, quorum, leaderId, moment)
@@ -570,8 +621,9 @@ function majorityTimeoutMs(rules: QuorumRules): number {
 }
 
 /**
- * A record is committed when a majority of the voters has it on disk; records of earlier epochs
- * only together with one of this epoch (Raft, 5.4.2): a later leader could still overwrite them.
+ * Advances the leader's high watermark. A record is committed when a majority of voters has synced
+ * it. Records from earlier epochs are committed only together with one from this epoch, because a
+ * later leader could otherwise overwrite them (Raft paper, section 5.4.2).
  */
 function withCommitted(rules: QuorumRules, quorum: Quorum): Quorum {
   const { role, syncedOffset } = quorum
@@ -585,8 +637,10 @@ function committedUpTo(quorum: Quorum, offset: number): Quorum {
   return offset > quorum.highWatermark ? { ...quorum, highWatermark: offset } : quorum
 }
 
-/** Random, so that two voters seldom ask at the same time. One that lost its vote lets them go
- * first. */
+/**
+ * Returns a randomized timeout, so that voters rarely start elections at the same time. A removed
+ * voter waits longer to let the others go first.
+ */
 function electionTimeoutMs(rules: QuorumRules, moment: Moment): number {
   const rounds = rules.isRemoved === true ? 3 : 1
   return rules.electionTimeoutMs * rounds * (1 + moment.random())

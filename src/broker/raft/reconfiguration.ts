@@ -1,24 +1,26 @@
-// When a leader may change who votes (KIP-853), as pure functions over the quorum's state. Each set
-// of voters differs from the last by one, and the last is committed: else two leaders could each
-// find a majority that knows nothing of the other. A new leader first commits a record of its own
-// epoch, because a set that its predecessor appended may be elsewhere and not here.
+// Decides when a leader may change the voter set (KIP-853). Each change adds or removes one voter,
+// and the previous change must be committed. Otherwise two leaders could find disjoint majorities.
+// A new leader must first commit a record in its own epoch, because other nodes may hold a voter
+// change from its predecessor that it does not have.
 import type { Quorum } from './quorum.ts'
 import { isVoter, type QuorumRules, type Replica } from './quorum-rules.ts'
 
-/** A new voter had all of the log within this time: it cannot hold up what is committed for long.
- * */
+/**
+ * A new voter must have caught up once and have fetched within this time, so that it does not delay
+ * commits for long.
+ */
 const CAUGHT_UP_WITHIN_MS = 3_600_000
 
 export type Obstacle = 'epoch not committed' | 'voters not committed'
 
-/** Why the voters cannot change now; undefined where they can. */
+/** Returns the reason that the voters cannot change now, or undefined if they can. */
 export function obstacleTo(rules: QuorumRules, quorum: Quorum): Obstacle | undefined {
   const { role, highWatermark } = quorum
   if (role.name !== 'leader' || highWatermark <= role.startOffset) return 'epoch not committed'
   return highWatermark <= (rules.votersOffset ?? -1) ? 'voters not committed' : undefined
 }
 
-/** That node follows, has no vote, and had all of the log not long ago. */
+/** Whether the replica is an observer that has caught up with the log and has fetched recently. */
 export function isCaughtUp(
   rules: QuorumRules,
   { role }: Quorum,

@@ -1,6 +1,6 @@
-// What voters ask each other outside of Fetch: for a vote, and to take note of a new leader or of
-// one that gives up. The answers go back into the rules. From kraft.version 1 on each question
-// names the directory of the voter that it is for: another disk in its place has no vote.
+// Sends Vote, BeginQuorumEpoch and EndQuorumEpoch requests, and feeds the responses into the quorum
+// state. From kraft.version 1 on, requests include the voter's directory ID, so that a node with a
+// replaced disk cannot vote in its place.
 import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
 import { Vote } from '../../../protocol/api/52-vote.ts'
@@ -16,18 +16,21 @@ export const METADATA_TOPIC = '__cluster_metadata'
 interface Question {
   readonly clusterId: string
   readonly directoryId: Uuid
-  /** Where this node's controller listens. */
+  /** The endpoints of this node's controller. */
   readonly endpoints: readonly VoterEndpoint[]
   readonly voter: number
   readonly request: rules.QuorumRequest
-  /** Somebody named the address of the leader. */
+  /** Records a node's address as reported in a response. */
   readonly learn: (
     nodeId: number,
     address: { readonly host: string; readonly port: number },
   ) => void
 }
 
-/** `done(false)`: there was no answer, ask again after a while. */
+/**
+ * Sends the request. `done` receives false if there was no usable response and the request should
+ * be retried after a backoff.
+ */
 export function askVoter(
   driver: RaftDriver,
   question: Question,
@@ -60,7 +63,7 @@ function askVote(
     const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }]
     return { clusterId, voterId: voter, topics }
   }
-  // Where the next state cannot be written, the vote is asked for again.
+  // If the resulting state cannot be persisted, the vote is requested again.
   const count = (grants: (quorum: rules.Quorum) => boolean): void => {
     const isCounted = driver.step((quorum, moment) => {
       const vote = { from: voter, epoch, isPreVote, isGranted: grants(quorum) }
@@ -69,12 +72,13 @@ function askVote(
     done(isCounted)
   }
   driver.linkTo(voter, 'votes').call({ api: Vote, draft, expectsOlder: isPreVote }, (result) => {
-    // Apache Kafka 3.9 knows only the real vote, which then decides. A node with a new disk leaves
-    // the election to others: its pre-vote is what shows that it lacks nothing.
+    // Apache Kafka 3.9 does not support pre-votes, so count this one as granted and let the real
+    // vote decide. A new voter counts it as rejected, because only the pre-vote proves that it is
+    // not missing records.
     if (isPreVote && result instanceof Unencodable) return count((quorum) => !quorum.isNew)
     const answer = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
     if (answer === undefined || !('reply' in result)) return done(false)
-    // The log of this node may know the leader where it listened before.
+    // This node's log may have an outdated address for the leader.
     for (const { nodeId, host, port } of result.reply.nodeEndpoints) learn(nodeId, { host, port })
     driver.heard(answer)
     count(() => answer.errorCode === errors.NONE && answer.voteGranted)
@@ -95,7 +99,7 @@ function tellEpoch(
   ): void => {
     if (answer === undefined) return done(false)
     driver.heard(answer)
-    // Where the next state cannot be written, the voter is told again after a while.
+    // If the resulting state cannot be persisted, the request is resent after a backoff.
     const isNoted = driver.step((quorum, moment) =>
       rules.informed(driver.rules, quorum, { nodeId: voter, epoch: leaderEpoch }, moment),
     )

@@ -1,5 +1,5 @@
-// Reads a metadata log directory without touching it: the newest snapshot and what the log holds
-// behind it. So that a directory we cannot continue is refused before one byte of it is changed.
+// Reads the latest snapshot and the log after it without modifying the directory, so that an
+// unsupported directory is rejected before anything is written.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -17,18 +17,24 @@ import { STATIC_VOTERS, type VoterHistory, withControls } from './voter-history.
 export interface ScannedLog {
   readonly quorumState: QuorumState | undefined
   readonly snapshot: SnapshotId | undefined
-  /** Of the newest snapshot, then of the log behind it; all below `endOffset`. */
+  /**
+   * The records of the latest snapshot, followed by those of the log after it. All offsets are
+   * below `endOffset`.
+   */
   readonly records: readonly DataRecord[]
   readonly voters: VoterHistory
-  /** Data records of the bootstrap snapshot: the first feature levels, as Apache Kafka 4.4 does. */
+  /**
+   * The data records of the bootstrap snapshot, where Apache Kafka 4.4 stores the initial feature
+   * levels.
+   */
   readonly bootstrap: readonly DataRecord[]
-  /** The 0-0 checkpoint is there. */
+  /** Whether the bootstrap snapshot (offset 0, epoch 0) exists. */
   readonly hasBootstrap: boolean
   readonly endOffset: number
-  /** 0 when there is none. */
+  /** The epoch of the last record, or 0 if there is none. */
   readonly lastEpoch: number
   readonly lastTimestampMs: number
-  /** Bytes of log behind the snapshot. */
+  /** The size of the log after the snapshot. */
   readonly bytesBehindSnapshot: number
 }
 

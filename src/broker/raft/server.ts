@@ -1,5 +1,5 @@
-// What a node of the metadata quorum answers to the others: votes, notices of leaders, fetches of
-// the metadata log and of its snapshots. The order of the checks is Apache Kafka's.
+// Handles Raft requests from other nodes: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch and
+// FetchSnapshot. The checks run in Apache Kafka's order.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import { ONE_UUID, type Uuid } from '../../../base/uuid.ts'
@@ -24,11 +24,11 @@ export interface RaftServerOptions {
   readonly clusterId: string
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** Where the controller of that voter listens. */
+  /** Returns the endpoint of a voter's controller. */
   endpointOf(voterId: number): VoterEndpoint | undefined
-  /** Of controllers among themselves. */
+  /** The name of the listener that controllers use to reach each other. */
   readonly listener: string
-  /** controller.quorum.request.timeout.ms */
+  /** The value of controller.quorum.request.timeout.ms. */
   readonly requestTimeoutMs: number
 }
 
@@ -36,14 +36,17 @@ type FetchAsked = RequestOf<typeof Fetch>
 type FetchDraft = ResponseDraft<typeof Fetch>
 type FetchPartition = FetchAsked['topics'][number]['partitions'][number]
 
-/** `release` is called when the reply's bytes have left. */
+/** Receives a fetch response. Call `release` after the response has been sent. */
 export type AnswerFetch = (reply: FetchDraft, release?: () => void) => void
 
 export class RaftServer {
   readonly #options: RaftServerOptions
-  /** A node may stop while it still leads: nobody waits again then. */
+  /**
+   * Once set, fetches no longer wait. This is needed because a node can stop while it is still the
+   * leader.
+   */
   #isStopped = false
-  /** Who votes, as far as this node leads. */
+  /** Handles changes to the voter set while this node is the leader. */
   readonly changes: VoterChanges
 
   constructor(options: RaftServerOptions) {
@@ -51,7 +54,7 @@ export class RaftServer {
     this.changes = new VoterChanges(options)
   }
 
-  /** The node's state in the quorum and its copy of the log, for who watches them. */
+  /** Exposes the quorum state and the log for inspection. */
   get driver(): RaftDriver {
     return this.#options.driver
   }
@@ -60,7 +63,7 @@ export class RaftServer {
     return this.#options.driver.voters.now().kraftVersion
   }
 
-  /** Fetches that wait are answered now. */
+  /** Responds to all waiting fetches immediately. */
   stop(): void {
     this.#isStopped = true
     this.changes.close()
@@ -76,7 +79,8 @@ export class RaftServer {
     const logEnd = { epoch: lastOffsetEpoch, offset }
     let errorCode: number = errors.NONE
     let voteGranted = false
-    // A candidate is in a new epoch, a node that only asks for an opinion may still be in its last.
+    // A candidate has started a new epoch, but a pre-vote may still be in the epoch of its last
+    // record.
     const isTooNew = preVote ? lastOffsetEpoch > epoch : lastOffsetEpoch >= epoch
     if (offset < 0 || lastOffsetEpoch < 0 || isTooNew) errorCode = errors.INVALID_REQUEST
     else if (epoch < driver.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
@@ -129,7 +133,7 @@ export class RaftServer {
     return { errorCode, currentLeader: { ...this.#leader(), host, port } }
   }
 
-  /** Waits for news where there are none, as long as the request allows. */
+  /** Serves a fetch. If there is no new data, waits up to the request's maxWaitMs. */
   fetch(request: FetchAsked, answer: AnswerFetch): void {
     const topic = request.topics[0]
     const isMetadata = topic?.topicId === ONE_UUID || topic?.topic === METADATA_TOPIC
@@ -258,7 +262,7 @@ export class RaftServer {
       }[]
       readonly leaderEndpoints: readonly VoterEndpoint[]
     },
-    /** Returns an error code. */
+    /** Processes the request and returns an error code. */
     take: (asked: Asked) => number,
   ) {
     const asked = onlyPartition(request.topics)
@@ -273,7 +277,7 @@ export class RaftServer {
     return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }
   }
 
-  /** The request names this node and its directory, or does not say whom it is for. */
+  /** Whether the request is addressed to this node and its directory, or has no addressee. */
   #isMeant(voterId: number, directoryId: Uuid): boolean {
     const { rules: own } = this.#options.driver
     if (voterId < 0) return true
@@ -287,7 +291,10 @@ export class RaftServer {
     return isOfMetadata ? errors.NONE : errors.INVALID_REQUEST
   }
 
-  /** Why this node does not answer as the leader of that epoch. */
+  /**
+   * Returns NONE if this node is the leader of that epoch, and otherwise the error code to respond
+   * with.
+   */
   #leaderError(epoch: number): number {
     const { quorum, copy } = this.#options.driver
     if (!copy.isOpen) return errors.BROKER_NOT_AVAILABLE
@@ -296,7 +303,10 @@ export class RaftServer {
     return quorum.role.name === 'leader' ? errors.NONE : errors.NOT_LEADER_OR_FOLLOWER
   }
 
-  /** A leader that has resigned names none: whoever asks would come back to it. */
+  /**
+   * Returns the leader to report. A resigned leader reports none, so that the caller does not come
+   * back to it.
+   */
   #leader(): { readonly leaderId: number; readonly leaderEpoch: number } {
     const { leaderId, epoch: leaderEpoch, role } = this.#options.driver.quorum
     return { leaderId: role.name === 'resigned' ? -1 : leaderId, leaderEpoch }
@@ -317,7 +327,10 @@ function partsOf({ parts, byteLength }: LogSlice) {
 
 const NOWHERE = { epoch: -1, endOffset: -1 }
 
-/** A request of the quorum is about one partition, 0 of the metadata. */
+/**
+ * Returns the request's only partition if it is partition 0 of the metadata topic, and undefined
+ * otherwise.
+ */
 function onlyPartition<Partition extends Indexed>(
   topics: readonly { readonly topicName?: string; readonly partitions: readonly Partition[] }[],
   isMetadata = topics[0]?.topicName === METADATA_TOPIC,
@@ -327,7 +340,7 @@ function onlyPartition<Partition extends Indexed>(
   return (only.partitionIndex ?? only.partition) === 0 ? only : undefined
 }
 
-/** Requests have one name or the other for it. */
+/** The partition index field has different names in different requests. */
 interface Indexed {
   readonly partitionIndex?: number
   readonly partition?: number

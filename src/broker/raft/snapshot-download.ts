@@ -1,5 +1,5 @@
-// A snapshot on its way from the leader to this node's disk: written under another name, synced,
-// renamed, so that a file with the final name is whole.
+// Downloads a snapshot from the leader. It is written under a temporary name, synced and then
+// renamed, so a file with the final name is always complete.
 import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
@@ -7,7 +7,7 @@ import { snapshotFile, type SnapshotId } from './snapshot.ts'
 
 export class SnapshotDownload {
   readonly id: SnapshotId
-  /** Bytes that are here already. */
+  /** The number of bytes downloaded so far. */
   position = 0
   readonly #fs: FileSystem
   readonly #directory: string
@@ -30,7 +30,10 @@ export class SnapshotDownload {
     this.#file.truncate(0)
   }
 
-  /** Another leader may have written its snapshot of the same name with other bytes. */
+  /**
+   * Whether the download came from this leader. Another leader's snapshot with the same ID may have
+   * different bytes.
+   */
   isFrom(leaderId: number, epoch: number): boolean {
     return this.#source.leaderId === leaderId && this.#source.epoch === epoch
   }

@@ -1,6 +1,7 @@
-// Snapshots of the metadata log (KIP-630): <end offset, exclusive>-<epoch>.checkpoint, made of a
-// header, data batches and a footer. Written under another name, synced, renamed: a file with the
-// final name is whole. Knows bytes of records, not what they mean.
+// Reads and writes snapshots of the metadata log (KIP-630). A snapshot is named <end
+// offset>-<epoch>.checkpoint and consists of a header, data batches and a footer. It is written
+// under a temporary name, synced and then renamed, so a file with the final name is always
+// complete.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { buildBatch, CONTROL_TYPES } from '../../../protocol/records/index.ts'
@@ -20,17 +21,20 @@ import {
 export interface SnapshotId {
   /** The offset after the last record that it contains. */
   readonly endOffset: number
-  /** Of that record. */
+  /** The epoch of the last record that it contains. */
   readonly epoch: number
 }
 
-/** Initial voters, and from Apache Kafka 4.4 on the first feature levels; never state. */
+/**
+ * The snapshot that formatting writes. It holds the initial voters and, from Apache Kafka 4.4 on,
+ * the initial feature levels, but no replicated state.
+ */
 export const BOOTSTRAP_SNAPSHOT: SnapshotId = { endOffset: 0, epoch: 0 }
 
 const SUFFIX = '.checkpoint'
 const PARTIAL_SUFFIX = '.checkpoint.part'
 const DELETED_SUFFIX = '.checkpoint.deleted'
-/** A slice of a snapshot between two turns. */
+/** The number of records in a batch. One batch is written per tick. */
 const RECORDS_PER_BATCH = 500
 
 export function snapshotFile({ endOffset, epoch }: SnapshotId): string {
@@ -43,7 +47,7 @@ function parseSnapshotFile(name: string): SnapshotId | undefined {
   return { endOffset: Number(found[1]), epoch: Number(found[2]) }
 }
 
-/** Oldest first, without the bootstrap snapshot. */
+/** Lists the snapshots, oldest first, excluding the bootstrap snapshot. */
 export function listSnapshots(fs: FileSystem, directory: string): SnapshotId[] {
   const found: SnapshotId[] = []
   for (const name of fs.readdir(directory)) {
@@ -53,7 +57,7 @@ export function listSnapshots(fs: FileSystem, directory: string): SnapshotId[] {
   return found.sort((a, b) => a.endOffset - b.endOffset || a.epoch - b.epoch)
 }
 
-/** What an interrupted write or deletion left behind. */
+/** Deletes the files that an interrupted write or deletion left behind. */
 export function removeLeftovers(fs: FileSystem, directory: string): void {
   for (const name of fs.readdir(directory)) {
     const left = name.endsWith(PARTIAL_SUFFIX) || name.endsWith(DELETED_SUFFIX)
@@ -63,11 +67,16 @@ export function removeLeftovers(fs: FileSystem, directory: string): void {
 
 export interface SnapshotContent {
   readonly records: readonly DataRecord[]
-  /** The first entry of the log's history: `offset` is that of the last record contained. */
+  /**
+   * The voter set at the end of the snapshot. Its `offset` is that of the snapshot's last record.
+   */
   readonly voters: VotersAt
 }
 
-/** undefined when the file is not there. Throws UnreadableMetadata when it is not whole. */
+/**
+ * Returns undefined if the file does not exist. Throws UnreadableMetadata if it is corrupt or
+ * incomplete.
+ */
 export function readSnapshot(
   fs: FileSystem,
   path: string,
@@ -93,13 +102,13 @@ export function readSnapshot(
 
 export interface SnapshotFacts {
   readonly id: SnapshotId
-  /** Milliseconds: of the last record contained. */
+  /** The timestamp of the last record that the snapshot contains. */
   readonly lastContainedLogTimestamp: number
-  /** From kraft.version 1 on. */
+  /** The voter set. Undefined before kraft.version 1. */
   readonly voters: readonly Voter[] | undefined
 }
 
-/** Bytes of a whole snapshot in one go: for small ones, at format time. */
+/** Builds a complete snapshot in memory. Used for the small snapshots that formatting writes. */
 export function snapshotBytes(
   facts: SnapshotFacts,
   values: readonly Uint8Array[],
@@ -133,7 +142,7 @@ export function dataBatch(
   return buildBatch(records, { baseOffset, partitionLeaderEpoch: epoch })
 }
 
-/** Writes one snapshot a batch per turn. It is abandoned by not being finished. */
+/** Writes a snapshot, one batch per tick. An unfinished snapshot never gets its final name. */
 export class SnapshotWriter {
   readonly #fs: FileSystem
   readonly #clock: Clock
@@ -158,7 +167,10 @@ export class SnapshotWriter {
     this.#file.truncate(0)
   }
 
-  /** Writes all of `values`, then calls `done`: undefined when the file is there for good. */
+  /**
+   * Writes all of `values`, then calls `done` with the error, or with undefined once the file is
+   * durable.
+   */
   write(values: Iterator<Uint8Array>, done: (error: unknown) => void): void {
     try {
       const { lastContainedLogTimestamp, voters } = this.#facts
@@ -233,7 +245,7 @@ export class SnapshotWriter {
     done(this.#removePart() ?? error)
   }
 
-  /** Half a snapshot takes room for nothing. Returns what kept it from going. */
+  /** Deletes the partial file to free its space. Returns the error if that fails. */
   #removePart(): unknown {
     try {
       removeFile(this.#fs, `${this.#path}.part`)

@@ -1,5 +1,5 @@
-// Who votes, as this node knows it: the voters that its copy of the log names count at once,
-// committed or not. As long as it names none, those of the configuration vote.
+// Tracks the current voter set. The voters in the local log take effect immediately, even if they
+// are uncommitted. If the log has no voter set, the configured voters apply.
 import type { ControlRecord } from '../../../protocol/records/index.ts'
 import {
   kraftVersionRecord,
@@ -22,9 +22,9 @@ import {
 import { isSameVoter, voterAt, voterOf, withVoter } from './voter-set.ts'
 
 export interface ValidVotersOptions {
-  /** With the voters of the configuration. */
+  /** The quorum settings with the configured voters. */
   readonly rules: QuorumRules
-  /** Where this node's controller listens; empty where its port is not open. */
+  /** The endpoints of this node's controller. Empty if it has no listener. */
   readonly endpoints: readonly VoterEndpoint[]
   readonly network?: Pick<QuorumNetwork, 'follow'> | undefined
 }
@@ -40,55 +40,57 @@ export class ValidVoters {
     this.#rules = this.#rulesNow()
   }
 
-  /** With the voters that count now. */
+  /** The quorum settings with the current voters. */
   get rules(): QuorumRules {
     return this.#rules
   }
 
-  /** What the log has said since the last snapshot. */
+  /** The voter sets since the last snapshot. */
   get history(): VoterHistory {
     return this.#history
   }
 
-  /** What the log says now. */
+  /** Returns the latest voter set in the log. */
   now(): VotersAt {
     return newestVoters(this.#history)
   }
 
-  /** What a snapshot says that ends at `endOffset` (exclusive). */
+  /** Returns the voter set for a snapshot that ends at `endOffset` (exclusive). */
   before(endOffset: number): VotersAt {
     return votersBefore(this.#history, endOffset)
   }
 
-  /** A snapshot ends at `endOffset`. */
+  /** Drops the history that a snapshot ending at `endOffset` makes unnecessary. */
   forgetBefore(endOffset: number): void {
     this.#history = forgetBefore(this.#history, endOffset)
   }
 
-  /** These records are at the end of the log. False where none is about voters. */
+  /** Applies newly appended control records. Returns false if none of them affects the voters. */
   add(records: readonly PlacedControl[]): boolean {
     return this.#change(withControls(this.#history, records))
   }
 
-  /** The log ends at `endOffset` now. False where that took no voters away. */
+  /** Applies a truncation to `endOffset`. Returns false if it removed no voter change. */
   cut(endOffset: number): boolean {
     return this.#change(cutHistory(this.#history, endOffset))
   }
 
-  /** A snapshot that says this replaced the log. */
+  /** Resets the history to the voter set of a snapshot that replaced the log. */
   replace(voters: VotersAt): void {
     this.#change([voters])
   }
 
-  /** How this node states itself as a voter; undefined where others cannot reach it. */
+  /** Returns this node's own voter entry, or undefined if other nodes cannot reach it. */
   own(): Voter | undefined {
     const { rules: own, endpoints } = this.#options
     if (endpoints.length === 0 || own.directoryId === undefined) return undefined
     return voterOf(own.nodeId, own.directoryId, endpoints)
   }
 
-  /** What this node writes of the voters when it begins to lead: no record names them yet, or it
-   * listens elsewhere by now. */
+  /**
+   * Returns the voter records that this node must append on becoming leader. They are needed if the
+   * log has no voter set yet or this node's endpoints have changed.
+   */
   unstated(): ControlRecord[] {
     const { kraftVersion, voters, offset } = this.now()
     if (kraftVersion === 0 || voters === undefined) return []

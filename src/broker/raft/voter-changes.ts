@@ -1,6 +1,6 @@
-// The leader's side of AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (KIP-853): checks what is
-// asked in Apache Kafka's order and with its texts, appends the new set of voters, and answers when
-// it is committed. When voters may change is reconfiguration.ts's rule.
+// Handles AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter on the leader (KIP-853). It validates
+// requests in Apache Kafka's order and with its messages, appends the new voter set, and responds
+// once that is committed. reconfiguration.ts decides when the voters may change.
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
@@ -35,13 +35,13 @@ import {
 export interface VoterChangesOptions {
   readonly driver: RaftDriver
   readonly clusterId: string
-  /** Where the controller of that node listens. */
+  /** Returns the endpoint of a node's controller. */
   endpointOf(nodeId: number): VoterEndpoint | undefined
-  /** Of controllers among themselves. */
+  /** The name of the listener that controllers use to reach each other. */
   readonly listener: string
   readonly clock: Clock
   readonly deadlines: Deadlines
-  /** controller.quorum.request.timeout.ms */
+  /** The value of controller.quorum.request.timeout.ms. */
   readonly requestTimeoutMs: number
 }
 
@@ -53,12 +53,12 @@ export interface ChangeReply {
 type Versions = Voter['kRaftVersionFeature']
 type FeatureRange = ResponseOf<typeof ApiVersions>['supportedFeatures'][number]
 
-/** One at a time, from its request until it is committed, refused or late. */
+/** The voter change in progress. There is at most one, until it commits, fails or times out. */
 interface Change {
   answer(reply: ChangeReply): void
   readonly deadline: Deadline
   readonly epoch: number
-  /** Of the record with the new voters; undefined before it is appended. */
+  /** The offset of the new voters record, or undefined until it is appended. */
   offset: number | undefined
 }
 
@@ -68,7 +68,10 @@ const FEATURE = 'kraft.version'
 export class VoterChanges {
   readonly #options: VoterChangesOptions
   #open: Change | undefined
-  /** What fixed voters say of themselves, until a record names them. */
+  /**
+   * The entries that static voters have reported for themselves. They are kept until the log has a
+   * voter set.
+   */
   readonly #stated = new Map<number, Voter>()
 
   constructor(options: VoterChangesOptions) {
@@ -112,7 +115,7 @@ export class VoterChanges {
           const why = `API_VERSIONS returned an error ${errorName(errorCode)}`
           return this.#end(late(`Aborted add voter operation for since ${why}`))
         }
-        // A node that is no controller never votes, whatever else it supports.
+        // A node that is not a controller can never vote, whichever features it supports.
         const isController = reply.apiKeys.some(({ apiKey }) => apiKey === Vote.key)
         const range = reply.supportedFeatures.find(({ name }) => name === FEATURE)
         this.#join({ replica, ...request }, isController ? range : undefined)
@@ -141,7 +144,10 @@ export class VoterChanges {
     this.#append(others)
   }
 
-  /** Returns an error code. A voter says so itself, when it listens elsewhere or knows more. */
+  /**
+   * Handles UpdateRaftVoter, which a voter sends when its endpoints or supported versions have
+   * changed. Returns an error code.
+   */
   update(request: RequestOf<typeof UpdateRaftVoter>): number {
     const { driver, clusterId, listener } = this.#options
     if (request.clusterId !== null && request.clusterId !== clusterId) {
@@ -173,13 +179,19 @@ export class VoterChanges {
     return offset === undefined ? errors.KAFKA_STORAGE_ERROR : errors.NONE
   }
 
-  /** The log can name the voters of the configuration: this leader knows all of them. */
+  /**
+   * Whether this node is the leader and knows every configured voter well enough to write the voter
+   * set to the log.
+   */
   mayNameVoters(): boolean {
     const { driver } = this.#options
     return driver.isLeader() && this.#staticVoters().length === driver.rules.voters.length
   }
 
-  /** kraft.version 1: the log names the voters from now on, and they can change. */
+  /**
+   * Upgrades to kraft.version 1 by writing the voter set to the log. From then on, the voters can
+   * change.
+   */
   nameVoters(): void {
     const { driver, clock } = this.#options
     if (!this.mayNameVoters() || driver.voters.now().kraftVersion > 0) return
@@ -187,7 +199,9 @@ export class VoterChanges {
     clock.endOfTurn(() => driver.flush())
   }
 
-  /** Those that this leader knows with their directories: they have fetched from it. */
+  /**
+   * Returns the configured voters whose directory IDs this leader has learned from their fetches.
+   */
   #staticVoters(): VoterSet {
     const { driver } = this.#options
     const { peers } = driver.status()
@@ -202,7 +216,7 @@ export class VoterChanges {
     })
   }
 
-  /** This node stops. */
+  /** Fails the change in progress, because this node is stopping or is no longer the leader. */
   close(): void {
     this.#end({ errorCode: errors.NOT_LEADER_OR_FOLLOWER, errorMessage: null })
   }
@@ -233,7 +247,7 @@ export class VoterChanges {
     if (!ackWhenCommitted && isAppended) this.#open?.answer(DONE)
   }
 
-  /** The voters, where they may change now; else why not. */
+  /** Returns the current voters if they may change now, and otherwise the error response. */
   #changeable(what: 'adding' | 'removing'): { readonly voters: VoterSet } | ChangeReply {
     const { driver } = this.#options
     const timedOut = 'Request timed out waiting for'
@@ -278,7 +292,10 @@ export class VoterChanges {
     change.answer(reply)
   }
 
-  /** The new set counts from here on; whoever asked is told when it is committed. */
+  /**
+   * Appends the new voter set, which takes effect immediately. The response is sent when it is
+   * committed.
+   */
   #append(voters: VoterSet): boolean {
     const offset = this.#write(voters)
     if (offset === undefined) {
@@ -296,12 +313,12 @@ export class VoterChanges {
     return offset
   }
 
-  /** Until it is committed, or somebody else leads. */
+  /** Waits until the change is committed or the leader changes. */
   #watch(change: Change): void {
     const { driver } = this.#options
     driver.whenMoved(() => {
       if (this.#open !== change) return
-      // The leader of its own removal resigns only after this.
+      // A leader that removes itself resigns only after this check has run.
       if (driver.highWatermark() > (change.offset ?? Infinity)) return this.#end(DONE)
       if (driver.isLeader() && driver.quorum.epoch === change.epoch) this.#watch(change)
       else this.close()
@@ -328,7 +345,10 @@ export class VoterChanges {
   }
 }
 
-/** undefined where the request names no whole voter. */
+/**
+ * Returns the replica that the request names, or undefined if its node ID or directory ID is
+ * missing.
+ */
 function replicaOf(request: {
   readonly voterId: number
   readonly voterDirectoryId: string

@@ -1,21 +1,23 @@
-// Which nodes vote, as the metadata log says it (KIP-853): the newest KRaftVersion and Voters
-// record count from the moment at which they are in this node's log, committed or not, and no
-// longer when the end of the log is cut off. Older ones are kept for that, and for snapshots that
-// end before the newest. Knows offsets and voters, no file.
+// The history of voter sets in the metadata log (KIP-853). The latest KRaftVersionRecord and
+// VotersRecord take effect as soon as they are in the local log, even if uncommitted, and are
+// undone if they are truncated. Older entries are kept for that case, and for snapshots that end
+// before the latest entry.
 import { assert } from '../../../base/assert.ts'
 import { CONTROL_TYPES, type ControlRecord } from '../../../protocol/records/index.ts'
 import { kraftVersionOf, type Voter, votersOf } from './control-records.ts'
 
-/** What is valid from the record at `offset` on. */
+/** The voter set and kraft.version in effect from `offset` onward. */
 export interface VotersAt {
-  /** -1: from the 0-0 checkpoint, which is in no log, or from the configuration. */
+  /**
+   * The record's offset, or -1 if the entry comes from the bootstrap snapshot or the configuration.
+   */
   readonly offset: number
   readonly kraftVersion: number
-  /** undefined: the log names none, and those of the configuration vote. */
+  /** Undefined if the log has no voter set, in which case the configured voters apply. */
   readonly voters: readonly Voter[] | undefined
 }
 
-/** Oldest first, never empty. */
+/** The entries, oldest first. The list is never empty. */
 export type VoterHistory = readonly VotersAt[]
 
 export interface PlacedControl {
@@ -29,7 +31,7 @@ export function newestVoters(history: VoterHistory): VotersAt {
   return history.at(-1)!
 }
 
-/** The same history where none of the records is about voters. */
+/** Adds the records to the history. Returns the same object if none of them affects the voters. */
 export function withControls(
   history: VoterHistory,
   records: readonly PlacedControl[],
@@ -46,7 +48,7 @@ export function withControls(
   return next
 }
 
-/** The log ends at `endOffset` now. */
+/** Removes the entries at or after `endOffset`, after a truncation. */
 export function cutHistory(history: VoterHistory, endOffset: number): VoterHistory {
   if (newestVoters(history).offset < endOffset) return history
   const kept = history.filter(({ offset }) => offset < endOffset)
@@ -54,12 +56,12 @@ export function cutHistory(history: VoterHistory, endOffset: number): VoterHisto
   return kept
 }
 
-/** What a snapshot says that ends at `endOffset` (exclusive). */
+/** Returns the voter set for a snapshot that ends at `endOffset` (exclusive). */
 export function votersBefore(history: VoterHistory, endOffset: number): VotersAt {
   return history.findLast(({ offset }) => offset < endOffset) ?? history[0]!
 }
 
-/** Nothing before `endOffset` is cut off any more, and no snapshot ends before it. */
+/** Drops old entries, once no truncation or snapshot can go back before `endOffset`. */
 export function forgetBefore(history: VoterHistory, endOffset: number): VoterHistory {
   const oldest = history.indexOf(votersBefore(history, endOffset))
   return oldest === 0 ? history : history.slice(oldest)

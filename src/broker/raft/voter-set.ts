@@ -1,13 +1,12 @@
-// One set of voters and what can be made of it (KIP-853): a set differs from the one before it by
-// one voter at most, so that any majority of one has a node in common with any majority of the
-// other.
+// Operations on a voter set (KIP-853). Consecutive sets differ by at most one voter, so any
+// majority of one overlaps any majority of the other.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { KRAFT_VERSIONS, type Voter, type VoterEndpoint } from './control-records.ts'
 import type { Replica } from './quorum-rules.ts'
 
 export type VoterSet = readonly Voter[]
 
-/** How a node states itself. */
+/** Creates the voter entry for a node. */
 export function voterOf(
   nodeId: number,
   directoryId: Uuid,
@@ -22,12 +21,12 @@ export function voterOf(
   }
 }
 
-/** Requests have a directory of zeros where the sender knows none. */
+/** Converts the zero UUID, which requests use for an unknown directory, to undefined. */
 export function orUnknown(directoryId: Uuid | undefined): Uuid | undefined {
   return directoryId === ZERO_UUID ? undefined : directoryId
 }
 
-/** Where controllers reach each other, of all the listeners of one. */
+/** Returns the endpoint for the given listener name. */
 export function endpointOn(
   endpoints: readonly VoterEndpoint[],
   listener: string,
@@ -35,19 +34,22 @@ export function endpointOn(
   return endpoints.find(({ name }) => name.toUpperCase() === listener)
 }
 
-/** Sorted by id, as Apache Kafka's hash map has small ids. */
+/**
+ * Adds or replaces a voter. The result is sorted by ID, which matches the order of Apache Kafka's
+ * hash map for small IDs.
+ */
 export function withVoter(voters: VoterSet, voter: Voter): VoterSet {
   const others = voters.filter(({ voterId }) => voterId !== voter.voterId)
   return [...others, voter].toSorted((a, b) => a.voterId - b.voterId)
 }
 
-/** undefined where that replica has no vote, or the last one. */
+/** Removes a voter. Returns undefined if the replica is not a voter or is the last one. */
 export function withoutVoter(voters: VoterSet, replica: Replica): VoterSet | undefined {
   const others = voters.filter((voter) => !isOf(voter, replica))
   return others.length === voters.length || others.length === 0 ? undefined : others
 }
 
-/** The entry of that replica; undefined where it has no vote. */
+/** Returns the replica's entry, or undefined if it is not a voter. */
 export function voterAt(voters: VoterSet, replica: Replica): Voter | undefined {
   return voters.find((voter) => isOf(voter, replica))
 }
@@ -56,7 +58,7 @@ function isOf({ voterId, voterDirectoryId }: Voter, { nodeId, directoryId }: Rep
   return voterId === nodeId && voterDirectoryId === directoryId
 }
 
-/** Both say that the node is reached at the same places and implements the same versions. */
+/** Whether two entries have the same identity, endpoints and supported versions. */
 export function isSameVoter(one: Voter, other: Voter): boolean {
   return textOf(one) === textOf(other)
 }
@@ -70,7 +72,7 @@ function textOf({ voterId, voterDirectoryId, endpoints, kRaftVersionFeature }: V
   return [voterId, voterDirectoryId, versions, ...places.toSorted()].join()
 }
 
-/** As Apache Kafka names a replica in its errors. */
+/** Formats a replica as Apache Kafka does in its error messages. */
 export function replicaText({ nodeId, directoryId = ZERO_UUID }: Replica): string {
   const directory = directoryId === ZERO_UUID ? '<undefined>' : directoryId
   return `ReplicaKey(id=${nodeId}, directoryId=${directory})`
